@@ -60,7 +60,7 @@ export interface LogCounters {
  *
  * 1. `append` copies a txn into a buffer.
  * 2. `flush` writes the buffer with one call, and starts an fsync.
- * 3. During the fsync the buffer fills again. When the fsync ends, the buffer is written, and the next fsync covers all of it.
+ * 3. During the fsync the buffer fills again. The next fsync covers all of it.
  *
  * Errors: what a failed write left is cut off, and its txns are refused. After a failed fsync the content of the file is
  * unknown, so the server must stop.
@@ -124,6 +124,11 @@ export class LogWriter {
     return this.#buffer.txns > 0 || this.counters.txns > this.#txnsDurable;
   }
 
+  /** True while a thread runs an fsync. {@link LogEffects.onDurable} or {@link LogEffects.onFatal} follows. */
+  get isFsyncInFlight(): boolean {
+    return this.#fsyncsInFlight > 0;
+  }
+
   /** Adds the txn `bytes[start, end)`. It is written by the next {@link flush}. Does nothing after {@link LogEffects.onFatal}. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
     if (this.#state !== "open") return;
@@ -140,11 +145,8 @@ export class LogWriter {
   /** Writes and fsyncs the appended txns, now or when the fsync in flight ends. */
   flush(): void {
     if (this.#state !== "open") return;
-    if (this.#fsyncsInFlight > 0) {
-      this.#isFlushAsked = true;
-      return;
-    }
-    if (this.#writeBuffer()) this.#fsync();
+    this.#isFlushAsked = this.isFsyncInFlight;
+    if (!this.#isFlushAsked && this.#writeBuffer()) this.#fsync();
   }
 
   /** Begins a new file with the next txn. Txns that were already appended go into the present file. */
@@ -160,7 +162,7 @@ export class LogWriter {
    */
   close(): void {
     if (this.#state !== "open") return;
-    const isAlone = this.#fsyncsInFlight === 0;
+    const isAlone = !this.isFsyncInFlight;
     // An entry without a mark is written only after an fsync of all before it: see txn_log_format.ts.
     if (!isAlone && this.#buffer.txns > 0) this.#fsyncInPlace();
     if (this.#writeBuffer() && this.#fsyncInPlace() && isAlone) {
@@ -310,14 +312,9 @@ export class LogWriter {
     if (this.#state !== "open") return;
     if (this.#fsyncError !== null) return this.#fail(this.#fsyncError, "The txn log could not be fsynced");
     this.#countFsync();
-    const txns = this.#fsyncTxns;
-    const zxid = this.#fsyncZxid;
-    // Start the next fsync before the owner is told, so that the disk works while the event loop does.
-    if (this.#isFlushAsked) {
-      this.#isFlushAsked = false;
-      if (this.#writeBuffer()) this.#fsync();
-    }
-    this.#onTxnsDurable(txns, zxid);
+    // The owner is told first: if the next write is fatal, it cuts off all txns that it does not know to be durable.
+    this.#onTxnsDurable(this.#fsyncTxns, this.#fsyncZxid);
+    if (this.#isFlushAsked) this.flush();
   }
 
   /** Fsyncs every file with txns that are not durable, blocking. @returns False after a fatal error. */
@@ -364,7 +361,7 @@ export class LogWriter {
     this.#next.drop();
     closeAll(this.#rolledFiles);
     // Files with an fsync in flight are closed when it ends.
-    if (this.#fsyncsInFlight === 0) closeAll(this.#fsyncedFiles);
+    if (!this.isFsyncInFlight) closeAll(this.#fsyncedFiles);
     this.#file?.close();
     this.#file = null;
   }

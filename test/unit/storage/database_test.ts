@@ -162,6 +162,23 @@ describe("a database", () => {
     expect(() => database.saveEpoch("acceptedEpoch", 10)).toThrow(DiskError);
     expect([database.acceptedEpoch, database.currentEpoch]).toEqual([9, 9]);
   });
+
+  test("keeps the txns of an fsync that has ended if the next write is fatal", () => {
+    const disk = emptyDisk();
+    const open = openDatabase(disk);
+    logTxns(open, zxids(["1.1"]));
+    open.user.take();
+    for (const { bytes, start, end, zxid } of zxids(["1.2-1.3"]).map(txn)) {
+      open.database.append(bytes, start, end, zxid);
+      open.database.onTurnEnd();
+    }
+    // The write of 1.3 fails, and so does the first attempt to cut it off.
+    const failing = new Set(["write", "truncate"]);
+    disk.fault = ({ operation }) => failing.delete(operation) ? "EIO" : null;
+    disk.settle();
+    expect(open.user.take().sort()).toEqual(["durable 1.2", "fatal EIO"]);
+    expect(recovered(disk)).toBe(statesOf(zxids(["1.1-1.2"])).at(-1)!);
+  });
 });
 
 describe("logNow()", () => {
