@@ -127,6 +127,8 @@ export class ServerLog implements LogEffects {
     this.#parts.trace?.({ kind: "durable", zxid: lastZxid });
     this.durableZxid = lastZxid;
     this.#refusedBy = null;
+    // The next fsync may start first, so that the disk works while the event loop does.
+    this.#pacer.onDurable();
     this.#user.onDurable(lastZxid);
   }
 

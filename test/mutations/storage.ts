@@ -45,6 +45,13 @@ export const storage: readonly Mutation[] = [
     noticedBy: ["test/unit/storage/log_writer_test.ts", "seeds"],
   },
   {
+    bug: "a fatal write cuts off the txns of the fsync before it, which are acknowledged all the same",
+    file: "src/storage/server_log.ts",
+    from: "    this.durableZxid = lastZxid;\n",
+    to: "    this.#pacer.onDurable();\n    this.durableZxid = lastZxid;\n",
+    noticedBy: ["test/unit/storage/database_test.ts"],
+  },
+  {
     bug: "a crash can bring back txns that a full disk refused",
     file: "src/storage/log_writer.ts",
     from: "if (this.#options.forceSync) file.fsync();",

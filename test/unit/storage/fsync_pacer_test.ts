@@ -1,55 +1,91 @@
-import { expect, test } from "bun:test";
+/** When appended txns are written and fsynced. */
+import { describe, expect, test } from "bun:test";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
-import type { Clock } from "../../../src/base/clock.ts";
 import { FsyncPacer } from "../../../src/storage/fsync_pacer.ts";
-import type { LogWriter } from "../../../src/storage/log_writer.ts";
+import { dirs, entryFor, openLog, RecordedEffects } from "../../kit/log_files.ts";
+import { ManualClock } from "../../kit/manual_clock.ts";
+import { MemoryDisk } from "../../kit/memory_disk.ts";
 
-/** A log that says how long its syncs took, and a clock whose timers fire by hand. */
+/** A pacer and its log. Fsyncs and event-loop turns end when the test says so. */
 function bench(config = { flushDelayMs: 0, batchTxnsMax: 1000 }) {
-  const log = {
-    counters: { fsyncs: 0, txns: 0, lastFsyncMs: 0 },
-    flushes: 0,
-    append() {},
-    flush() {
-      this.flushes++;
-    },
-  };
-  const timers: (() => void)[] = [];
-  const clock = {
-    setTimer: (_ms: number, fire: () => void) => (timers.push(fire), { cancel() {} }),
-  } as unknown as Clock;
+  const disk = new MemoryDisk();
+  disk.makeDirectory(dirs.logs);
+  const effects = new RecordedEffects();
+  effects.onDurable = () => pacer.onDurable();
+  const log = openLog(disk, effects, { fsyncMode: "thread" });
+  const clock = new ManualClock();
   const metrics = new ServerMetrics();
-  const pacer = new FsyncPacer(log as unknown as LogWriter, metrics, clock, config);
-  const sync = (ms: number) => {
-    log.counters.fsyncs++;
-    log.counters.txns += 3;
-    log.counters.lastFsyncMs = ms;
+  const pacer = new FsyncPacer(log, metrics, clock, config);
+  let zxid = 0;
+  /** An event-loop turn in which this many writes arrive. @returns Number of txns written so far. */
+  const turn = (writes: number) => {
+    for (let count = 0; count < writes; count++) {
+      const entry = entryFor(++zxid);
+      pacer.append(entry, 0, entry.length, zxid);
+    }
+    clock.endTurn();
     pacer.onTurnEnd();
+    return log.counters.txns;
   };
-  return { log, pacer, metrics, timers, sync };
+  /** @returns Number of txns written so far. */
+  const endFsync = () => {
+    disk.runLater();
+    return log.counters.txns;
+  };
+  return { log, clock, metrics, turn, endFsync };
 }
 
-const noBytes = new Uint8Array(0);
-
 test("each fsync is counted once, with its txns", () => {
-  const { pacer, metrics, sync } = bench();
-  sync(0.5);
-  pacer.onTurnEnd();
+  const { metrics, turn, endFsync } = bench();
+  turn(3);
+  endFsync();
+  turn(0);
   expect(metrics.fsyncTime.count).toBe(1);
   expect(metrics.syncBatchSize.sum).toBe(3);
 });
 
 test("with flushDelay txns wait for the timer or for a full batch", () => {
-  const { log, pacer, timers } = bench({ flushDelayMs: 10, batchTxnsMax: 2 });
-  pacer.onTurnEnd();
-  expect([log.flushes, timers.length]).toEqual([0, 0]);
-  pacer.append(noBytes, 0, 0, 1);
-  pacer.onTurnEnd();
-  expect([log.flushes, timers.length]).toEqual([0, 1]);
-  timers[0]();
-  expect(log.flushes).toBe(1);
-  pacer.append(noBytes, 0, 0, 2);
-  pacer.append(noBytes, 0, 0, 3);
-  pacer.onTurnEnd();
-  expect(log.flushes).toBe(2);
+  const { log, clock, turn, endFsync } = bench({ flushDelayMs: 10, batchTxnsMax: 2 });
+  expect([turn(0), clock.timers.size]).toEqual([0, 0]);
+  expect([turn(1), clock.timers.size]).toEqual([0, 1]);
+  clock.fireNext(clock.nowMs + 10);
+  expect(log.counters.txns).toBe(1);
+  endFsync();
+  expect(turn(2)).toBe(3);
+});
+
+describe("the next fsync", () => {
+  test.each([1, 7, 257])("starts when an fsync of %d txns ends", (txns) => {
+    const { turn, endFsync } = bench();
+    expect([turn(txns), turn(2), endFsync()]).toEqual([txns, txns, txns + 2]);
+  });
+
+  test.each([8, 256])("waits after an fsync of %d txns until a turn brings no write", (txns) => {
+    const { turn, endFsync } = bench();
+    turn(txns);
+    turn(2);
+    // The first turn is that in which the fsync ended: no client can have answered yet.
+    expect([endFsync(), turn(0), turn(3), turn(1)]).toEqual([txns, txns, txns, txns]);
+    expect(turn(0)).toBe(txns + 6);
+  });
+
+  test("waits for 1 ms at most, even if writes keep arriving", () => {
+    const { clock, turn, endFsync } = bench();
+    turn(8);
+    endFsync();
+    clock.nowMs += 0.5;
+    expect([turn(1), turn(1)]).toEqual([8, 8]);
+    clock.nowMs += 0.5;
+    expect(turn(1)).toBe(11);
+  });
+
+  test("does not wait for a write that comes later, alone", () => {
+    const { clock, turn, endFsync } = bench();
+    turn(8);
+    endFsync();
+    turn(0);
+    turn(0);
+    expect([clock.turnEnds.length, clock.timers.size]).toEqual([0, 0]);
+    expect(turn(1)).toBe(9);
+  });
 });
