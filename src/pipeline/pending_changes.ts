@@ -340,6 +340,7 @@ export class PendingChanges {
     znode.numChildren = store.numChildrenOf(ref);
     store.copyStat(ref, znode.stat, 0);
     znode.digest = this.#tree.digestOf(ref);
+    if (this.#tree.digestEnabled) znode.pathCrc = store.pathCrcOf(ref);
   }
 
   /** @returns The CRC of path and data. If no pending txn changes the data, the tree knows it. */
