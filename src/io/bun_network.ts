@@ -1,4 +1,3 @@
-import { lookup } from "node:dns/promises";
 import type { Logger } from "../base/log.ts";
 import {
   type HandshakeCounts,
@@ -12,7 +11,7 @@ import {
   type SocketEvents,
   type TlsUse,
 } from "../base/network.ts";
-import { hostAndPort, normalAddress } from "./address.ts";
+import { hostAndPort, isIpv4, normalAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
 import type { ClientHosts } from "./client_hosts.ts";
 import type { PeerNames } from "./peer_names.ts";
@@ -103,7 +102,7 @@ export class BunNetwork implements Network {
 
   async resolve(host: string): Promise<readonly string[]> {
     try {
-      return (await lookup(host, { all: true })).map(({ address }) => normalAddress(address));
+      return (await addressesOf(host)).map(normalAddress);
     } catch {
       return [];
     }
@@ -213,9 +212,17 @@ const reasons = new Map([
   ["EADDRNOTAVAIL", "this machine does not have the address (EADDRNOTAVAIL)"],
 ]);
 
+/** @returns The addresses of a host, those of IPv4 first. @throws If it has none. */
+async function addressesOf(host: string): Promise<string[]> {
+  if (isIpv4(host)) return [host];
+  // Loaded only here, as it makes a start slower.
+  const { lookup } = process.getBuiltinModule("node:dns/promises");
+  return (await lookup(host, { all: true, order: "ipv4first" })).map(({ address }) => address);
+}
+
 async function addressToBind(host: string, port: number): Promise<string> {
   try {
-    return (await lookup(host, { order: "ipv4first" })).address;
+    return (await addressesOf(host))[0];
   } catch {
     throw new ListenError(
       noAddress,
@@ -231,8 +238,8 @@ function resolveInTime(host: string, port: number, timeoutMs: number): Promise<s
       () => reject(dialError(host, port, `no address within ${timeoutMs} ms`)),
       timeoutMs,
     );
-    lookup(host, { all: true, order: "ipv4first" }).then(
-      (found) => resolve(found.map((entry) => entry.address)),
+    addressesOf(host).then(
+      resolve,
       (error) => reject(dialError(host, port, "the name has no address", error)),
     ).finally(() => clearTimeout(timer));
   });

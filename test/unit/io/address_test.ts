@@ -1,5 +1,6 @@
+import { isIPv4 } from "node:net";
 import { expect, test } from "bun:test";
-import { hostAndPort, normalAddress } from "../../../src/io/address.ts";
+import { hostAndPort, isIpv4, normalAddress } from "../../../src/io/address.ts";
 
 test("addresses are shown as Java shows them", () => {
   const shown = {
@@ -27,4 +28,26 @@ test("what is no address stays as it is", () => {
 test("an IPv6 address goes into brackets before its port", () => {
   expect(hostAndPort("10.0.0.1", 2181)).toBe("10.0.0.1:2181");
   expect(hostAndPort("::1", 2181)).toBe("[::1]:2181");
+});
+
+test("an IPv4 address is recognized as by node:net", () => {
+  const hosts = [
+    "127.0.0.1",
+    "0.0.0.0",
+    "255.255.255.255",
+    "256.0.0.1",
+    "010.0.0.1",
+    "0x7f.0.0.1",
+    "-1.0.0.1",
+    "1e1.0.0.1",
+    "127.1",
+    "1.2.3.",
+    "1.2.3.4.",
+    "1.2.3. 4",
+    "a.b.c.d",
+    "::1",
+    "",
+  ];
+  expect(hosts.filter(isIpv4)).toEqual(hosts.slice(0, 3));
+  expect(hosts.filter((host) => isIPv4(host))).toEqual(hosts.slice(0, 3));
 });
