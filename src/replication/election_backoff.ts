@@ -2,8 +2,11 @@ import { type Random, randomBelow } from "../base/random.ts";
 
 /** Delay after a disk error, ms: it rarely goes away sooner. */
 const diskRetryMs = 1000;
-/** A role that served for this long, ms, was a success. */
-const successMs = 1000;
+/**
+ * A role that served for this long, ms, was a success. Servers start within tens of milliseconds, so a script that restarts one after
+ * the other can end a healthy leadership in less than a second.
+ */
+const successMs = 250;
 const delayMsMax = 1000;
 
 /**
