@@ -9,7 +9,7 @@ import { runBench } from "./command.ts";
 import { killLeaders } from "./failover.ts";
 import { alternate } from "./load.ts";
 import { numberText, spreadText, tableText } from "./markdown.ts";
-import { coresApart, cpuSecondsOf } from "./processes.ts";
+import { coresApart } from "./processes.ts";
 import type { Rig } from "./rig.ts";
 import { startServer, stopServer, targetOf } from "./servers.ts";
 import { spreadOf } from "./statistics.ts";
@@ -79,7 +79,7 @@ async function measureLoads(rig: Rig, binaries: Binaries, rounds: number): Promi
   );
 }
 
-/** CPU time and duration of two short commands, and of a server until it is ready. */
+/** CPU time and duration of two short commands, and the time until a server is ready. */
 async function measureStarts(rig: Rig, binaries: Binaries, count: number): Promise<Found> {
   rig.say("starts");
   const server = await startServer(rig, "zoon");
@@ -103,7 +103,6 @@ async function measureStarts(rig: Rig, binaries: Binaries, count: number): Promi
       const child = startChild([binaries[version], ...words]);
       await lineOf(child, /^ready\b.*\n/m, 60_000);
       add("server to ready: ms", version, performance.now() - beganMs);
-      add("server to ready: CPU ms", version, cpuSecondsOf([child.pid!]).all * 1000);
       await endChild(child);
     }
   }
