@@ -97,6 +97,13 @@ describe("LeaderHasNewestData", () => {
     expect(begun(z(2, 0), 1)).toEqual([]);
   });
 
+  test("counts txns that the leader has applied without logging them", () => {
+    const applied = judged(z(1, 1), 1)
+      .propose(2, z(1, 2)).apply(1, z(1, 2))
+      .trace(1, { kind: "ackEpoch", peer: 3, zxid: z(1, 2), epoch: 1 });
+    expect(applied.trace(1, { kind: "currentEpoch", epoch: 3 }).failures).toEqual([]);
+  });
+
   test("accepts a leader that has disconnected such a learner", () => {
     const left = judged(z(1, 2), 1).trace(1, { kind: "learnerLeft", peer: 2, link: 1 });
     expect(left.trace(1, { kind: "currentEpoch", epoch: 3 }).failures).toEqual([]);

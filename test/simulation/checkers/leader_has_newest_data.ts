@@ -40,6 +40,10 @@ export class LeaderHasNewestData implements Checker {
       case "truncate":
         data.zxid = event.zxid;
         return;
+      case "apply":
+        // Txns that follow a leader's tree are applied without being logged.
+        data.zxid = Math.max(data.zxid, event.zxid);
+        return;
       case "ackEpoch":
         if (event.epoch !== -1 && isNewer(event, data)) ahead?.set(event.peer, event);
         return;

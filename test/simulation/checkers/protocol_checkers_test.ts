@@ -89,6 +89,20 @@ describe("EpochsBeginOnce", () => {
     new Written().judge((_history, fail) => new EpochsBeginOnce(fail))
       .trace(1, { kind: "state", state: "LEADING" }).trace(1, { kind: "currentEpoch", epoch: 3 });
 
+  test("accepts an epoch again only if all servers that had accepted it have lost their files", () => {
+    const begunAfter = (emptied: readonly number[]) => {
+      const written = judged();
+      for (const server of [1, 2]) written.trace(server, { kind: "acceptedEpoch", epoch: 3 });
+      for (const server of emptied) written.trace(server, { kind: "acceptedEpoch", epoch: 0 });
+      return written.trace(3, { kind: "state", state: "LEADING" }).trace(3, {
+        kind: "currentEpoch",
+        epoch: 3,
+      }).failures;
+    };
+    expect(begunAfter([1])).toHaveLength(1);
+    expect(begunAfter([1, 2])).toEqual([]);
+  });
+
   test("finds an epoch that was begun before, by another leader or by the same one", () => {
     const other = judged().trace(2, { kind: "state", state: "LEADING" }).trace(2, {
       kind: "currentEpoch",
