@@ -259,7 +259,7 @@ await runBench({
       parts.push({ rows, details: [], figures: found });
     }
     const text = [
-      await rig.surroundings(
+      rig.surroundings(
         `Apache ZooKeeper 3.8 on ${javaVersion()} with 1000 MB of heap and the serial collector`,
       ),
       targetsText(parts.flatMap(({ rows }) => rows)),

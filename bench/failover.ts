@@ -137,7 +137,7 @@ Exits with 1 if Zoon's median is not below ${failoverMedianMs} ms, or its worst 
       const found = await measureFailover(rig, kills, { sides, znodes });
       const ours = found.zoon.map(({ survivorMs }) => survivorMs);
       const isMet = ours.length === 0 || failoverRows({ zoon: ours, apache: ours }).every((row) => row.isMet);
-      return { text: `${await rig.surroundings()}\n\n${failoverText(found)}`, figures: found, isMet };
+      return { text: `${rig.surroundings()}\n\n${failoverText(found)}`, figures: found, isMet };
     },
   });
 }

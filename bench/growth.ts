@@ -254,7 +254,7 @@ await runBench({
       parts.push(pausesText(pauses));
     }
     const text = [
-      await rig.surroundings(),
+      rig.surroundings(),
       `One Zoon server; ${cores.text}, unless a table says otherwise. 1,000 znodes of 100 bytes. CPU is the servers' CPU time ` +
       "for each request. \\* marks where the generator used nearly a whole core and may have been the limit.",
       ...parts,

@@ -60,24 +60,35 @@ export function familyOf(pid: number): number[] {
   return [pid, ...children === "" ? [] : children.split(" ").map(Number)];
 }
 
-/** Measures for a time how busy all cores are, from 0 to 1; null if the system does not tell. */
-export async function busyPart(forMs: number): Promise<number | null> {
-  const before = readProc("", "stat");
-  await Bun.sleep(forMs);
-  const after = readProc("", "stat");
-  return before === null || after === null ? null : busyPartOfStats(before, after);
+/** @returns The text of `/proc/stat`, for {@link loadBetween}; "" if there is none. */
+export function readSystemStat(): string {
+  return readProc("", "stat") ?? "";
 }
 
-/** The same from two readings of `/proc/stat`. */
-export function busyPartOfStats(before: string, after: string): number | null {
+/** Parts of the time of all cores, from 0 to 1. */
+export interface SystemLoad {
+  readonly busy: number;
+  /** The host of this virtual machine ran something else. It counts as busy, too. */
+  readonly stolen: number;
+}
+
+/** @returns The load between two readings of `/proc/stat`; null if they do not tell. */
+export function loadBetween(before: string, after: string): SystemLoad | null {
   const [first, second] = [before, after].map((text) =>
     /^cpu +([\d ]+)$/m.exec(text)?.[1].split(" ").map(Number)
   );
   if (first === undefined || second === undefined) return null;
   const spent = second.map((ticks, field) => ticks - first[field]);
   const all = spent.reduce((sum, ticks) => sum + ticks, 0);
-  // The fourth is idle, the fifth waits for a disk.
-  return all === 0 ? null : 1 - (spent[3] + spent[4]) / all;
+  const [, , , idle, waitingForDisk, , , stolen] = spent;
+  return all === 0 ? null : { busy: 1 - (idle + waitingForDisk) / all, stolen: stolen / all };
+}
+
+/** Measures for a time how busy all cores are. It blocks, so that this process adds nothing. */
+export function busyPart(forMs: number): number | undefined {
+  const before = readSystemStat();
+  Bun.sleepSync(forMs);
+  return loadBetween(before, readSystemStat())?.busy;
 }
 
 /** @returns Resident bytes of a process, with pages that it shares with others; NaN if unknown. */

@@ -57,7 +57,7 @@ Builds the release from git, once. Then it takes two minutes.`,
       const { today, release } = { today: spreadOf(values.today), release: spreadOf(values.release) };
       return [name, spreadText(today), spreadText(release), `${numberText(today.median / release.median)}×`];
     });
-    const text = `${await rig.surroundings()}\n\n${tableText(["median", "today", release, "ratio"], rows)}`;
+    const text = `${rig.surroundings()}\n\n${tableText(["median", "today", release, "ratio"], rows)}`;
     return { text, figures: found };
   },
 });

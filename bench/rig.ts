@@ -10,11 +10,11 @@ import {
   rmSync,
   writeSync,
 } from "node:fs";
-import { cpus, loadavg, release, tmpdir, totalmem, type } from "node:os";
+import { cpus, release, tmpdir, totalmem, type } from "node:os";
 import { join } from "node:path";
 import manifest from "../package.json";
 import { killChildren } from "./children.ts";
-import { busyPart } from "./processes.ts";
+import { busyPart, loadBetween, readSystemStat } from "./processes.ts";
 import { medianOf } from "./statistics.ts";
 
 export interface RigOptions {
@@ -35,6 +35,7 @@ export class Rig {
   readonly #json: boolean;
   readonly #timeMaxMs: number;
   readonly #busyBefore = busyPart(1000);
+  readonly #statBefore = readSystemStat();
 
   /** @throws {Error} There is no executable. */
   constructor({ dir = tmpdir(), binary, json, timeMaxMs }: RigOptions) {
@@ -76,9 +77,11 @@ export class Rig {
   }
 
   /** @returns Machine, versions and other load, in Markdown. */
-  async surroundings(...others: readonly string[]): Promise<string> {
-    const busy = [await this.#busyBefore, await busyPart(1000)];
-    const percent = busy.map((part) => part === null ? "?" : `${Math.round(part * 100)}%`);
+  surroundings(...others: readonly string[]): string {
+    const busy = [this.#busyBefore, busyPart(1000), loadBetween(this.#statBefore, readSystemStat())?.stolen];
+    const [before, after, stolen] = busy.map((part) =>
+      part === undefined ? "?" : `${Math.round(part * 100)}%`
+    );
     return [
       `${new Date().toISOString().slice(0, 10)}: ${cpus().length} cores (${cpus()[0].model.trim()}), ` +
       `${Math.round(totalmem() / 2 ** 30)} GiB, ${type()} ${
@@ -86,10 +89,8 @@ export class Rig {
       }; a write of 512 ` +
       `bytes and its fdatasync take ${this.#syncMs().toFixed(2)} ms.`,
       `${[`Zoon ${manifest.version} on Bun ${Bun.version}`, ...others].join("; ")}.`,
-      `Other work took ${percent[0]} of the cores before the run and ${percent[1]} after it (load average ` +
-      `${loadavg()[0].toFixed(1)}).${
-        busy.some((part) => (part ?? 0) > 0.1) ? " **Taken on a busy machine.**" : ""
-      }`,
+      `Other work took ${before} of the cores before the run and ${after} after it, and other virtual machines ` +
+      `${stolen} during it.${busy.some((part) => (part ?? 0) > 0.1) ? " **Taken on a busy machine.**" : ""}`,
     ].join("\n");
   }
 

@@ -84,7 +84,7 @@ rounds, and from the same Zoon without TLS. Installs Apache if it is missing.`,
     const cpu = (all: readonly Figures[]) => medianOf(all.map(({ cpuUsPerOp }) => cpuUsPerOp));
     const costs = each.map(({ figures }) => cpu(figures.zoon) / cpu(figures["zoon without TLS"]));
     const text = [
-      await rig.surroundings(`Apache ZooKeeper ${version} on ${javaVersion()}`),
+      rig.surroundings(`Apache ZooKeeper ${version} on ${javaVersion()}`),
       targetsText(each.map(({ name, figures, atLeast }) => rateRow(name, figures, atLeast))),
       `With TLS a request costs Zoon's server ${numberText(Math.min(...costs))} to ${
         numberText(Math.max(...costs))

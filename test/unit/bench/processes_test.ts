@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
 import {
-  busyPartOfStats,
   cpuSecondsOfStat,
   filesMaxOfLimits,
+  loadBetween,
   rssBytesOfStatus,
 } from "../../../bench/processes.ts";
 
@@ -18,9 +18,10 @@ describe("figures from /proc", () => {
 
   test("the machine is busy if it is neither idle nor waiting for a disk", () => {
     const before = "cpu  100 0 100 1000 50 0 0 0 0 0\ncpu0 1 2 3\n";
-    expect(busyPartOfStats(before, "cpu  110 0 120 1060 60 0 0 0 0 0\n")).toBeCloseTo(0.3);
-    expect(busyPartOfStats(before, before)).toBeNull();
-    expect(busyPartOfStats("", "")).toBeNull();
+    expect(loadBetween(before, "cpu  110 0 120 1060 60 0 0 0 0 0\n")?.busy).toBeCloseTo(0.3);
+    expect(loadBetween(before, "cpu  110 0 120 1060 60 0 0 25 0 0\n")?.stolen).toBeCloseTo(0.2);
+    expect(loadBetween(before, before)).toBeNull();
+    expect(loadBetween("", "")).toBeNull();
   });
 
   test("RSS is in KiB; a process that has ended has none", () => {
