@@ -150,7 +150,8 @@ export class Histogram extends Summary {
 }
 
 function bucketOf(value: number): number {
-  const whole = value >= valueMax ? valueMax : Math.round(value);
+  // Rounds as Math.round() does, but faster: every request passes here.
+  const whole = value >= valueMax ? valueMax : (value + 0.5) | 0;
   if (whole < exactEnd) return whole;
   const shift = 26 - Math.clz32(whole);
   return exactEnd + (shift - 1) * bucketsPerDoubling + (whole >>> shift) - bucketsPerDoubling;

@@ -35,6 +35,7 @@ export class DataTree {
   readonly sessions = new Map<SessionId, number>();
   /** What clients read and txns write, by namespace. */
   readonly traffic: TreeTraffic;
+  readonly namespaces: Namespaces;
   readonly digestEnabled: boolean;
   readonly digestAudit: DigestAudit;
   /** The newest txn that was applied as a whole. */
@@ -66,6 +67,7 @@ export class DataTree {
       options.logger,
       this.traffic,
     );
+    this.namespaces = this.#derived.namespaces;
     this.digestAudit = new DigestAudit(this.#derived.digest, options.logger);
     this.#txns = new TxnApplier({
       store: this.store,
@@ -75,10 +77,6 @@ export class DataTree {
       digestAudit: this.digestEnabled ? this.digestAudit : null,
     });
     this.#addFirstZnodes();
-  }
-
-  get namespaces(): Namespaces {
-    return this.#derived.namespaces;
   }
 
   get ephemerals(): EphemeralIndex {

@@ -47,7 +47,7 @@ export class TreeDigest {
   /** @returns What a znode adds to the digest: a CRC32, unsigned. */
   of(ref: ZnodeRef): number {
     if (this.#isMarked(ref)) this.#count(ref);
-    return this.#crcs.of(ref);
+    return this.#crcs.of(ref) >>> 0;
   }
 
   /** A znode is new, or has changed. */
@@ -84,7 +84,7 @@ export class TreeDigest {
   }
 
   #subtract(ref: ZnodeRef): void {
-    this.#sum.subtract(this.#crcs.of(ref));
+    this.#sum.subtract(this.#crcs.of(ref) >>> 0);
     this.#crcs.set(ref, 0);
   }
 

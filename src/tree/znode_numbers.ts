@@ -3,7 +3,7 @@ import type { ZnodeRef } from "./znode_record.ts";
 
 const initialLength = 256;
 
-/** Keeps a number for each znode: 32 bits, unsigned. */
+/** Keeps an int32 for each znode. */
 export class ZnodeNumbers {
   #numbers = new Int32Array(initialLength);
 
@@ -14,7 +14,7 @@ export class ZnodeNumbers {
 
   /** @returns The number; 0 if none is set. */
   of(ref: ZnodeRef): number {
-    return this.#numbers[ref] >>> 0;
+    return ref < this.#numbers.length ? this.#numbers[ref] : 0;
   }
 
   set(ref: ZnodeRef, number: number): void {

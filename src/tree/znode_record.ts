@@ -50,22 +50,23 @@ export const groups = { children: 1, modified: 2, lineage: 4, guarded: 8, owned:
 export type Group = typeof groups[keyof typeof groups];
 
 const openAclKey = -1;
-const groupBytes = [8, 20, 12, 8, 8];
-const setsOfGroups = 1 << groupBytes.length;
+const groupBytes = { children: 8, modified: 20, lineage: 12, guarded: 8, owned: 8 } as const;
+const bytesInOrder = Object.values(groupBytes);
+const setsOfGroups = 1 << bytesInOrder.length;
 /** By set of groups: the bytes of all. */
 const bytesOfSet = new Uint8Array(setsOfGroups);
 /** By set of groups and group: where the group begins. */
 const startInSet = new Uint8Array(setsOfGroups * setsOfGroups);
 for (let set = 0; set < setsOfGroups; set++) {
-  for (let index = 0; index < groupBytes.length; index++) {
+  for (let index = 0; index < bytesInOrder.length; index++) {
     startInSet[set * setsOfGroups + (1 << index)] = bytesOfSet[set];
-    if ((set & (1 << index)) !== 0) bytesOfSet[set] += groupBytes[index];
+    if ((set & (1 << index)) !== 0) bytesOfSet[set] += bytesInOrder[index];
   }
 }
 
 /** @returns Bytes of a group. */
 export function bytesOfGroup(group: Group): number {
-  return groupBytes[31 - Math.clz32(group)];
+  return bytesOfSet[group];
 }
 
 /** @returns The bits of the groups that the record at `at` has. */
@@ -162,32 +163,64 @@ export function setStatIn(view: DataView, at: number, stat: DataView, from: numb
   }
 }
 
-/** Writes the 60 bytes of a StatPersisted to `target[to]`. */
-export function copyStatOf(view: DataView, at: number, target: DataView, to: number): void {
-  const head = view.getInt32(at + headAt, true);
-  const set = head >>> pathLengthBits;
-  const born = at + pathAt + (head & pathLengthMax);
-  const isModified = (set & groups.modified) !== 0;
-  const modified = isModified ? born + bornBytes + startInSet[set * setsOfGroups + groups.modified] : born;
+/**
+ * Writes the stat to `target[to]`. Every read needs this, so it walks through the groups once and does not look for each field.
+ *
+ * @param form "persisted": the 60 bytes of a snapshot. "client": the 68 bytes of a reply, where cversion counts deleted
+ *   children too, and dataLength and numChildren stand before pzxid.
+ */
+export function copyStatOf(
+  view: DataView,
+  at: number,
+  target: DataView,
+  to: number,
+  form: "persisted" | "client",
+): void {
+  const set = groupsIn(view, at);
+  const born = at + pathAt + pathLengthIn(view, at);
+  let group = born + bornBytes;
+  let numChildren = 0;
+  if ((set & groups.children) !== 0) {
+    numChildren = view.getInt32(group + 4, true);
+    group += groupBytes.children;
+  }
+  let modified = born;
+  let version = 0;
+  if ((set & groups.modified) !== 0) {
+    modified = group;
+    version = view.getInt32(group + 16);
+    group += groupBytes.modified;
+  }
+  let cversion = 0;
+  let pzxid = born;
+  if ((set & groups.lineage) !== 0) {
+    cversion = view.getInt32(group);
+    pzxid = group + 4;
+    group += groupBytes.lineage;
+  }
+  let aversion = 0;
+  if ((set & groups.guarded) !== 0) {
+    aversion = view.getInt32(group + 4);
+    group += groupBytes.guarded;
+  }
+  const isOwned = (set & groups.owned) !== 0;
+
   copyLong(view, born, target, to + statAt.czxid);
   copyLong(view, modified, target, to + statAt.mzxid);
   copyLong(view, born + 8, target, to + statAt.ctime);
   copyLong(view, modified + 8, target, to + statAt.mtime);
-  target.setInt32(to + statAt.version, isModified ? view.getInt32(modified + 16) : 0);
-  if ((set & groups.lineage) !== 0) {
-    const lineage = born + bornBytes + startInSet[set * setsOfGroups + groups.lineage];
-    target.setInt32(to + statAt.cversion, view.getInt32(lineage));
-    copyLong(view, lineage + 4, target, to + statAt.pzxid);
+  target.setInt32(to + statAt.version, version);
+  target.setInt32(to + statAt.aversion, aversion);
+  target.setInt32(to + statAt.owner, isOwned ? view.getInt32(group) : 0);
+  target.setInt32(to + statAt.owner + 4, isOwned ? view.getInt32(group + 4) : 0);
+  if (form === "persisted") {
+    target.setInt32(to + statAt.cversion, cversion);
+    copyLong(view, pzxid, target, to + statAt.pzxid);
   } else {
-    target.setInt32(to + statAt.cversion, 0);
-    copyLong(view, born, target, to + statAt.pzxid);
-  }
-  target.setInt32(to + statAt.aversion, aversionIn(view, at));
-  if ((set & groups.owned) !== 0) {
-    copyLong(view, groupIn(view, at, groups.owned), target, to + statAt.owner);
-  } else {
-    target.setInt32(to + statAt.owner, 0);
-    target.setInt32(to + statAt.owner + 4, 0);
+    target.setInt32(to + statAt.cversion, (2 * cversion - numChildren) | 0);
+    target.setInt32(to + statAt.pzxid, Math.max(view.getInt32(at + dataLengthAt, true), 0));
+    target.setInt32(to + statAt.pzxid + 4, numChildren);
+    copyLong(view, pzxid, target, to + statAt.pzxid + 8);
   }
 }
 

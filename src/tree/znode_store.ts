@@ -17,6 +17,7 @@ import {
   dataLengthAt,
   firstChildIn,
   groups,
+  groupsIn,
   mtimeIn,
   mzxidIn,
   nextAt,
@@ -162,12 +163,14 @@ export class ZnodeStore {
   ): ZnodeRef {
     this.#records.ensure(parent, groups.children);
     const ref = this.#add(path, pathStart, pathLength, data, dataStart, dataLength, aclKey, stat, statStart);
-    const parentView = this.#viewOf(parent);
-    const parentAt = this.#atOf(parent);
+    const parentView = this.#records.viewOf(parent);
+    const parentAt = this.#records.atOf(parent);
     const first = firstChildIn(parentView, parentAt);
     setChildrenIn(parentView, parentAt, ref, 1);
-    this.#viewOf(ref).setInt32(this.#atOf(ref) + nextAt, first, true);
-    if (first !== noZnode) this.#viewOf(first).setInt32(this.#atOf(first) + previousAt, ref, true);
+    this.#records.viewOf(ref).setInt32(this.#records.atOf(ref) + nextAt, first, true);
+    if (first !== noZnode) {
+      this.#records.viewOf(first).setInt32(this.#records.atOf(first) + previousAt, ref, true);
+    }
     return ref;
   }
 
@@ -175,15 +178,19 @@ export class ZnodeStore {
   remove(ref: ZnodeRef): void {
     assert(ref !== this.root, "the root stays");
     assert(this.numChildrenOf(ref) === 0, "only a childless znode is removed");
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
     const parent = this.parentOf(ref);
-    const parentView = this.#viewOf(parent);
-    const parentAt = this.#atOf(parent);
+    const parentView = this.#records.viewOf(parent);
+    const parentAt = this.#records.atOf(parent);
     const next = view.getInt32(at + nextAt, true);
     const previous = view.getInt32(at + previousAt, true);
-    if (previous !== noZnode) this.#viewOf(previous).setInt32(this.#atOf(previous) + nextAt, next, true);
-    if (next !== noZnode) this.#viewOf(next).setInt32(this.#atOf(next) + previousAt, previous, true);
+    if (previous !== noZnode) {
+      this.#records.viewOf(previous).setInt32(this.#records.atOf(previous) + nextAt, next, true);
+    }
+    if (next !== noZnode) {
+      this.#records.viewOf(next).setInt32(this.#records.atOf(next) + previousAt, previous, true);
+    }
     const first = previous === noZnode ? next : firstChildIn(parentView, parentAt);
     setChildrenIn(parentView, parentAt, first, -1);
 
@@ -201,8 +208,8 @@ export class ZnodeStore {
 
   parentOf(ref: ZnodeRef): ZnodeRef {
     if (ref === this.root) return noZnode;
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
     const path = at + pathAt;
     let end = path + pathLengthIn(view, at) - 1;
     while (view.getUint8(end) !== slash) end--;
@@ -211,82 +218,82 @@ export class ZnodeStore {
   }
 
   numChildrenOf(ref: ZnodeRef): number {
-    return numChildrenIn(this.#viewOf(ref), this.#atOf(ref));
+    return numChildrenIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   /** @returns Length in bytes; the root's path has one. */
   pathLengthOf(ref: ZnodeRef): number {
-    return pathLengthIn(this.#viewOf(ref), this.#atOf(ref));
+    return pathLengthIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   /** @returns Length in bytes, -1 for null data. */
   dataLengthOf(ref: ZnodeRef): number {
-    return this.#viewOf(ref).getInt32(this.#atOf(ref) + dataLengthAt, true);
+    return this.#records.viewOf(ref).getInt32(this.#records.atOf(ref) + dataLengthAt, true);
   }
 
   aclKeyOf(ref: ZnodeRef): number {
-    return aclKeyIn(this.#viewOf(ref), this.#atOf(ref));
+    return aclKeyIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   versionOf(ref: ZnodeRef): number {
-    return versionIn(this.#viewOf(ref), this.#atOf(ref));
+    return versionIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   /** @returns How many children were created. */
   cversionOf(ref: ZnodeRef): number {
-    return cversionIn(this.#viewOf(ref), this.#atOf(ref));
+    return cversionIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   aversionOf(ref: ZnodeRef): number {
-    return aversionIn(this.#viewOf(ref), this.#atOf(ref));
+    return aversionIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   czxidOf(ref: ZnodeRef): Zxid {
-    return czxidIn(this.#viewOf(ref), this.#atOf(ref));
+    return czxidIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   mzxidOf(ref: ZnodeRef): Zxid {
-    return mzxidIn(this.#viewOf(ref), this.#atOf(ref));
+    return mzxidIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   pzxidOf(ref: ZnodeRef): Zxid {
-    return pzxidIn(this.#viewOf(ref), this.#atOf(ref));
+    return pzxidIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   /** @returns Milliseconds since 1970. */
   ctimeMsOf(ref: ZnodeRef): number {
-    return ctimeIn(this.#viewOf(ref), this.#atOf(ref));
+    return ctimeIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   /** @returns Milliseconds since 1970. */
   mtimeMsOf(ref: ZnodeRef): number {
-    return mtimeIn(this.#viewOf(ref), this.#atOf(ref));
+    return mtimeIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   /** @returns The stored owner: 0n, a session id, or the value that marks a container or TTL znode. */
   ownerOf(ref: ZnodeRef): bigint {
-    return ownerIn(this.#viewOf(ref), this.#atOf(ref));
+    return ownerIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   pathOf(ref: ZnodeRef): string {
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
-    return decodeText(this.#bytesOf(ref), at + pathAt, pathLengthIn(view, at));
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
+    return decodeText(this.#records.bytesOf(ref), at + pathAt, pathLengthIn(view, at));
   }
 
   /** @returns A copy of the data, or null. */
   copyDataOf(ref: ZnodeRef): Uint8Array | null {
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
     const length = view.getInt32(at + dataLengthAt, true);
     if (length < 0) return null;
     const start = dataIn(view, at);
-    return this.#bytesOf(ref).slice(start, start + length);
+    return this.#records.bytesOf(ref).slice(start, start + length);
   }
 
   setAclKey(ref: ZnodeRef, aclKey: number): void {
     this.#records.ensure(ref, groups.guarded);
-    setAclKeyIn(this.#viewOf(ref), this.#atOf(ref), aclKey);
+    setAclKeyIn(this.#records.viewOf(ref), this.#records.atOf(ref), aclKey);
   }
 
   /** Replaces all persisted fields with the 60 bytes of StatPersisted at `stat[statStart]`. */
@@ -297,92 +304,75 @@ export class ZnodeStore {
 
   setAversion(ref: ZnodeRef, aversion: number): void {
     this.#records.ensure(ref, groups.guarded);
-    setAversionIn(this.#viewOf(ref), this.#atOf(ref), aversion);
+    setAversionIn(this.#records.viewOf(ref), this.#records.atOf(ref), aversion);
   }
 
   /** Sets the fields that change with the data: version, mzxid and mtime in ms. */
   setModified(ref: ZnodeRef, version: number, zxid: Zxid, timeMs: number): void {
     this.#records.ensure(ref, groups.modified);
-    setModifiedIn(this.#viewOf(ref), this.#atOf(ref), version, zxid, timeMs);
+    setModifiedIn(this.#records.viewOf(ref), this.#records.atOf(ref), version, zxid, timeMs);
   }
 
   setCversion(ref: ZnodeRef, cversion: number): void {
     this.#records.ensure(ref, groups.lineage);
-    setCversionIn(this.#viewOf(ref), this.#atOf(ref), cversion);
+    setCversionIn(this.#records.viewOf(ref), this.#records.atOf(ref), cversion);
   }
 
   setPzxid(ref: ZnodeRef, zxid: Zxid): void {
     this.#records.ensure(ref, groups.lineage);
-    setPzxidIn(this.#viewOf(ref), this.#atOf(ref), zxid);
+    setPzxidIn(this.#records.viewOf(ref), this.#records.atOf(ref), zxid);
   }
 
   /** @returns The first child, or {@link noZnode}. With {@link nextSiblingOf} it lists all children, in any order. */
   firstChildOf(ref: ZnodeRef): ZnodeRef {
-    return firstChildIn(this.#viewOf(ref), this.#atOf(ref));
+    return firstChildIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
 
   nextSiblingOf(ref: ZnodeRef): ZnodeRef {
-    return this.#viewOf(ref).getInt32(this.#atOf(ref) + nextAt, true);
+    return this.#records.viewOf(ref).getInt32(this.#records.atOf(ref) + nextAt, true);
   }
 
   /** Writes the path as a jute string; the root's is "/". */
   writePath(ref: ZnodeRef, writer: JuteWriter): void {
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
     const length = pathLengthIn(view, at);
     writer.int(length);
-    writer.rawRun(this.#bytesOf(ref), view, at + pathAt, length);
+    writer.rawRun(this.#records.bytesOf(ref), view, at + pathAt, length);
   }
 
   /** Writes the last part of the path as a jute string. */
   writeName(ref: ZnodeRef, writer: JuteWriter): void {
-    const bytes = this.#bytesOf(ref);
-    const at = this.#atOf(ref) + pathAt;
-    const end = at + pathLengthIn(this.#viewOf(ref), at - pathAt);
+    const bytes = this.#records.bytesOf(ref);
+    const at = this.#records.atOf(ref) + pathAt;
+    const end = at + pathLengthIn(this.#records.viewOf(ref), at - pathAt);
     let start = end;
     while (start > at && bytes[start - 1] !== slash) start--;
     writer.int(end - start);
-    writer.rawRun(bytes, this.#viewOf(ref), start, end - start);
+    writer.rawRun(bytes, this.#records.viewOf(ref), start, end - start);
   }
 
   /** Writes the data as a jute buffer. */
   writeData(ref: ZnodeRef, writer: JuteWriter): void {
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
-    const length = view.getInt32(at + dataLengthAt, true);
-    writer.int(length);
-    if (length > 0) writer.rawRun(this.#bytesOf(ref), view, dataIn(view, at), length);
+    this.#writeData(ref, this.#records.viewOf(ref), this.#records.atOf(ref), writer);
   }
 
-  /**
-   * Writes the 68 bytes of a Stat as clients see it: cversion is 2 x the stored one - the number of children, and containers and
-   * TTL znodes have no owner.
-   */
+  /** Writes the 68 bytes of a Stat as clients see it. Containers and TTL znodes have no owner there. */
   writeStat(ref: ZnodeRef, writer: JuteWriter): void {
-    writer.reserve(statBytes);
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
-    const stat = writer.dataView;
-    const to = writer.length;
-    copyStatOf(view, at, stat, to);
-    const numChildren = numChildrenIn(view, at);
-    stat.setInt32(to + statAt.cversion, 2 * stat.getInt32(to + statAt.cversion) - numChildren);
-    const owner = ownerIn(view, at);
-    if (owner !== 0n && ownerKind(owner, this.#ownerRules) !== "ephemeral") {
-      stat.setInt32(to + statAt.owner, 0);
-      stat.setInt32(to + statAt.owner + 4, 0);
-    }
-    // In a client's Stat, dataLength and numChildren stand before pzxid.
-    stat.setInt32(to + statBytes - 8, stat.getInt32(to + statAt.pzxid));
-    stat.setInt32(to + statBytes - 4, stat.getInt32(to + statAt.pzxid + 4));
-    stat.setInt32(to + statAt.pzxid, Math.max(view.getInt32(at + dataLengthAt, true), 0));
-    stat.setInt32(to + statAt.pzxid + 4, numChildren);
-    writer.length = to + statBytes;
+    this.#writeStat(this.#records.viewOf(ref), this.#records.atOf(ref), writer);
+  }
+
+  /** Does {@link writeData} and {@link writeStat}, and looks for the record only once. */
+  writeDataAndStat(ref: ZnodeRef, writer: JuteWriter): void {
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
+    this.#writeData(ref, view, at, writer);
+    this.#writeStat(view, at, writer);
   }
 
   /** Copies the 60 bytes of a StatPersisted to `target[at]`. */
   copyStat(ref: ZnodeRef, target: DataView, at: number): void {
-    copyStatOf(this.#viewOf(ref), this.#atOf(ref), target, at);
+    copyStatOf(this.#records.viewOf(ref), this.#records.atOf(ref), target, at, "persisted");
   }
 
   /** Writes the 60 bytes of a StatPersisted. */
@@ -395,22 +385,24 @@ export class ZnodeStore {
   /** Writes the names of the children as a jute vector of strings. */
   writeChildren(ref: ZnodeRef, writer: JuteWriter): void {
     writer.int(this.numChildrenOf(ref));
-    const above = ref === this.root ? 1 : pathLengthIn(this.#viewOf(ref), this.#atOf(ref)) + 1;
+    const above = ref === this.root
+      ? 1
+      : pathLengthIn(this.#records.viewOf(ref), this.#records.atOf(ref)) + 1;
     for (let child = this.firstChildOf(ref); child !== noZnode; child = this.nextSiblingOf(child)) {
-      const view = this.#viewOf(child);
-      const at = this.#atOf(child);
+      const view = this.#records.viewOf(child);
+      const at = this.#records.atOf(child);
       const length = pathLengthIn(view, at) - above;
       writer.int(length);
-      writer.rawRun(this.#bytesOf(child), view, at + pathAt + above, length);
+      writer.rawRun(this.#records.bytesOf(child), view, at + pathAt + above, length);
     }
   }
 
   /** @returns CRC32 of the path, unsigned. */
   pathCrcOf(ref: ZnodeRef): number {
-    let crc = this.#pathCrcs.of(ref);
+    let crc = this.#pathCrcs.of(ref) >>> 0;
     if (crc === 0) {
-      const view = this.#viewOf(ref);
-      const at = this.#atOf(ref);
+      const view = this.#records.viewOf(ref);
+      const at = this.#records.atOf(ref);
       crc = pathCrc(view, at + pathAt, pathLengthIn(view, at));
       this.#pathCrcs.set(ref, crc);
     }
@@ -419,18 +411,37 @@ export class ZnodeStore {
 
   /** @returns CRC32 of path and data, unsigned: the part of {@link digestOf} that does not depend on the stat. */
   contentCrcOf(ref: ZnodeRef): number {
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
     return contentCrc(this.pathCrcOf(ref), view, dataIn(view, at), view.getInt32(at + dataLengthAt, true));
   }
 
   /** @returns What the znode adds to the tree digest (digest.ts): a CRC32, unsigned; 0 below /zookeeper. */
   digestOf(ref: ZnodeRef): number {
-    const view = this.#viewOf(ref);
-    const at = this.#atOf(ref);
-    if (!isDigested(this.#bytesOf(ref), at + pathAt, pathLengthIn(view, at))) return 0;
-    copyStatOf(view, at, this.#scratchView, 0);
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
+    if (!isDigested(this.#records.bytesOf(ref), at + pathAt, pathLengthIn(view, at))) return 0;
+    copyStatOf(view, at, this.#scratchView, 0, "persisted");
     return znodeDigest(this.contentCrcOf(ref), this.#scratchView, 0);
+  }
+
+  #writeData(ref: ZnodeRef, view: DataView, at: number, writer: JuteWriter): void {
+    const length = view.getInt32(at + dataLengthAt, true);
+    writer.int(length);
+    if (length > 0) writer.rawRun(this.#records.bytesOf(ref), view, dataIn(view, at), length);
+  }
+
+  #writeStat(view: DataView, at: number, writer: JuteWriter): void {
+    writer.reserve(statBytes);
+    const stat = writer.dataView;
+    const to = writer.length;
+    copyStatOf(view, at, stat, to, "client");
+    const isOwned = (groupsIn(view, at) & groups.owned) !== 0;
+    if (isOwned && ownerKind(ownerIn(view, at), this.#ownerRules) !== "ephemeral") {
+      stat.setInt32(to + statAt.owner, 0);
+      stat.setInt32(to + statAt.owner + 4, 0);
+    }
+    writer.length = to + statBytes;
   }
 
   #addRoot(): void {
@@ -464,17 +475,5 @@ export class ZnodeStore {
       stat,
       statStart,
     );
-  }
-
-  #bytesOf(ref: ZnodeRef): Uint8Array {
-    return this.#records.bytesOf(ref);
-  }
-
-  #viewOf(ref: ZnodeRef): DataView {
-    return this.#records.viewOf(ref);
-  }
-
-  #atOf(ref: ZnodeRef): number {
-    return this.#records.atOf(ref);
   }
 }

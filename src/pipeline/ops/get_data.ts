@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { emptyStat, encodeStat } from "../../protocol/stat.ts";
 import type { ReadContext, ReadOp } from "../op.ts";
-import { countRead, openForRead } from "./_read.ts";
+import { openForRead } from "./_read.ts";
 
 /** getData: data and Stat. Sets no watch if it fails. */
 export const getData: ReadOp = {
@@ -28,10 +28,13 @@ export function readData(
     return ErrorCode.ok;
   }
   if (ref < 0) return ref;
+  const { store, namespaces } = context.tree;
+  const { reads } = namespaces.trafficOf(ref);
+  const pathLength = body.dataView.getInt32(at);
   const dataAt = reply.length + 4;
-  context.tree.store.writeData(ref, reply);
-  countRead(context, ref, reply.length - dataAt);
-  context.tree.store.writeStat(ref, reply);
+  store.writeDataAndStat(ref, reply);
+  // Counts as countRead() does, but takes the length of the path from the request, which is faster.
+  reads.record(pathLength + reply.length - dataAt);
   return ErrorCode.ok;
 }
 

@@ -596,3 +596,20 @@ test("the writes of a namespace include the ephemerals that a closed session lea
   bench.settle();
   expect(bench.tree.traffic.summaries("writes").get("jobs")?.count).toBe(2);
 });
+
+test("a read counts for its namespace with the bytes of path, data and stat", () => {
+  const bench = new HubBench();
+  const client = bench.session();
+  client.request(1, OpCode.create, createBody("/jobs"));
+  bench.settle();
+  const { store, traffic } = bench.tree;
+  store.setData(store.findPath("/jobs"), new Uint8Array(10), 0, 10);
+  client.request(2, OpCode.exists, readBody("/jobs"));
+  client.request(3, OpCode.getData, readBody("/jobs"));
+  bench.settle();
+  expect(traffic.summaries("reads").get("jobs")).toMatchObject({
+    count: 2,
+    minimum: 5 + 68,
+    maximum: 5 + 10 + 68,
+  });
+});

@@ -29,10 +29,10 @@ function benchWithSlowReads(ms: number): HubBench {
   });
   bench.settle();
   const { store } = bench.tree;
-  const writeData = store.writeData.bind(store);
-  store.writeData = (ref, writer) => {
+  const writeDataAndStat = store.writeDataAndStat.bind(store);
+  store.writeDataAndStat = (ref, writer) => {
     bench.clock.nowMs += ms;
-    writeData(ref, writer);
+    writeDataAndStat(ref, writer);
   };
   return bench;
 }
