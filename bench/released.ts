@@ -29,6 +29,7 @@ const loads = {
   "gets, closed loop": [...brief, "--mix", "get"],
   "sets, 32 in flight": [...brief, "--mix", "set", "--in-flight", "32"],
   "sets, closed loop": [...brief, "--mix", "set"],
+  "creates and deletes, 32 in flight": [...brief, "--mix", "create,delete", "--in-flight", "32"],
 };
 
 await runBench({

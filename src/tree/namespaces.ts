@@ -19,6 +19,11 @@ export class Namespaces {
     return this.#traffic.at(number === 0 ? this.#find(ref) : number);
   }
 
+  /** Like {@link trafficOf}, and faster for a new znode: the namespace of its parent is usually known. */
+  trafficOfChild(parent: ZnodeRef, child: ZnodeRef): NamespaceTraffic {
+    return this.trafficOf(parent === this.#store.root ? child : parent);
+  }
+
   /** Must be called when a znode is removed. */
   forget(ref: ZnodeRef): void {
     this.#numbers.forget(ref);

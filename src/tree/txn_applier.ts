@@ -235,7 +235,7 @@ export class TxnApplier {
       0,
     );
     this.#derived.onCreated(ref, owner, this.#zxid, bytes, path, pathLength);
-    this.#countWrite(ref, pathLength, dataLength);
+    this.#derived.namespaces.trafficOfChild(parent, ref).writes.record(pathLength + Math.max(dataLength, 0));
     this.#resultRef = ref;
     if (this.#events !== null) {
       const parentPath = store.pathOf(parent);
@@ -265,7 +265,7 @@ export class TxnApplier {
     if (ref === noZnode) return ErrorCode.noNode;
     if (store.numChildrenOf(ref) > 0) this.#removeBelow(ref);
     const events = this.#events;
-    this.#countWrite(ref, pathLength, 0);
+    this.#derived.namespaces.trafficOfChild(parent, ref).writes.record(pathLength);
     const aclKey = store.aclKeyOf(ref);
     const text = events !== null ? store.pathOf(ref) : "";
     this.#derived.remove(ref);
@@ -296,14 +296,10 @@ export class TxnApplier {
     store.setData(ref, bytes, data, dataLength);
     store.setModified(ref, version, this.#zxid, this.#timeMs);
     this.#derived.onDataChanged(ref, growth);
-    this.#countWrite(ref, pathLength, dataLength);
+    this.#derived.namespaces.trafficOf(ref).writes.record(pathLength + Math.max(dataLength, 0));
     this.#resultRef = ref;
     if (this.#events !== null) this.#events.onDataChanged(store.pathOf(ref), store.aclKeyOf(ref), this.#zxid);
     return ErrorCode.ok;
-  }
-
-  #countWrite(ref: ZnodeRef, pathLength: number, dataLength: number): void {
-    this.#derived.namespaces.trafficOf(ref).writes.record(pathLength + Math.max(dataLength, 0));
   }
 
   #applySetAcl(): number {
