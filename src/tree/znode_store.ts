@@ -388,12 +388,14 @@ export class ZnodeStore {
     const above = ref === this.root
       ? 1
       : pathLengthIn(this.#records.viewOf(ref), this.#records.atOf(ref)) + 1;
-    for (let child = this.firstChildOf(ref); child !== noZnode; child = this.nextSiblingOf(child)) {
+    let child = this.firstChildOf(ref);
+    while (child !== noZnode) {
       const view = this.#records.viewOf(child);
       const at = this.#records.atOf(child);
       const length = pathLengthIn(view, at) - above;
       writer.int(length);
       writer.rawRun(this.#records.bytesOf(child), view, at + pathAt + above, length);
+      child = view.getInt32(at + nextAt, true);
     }
   }
 
