@@ -9,9 +9,9 @@ import { runBench } from "./command.ts";
 import { killLeaders } from "./failover.ts";
 import { alternate } from "./load.ts";
 import { numberText, spreadText, tableText } from "./markdown.ts";
-import { coresApart } from "./processes.ts";
+import { coresApart, coresShared } from "./processes.ts";
 import type { Rig } from "./rig.ts";
-import { startServer, stopServer, targetOf } from "./servers.ts";
+import { startEnsemble, startServer, stopServer, targetOf } from "./servers.ts";
 import { spreadOf } from "./statistics.ts";
 
 /** No later version was faster. */
@@ -38,16 +38,20 @@ await runBench({
 Builds the release from git, once. Then it takes two minutes.`,
   numbers: {
     rounds: [3, "rounds of each load"],
+    runs: [1, "how often the rounds are run, each time with new processes"],
+    servers: [1, "servers under load; more than one are an ensemble"],
     starts: [15, "starts of each program"],
     kills: [8, "how many leaders are killed on each side"],
   },
   parts: ["starts", "loads", "failover"],
-  minutesMax: 20,
-  async run({ rig, quick, numbers: { rounds, starts, kills }, wants }) {
+  minutesMax: 30,
+  async run({ rig, quick, numbers: { rounds, runs, servers, starts, kills }, wants }) {
     const binaries = { today: rig.binary, release: buildRelease(release, (text) => rig.say(text)) };
     const found: Found = {};
     if (wants("starts")) Object.assign(found, await measureStarts(rig, binaries, quick ? 5 : starts));
-    if (wants("loads")) Object.assign(found, await measureLoads(rig, binaries, quick ? 1 : rounds));
+    if (wants("loads")) {
+      Object.assign(found, await measureLoads(rig, binaries, { servers, runs, rounds: quick ? 1 : rounds }));
+    }
     if (wants("failover")) {
       const ensembles = versions.map((name) => ({ name, side: "zoon" as const, binary: binaries[name] }));
       const all = await killLeaders(rig, quick ? 3 : kills, ensembles);
@@ -63,21 +67,31 @@ Builds the release from git, once. Then it takes two minutes.`,
   },
 });
 
-/** CPU time of one server for each request. */
-async function measureLoads(rig: Rig, binaries: Binaries, rounds: number): Promise<Found> {
-  const cores = coresApart();
-  const start = (version: Version) =>
-    startServer(rig, "zoon", { binary: binaries[version], cores: cores.server });
-  const servers = { today: await start("today"), release: await start("release") };
-  const targets = { today: targetOf(servers.today), release: targetOf(servers.release) };
-  const all = await alternate(rig, targets, loads, { rounds, seconds: 2, command: cores.generator });
-  for (const version of versions) await stopServer(servers[version]);
-  return Object.fromEntries(
-    Object.entries(all).map(([name, figures]) => {
-      const cpu = (version: Version) => figures[version].map(({ cpuUsPerOp }) => cpuUsPerOp);
-      return [`${name}: CPU µs/request`, { today: cpu("today"), release: cpu("release") }];
-    }),
-  );
+/** CPU time of all servers for each request. */
+async function measureLoads(
+  rig: Rig,
+  binaries: Binaries,
+  { servers, runs, rounds }: { readonly servers: number; readonly runs: number; readonly rounds: number },
+): Promise<Found> {
+  const cores = servers === 1 ? coresApart() : coresShared();
+  const start = async (binary: string) => {
+    if (servers > 1) return await startEnsemble(rig, "zoon", { voters: servers, binary });
+    const server = await startServer(rig, "zoon", { binary, cores: cores.server });
+    return { ...targetOf(server), close: () => stopServer(server) };
+  };
+  const found: Record<string, Record<Version, number[]>> = {};
+  for (let run = 0; run < runs; run++) {
+    const targets = { today: await start(binaries.today), release: await start(binaries.release) };
+    const all = await alternate(rig, targets, loads, { rounds, seconds: 2, command: cores.generator });
+    for (const version of versions) await targets[version].close();
+    for (const [name, figures] of Object.entries(all)) {
+      const values = found[`${name}: CPU µs/request`] ??= { today: [], release: [] };
+      for (const version of versions) {
+        values[version].push(...figures[version].map(({ cpuUsPerOp }) => cpuUsPerOp));
+      }
+    }
+  }
+  return found;
 }
 
 /** CPU time and duration of two short commands, and the time until a server is ready. */

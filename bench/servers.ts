@@ -77,11 +77,13 @@ export interface RunningEnsemble extends Target {
 export async function startEnsemble(
   rig: Rig,
   side: Side,
-  { voters, observers = 0, cfg, version }: {
+  { voters, observers = 0, cfg, version, binary = rig.binary }: {
     readonly voters: number;
     readonly observers?: number;
     readonly cfg?: Record<string, string>;
     readonly version?: ApacheVersion;
+    /** Zoon's executable (default: that of the rig). */
+    readonly binary?: string;
   },
 ): Promise<RunningEnsemble> {
   const size = voters + observers;
@@ -93,7 +95,7 @@ export async function startEnsemble(
     size,
     observers,
     dir: rig.directory(`${side}-ensemble`),
-    binary: rig.binary,
+    binary,
     network,
     // As in Apache's sample zoo.cfg.
     cfg: { tickTime: "2000", initLimit: "10", syncLimit: "5", maxClientCnxns: "0", ...cfg },
