@@ -44,9 +44,9 @@ export class SmallDisk {
     if (existsSync(this.#dir)) cpSync(this.#dir, dir, { recursive: true });
   }
 
-  /** Unmounts it with its files. Nothing may use it any more. */
+  /** Unmounts it with its files. Lazily, since files that this process has just removed may still be open (see node_disk.ts). */
   unmount(): void {
-    spawnSync("umount", [this.#dir], { stdio: "ignore" });
+    spawnSync("umount", ["-l", this.#dir], { stdio: "ignore" });
   }
 
   get #filler(): string {
