@@ -12,7 +12,7 @@ import { numberText, spreadText, tableText } from "./markdown.ts";
 import { coresApart, coresShared } from "./processes.ts";
 import type { Rig } from "./rig.ts";
 import { startEnsemble, startServer, stopServer, targetOf } from "./servers.ts";
-import { spreadOf } from "./statistics.ts";
+import { medianOf, spreadOf } from "./statistics.ts";
 
 /** No later version was faster. */
 const release = "5230de6";
@@ -58,9 +58,10 @@ Builds the release from git, once. Then it takes two minutes.`,
       const times = (version: Version) => all[version].map(({ survivorMs }) => survivorMs);
       found["leader killed to the next write, ms"] = { today: times("today"), release: times("release") };
     }
-    const rows = Object.entries(found).map(([name, values]) => {
-      const { today, release } = { today: spreadOf(values.today), release: spreadOf(values.release) };
-      return [name, spreadText(today), spreadText(release), `${numberText(today.median / release.median)}×`];
+    const rows = Object.entries(found).map(([name, { today, release }]) => {
+      // By pairs of rounds, since the speed of a machine changes less within a pair than within the run.
+      const ratio = medianOf(today.map((value, round) => value / release[round]));
+      return [name, spreadText(spreadOf(today)), spreadText(spreadOf(release)), `${numberText(ratio)}×`];
     });
     const text = `${rig.surroundings()}\n\n${tableText(["median", "today", release, "ratio"], rows)}`;
     return { text, figures: found };
