@@ -385,9 +385,7 @@ export class ZnodeStore {
   /** Writes the names of the children as a jute vector of strings. */
   writeChildren(ref: ZnodeRef, writer: JuteWriter): void {
     writer.int(this.numChildrenOf(ref));
-    const above = ref === this.root
-      ? 1
-      : pathLengthIn(this.#records.viewOf(ref), this.#records.atOf(ref)) + 1;
+    const above = ref === this.root ? 1 : this.pathLengthOf(ref) + 1;
     let child = this.firstChildOf(ref);
     while (child !== noZnode) {
       const view = this.#records.viewOf(child);
