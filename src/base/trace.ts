@@ -42,6 +42,8 @@ export type TraceEvent =
     readonly zxid: number;
     readonly from: "disk" | "leader";
     readonly digest: bigint;
+    /** Number of open sessions, if the files were read. The digest does not cover them. */
+    readonly sessions?: number;
   }
   /** The server is read-only, as there is no leader. Until its next state it serves reads from its tree, at this zxid. */
   | { readonly kind: "readOnly"; readonly zxid: number }

@@ -149,7 +149,8 @@ export class Database {
       },
     });
     this.#isDeclaredNew = isNew;
-    trace?.({ kind: "load", zxid: tree.lastProcessedZxid, from: "disk", digest: tree.digest });
+    const { digest, sessions } = tree;
+    trace?.({ kind: "load", zxid: recovered.lastZxid, from: "disk", digest, sessions: sessions.size });
     this.#setDoubt(recovered.doubt);
     if (config.storage.forceSync && recovered.doubt === null) {
       fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
@@ -337,7 +338,9 @@ export class Database {
       this.#log.reopen();
     }
     this.#user.onReplaced?.();
-    this.committedLog.clear(received?.zxid ?? zxid);
+    const snapshotZxid = received?.zxid ?? zxid;
+    this.committedLog.clear(snapshotZxid);
+    this.#log.durableZxid = snapshotZxid;
     this.logNow(txns);
     for (const entry of txns) this.remember(entry);
     removeDoubt(disk, dirs);

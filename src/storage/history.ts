@@ -61,7 +61,7 @@ export function* changesOf(search: HistorySearch): Generator<ZnodeChange> {
         newest = reader.zxid;
         const timeMs = txnTimeOf(reader.bytes, reader.start);
         if (timeMs < sinceMs) continue;
-        if (!hasBegun || lacksTxns(before, newest)) {
+        if (!hasBegun || lacksTxns(before, reader)) {
           search.onBegin?.(hasBegun ? before : -1, { zxid: newest, timeMs });
         }
         hasBegun = true;

@@ -1,7 +1,7 @@
 import { type Disk, DiskError, type DiskFile } from "../base/disk.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { joinPath, logName, nextLogName, partialName } from "./file_names.ts";
-import { logHeader, logHeaderBytes, paddedLogBytes } from "./txn_log_format.ts";
+import { logHeader, logHeaderBytes, paddedLogBytes, zxidBeforeOffset } from "./txn_log_format.ts";
 
 const oneZero = new Uint8Array(1);
 const zeros = new Uint8Array(256 * 1024);
@@ -40,6 +40,13 @@ export class LogFile {
 
   get isEmpty(): boolean {
     return this.#endBytes === logHeaderBytes;
+  }
+
+  /** Names the txn before this log in the header. The fsync of the first entries makes that durable. @throws {DiskError} */
+  writeZxidBefore(zxid: Zxid): void {
+    const bytes = new Uint8Array(8);
+    new DataView(bytes.buffer).setBigInt64(0, BigInt(zxid));
+    this.#file.writeAt(bytes, zxidBeforeOffset);
   }
 
   /** Writes whole entries to the end. @throws {DiskError} Some of them may have been written: call {@link cutBack}. */

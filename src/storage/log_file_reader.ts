@@ -16,6 +16,7 @@ import {
   logHeaderBytes,
   logMagic,
   markBytes,
+  zxidBeforeOffset,
 } from "./txn_log_format.ts";
 
 /** A disk writes a sector of this size completely or not at all. */
@@ -61,6 +62,8 @@ export class LogFileReader {
   zxid: Zxid = -1;
   /** Path of the file; "" before the first. */
   path = "";
+  /** The txn before this file, as its header names it; 0 if it names none. */
+  zxidBefore: Zxid = 0;
   /** Where the entry, with its checksum and end byte, begins and ends in the file. */
   offset = 0;
   endOffset = 0;
@@ -99,6 +102,7 @@ export class LogFileReader {
     window.open(file);
     const hasHeader = window.has(logHeaderBytes);
     if (!hasHeader && window.available === 0 && isLast) return this.close();
+    this.zxidBefore = hasHeader ? Number(window.view.getBigInt64(zxidBeforeOffset)) : 0;
     const damage = hasHeader ? this.#wrongMagic() : this.#cutHeader(isLast);
     if (damage !== null) {
       if (!hasHeader || this.#options.onDamage === undefined) this.close();

@@ -112,7 +112,7 @@ export class LogReader {
       this.#logRepeat(zxid);
       return false;
     }
-    if (lacksTxns(this.#follows, zxid)) {
+    if (lacksTxns(this.#follows, this.#reader)) {
       const where = { file: this.path, offset: this.offset };
       const gap = new MissingTxnsError({ before: this.#follows, after: zxid }, where, logRemedy);
       if (this.#options.onDamage === undefined) {
@@ -145,14 +145,15 @@ export class LogReader {
 
 /**
  * The counters of an epoch are 1, 2, 3 and so on, so a gap shows that txns are missing. There is also a gap where the server
- * got a snapshot from its leader. But then replay begins after it.
+ * got a snapshot from its leader. But then replay begins after it. Where an epoch ended, only the header of the next log tells.
  *
- * @param before The txn before `zxid` in the log; -1 if there is none.
+ * @param before The txn that was read before the reader's present one; -1 if there is none.
  * @returns True if txns are missing between the two.
  */
-export function lacksTxns(before: Zxid, zxid: Zxid): boolean {
+export function lacksTxns(before: Zxid, { zxid, zxidBefore }: LogFileReader): boolean {
   if (before < 0 || zxid <= before + 1) return false;
-  return epochOf(zxid) === epochOf(before) || counterOf(zxid) > 1;
+  if (epochOf(zxid) === epochOf(before) || counterOf(zxid) > 1) return true;
+  return before < zxidBefore && zxidBefore < zxid;
 }
 
 /**

@@ -1,7 +1,7 @@
 import type { Clock } from "../base/clock.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
-import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
+import { counterOf, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import { LogEntryBuffer } from "./log_entry_buffer.ts";
 import { type LogFile, makeLogFile, type NewLogOptions, NextLogFile } from "./log_file.ts";
 import type { RollPolicy } from "./roll_policy.ts";
@@ -42,6 +42,8 @@ export interface LogWriterOptions {
   readonly fileBytesLimit: number;
   /** A longer fsync causes a warning, in ms (`fsync.warningthresholdms`). */
   readonly fsyncWarningMs: number;
+  /** @returns The newest durable txn of the server. A log that begins an epoch names it in its header. */
+  durableZxid?(): Zxid;
 }
 
 /** Totals since the start. */
@@ -179,6 +181,7 @@ export class LogWriter {
     try {
       const file = this.#file ?? this.#beginFile(buffer.firstZxid);
       if (file === null) return false;
+      if (file.isEmpty && counterOf(buffer.firstZxid) === 1) this.#nameTxnBefore(file);
       file.append(buffer.bytes);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -191,6 +194,13 @@ export class LogWriter {
     buffer.clear();
     this.#rollIfDue();
     return true;
+  }
+
+  /** See txn_log_format.ts. @throws {DiskError} */
+  #nameTxnBefore(file: LogFile): void {
+    const zxid = this.#options.durableZxid?.() ?? -1;
+    // Counter 0 marks the beginning of an epoch, and is no txn.
+    if (zxid > 0 && counterOf(zxid) > 0) file.writeZxidBefore(zxid);
   }
 
   /** Cuts off what a failed write left. @returns False after a fatal error. */

@@ -187,6 +187,7 @@ export class ServerLog implements LogEffects {
       forceSync: storage.forceSync,
       fileBytesLimit: storage.logFileBytesMax ?? 0,
       fsyncWarningMs: storage.syncWarningMs,
+      durableZxid: () => this.durableZxid,
     });
   }
 }

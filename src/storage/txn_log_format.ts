@@ -1,9 +1,9 @@
 /*
  * A txn log file (Apache: FileTxnLog, Util, FilePadding), all integers big-endian:
  *
- *   0    magic    4   "ZKLG"; readers check nothing else of the header
+ *   0    magic    4   "ZKLG"; Apache checks nothing else of the header
  *   4    version  4   2
- *   8    dbid     8   0
+ *   8    dbid     8   0, or the zxid of the txn before this log (see below)
  *   16   entries, back to back:
  *        0    crc    8        Adler32 of the entry's bytes, unsigned, in a long
  *        8    len    4        of the entry
@@ -12,6 +12,9 @@
  *
  * The crc covers neither len nor end. After the last entry a file has only zeros: it is extended before it is full, as an fsync is
  * faster if the length stays the same.
+ *
+ * Any txn may be the last one of its epoch, so the zxids do not show if the end of an epoch is lost. If a log begins with the first txn of
+ * an epoch, Zoon therefore writes the zxid of the txn before it into dbid. Apache writes 0 there, and does not use it.
  *
  * Zoon writes all txns that arrived during an fsync at once. Each of them but the first ends in a mark of 12 bytes, which Apache
  * ignores. It says where the write began, and so tells damage from a power cut, if there are whole entries behind a bad one:
@@ -30,6 +33,9 @@ import { int32At } from "../jute/int_at.ts";
 
 /** Bytes of the file header. */
 export const logHeaderBytes = 16;
+
+/** Where the header names the txn before the log. */
+export const zxidBeforeOffset = 8;
 
 /** Bytes that an entry needs in addition to its content. */
 export const logEntryOverhead = 13;
@@ -69,7 +75,7 @@ export function writeStartOf(bytes: Uint8Array, end: number, offset: number): nu
 /** "ZKLG". */
 export const logMagic = 0x5a4b4c47;
 
-/** The header of every log file. */
+/** The header of a new log file. */
 export const logHeader: Readonly<Uint8Array> = Uint8Array.of(
   ...[0x5a, 0x4b, 0x4c, 0x47],
   ...[0, 0, 0, 2],

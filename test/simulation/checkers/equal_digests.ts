@@ -2,7 +2,10 @@ import type { TraceEvent } from "../../../src/base/trace.ts";
 import { type Checker, type Fail, zxidText } from "./checker.ts";
 import type { ReferenceTree } from "./reference_tree.ts";
 
-/** At each zxid the tree of every server has the digest of a plain tree that got the agreed history and nothing else. */
+/**
+ * At each zxid the tree of every server has the digest of a plain tree that got the agreed history and nothing else. A tree that is
+ * loaded from disk also has as many sessions.
+ */
 export class EqualDigests implements Checker {
   readonly property = "EqualDigests";
   readonly #reference: ReferenceTree;
@@ -25,11 +28,18 @@ export class EqualDigests implements Checker {
     if (event.kind === "load") {
       if (event.from === "leader") this.#completing.add(server);
       else this.#completing.delete(server);
+      this.#compareSessions(server, event.zxid, event.sessions);
     }
     const digest = this.#reference.digestAt(event.zxid);
     if (this.#completing.has(server) || digest === undefined || digest === event.digest) return;
     this.#fail(
       `the tree of server ${server} has digest ${event.digest} at ${zxidText(event.zxid)}, not ${digest}`,
     );
+  }
+
+  #compareSessions(server: number, zxid: number, sessions: number | undefined): void {
+    const expected = this.#reference.sessionsAt(zxid);
+    if (sessions === undefined || expected === undefined || sessions === expected) return;
+    this.#fail(`server ${server} loads ${sessions} sessions at ${zxidText(zxid)}, not ${expected}`);
   }
 }

@@ -343,6 +343,14 @@ describe("EqualDigests", () => {
     written.lead(1, 1).propose(1, z(1, 1)).commit(1, z(1, 1)).apply(2, z(1, 1), undefined, 1n);
     expect(written.failures[0]).toContain("the tree of server 2 has digest 1 at 0x100000001");
   });
+
+  test("finds a server that loads other sessions than the agreed history has", () => {
+    const written = new Written();
+    written.judge((history, fail) => new EqualDigests(new ReferenceTree(history), fail));
+    written.lead(1, 1).propose(1, z(1, 1)).commit(1, z(1, 1));
+    written.trace(2, { kind: "load", zxid: z(1, 1), from: "disk", digest: 1n, sessions: 5 });
+    expect(written.failures[0]).toContain("server 2 loads 5 sessions at 0x100000001");
+  });
 });
 
 describe("EqualTrees", () => {

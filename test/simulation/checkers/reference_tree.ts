@@ -6,6 +6,7 @@ import type { AgreedHistory } from "./agreed_history.ts";
 export class ReferenceTree {
   readonly tree: DataTree = makeTree();
   readonly #digests = new Map<number, bigint>();
+  readonly #sessionCounts = new Map<number, number>();
 
   constructor(history: AgreedHistory) {
     const { tree } = this;
@@ -13,16 +14,23 @@ export class ReferenceTree {
     history.onCommitted(({ zxid, entry }) => {
       tree.apply(entry, 0, entry.length, null, null);
       this.#digests.set(zxid, tree.digest);
+      this.#sessionCounts.set(zxid, tree.sessions.size);
     });
   }
 
-  /** Keeps the tree, and no digest of an earlier one. */
+  /** Keeps the tree, and nothing of an earlier one. */
   forgetPast(): void {
     this.#digests.clear();
+    this.#sessionCounts.clear();
   }
 
   /** @returns The digest after that zxid; undefined if it is not committed. */
   digestAt(zxid: number): bigint | undefined {
     return this.#digests.get(zxid);
+  }
+
+  /** @returns The number of open sessions after that zxid; undefined if it is not committed. */
+  sessionsAt(zxid: number): number | undefined {
+    return this.#sessionCounts.get(zxid);
   }
 }

@@ -383,6 +383,13 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     }
   });
 
+  test("does not miss own txns that the tree replaced, if the txns after it begin an epoch", () => {
+    const later = zxids(["3.1-3.2"]);
+    const { disk, open } = ownDisk(7)();
+    replace(open, common.slice(0, 2), later);
+    expect(recovered(disk)).toBe(statesOf([...common.slice(0, 2), ...later]).at(-1)!);
+  });
+
   test("keeps the txns that follow the tree in the log, and in memory for learners", () => {
     const later = zxids(["3.1-3.4"]);
     const states = statesOf([...common, ...later]);

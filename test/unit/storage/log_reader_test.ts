@@ -338,6 +338,23 @@ describe("zxids", () => {
     expect(readZxids(hole, next + 1)).toEqual([next + 1]);
   });
 
+  test("that are missing at the end of an epoch are refused if the next log names the txn before it", () => {
+    const next = makeZxid(3, 1);
+    const written = diskWith({});
+    const log = openLog(written, new RecordedEffects(), { durableZxid: () => 3 });
+    append(log, next);
+    log.close();
+    const named = { "log.300000001": written.bytesOf(`${dirs.logs}/log.300000001`) };
+    expect(readZxids(diskWith({ "log.1": logFile([1, 2, 3]), ...named }))).toEqual([1, 2, 3, next]);
+    for (const rest of [logFile([1, 2]), logFile([1, 2], 500), logFile([1, 2, 3]).slice(0, -9)]) {
+      const disk = diskWith({ "log.1": rest, ...named });
+      expect(refusal(disk).message).toContain(
+        "Txn 0x300000001 follows 0x2: the txns between them are missing",
+      );
+      expect(readZxids(disk, next)).toEqual([next]);
+    }
+  });
+
   test("that come again in a later file are skipped, and reported once for a file", () => {
     const logger = new RecordedLogger();
     const disk = diskWith({ "log.1": logFile([1, 2, 3, 4]), "log.3": logFile([3, 4, 5]) });
