@@ -384,7 +384,10 @@ export class Election {
     const choice = backing.choose(this.#membership);
     if (choice.kind === "nobody") return this.#evaluate(nowMs);
     // Apache's servers repeat their last vote over a new connection, and it may be old. The present one follows at once.
-    if (!choice.isProven && nowMs < this.#toldMs + finalizeMs) {
+    // A server that has cast this vote already does not wait again: its leader would not wait for it.
+    const isCast = choice.kind === "vote" && !this.#abstains &&
+      sameVote({ ...choice.vote, state: "LOOKING", version: 0 }, this.#heardProposal());
+    if (!choice.isProven && !isCast && nowMs < this.#toldMs + finalizeMs) {
       this.#chooseAtMs = this.#toldMs + finalizeMs;
       return;
     }

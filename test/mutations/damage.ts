@@ -74,6 +74,27 @@ export const damage: readonly Mutation[] = [
     noticedBy: [doubtTest],
   },
   {
+    bug: "a server does not notice that the end of an epoch is lost, if no znode changed there",
+    file: "src/storage/log_reader.ts",
+    from: "  return before < zxidBefore && zxidBefore < zxid;\n",
+    to: "  return zxidBefore < 0;\n",
+    noticedBy: ["test/unit/storage/log_reader_test.ts", "lost-end-of-an-epoch"],
+  },
+  {
+    bug: "a server misses its own txns that a leader's snapshot replaced",
+    file: database,
+    from: "    this.#log.durableZxid = snapshotZxid;\n",
+    to: "",
+    noticedBy: [databaseTest],
+  },
+  {
+    bug: "a server without data follows its leader only when that has given up",
+    file: "src/consensus/election.ts",
+    from: "!choice.isProven && !isCast &&",
+    to: "!choice.isProven &&",
+    noticedBy: ["test/unit/consensus/election_test.ts", "most-disks-empty"],
+  },
+  {
     bug: "a server that cut off txns for its leader misses them later",
     file: "src/storage/member_epochs.ts",
     from: "    writeCurrentEpoch(this.#disk, this.#directory, this.current, zxid);\n",

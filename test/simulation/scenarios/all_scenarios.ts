@@ -9,7 +9,9 @@ import { killedBeforeItsFsync } from "./killed_before_its_fsync.ts";
 import { leaderByAnotherName } from "./leader_by_another_name.ts";
 import { listsThatDiffer } from "./lists_that_differ.ts";
 import { lonelyLeader } from "./lonely_leader.ts";
+import { lostEndOfAnEpoch } from "./lost_end_of_an_epoch.ts";
 import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
+import { mostDisksEmpty } from "./most_disks_empty.ts";
 import { zookeeper1277 } from "./zookeeper_1277.ts";
 import { zookeeper2355 } from "./zookeeper_2355.ts";
 import { zookeeper261 } from "./zookeeper_261.ts";
@@ -93,6 +95,8 @@ export const scenarios: readonly Scenario[] = [
   listsThatDiffer,
   mirrorOfDeadServers,
   lonelyLeader,
+  lostEndOfAnEpoch,
+  mostDisksEmpty,
   powerFailsDuringChanges,
   newerThanItsLeader,
   observerWithoutEpoch,
