@@ -1,5 +1,5 @@
 import type { TraceEvent } from "../../src/base/trace.ts";
-import { votersOf } from "../../src/quorum/membership.ts";
+import { votersOf, weightOf } from "../../src/quorum/membership.ts";
 import { int32At } from "../../src/jute/int_at.ts";
 import { zxidOfName } from "../../src/storage/file_names.ts";
 import {
@@ -72,8 +72,10 @@ export class DiskDamage {
 
   #isWholeWithout(victims: readonly SimServer[]): boolean {
     const { history, membership } = this.#ensemble;
+    // A voter without weight never leads, so its copy helps nobody.
     return votersOf(membership).some(({ id }) =>
-      victims.every((victim) => victim.id !== id) && !this.#doubtful.has(id) &&
+      weightOf(membership, id) > 0 && victims.every((victim) => victim.id !== id) &&
+      !this.#doubtful.has(id) &&
       (this.#durable.get(id) ?? 0) >= history.lastZxid
     );
   }
