@@ -60,16 +60,25 @@ function snapshotAt(
   return (log && whole.findLast((snapshot) => snapshot.zxid <= log.zxid) || whole[0]).zxid;
 }
 
+/** What a running server leaves out of a {@link purge}. */
+export interface PurgeLimits {
+  /** A snapshot is being written, so unfinished files stay. */
+  readonly isWriting?: boolean;
+  /** Stop when this number of files is removed. Default: no limit. */
+  readonly filesMax?: number;
+}
+
 /**
- * Removes the files that {@link findPurgeable} finds, and unfinished files that a crash left. The server may be running, but
- * may not be writing a snapshot.
+ * Removes the files that {@link findPurgeable} finds, and unfinished files that a crash left. The server may be running.
  *
  * @returns Paths that were removed.
  * @throws {DiskError} If a directory cannot be listed or a file not removed.
  */
-export function purge(disk: Disk, dirs: DataDirs, rules: PurgeRules): string[] {
-  const removed = removePartials(disk, dirs, false);
+export function purge(disk: Disk, dirs: DataDirs, rules: PurgeRules, limits: PurgeLimits = {}): string[] {
+  const { isWriting = false, filesMax = Infinity } = limits;
+  const removed = isWriting ? [] : removePartials(disk, dirs, false);
   for (const path of findPurgeable(disk, dirs, rules)) {
+    if (removed.length >= filesMax) break;
     removeOldFile(disk, path);
     removed.push(path);
   }

@@ -1,5 +1,5 @@
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
-import type { Clock } from "../base/clock.ts";
+import type { Clock, Timer } from "../base/clock.ts";
 import { untrustedZxid } from "../consensus/vote.ts";
 import type { PurgeConfig } from "../config/server_config.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
@@ -33,6 +33,13 @@ export interface LastSnapshot {
   readonly timeMs: number;
 }
 
+/**
+ * A purge pauses after this number of files. Each takes a file descriptor until a thread has freed its blocks, and a directory that
+ * was never purged may have more files than the process has descriptors.
+ */
+const purgeFilesMax = 100;
+const purgePauseMs = 10_000;
+
 /** Takes snapshots, one at a time, while the server serves, and removes old files. */
 export class SnapshotKeeper {
   readonly #parts: SnapshotKeeperParts;
@@ -43,6 +50,8 @@ export class SnapshotKeeper {
   /** To be called when the present snapshot is written. */
   #onWritten: ((path: string | null) => void) | undefined = undefined;
   #last: LastSnapshot | undefined = undefined;
+  /** Continues a purge after its pause. */
+  #purgeTimer: Timer | null = null;
 
   constructor(parts: SnapshotKeeperParts) {
     this.#parts = parts;
@@ -145,8 +154,9 @@ export class SnapshotKeeper {
     if (txnsReplayed >= snapCount / 2) this.take();
   }
 
-  /** Stops snapshots that are being written or sent. */
+  /** Stops snapshots that are being written or sent, and a purge. */
   stop(): void {
+    this.#purgeTimer?.cancel();
     this.#export?.stop();
     this.#writer?.abort();
     this.#writer = null;
@@ -179,10 +189,14 @@ export class SnapshotKeeper {
 
   /** Removes files that no kept snapshot needs. */
   purge(config: PurgeConfig): void {
-    const { disk, dirs, logger } = this.#parts;
-    if (this.#writer !== null) return;
+    const { disk, dirs, logger, clock } = this.#parts;
+    this.#purgeTimer?.cancel();
     try {
-      const removed = purge(disk, dirs, this.#rules(config));
+      const limits = { isWriting: this.#writer !== null, filesMax: purgeFilesMax };
+      const removed = purge(disk, dirs, this.#rules(config), limits);
+      if (removed.length >= purgeFilesMax) {
+        this.#purgeTimer = clock.setTimer(purgePauseMs, () => this.purge(config));
+      }
       if (removed.length > 0) {
         logger.info("Old snapshots and txn logs removed", {
           files: removed.length,

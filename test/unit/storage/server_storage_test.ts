@@ -115,6 +115,27 @@ describe("a server that starts", () => {
     await server.stop();
   });
 
+  test("removes old files in portions, also while it writes a snapshot", async () => {
+    const disk = await usedDisk(300);
+    const snapshot = disk.bytesOf("/data/version-2/snapshot.0");
+    for (let zxid = 1; zxid < 253; zxid++) {
+      disk.put(`/data/version-2/snapshot.${zxid.toString(16)}`, snapshot);
+    }
+    const snapshots = () => namesIn(disk).filter((name) => name.startsWith("snapshot.")).length;
+    const clock = new ManualClock();
+    // It begins a snapshot, which does not end before the disk is settled.
+    const server = await start(disk, ["snapCount=20"], "10 a", { clock });
+    const startMs = clock.nowMs;
+    const left = [3_599_000, 3_605_000, 3_615_000, 3_625_000].map((ms) => {
+      while (clock.fireNext(startMs + ms));
+      return snapshots();
+    });
+    expect([disk.laterCount, left]).toEqual([1, [253, 153, 53, 3]]);
+    disk.settle();
+    expect(namesIn(disk)).toContain("snapshot.12c");
+    await server.stop();
+  });
+
   test("with an empty database names data that lies nearby", async () => {
     const nearby: Record<string, string[]> = {
       "/version-2/log.5": ["/version-2"],
