@@ -149,9 +149,10 @@ export class LearnerRole implements Role {
     return this.#forward(connection, op, request, body);
   }
 
-  /** @returns 0, or an error if the leader cannot read so much. */
+  /** @returns 0, or an error if the client has another connection, or the leader cannot read so much. */
   #forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     const session = connection.session!;
+    if (this.sessions.isAsked(session.id)) return ErrorCode.sessionMoved;
     // The leader disconnects a server that sends more than it can read.
     if (body.remaining + requestHeadBytes > this.#parts.link.peerFieldBytesMax) {
       return ErrorCode.marshallingError;

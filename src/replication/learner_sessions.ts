@@ -42,6 +42,15 @@ export class LearnerSessions {
     this.#link.send(PacketType.revalidate, -1, out.view());
   }
 
+  /**
+   * True while the leader has yet to answer whether a client may continue this session. No write of the session may be forwarded then.
+   * The question may arrive late, when the client has gone on at another server. The leader would take the writes behind the question,
+   * and they would take effect after later ones.
+   */
+  isAsked(id: SessionId): boolean {
+    return this.#revalidating.size > 0 && this.#revalidating.has(id);
+  }
+
   /** REVALIDATE: the leader's answer. */
   onRevalidated(id: SessionId, isValid: boolean): void {
     const waiting = this.#revalidating.get(id);
@@ -50,6 +59,8 @@ export class LearnerSessions {
     if (waiting!.length === 0) this.#revalidating.delete(id);
     const { clients } = this.#host;
     const { claimant, timeoutMs } = first;
+    // Also if the client has left since: it had given up its earlier connection, whose writes may still arrive.
+    if (isValid) clients.detach(id, claimant);
     if (claimant.isClosed) return;
     if (isValid) clients.reattach(claimant, id, timeoutMs);
     else clients.refuseSession(claimant, id, "the leader says that it is expired, unknown or closing");

@@ -111,11 +111,22 @@ export class ClientSessions {
     this.#attach(claimant, this.global.add(id, timeoutMs, this.#parts.turn.nowMs));
   }
 
-  #attach(claimant: SessionClaimant, session: Session): void {
+  /** Closes the connection that had the session before this claimant. */
+  detach(id: SessionId, claimant: SessionClaimant): void {
+    const session = this.global.get(id);
+    if (session !== undefined) this.#detach(session, claimant);
+  }
+
+  #detach(session: Session, { sessionOwner }: SessionClaimant): void {
     const { owner } = session;
-    const { sessionOwner } = claimant;
-    if (owner !== sessionOwner && isSessionOwner(owner)) owner.onSessionTaken(session);
-    session.owner = sessionOwner;
+    if (owner === sessionOwner || !isSessionOwner(owner)) return;
+    owner.onSessionTaken(session);
+    session.owner = disconnected;
+  }
+
+  #attach(claimant: SessionClaimant, session: Session): void {
+    this.#detach(session, claimant);
+    session.owner = claimant.sessionOwner;
     claimant.onSessionReady(session);
   }
 

@@ -42,7 +42,7 @@ export class WorkerRequests {
     const { code, sessionId, session, body } = request;
     if (code === OpCode.createSession) {
       this.#hub.clients.global.add(sessionId, body.int(), this.#hub.turn.nowMs).owner = worker;
-    } else if (session?.owner !== worker) {
+    } else if (session?.owner !== worker || role.sessions.isAsked(sessionId)) {
       return worker.tellTaken(sessionId);
     }
     role.relay(packet);

@@ -5,6 +5,20 @@ const watches = "src/watch/watch_manager.ts";
 /** Sessions, their ephemerals and their watches. */
 export const sessions: readonly Mutation[] = [
   {
+    bug: "a follower forwards writes of a session's old connection while a new one asks for the session",
+    file: "src/replication/learner_role.ts",
+    from: "    if (this.sessions.isAsked(session.id)) return ErrorCode.sessionMoved;\n",
+    to: "",
+    noticedBy: ["test/unit/replication/learner_sessions_test.ts"],
+  },
+  {
+    bug: "a session's old connection stays open if the new one has left before the leader's answer",
+    file: "src/replication/learner_sessions.ts",
+    from: "    if (isValid) clients.detach(id, claimant);\n",
+    to: "",
+    noticedBy: ["test/unit/replication/learner_sessions_test.ts"],
+  },
+  {
     bug: "sessions expire before their timeout",
     file: "src/session/session_tracker.ts",
     from: "(Math.floor((heardMs + timeoutMs) / this.#tickMs) + 1) * this.#tickMs",

@@ -113,6 +113,20 @@ describe("a session at a follower", () => {
     expect(bench.follower.sessions.size).toBe(0);
   });
 
+  test("writes nothing on its old connection once a new one has asked for it, even if that one has left", () => {
+    for (const isAnswered of [false, true]) {
+      const bench = new LearnerBench();
+      const { client: old, id } = connect(bench);
+      const next = bench.follower.open();
+      next.connect({ sessionId: id, password: sessionPassword(id) });
+      next.events.onClose(null);
+      if (isAnswered) bench.settle();
+      old.request(1, OpCode.create, createBody("/late"));
+      bench.settle();
+      expect([old.ended, bench.leader.tree.store.findPath("/late")]).toEqual([true, noZnode]);
+    }
+  });
+
   test("continued by two connections at once belongs to the later one", () => {
     const bench = new LearnerBench();
     const { id } = connect(bench);
