@@ -31,6 +31,8 @@ interface Damaged {
  * Damages the disks of servers, on one, two or all but one. It knows which copies are whole, and never damages the last one that has all
  * committed txns: then nothing may be lost, and all checkers hold as ever.
  *
+ * One voter keeps the files that name the newest epoch. Without them no server could know of that epoch, and its zxids would be used again.
+ *
  * The last write to the last log stays whole. Damage there looks like a write that a power cut interrupted, and no server can tell.
  */
 export class DiskDamage {
@@ -40,6 +42,9 @@ export class DiskDamage {
   readonly #durable = new Map<number, number>();
   /** Servers that have not served since they were damaged, and the newest txn that each had before. */
   readonly #doubtful = new Map<number, number>();
+  /** The current epoch in each server's files, and the newest epoch that was established. */
+  readonly #epochs = new Map<number, number>();
+  #newestEpoch = 0;
   readonly #unseen = new Map<number, Damaged>();
 
   constructor(ensemble: SimEnsemble, chance: Chance) {
@@ -55,7 +60,10 @@ export class DiskDamage {
     // A second damage could remove what shows the first one.
     const victims = this.#chance.shuffled(servers).slice(0, count).filter(({ id }) => !this.#unseen.has(id));
     if (victims.length === 0 || !this.#isWholeWithout(victims)) return null;
-    return victims.map((server) => `disk of server ${server.id} ${this.#damage(server)}`).join(", ");
+    return victims.map((server) => {
+      const what = this.#damage(server, this.#isEpochKnownWithout(server) ? kinds : fileKinds);
+      return `disk of server ${server.id} ${what}`;
+    }).join(", ");
   }
 
   /** @returns True if a damaged server had txns after `zxid`. It cannot know that none of them was committed. */
@@ -80,7 +88,13 @@ export class DiskDamage {
     );
   }
 
-  #damage(server: SimServer, possible: readonly (typeof kinds)[number][] = kinds): string {
+  #isEpochKnownWithout(victim: SimServer): boolean {
+    return votersOf(this.#ensemble.membership).some(({ id }) =>
+      id !== victim.id && (this.#epochs.get(id) ?? 0) >= this.#newestEpoch
+    );
+  }
+
+  #damage(server: SimServer, possible: readonly (typeof kinds)[number][]): string {
     const { disk, id } = server;
     server.cutPower("everything");
     const files = [...disk.files().keys()].filter((path) => path.startsWith(`${dataDirectory}/`)).sort();
@@ -95,6 +109,7 @@ export class DiskDamage {
       if (kind === "loses all files") disk.wipe();
       else what = this.#damageFile(server, kind, this.#chance.pick(files), lastLog);
     });
+    if (kind === "loses all files") this.#epochs.delete(id);
     const durable = this.#durable.get(id) ?? 0;
     this.#doubtful.set(id, Math.max(durable, this.#doubtful.get(id) ?? 0));
     this.#unseen.set(id, { what, durable });
@@ -129,8 +144,12 @@ export class DiskDamage {
       case "truncate":
         this.#durable.set(server, Math.min(event.zxid, this.#durable.get(server) ?? 0));
         return;
+      case "currentEpoch":
+        this.#epochs.set(server, event.epoch);
+        return;
       case "established":
       case "upToDate":
+        this.#newestEpoch = Math.max(this.#newestEpoch, event.epoch);
         this.#doubtful.delete(server);
         return;
       case "load":
