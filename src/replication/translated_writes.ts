@@ -22,7 +22,7 @@ export interface TranslatedWritesHost {
   readonly tree: DataTree;
   readonly turn: Pick<EventLoopTurn, "wallMs">;
   makePreparation(): Preparation;
-  /** @returns 0, or an error if the leader cannot read so much. */
+  /** @returns 0, or an error if the write cannot be forwarded. */
   forward(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number;
   sync(claimant: SyncClaimant, request: ClientRequest): void;
 }
@@ -164,7 +164,11 @@ export class TranslatedWrites {
     for (let next = line[0]; next !== undefined; next = line[0]) {
       if (next.isTranslated) return this.#sync(connection, next);
       const refusal = this.#host.forward(connection, next.op, next.request, new JuteReader(next.body));
-      if (refusal !== ErrorCode.ok) return this.#answer(connection, zxid, refusal);
+      if (refusal !== ErrorCode.ok) {
+        // If the leader has an earlier write, the reply to that one would have to come first.
+        const isInTurn = connection.requests.oldestWrite === next.request;
+        return isInTurn ? this.#answer(connection, zxid, refusal) : connection.close();
+      }
       line.shift();
     }
     this.#lines.delete(connection);

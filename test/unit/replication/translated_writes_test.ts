@@ -18,8 +18,8 @@ type Request = [code: number, write: (body: JuteWriter) => void];
 class OldLeaderBench extends LearnerBench {
   readonly client: BenchClient;
 
-  constructor() {
-    super();
+  constructor(settings: readonly string[] = []) {
+    super(settings);
     this.answersSyncs = true;
     this.client = this.follower.session();
     this.settle();
@@ -63,6 +63,16 @@ describe("a write of Keeper at a follower of an older leader", () => {
         expect(old.takeCodes().filter((one) => one > OpCode.multi), where).toEqual([]);
       }
     }
+  });
+
+  test("ends the connection if a write that waited is too large for the leader, and cannot be answered in its turn", () => {
+    const old = new OldLeaderBench(["jute.maxbuffer=4000000"]);
+    old.takeCodes();
+    old.client.request(1, OpCode.tryRemove, pathAndVersion("/none"));
+    old.client.request(2, OpCode.create, createBody("/a"));
+    old.client.request(3, OpCode.setData, setDataBody("/a", "x".repeat(3_000_000)));
+    old.settle();
+    expect([old.takeCodes(), old.client.ended || old.client.destroyed]).toEqual([[OpCode.create], true]);
   });
 
   test("is translated anew if another client changes its znodes meanwhile", () => {
