@@ -130,3 +130,21 @@ describe("OnlyDamageIsDoubted", () => {
     expect(failures(() => {}, true)).toEqual([]);
   });
 });
+
+test("EpochHasHistory lets a later leader cut off what an epoch began with, unless that epoch was established", () => {
+  const failuresIf = (isEstablished: boolean) => {
+    const failures: string[] = [];
+    const checker = new EpochHasHistory((message) => failures.push(message));
+    for (const [server, zxid, epoch] of [[1, 5, 2], [2, 4, 3]]) {
+      checker.onTrace(server, { kind: "durable", zxid });
+      checker.onTrace(server, { kind: "state", state: "LEADING" });
+      checker.onTrace(server, { kind: "currentEpoch", epoch });
+      if (isEstablished) checker.onTrace(server, { kind: "established", epoch });
+    }
+    checker.onEnded(1, "power cut");
+    checker.onTrace(1, { kind: "durable", zxid: 4 });
+    checker.onTrace(1, { kind: "currentEpoch", epoch: 2 });
+    return failures;
+  };
+  expect([failuresIf(false).length, failuresIf(true).length]).toEqual([0, 1]);
+});

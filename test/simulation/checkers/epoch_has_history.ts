@@ -7,6 +7,8 @@ import { type Checker, type EndOfProcess, type Fail, zxidText } from "./checker.
  * A server that claims an epoch has everything on its disk that the epoch began with. Elections compare epochs
  * first: with the epoch and without the history it would win, and the others would cut off committed writes
  * (ZOOKEEPER-4643).
+ *
+ * What an epoch began with is committed only when the epoch is established. Otherwise a later leader may order it to be cut off.
  */
 export class EpochHasHistory implements Checker {
   readonly property = "EpochHasHistory";
@@ -17,6 +19,7 @@ export class EpochHasHistory implements Checker {
   readonly #durable = new Map<number, number>();
   /** The newest zxid that the leader of an epoch had when it began it. */
   readonly #beginnings = new Map<number, number>();
+  readonly #established = new Set<number>();
 
   constructor(fail: Fail) {
     this.#fail = fail;
@@ -50,6 +53,9 @@ export class EpochHasHistory implements Checker {
       case "refuse":
         this.#cut(server, event.kind === "refuse" ? event.zxid - 1 : event.zxid);
         return;
+      case "established":
+        this.#established.add(event.epoch);
+        return;
       case "currentEpoch":
         return this.#onCurrentEpoch(server, event.epoch);
     }
@@ -64,6 +70,9 @@ export class EpochHasHistory implements Checker {
   #onCurrentEpoch(server: number, epoch: number): void {
     const state = this.#states.get(server);
     if (state === "LEADING") {
+      for (const earlier of this.#beginnings.keys()) {
+        if (earlier < epoch && !this.#established.has(earlier)) this.#beginnings.delete(earlier);
+      }
       const newest = this.#logged.get(server) ?? 0;
       // Counter 0 marks the beginning of an epoch. No server has to have it.
       if (counterOf(newest) !== 0) this.#beginnings.set(epoch, newest);
