@@ -319,7 +319,7 @@ export class Election {
     if (lacksData(notification) && (notification.zxid !== 0 || this.#sender?.isNew !== true)) {
       return this.#onVoteWithoutData(from, notification, nowMs);
     }
-    const vote: HeardVote = { ...voteOf(notification), state: "LOOKING", version: 0 };
+    const vote = asLooking(voteOf(notification));
     const isLater = isLaterRound(vote.electionEpoch, this.#round);
     if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLooking(from, nowMs);
     // A voter that proposes nobody may still be in a later round, which this server then has to join.
@@ -386,7 +386,7 @@ export class Election {
     // Apache's servers repeat their last vote over a new connection, and it may be old. The present one follows at once.
     // A server that has cast this vote already does not wait again: its leader would not wait for it.
     const isCast = choice.kind === "vote" && !this.#abstains &&
-      sameVote({ ...choice.vote, state: "LOOKING", version: 0 }, this.#heardProposal());
+      sameVote(asLooking(choice.vote), this.#heardProposal());
     if (!choice.isProven && !isCast && nowMs < this.#toldMs + finalizeMs) {
       this.#chooseAtMs = this.#toldMs + finalizeMs;
       return;
@@ -407,7 +407,7 @@ export class Election {
       if (lacksData(notification)) this.#untrusted.add(voter);
       else if (notification.electionEpoch === this.#round) {
         this.#untrusted.delete(voter);
-        this.#received.set(voter, { ...voteOf(notification), state: "LOOKING", version: 0 });
+        this.#received.set(voter, asLooking(voteOf(notification)));
       }
     }
     this.#evaluate(nowMs);
@@ -493,7 +493,7 @@ export class Election {
     const vote: Vote = { leader, zxid, electionEpoch, peerEpoch };
     const { self } = this.#membership;
     const state = leader === self ? "LEADING" : this.#observes ? "OBSERVING" : "FOLLOWING";
-    const decision: HeardVote = { ...vote, state: "LOOKING", version: 0 };
+    const decision = asLooking(vote);
     // Voters that agree decide by themselves. The others are told, or they would have to ask again.
     for (const sid of this.#untrusted) this.#looking.add(sid);
     for (const [sid, heard] of this.#received) {
@@ -603,7 +603,7 @@ export class Election {
   }
 
   #heardProposal(): HeardVote {
-    return { ...this.#proposal, state: "LOOKING", version: 0 };
+    return asLooking(this.#proposal);
   }
 
   /** The voters except this server. */
@@ -614,6 +614,11 @@ export class Election {
 
 function voteOf({ leader, zxid, electionEpoch, peerEpoch }: Notification): Vote {
   return { leader, zxid, electionEpoch, peerEpoch };
+}
+
+/** @returns The vote as one of a server that looks in the same round. */
+function asLooking(vote: Vote): HeardVote {
+  return { ...vote, state: "LOOKING", version: 0 };
 }
 
 function votersOf(membership: ElectionMembership): ReadonlySet<ServerId> {

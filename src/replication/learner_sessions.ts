@@ -59,9 +59,11 @@ export class LearnerSessions {
     if (waiting!.length === 0) this.#revalidating.delete(id);
     const { clients } = this.#host;
     const { claimant, timeoutMs } = first;
-    // Also if the client has left since: it had given up its earlier connection, whose writes may still arrive.
-    if (isValid) clients.detach(id, claimant);
-    if (claimant.isClosed) return;
+    if (claimant.isClosed) {
+      // The client had given up its earlier connection, whose writes may still arrive.
+      if (isValid) clients.detach(id, claimant);
+      return;
+    }
     if (isValid) clients.reattach(claimant, id, timeoutMs);
     else clients.refuseSession(claimant, id, "the leader says that it is expired, unknown or closing");
   }

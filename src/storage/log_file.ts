@@ -1,4 +1,5 @@
 import { type Disk, DiskError, type DiskFile } from "../base/disk.ts";
+import { JuteWriter } from "../jute/writer.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { joinPath, logName, nextLogName, partialName } from "./file_names.ts";
 import { logHeader, logHeaderBytes, paddedLogBytes, zxidBeforeOffset } from "./txn_log_format.ts";
@@ -44,9 +45,9 @@ export class LogFile {
 
   /** Names the txn before this log in the header. The fsync of the first entries makes that durable. @throws {DiskError} */
   writeZxidBefore(zxid: Zxid): void {
-    const bytes = new Uint8Array(8);
-    new DataView(bytes.buffer).setBigInt64(0, BigInt(zxid));
-    this.#file.writeAt(bytes, zxidBeforeOffset);
+    const field = new JuteWriter(8);
+    field.longNumber(zxid);
+    this.#file.writeAt(field.view(), zxidBeforeOffset);
   }
 
   /** Writes whole entries to the end. @throws {DiskError} Some of them may have been written: call {@link cutBack}. */
