@@ -163,6 +163,8 @@ export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
     const voter = voters.find(({ id }) => id === this.#designated) ?? voters[(at + 1) % voters.length];
     this.#designated = undefined;
     this.#voter = voter;
+    // The time for reaching the voter counts from the time of this turn.
+    core.hub.turn.begin();
     this.#peer = new FollowerPeer({
       self,
       leader: voter.id,
@@ -190,7 +192,6 @@ export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
       membership: this.#reconfiguration,
       trace: core.world.trace,
     });
-    core.hub.turn.begin();
     this.#peer.start();
     const limitMs = core.config.tickMs * answerLimitTicks;
     this.#setTimer(limitMs, () => this.scheduleEnd(`it did not answer within ${limitMs} ms`));
