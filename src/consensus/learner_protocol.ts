@@ -21,6 +21,15 @@ export interface LearnerProtocolOptions {
   readonly hasVouched?: boolean;
 }
 
+/** Why a learner leaves its leader. */
+export type LeaveCause =
+  /** The leader sent what the protocol forbids. */
+  | "violation"
+  /** Only a snapshot can bring this server up to date. The leader cannot know that: it does not see this disk. */
+  | "needs snapshot"
+  /** This server has accepted an epoch that never began. The leader steps down once a vote shows that it has all data of this server. */
+  | "later epoch";
+
 /** What a learner asks of its host. Calls never call the protocol back. */
 export interface LearnerProtocolEffects {
   /** Sends FOLLOWERINFO or OBSERVERINFO. */
@@ -67,7 +76,7 @@ export interface LearnerProtocolEffects {
   /** The oldest pending `sync` is done. */
   onSynced(): void;
   /** Disconnects from the leader: what it sent does not fit this server's data or the protocol. */
-  leave(reason: string, wantsSnapshot: boolean): void;
+  leave(reason: string, cause: LeaveCause): void;
 }
 
 /** The packet that commits a reconfiguration begins with the id of the server that leads from now on. */
@@ -164,7 +173,13 @@ export class LearnerProtocol {
     // An observer's accepted epoch counts nowhere, so it accepts one only when it begins. An older accepted epoch, from
     // Apache's server, is ignored: if that epoch never began, the observer could follow nobody until there is a later one.
     const oldest = isObserver ? currentEpoch : this.#acceptedEpoch;
-    if (epoch < oldest) return this.#leave(tooEarly(epoch, oldest, currentEpoch));
+    if (epoch < oldest) {
+      if (epoch < currentEpoch) return this.#leave(olderThanData(epoch, currentEpoch));
+      return this.#leave(
+        `its epoch ${epoch} is lower than epoch ${oldest}, which this server has accepted from another leader`,
+        "later epoch",
+      );
+    }
     // An accepted epoch stays on disk for good.
     if (epoch > epochMax) return this.#leave(`its epoch ${epoch} is impossible`);
     this.#epoch = epoch;
@@ -202,7 +217,7 @@ export class LearnerProtocol {
         if (!this.#effects.truncate(packet.zxid)) {
           return this.#leave(
             `it ordered to cut the log back to 0x${zxidToHex(packet.zxid)}, which is not on this disk`,
-            true,
+            "needs snapshot",
           );
         }
         this.#lastProposed = packet.zxid;
@@ -396,8 +411,8 @@ export class LearnerProtocol {
     }
     if (!this.#mayFollow(zxid)) {
       // During synchronization it would send the same again. A snapshot has no holes.
-      const isSynced = this.#phase === "broadcast";
-      this.#leave(`it proposed 0x${zxidToHex(zxid)} after 0x${zxidToHex(this.#lastProposed)}`, !isSynced);
+      const cause = this.#phase === "broadcast" ? "violation" : "needs snapshot";
+      this.#leave(`it proposed 0x${zxidToHex(zxid)} after 0x${zxidToHex(this.#lastProposed)}`, cause);
       return false;
     }
     this.#lastProposed = zxid;
@@ -421,16 +436,13 @@ export class LearnerProtocol {
     this.#leave(`it sent ${packetName(packet.type)}, which is not allowed in this phase`);
   }
 
-  #leave(reason: string, wantsSnapshot = false): void {
+  #leave(reason: string, cause: LeaveCause = "violation"): void {
     this.#phase = "over";
-    this.#effects.leave(reason, wantsSnapshot);
+    this.#effects.leave(reason, cause);
   }
 }
 
-function tooEarly(epoch: number, oldest: number, currentEpoch: number): string {
-  if (epoch >= currentEpoch) {
-    return `its epoch ${epoch} is lower than epoch ${oldest}, which this server has accepted from another leader`;
-  }
+function olderThanData(epoch: number, currentEpoch: number): string {
   return `its epoch ${epoch} is lower than epoch ${currentEpoch} of the data here. Either the other servers have lost ` +
     `their data, or this server belongs to another ensemble. It stays out until an operator decides whose data counts`;
 }

@@ -19,7 +19,11 @@ import { CorruptLogError, RecoveryError } from "../storage/errors.ts";
 import type { TreeEvents } from "../tree/tree_observer.ts";
 import { TreeSnapshotLoader } from "../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
-import { LearnerProtocol, type LearnerProtocolEffects } from "../consensus/learner_protocol.ts";
+import {
+  LearnerProtocol,
+  type LearnerProtocolEffects,
+  type LeaveCause,
+} from "../consensus/learner_protocol.ts";
 import type { Database } from "../storage/database.ts";
 import type { ReceivedSnapshot } from "../storage/received_snapshot.ts";
 import { QuorumLink, type QuorumLinkHost, type QuorumLinkOwner } from "./quorum_link.ts";
@@ -374,10 +378,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#role!.onSynced();
   }
 
-  leave(reason: string, wantsSnapshot: boolean): void {
-    // Asking for a snapshot is no fault of the leader: it cannot know to which txn this disk can go back.
-    if (!wantsSnapshot) this.#parts.trace?.({ kind: "violation", peer: this.#parts.leader, reason });
-    this.#end(reason, wantsSnapshot);
+  leave(reason: string, cause: LeaveCause): void {
+    if (cause === "violation") this.#parts.trace?.({ kind: "violation", peer: this.#parts.leader, reason });
+    this.#end(reason, cause === "needs snapshot");
   }
 
   /** The leader is not silent while it sends a snapshot, nor while this server is busy with its disk. */

@@ -9,6 +9,7 @@ import {
   LearnerProtocol,
   type LearnerProtocolEffects,
   type LearnerProtocolOptions,
+  type LeaveCause,
 } from "../../../src/consensus/learner_protocol.ts";
 import { packet, show, txn } from "../../kit/zab.ts";
 
@@ -124,8 +125,13 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do("the oldest sync is done");
   }
 
-  leave(reason: string, wantsSnapshot: boolean): void {
-    this.#do(`leave: ${reason}${wantsSnapshot ? "; a snapshot next time" : ""}`);
+  leave(reason: string, cause: LeaveCause): void {
+    const remark = {
+      "violation": "",
+      "needs snapshot": "; a snapshot next time",
+      "later epoch": "; no violation",
+    };
+    this.#do(`leave: ${reason}${remark[cause]}`);
   }
 
   #do(line: string): void {
