@@ -1,6 +1,7 @@
 import type { TraceEvent } from "../../src/base/trace.ts";
 import { votersOf, weightOf } from "../../src/quorum/membership.ts";
 import { int32At } from "../../src/jute/int_at.ts";
+import { txnZxidOf } from "../../src/protocol/txn.ts";
 import { zxidOfName } from "../../src/storage/file_names.ts";
 import {
   logEntryContentOffset,
@@ -40,7 +41,7 @@ export class DiskDamage {
   readonly #chance: Chance;
   /** The newest txn on each disk. */
   readonly #durable = new Map<number, number>();
-  /** Servers that have not served since they were damaged, and the newest txn that each had before. */
+  /** Servers that have not served since they were damaged, and the newest txn that each had before, fsynced or not. */
   readonly #doubtful = new Map<number, number>();
   /** The current epoch in each server's files, and the newest epoch that was established. */
   readonly #epochs = new Map<number, number>();
@@ -104,6 +105,7 @@ export class DiskDamage {
       zxidOfLog(path) >= 0 && usedBytes(disk.bytesOf(path)) > logHeaderBytes
     )
       .sort((one, other) => zxidOfLog(one) - zxidOfLog(other)).at(-1);
+    const written = lastLog === undefined ? 0 : lastWriteOf(disk.bytesOf(lastLog)).zxid;
     let what: string = kind;
     this.#ensemble.damage(server, () => {
       if (kind === "loses all files") disk.wipe();
@@ -111,7 +113,7 @@ export class DiskDamage {
     });
     if (kind === "loses all files") this.#epochs.delete(id);
     const durable = this.#durable.get(id) ?? 0;
-    this.#doubtful.set(id, Math.max(durable, this.#doubtful.get(id) ?? 0));
+    this.#doubtful.set(id, Math.max(durable, written, this.#doubtful.get(id) ?? 0));
     this.#unseen.set(id, { what, durable });
     return what;
   }
@@ -123,7 +125,7 @@ export class DiskDamage {
     }
     const bytes = disk.bytesOf(path);
     const used = usedBytes(bytes);
-    const end = path === lastLog ? Math.min(Math.floor(used / 2), lastWriteOf(bytes)) : used;
+    const end = path === lastLog ? Math.min(Math.floor(used / 2), lastWriteOf(bytes).start) : used;
     // Several whole entries must follow.
     if (end <= logHeaderBytes || (path === lastLog && end < sectorBytes)) return "stays whole";
     const at = this.#chance.whole(0, end - 1);
@@ -181,17 +183,19 @@ function zxidOfLog(path: string): number {
   return zxidOfName(path.slice(dataDirectory.length + 1), "log") ?? -1;
 }
 
-/** @returns Where the last write to a txn log began; 0 if the log is damaged. */
-function lastWriteOf(bytes: Uint8Array): number {
+/** @returns Where the last write to a txn log began, and the zxid of its last txn; zeros if the log is damaged. */
+function lastWriteOf(bytes: Uint8Array): { start: number; zxid: number } {
   let start = 0;
+  let zxid = 0;
   const used = usedBytes(bytes);
   for (let at: number = logHeaderBytes; at < used;) {
     const end = at + logEntryContentOffset + int32At(bytes, at + 8);
-    if (end < at || bytes[end] !== logEntryEnd) return 0;
+    if (end < at || bytes[end] !== logEntryEnd) return { start: 0, zxid: 0 };
     start = writeStartOf(bytes, end, at);
+    zxid = txnZxidOf(bytes, at + logEntryContentOffset);
     at = end + 1;
   }
-  return start;
+  return { start, zxid };
 }
 
 /** @returns The length without the zeros at the end. */
