@@ -93,9 +93,11 @@ export class EpochMarks {
     const text = this.#marks.map(({ epoch, mark }) => `${epoch} ${mark}`).join("\n");
     const bytes = new TextEncoder().encode(`${text}\n${checksum(new TextEncoder().encode(text))}`);
     try {
-      const file = this.#disk.open(this.#path, "create");
+      // The first write after an election waits for this, and to empty the file first would wait for the disk.
+      const file = this.#disk.open(this.#path, this.#disk.exists(this.#path) ? "write" : "create");
       try {
         file.writeAt(bytes, 0);
+        file.truncate(bytes.length);
       } finally {
         file.close();
       }

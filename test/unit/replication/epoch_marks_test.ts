@@ -33,6 +33,14 @@ test("marks are forgotten with their data, also after a restart", () => {
   expect(new EpochMarks(disk, directory).all).toEqual([]);
 });
 
+test("a shorter list of marks replaces a longer one", () => {
+  const disk = diskWithMarks(1);
+  const marks = new EpochMarks(disk, directory);
+  marks.clear();
+  marks.add([{ epoch: 7, mark: 1 }]);
+  expect(new EpochMarks(disk, directory).all).toEqual([{ epoch: 7, mark: 1 }]);
+});
+
 test("marks move with the data that a restore replaces, and are no data by themselves", () => {
   const disk = diskWithMarks(1);
   const dirs = { snapshots: directory, logs: directory };
