@@ -30,11 +30,15 @@ import { FlowControl } from "./flow_control.ts";
 import { needsGlobalSession } from "./local_sessions.ts";
 import { OutBuffers } from "./out_buffers.ts";
 import type { HubWorkers, Role } from "./role.ts";
+import { WaitingClients } from "./waiting_clients.ts";
 import { WatchSweep } from "./watch_sweep.ts";
 import { WordAnswers } from "./word_answers.ts";
 
 /** If `tick` comes this much too late, ms, the process did not run: it was stopped, or the machine slept. */
 const standstillMs = 1000;
+
+/** Clients wait for the end of an election for at most this part of a tick: 200 ms with the usual `tickTime`. */
+const electionWaitTicks = 0.1;
 
 /** What a {@link ClientHub} is made of. */
 export interface ClientHubParts {
@@ -85,6 +89,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   batchWritesFrom = Infinity;
   readonly #parts: ClientHubParts;
   readonly #watchSweep: WatchSweep;
+  readonly #waiting: WaitingClients;
   #role: Role | null = null;
   #servesClients = true;
 
@@ -121,6 +126,10 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     });
     this.words = new WordAnswers(this, clock);
     this.#watchSweep = new WatchSweep(parts.watches, clock);
+    this.#waiting = new WaitingClients(clock, (connection, request) => {
+      this.turn.begin();
+      this.#connect(connection, request);
+    });
   }
 
   get role(): Role | null {
@@ -147,11 +156,13 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.turn.readClock();
     this.clients.local.onServing(this.isReadOnly, this.turn.nowMs);
     if (servesClients) this.workers?.onServing(role);
+    this.#waiting.end();
   }
 
   /** Disconnects all clients. Their pending requests get no reply; their sessions live on. */
   becomeIdle(): void {
     this.turn.send();
+    if (this.#role !== null) this.#waiting.begin(this.#parts.config.tickMs * electionWaitTicks);
     this.#role = this.clients.role = null;
     this.workers?.onIdle();
     for (const connection of [...this.connections.all()]) {
@@ -213,10 +224,15 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       connection.end();
       connection.flush();
     }
+    this.#waiting.end();
   }
 
   onConnectRequest(connection: Connection, request: ConnectRequest): void {
     this.metrics.connectionRequests.add(1);
+    if (!this.#waiting.add(connection, request)) this.#connect(connection, request);
+  }
+
+  #connect(connection: Connection, request: ConnectRequest): void {
     const role = this.#role;
     if (role === null) this.metrics.connectionsClosedNotServing.add(1);
     // A read-only server may have old data: only clients that accept that are served (ZooKeeperServer.processConnectRequest).

@@ -150,6 +150,11 @@ export class Connection
     return this.#phase === "fresh" || this.#phase === "sessionless";
   }
 
+  /** True from the connect request until its answer. */
+  get isConnecting(): boolean {
+    return this.#phase === "connecting";
+  }
+
   get isConnected(): boolean {
     return this.#phase === "connected";
   }
