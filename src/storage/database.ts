@@ -197,6 +197,13 @@ export class Database {
       currentEpoch + (hasForgotten ? forgottenEpochsMax : 0),
     );
     this.#epochs.take({ currentEpoch, acceptedEpoch });
+    // The files may name no txn: Apache wrote them, or they were damaged.
+    this.#noteEnd();
+  }
+
+  /** The newest txn that a power cut cannot take; -1 without fsyncs. */
+  get #fsyncedZxid(): Zxid {
+    return this.#parts.config.storage.forceSync ? this.#log.durableZxid : -1;
   }
 
   /** For a standalone server: keeps the epoch files usable in case it joins an ensemble later. */
@@ -206,8 +213,8 @@ export class Database {
 
   /** Writes an epoch, durably. @throws {DiskError} The epoch is unchanged then. */
   saveEpoch(name: EpochName, epoch: number): void {
-    const { config, disk, dirs } = this.#parts;
-    this.#epochs.save(name, epoch, config.storage.forceSync ? this.#log.durableZxid : -1);
+    const { disk, dirs } = this.#parts;
+    this.#epochs.save(name, epoch, this.#fsyncedZxid);
     if (name !== "currentEpoch" || !this.#isDeclaredNew) return;
     removeInitializeMarkers(disk, dirs);
     this.#isDeclaredNew = false;
@@ -385,9 +392,11 @@ export class Database {
   close(): void {
     this.#stopSnapshots();
     this.#log.close();
-    const { config, logger } = this.#parts;
-    if (!config.storage.forceSync || this.#log.hasFailed || this.#doubt !== null) return;
-    this.#epochs.noteEnd(this.#log.durableZxid, logger);
+    if (!this.#log.hasFailed) this.#noteEnd();
+  }
+
+  #noteEnd(): void {
+    if (this.#doubt === null) this.#epochs.noteEnd(this.#fsyncedZxid, this.#parts.logger);
   }
 
   #moveReplaced(): MovedFiles {

@@ -82,8 +82,8 @@ export class MemberEpochs {
   }
 
   /**
-   * The server stops, and has all txns up to `lastZxid`, durably. With that in its files the next start notices if the end of the log is
-   * missing.
+   * The server starts or stops, and has all txns up to `lastZxid`, durably. With that in its files the next start notices if the end of
+   * the log is missing.
    */
   noteEnd(lastZxid: Zxid, logger: Logger): void {
     if (lastZxid <= Math.max(0, this.#loggedZxid) || this.#isTruncating) return;
@@ -93,6 +93,7 @@ export class MemberEpochs {
       if (found.problem !== null) return;
       writeEpochs(this.#disk, this.#directory, found);
       writeCurrentEpoch(this.#disk, this.#directory, found.currentEpoch, lastZxid);
+      this.#loggedZxid = lastZxid;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       logger.warn("The end of the txn log could not be noted", { error: error.message });

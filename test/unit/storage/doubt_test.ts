@@ -101,6 +101,17 @@ describe("damaged epoch files", () => {
     database.loadEpochs();
     expect([database.doubt, database.currentEpoch]).toEqual([null, 2]);
   });
+
+  test("name the newest txn again after a start, so that its loss is noticed", () => {
+    for (const currentEpoch of ["", "2", "2\n2000\0\0\0\0"]) {
+      const damaged = disk({ currentEpoch });
+      openDatabase(damaged).database.loadEpochs();
+      damaged.remove(logPath(epochs[1][0]));
+      const { database } = openDatabase(damaged);
+      database.loadEpochs();
+      expect(database.doubt?.reason).toContain(`had txns up to 0x${last.toString(16)}`);
+    }
+  });
 });
 
 test("a stopped server has a doubt if the end of its log is lost, but not if a leader had removed it", () => {
