@@ -5,7 +5,7 @@ import type { DiskError } from "../base/disk.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
 import type { Vote } from "../consensus/vote.ts";
 import type { PeerState } from "../protocol/notification.ts";
-import { makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
+import { makeZxid, type Zxid, zxidOrNone, zxidToHex } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { initialVoteOf } from "../replication/initial_vote.ts";
 import type { EpochMarks } from "../replication/epoch_marks.ts";
@@ -200,9 +200,8 @@ export class MemberPhases
     const { core: { tree, database, world } } = this.#parts;
     world.trace?.({ kind: "state", state: "LOOKING" });
     this.#availability.onLooking(world.clock.monotonicMs());
-    const zxid = tree.lastProcessedZxid;
     this.#logStep("Now looking for a leader", {
-      zxid: `0x${zxidToHex(zxid)}`,
+      zxid: zxidOrNone(tree.lastProcessedZxid),
       epoch: database.currentEpoch,
     });
     this.#readOnly.onLooking();

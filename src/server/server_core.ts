@@ -7,7 +7,7 @@ import { Access } from "../auth/access.ts";
 import { Preparation } from "../pipeline/preparation.ts";
 import { createsTtl } from "../pipeline/ttl_creation.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
-import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
+import { type Zxid, zxidOrNone } from "../protocol/zxid.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import { SessionIds, type SessionIdShare } from "../session/session_ids.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
@@ -243,8 +243,8 @@ function recordStart(recovered: Recovered, metrics: ServerMetrics, logger: Logge
   metrics.startupTxnsLoadTime.record(recovered.replayMs);
   metrics.startupTxnsLoaded.record(recovered.txnsReplayed);
   logger.info("The database is loaded", {
-    zxid: `0x${zxidToHex(recovered.lastZxid)}`,
-    snapshot: recovered.snapshotZxid === null ? "none" : `0x${zxidToHex(recovered.snapshotZxid)}`,
+    zxid: zxidOrNone(recovered.lastZxid),
+    snapshot: zxidOrNone(recovered.snapshotZxid),
     txnsReplayed: recovered.txnsReplayed,
     ms: Math.round(recovered.snapshotMs + recovered.replayMs),
   });
