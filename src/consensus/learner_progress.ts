@@ -1,5 +1,6 @@
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
+import { FollowerBacklog } from "./follower_backlog.ts";
 
 /** Number of a learner's connection, given by the host. */
 export type LinkId = number;
@@ -45,11 +46,12 @@ export class LearnerProgress {
   #pingsAnswered = 0;
   /** The answer to this PING, or a later one, proves that it still follows. */
   #decisivePing = 1;
-  /** The oldest proposal without its ack, and the newest one sent since, with their times (SyncLimitCheck). */
+  /** It owes acks for the proposals from `#awaited` to `#newest` (SyncLimitCheck); for none if `#awaited` is 0. */
   #awaited: Zxid = 0;
-  #awaitedMs = 0;
-  #later: Zxid = 0;
-  #laterMs = 0;
+  #newest: Zxid = 0;
+  /** When it last made progress, or began to owe an ack. */
+  #progressMs = 0;
+  readonly #backlog = new FollowerBacklog();
 
   constructor(link: LinkId, nowMs: number, deadlineMs: number) {
     this.link = link;
@@ -63,24 +65,30 @@ export class LearnerProgress {
   }
 
   /** It was sent a proposal. Those from before it was up to date may be covered by its ack of NEWLEADER. */
-  onProposal(zxid: Zxid, nowMs: number): void {
-    if (this.phase !== "broadcast") return;
-    if (this.#awaited === 0) {
-      this.#awaited = zxid;
-      this.#awaitedMs = nowMs;
-    } else {
-      this.#later = zxid;
-      this.#laterMs = nowMs;
-    }
+  onProposal(zxid: Zxid, bytes: number, nowMs: number): void {
+    this.#backlog.onProposal(zxid, bytes, nowMs);
+    if (this.phase !== "broadcast") return this.#backlog.excuseAll();
+    this.#newest = zxid;
+    if (this.#awaited !== 0) return;
+    this.#awaited = zxid;
+    this.#progressMs = nowMs;
   }
 
   /** It acked everything up to `zxid`. */
-  onAck(zxid: Zxid): void {
-    if (zxid < this.#awaited) return;
-    const hasLater = this.#later > zxid;
-    this.#awaited = hasLater ? this.#later : 0;
-    this.#awaitedMs = hasLater ? this.#laterMs : 0;
-    this.#later = 0;
+  onAck(zxid: Zxid, nowMs: number): void {
+    this.#backlog.onAck(zxid, nowMs);
+    this.onProgress(nowMs);
+    if (zxid >= this.#awaited) this.#awaited = zxid < this.#newest ? zxid + 1 : 0;
+  }
+
+  /** A part of a large packet has arrived, here or there: the next ack is late because the link is slow. */
+  onProgress(nowMs: number): void {
+    this.#progressMs = nowMs;
+  }
+
+  /** True if bulk writes have to wait for it. They wait for members only. */
+  isBacklogFull(nowMs: number): boolean {
+    return this.isMember && this.#backlog.isFull(nowMs, this.ackLagMs(nowMs));
   }
 
   onPingSent(): void {
@@ -108,22 +116,19 @@ export class LearnerProgress {
    * @param unchangedMs For how long that has not changed. With more to write, the leader's disk was stalled.
    */
   excuseBehind(ownZxid: Zxid, nowMs: number, unchangedMs: number): void {
-    if (this.#awaited > ownZxid) this.#awaitedMs = nowMs;
-    else if (this.#later > ownZxid) this.#awaitedMs += unchangedMs;
-    if (this.#later > ownZxid) this.#laterMs = nowMs;
+    if (this.#awaited > ownZxid) this.#progressMs = nowMs;
+    else if (this.#newest > ownZxid) this.#progressMs = Math.min(this.#progressMs + unchangedMs, nowMs);
   }
 
   /** The leader did not read for `ms`, or the learner needs that time for its disk: it is not the learner's silence. */
   forgive(ms: number): void {
     this.heardMs += ms;
     this.deadlineMs += ms;
-    if (this.#awaited === 0) return;
-    this.#awaitedMs += ms;
-    this.#laterMs += ms;
+    this.#progressMs += ms;
   }
 
-  /** @returns How long its oldest proposal without an ack has been waiting, in ms. */
+  /** @returns For how long it has owed an ack without any progress, in ms. */
   ackLagMs(nowMs: number): number {
-    return this.#awaited === 0 ? 0 : nowMs - this.#awaitedMs;
+    return this.#awaited === 0 ? 0 : nowMs - this.#progressMs;
   }
 }

@@ -82,6 +82,8 @@ export interface LearnerProtocolEffects {
   onRevalidated(sessionId: bigint, isValid: boolean): void;
   /** The oldest pending `sync` is done. */
   onSynced(): void;
+  /** Bulk writes have to wait for a slow follower, or may go on. */
+  onBacklog(isFull: boolean): void;
   /** Disconnects from the leader: what it sent does not fit this server's data or the protocol. */
   leave(reason: string, cause: LeaveCause): void;
 }
@@ -404,6 +406,8 @@ export class LearnerProtocol {
       }
       case PacketType.sync:
         return this.#effects.onSynced();
+      case PacketType.backlog:
+        return this.#effects.onBacklog(zxid === 1);
       case PacketType.upToDate:
         // Apache's learners ignore a second one, too.
         return;

@@ -41,6 +41,8 @@ export const PacketType = {
   leaderInfo: 17,
   ackEpoch: 18,
   informAndActivate: 19,
+  /** Zoon's own, to learners with {@link LearnerFeature.backlog}. Zxid 1: a follower lacks too much, so bulk writes wait; 0: they go on. */
+  backlog: 900,
 } as const;
 
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
@@ -301,6 +303,9 @@ export function writeEntryPacket(
   out.int(-1);
 }
 
+/** What a learner can do, as bits. Apache's learners and Zoon's earlier releases tell none. */
+export const LearnerFeature = { backlog: 1 } as const;
+
 /** How a learner introduces itself (LearnerInfo). */
 export interface LearnerInfo {
   /** -1 if it sent none. */
@@ -309,6 +314,8 @@ export interface LearnerInfo {
   readonly configVersion: Zxid;
   /** Largest txn or request that it reads, in bytes. Only Zoon sends this field, and Apache ignores it. */
   readonly fieldBytesMax?: number;
+  /** Bits of {@link LearnerFeature}. Only after `fieldBytesMax`. */
+  readonly features?: number;
 }
 
 /** True for the two packets by which learners introduce themselves. */
@@ -324,7 +331,8 @@ export function decodeLearnerInfo(packet: QuorumPacket): LearnerInfo {
   const protocolVersion = dataLength >= 12 ? reader.int() : 0;
   const configVersion = dataLength >= 20 ? reader.longNumber() : 0;
   const fieldBytesMax = dataLength >= 24 ? reader.int() : undefined;
-  return { serverId, protocolVersion, configVersion, fieldBytesMax };
+  const features = dataLength >= 28 ? reader.int() : undefined;
+  return { serverId, protocolVersion, configVersion, fieldBytesMax, features };
 }
 
 /**
@@ -371,10 +379,11 @@ export function writeLearnerInfo(
 ): void {
   out.int(type);
   out.longNumber(zxid);
-  out.int(info.fieldBytesMax === undefined ? 20 : 24);
+  const own = [info.fieldBytesMax, info.features].filter((field) => field !== undefined);
+  out.int(20 + 4 * own.length);
   out.longNumber(info.serverId);
   out.int(info.protocolVersion);
   out.longNumber(info.configVersion);
-  if (info.fieldBytesMax !== undefined) out.int(info.fieldBytesMax);
+  for (const field of own) out.int(field);
   out.int(-1);
 }

@@ -35,6 +35,8 @@ export interface QuorumLinkOwner {
   onPacket(packet: QuorumPacket): void;
   /** All packets of one read have been handled. */
   onInputEnd?(): void;
+  /** A read brought bytes, but did not complete a packet: the packet is large, or the link is slow. */
+  onPartOfPacket?(): void;
   /** The connection ended. No event follows. */
   onLinkClosed(reason: string): void;
 }
@@ -77,6 +79,8 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   peerFieldBytesMax: number;
   /** The other side is a leader that takes the writes of ClickHouse Keeper. */
   peerTakesKeeperWrites = false;
+  /** The other side is a learner that knows BACKLOG. */
+  peerTakesBacklog = false;
   readonly #host: QuorumLinkHost;
   readonly #trace: Trace | undefined;
   readonly #splitter: PacketSplitter;
@@ -89,6 +93,8 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   #pieceOut: JuteWriter | null = null;
   #sending: TreeSending | null = null;
   #unsentBytes = 0;
+  /** The present read has completed a packet. */
+  #hasPacket = false;
   #dirty = false;
   #closed = false;
 
@@ -147,9 +153,10 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   onData(bytes: Uint8Array): void {
     this.#host.turn.begin();
     if (this.#owner !== null) {
+      this.#hasPacket = false;
       this.#splitter.push(bytes, this);
-      if (!this.#closed) this.#owner.onInputEnd?.();
-      return;
+      if (this.#closed) return;
+      return this.#hasPacket ? this.#owner.onInputEnd?.() : this.#owner.onPartOfPacket?.();
     }
     this.#early.push(bytes);
     this.#earlyBytes += bytes.length;
@@ -170,6 +177,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
 
   onPacket(packet: QuorumPacket): void {
     if (this.#closed) return;
+    this.#hasPacket = true;
     this.#trace?.({ kind: "receive", peer: this.peer, packet: packetName(packet.type), zxid: packet.zxid });
     this.#owner!.onPacket(packet);
   }

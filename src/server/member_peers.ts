@@ -74,7 +74,6 @@ export class MemberPeers {
       connectLimitTicks: ensemble.connectLimitTicks,
       redialMs: ensemble.leaderRedialMs,
       network,
-      clock: core.world.clock,
       requestNumbers: core.requestNumbers,
       makePreparation: (zxid) => core.makePreparation(zxid),
     });
@@ -90,6 +89,7 @@ export class MemberPeers {
       initLimitTicks: ensemble.initLimitTicks,
       syncLimitTicks: ensemble.syncLimitTicks,
       configVersion: members.committed.version,
+      clock: core.world.clock,
       metrics: core.metrics,
       logger: core.world.logger,
       host: core.hub,

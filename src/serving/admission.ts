@@ -97,10 +97,9 @@ export class Admission {
 
   /** @returns False if large requests in memory leave no room for this one (`largeRequestMaxBytes`): the client is disconnected. */
   admitsRequest(bytes: number): boolean {
-    const large = this.largeBytesOf(bytes);
-    if (large === 0) return true;
+    if (bytes <= this.#largeFrom) return true;
     const { config: { limits: { largeRequestsBytesMax } }, logger, metrics } = this.#parts;
-    if (this.#largeBytes + large <= largeRequestsBytesMax) return true;
+    if (this.#largeBytes + bytes <= largeRequestsBytesMax) return true;
     metrics.largeRequestsRejected.add(1);
     logger.warn("Client disconnected: large requests use all the memory that largeRequestMaxBytes allows", {
       bytes,
@@ -109,14 +108,9 @@ export class Admission {
     return false;
   }
 
-  /** @returns The size of a request if it is large (`largeRequestThreshold`), else 0. */
-  largeBytesOf(requestBytes: number): number {
-    return requestBytes > this.#largeFrom ? requestBytes : 0;
-  }
-
-  /** Large requests were taken or answered. */
-  onLargeBytes(change: number): void {
-    this.#largeBytes += change;
+  /** A request was taken (1) or answered (-1). Only large ones count (`largeRequestThreshold`). */
+  onPendingBytes(bytes: number, sign: 1 | -1): void {
+    if (bytes > this.#largeFrom) this.#largeBytes += sign * bytes;
   }
 
   onBadFrame(client: RefusedClient, length: number): void {

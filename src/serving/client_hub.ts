@@ -158,6 +158,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   becomeServing(role: Role, servesClients = true): void {
     this.#role = this.clients.role = role;
     this.#servesClients = servesClients;
+    this.flow.bulk.onBacklog(false);
     this.turn.readClock();
     this.clients.local.onServing(this.isReadOnly, this.turn.nowMs);
     if (servesClients) this.workers?.onServing(role);
@@ -280,6 +281,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.#watchSweep.start();
     this.connections.remove(connection);
     this.flow.leaveQueue(connection);
+    this.flow.bulk.leave(connection);
     this.clients.onDisconnected(connection);
   }
 
@@ -288,6 +290,11 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     if (this.#role === null) return false;
     this.turn.begin();
     return this.flow.isSliceOver(this.turn.nowMs - sinceMs);
+  }
+
+  onBacklog(isFull: boolean): void {
+    this.flow.bulk.onBacklog(isFull);
+    this.workers?.onBacklog(isFull);
   }
 
   onDurable(lastZxid: Zxid): void {

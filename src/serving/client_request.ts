@@ -19,8 +19,8 @@ export class ClientRequest {
   forwardedAs = 0;
   /** A `sync` that the leader has not answered, or a read that is answered in portions. */
   isAwaited = false;
-  /** Size of a large request (`largeRequestThreshold`); 0 for others. */
-  largeBytes = 0;
+  /** Size of the request. */
+  bytes = 0;
 
   constructor(
     xid: number,

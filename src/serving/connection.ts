@@ -3,6 +3,7 @@ import type { Access } from "../auth/access.ts";
 import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import { type FrameHandler, FrameSplitter } from "../jute/frame.ts";
+import { int32At } from "../jute/int_at.ts";
 import { JuteError } from "../jute/reader.ts";
 import type { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
 import type { ReadContext } from "../pipeline/op.ts";
@@ -88,6 +89,8 @@ export class Connection
   #inConnectFrame = false;
   /** The request that is arriving, if it is larger than a frame may be. */
   #longRequest: LongRequest | null = null;
+  /** A write that waits until the ensemble carries more; see `BulkWrites`. */
+  #bulkWrite: Uint8Array | null = null;
 
   constructor(host: ConnectionHost<Connection>, socket: Socket) {
     this.host = host;
@@ -175,9 +178,9 @@ export class Connection
     else if (this.#phase !== "ending" && this.#phase !== "closed" && this.#phase !== "answering") {
       if (this.#phase === "connected") {
         const { turn } = this.host;
-        // A long turn still serves small reads. Everything else waits for the next one.
+        // A long turn still serves small reads; the rest waits for the next one. (A chunk within a frame may be taken for either.)
         const mustWait = !this.#paused && turn.isLong &&
-          (this.#slice.asksForMuch || beginsWithWrite(bytes));
+          (this.#slice.asksForMuch || isWriteAt(bytes, 4));
         if (mustWait) this.#yield();
         else this.#slice.begin(turn.nowMs);
       }
@@ -250,6 +253,11 @@ export class Connection
       return false;
     }
     session.heardMs = this.host.turn.nowMs;
+    if (isWriteAt(bytes, start) && !this.host.flow.bulk.admits(this, length)) {
+      this.#bulkWrite = bytes.slice(start, end);
+      this.#pause();
+      return false;
+    }
     this.requests.take(bytes, start, end);
     if (this.#output.isLarge) this.flush();
     if (this.#slice.isOver(this.host.flow, length)) {
@@ -428,6 +436,7 @@ export class Connection
   #onClosed(): void {
     this.#phase = "closed";
     this.requests.clear();
+    this.#bulkWrite = null;
     this.#dropLongRequest();
     if (this.unsentBytes > 0) this.#setUnsent(0);
     // A caller may still be writing, so the buffer is returned at the end of the event-loop turn.
@@ -440,6 +449,7 @@ export class Connection
   continueReading(): void {
     if (!this.#paused || this.#phase !== "connected") return;
     const { flow } = this.host;
+    if (this.#bulkWrite !== null && !this.#takeBulkWrite(this.#bulkWrite)) return;
     // Continues when the client has read its replies (onDrain), without a place in the queue.
     if (flow.isSlow(this.unsentBytes)) return flow.leaveQueue(this);
     if (this.requests.isLongReadDue) {
@@ -457,6 +467,17 @@ export class Connection
     if (this.#paused || this.#phase === ("closed" as Phase)) return;
     flow.leaveQueue(this);
     this.socket.resume();
+  }
+
+  /** @returns True if the client may be read further. */
+  #takeBulkWrite(write: Uint8Array): boolean {
+    const session = this.session!;
+    // Its pings wait behind the write.
+    session.heardMs = this.host.turn.nowMs;
+    if (!this.host.flow.bulk.admits(this, write.length)) return false;
+    this.#bulkWrite = null;
+    if (!session.closing) this.requests.take(write, 0, write.length);
+    return this.#phase === "connected";
   }
 
   /** Each client may always have one pending request, even over the server's limit. */
@@ -490,8 +511,7 @@ export class Connection
   }
 }
 
-/** @returns True if the first request of a chunk is a write. May be wrong for a chunk that begins within a frame. */
-function beginsWithWrite(chunk: Uint8Array): boolean {
-  const code = (chunk[8] << 24) | (chunk[9] << 16) | (chunk[10] << 8) | chunk[11];
-  return opOf(code)?.kind === "write";
+/** @returns True if the request at `start` is a write. */
+function isWriteAt(bytes: Uint8Array, start: number): boolean {
+  return opOf(int32At(bytes, start + 4))?.kind === "write";
 }

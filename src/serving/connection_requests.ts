@@ -193,6 +193,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (connection.isClosed) return;
     const oldest = this.#pending?.shift();
     assert(oldest === request, "a connection's writes are applied in the order they came");
+    this.#host.flow.bulk.window.onAcked(request.bytes, this.#host.turn.nowMs);
     this.#stopWaiting(request);
     // The connection ends. Replies must not skip a request.
     if (!connection.isConnected) return;
@@ -215,6 +216,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   /** The connection is closed: pending requests get no reply. */
   clear(): void {
     for (let next = this.#pending?.shift(); next !== undefined; next = this.#pending?.shift()) {
+      if (next.op?.kind === "write") this.#host.flow.bulk.window.onLost(next.bytes);
       this.#stopWaiting(next);
     }
     this.#pending = null;
@@ -303,8 +305,9 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (request.op?.kind === "read") this.#pendingReads++;
     const { flow, admission } = this.#host;
     flow.onPending(1);
-    request.largeBytes = admission.largeBytesOf(this.#requestBytes);
-    if (request.largeBytes > 0) admission.onLargeBytes(request.largeBytes);
+    const bytes = request.bytes = this.#requestBytes;
+    if (request.op?.kind === "write") flow.bulk.window.onSent(bytes, request.receivedMs);
+    admission.onPendingBytes(bytes, 1);
   }
 
   #stopWaiting(request: ClientRequest): void {
@@ -314,7 +317,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     }
     if (request.op?.kind === "read") this.#pendingReads--;
     this.#host.flow.onPending(-1);
-    if (request.largeBytes > 0) this.#host.admission.onLargeBytes(-request.largeBytes);
+    this.#host.admission.onPendingBytes(request.bytes, -1);
   }
 
   /** Answers pending requests up to the next write. */

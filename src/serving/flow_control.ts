@@ -1,6 +1,7 @@
 import type { Clock } from "../base/clock.ts";
 import { limits } from "../base/limits.ts";
 import type { Counter } from "../metrics/counter.ts";
+import { BulkWrites } from "./bulk_writes.ts";
 
 /** Longest time for which one client is served before the next has its turn, ms. */
 const sliceMs = 10;
@@ -29,12 +30,14 @@ export interface FlowControlParts {
  *
  * - the time that one client is served at a stretch: 10 ms;
  * - requests without a reply, of all clients together (`globalOutstandingLimit`);
+ * - bytes of writes, to what the ensemble carries ({@link BulkWrites});
  * - replies that clients do not take, of all clients together.
  *
  * A connection that reaches a bound is no longer read, and joins a queue. The queue is served at the end of each
  * event-loop turn, again for 10 ms, so that new requests of other clients come first.
  */
 export class FlowControl {
+  readonly bulk: BulkWrites = new BulkWrites();
   readonly #parts: FlowControlParts;
   /** Longest waiting first. */
   readonly #queue = new Set<FlowControlled>();

@@ -30,6 +30,8 @@ export interface HubWorkers extends WorkersOfRole, WordRelay {
   collectStatus(word: FourLetterWord, done: (view: StatusView) => void): void;
   /** The content of /zookeeper/config, which no txn carries. */
   setConfig(config: ConfigZnode): void;
+  /** See `RoleHost.onBacklog`. */
+  onBacklog(isFull: boolean): void;
   /** @param lateMs For how long the process did not run, ms. */
   tick(lateMs: number): void;
   close(): void;

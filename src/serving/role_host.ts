@@ -14,4 +14,6 @@ export interface RoleHost {
    * @param sinceMs When the first of these txns was applied.
    */
   mustYield(sinceMs: number): boolean;
+  /** A follower lacks too much, or does no longer; see `BulkWrites`. */
+  onBacklog(isFull: boolean): void;
 }

@@ -130,6 +130,12 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
     for (const worker of this.#workers) if (worker.phase === "serving") this.#sendConfig(worker, config);
   }
 
+  onBacklog(isFull: boolean): void {
+    for (const { phase, link } of this.#workers) {
+      if (phase === "serving") link.send(PacketType.backlog, isFull ? 1 : 0, null);
+    }
+  }
+
   /**
    * Asks workers which sessions are active, and replaces workers that do not answer.
    *

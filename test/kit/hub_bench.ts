@@ -167,7 +167,7 @@ export class HubBench {
       logger: silentLogger,
       host: this.hub,
       learners: voters.length === 1 ? null : {
-        broadcast: { onProposed: () => {}, onCommitted: () => {} },
+        broadcast: { onProposed: () => {}, checkBacklog: () => {}, onCommitted: () => {} },
         whenConfirmed: () => this.mayWait,
         confirm: () => {
           const round = this.#confirmRound + 1;

@@ -204,7 +204,6 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
       connectLimitTicks: 10,
       redialMs: 100,
       network: this.#group.network,
-      clock: this.#group.clock,
       requestNumbers: core.requestNumbers,
       makePreparation: (zxid) => core.makePreparation(zxid),
     });
@@ -222,6 +221,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
       initLimitTicks: 10,
       syncLimitTicks: 5,
       configVersion: 0,
+      clock: this.#group.clock,
       metrics: core.metrics,
       logger: silentLogger,
       host: core.hub,

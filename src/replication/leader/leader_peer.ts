@@ -1,5 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import type { LeaderStatus } from "../../admin/status_view.ts";
+import type { Clock } from "../../base/clock.ts";
 import { DiskError } from "../../base/disk.ts";
 import { limits } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
@@ -14,6 +15,7 @@ import {
   decodeLearnerInfo,
   encodeLeaderInfo,
   isLearnerInfo,
+  LearnerFeature,
   packetName,
   PacketType,
   type QuorumPacket,
@@ -68,6 +70,7 @@ export interface LeaderPeerParts {
   /** See EnsembleConfig. */
   readonly zxidCounterMax: number;
   readonly localSessions: boolean;
+  readonly clock: Clock;
   readonly metrics: ServerMetrics;
   readonly logger: Logger;
   readonly host: LeaderRoleHost;
@@ -118,7 +121,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     this.#lastZxid = database.tree.lastProcessedZxid;
     this.#beganMs = host.turn.nowMs;
     this.#requests = new LearnerRequests({ ...parts, learners: this });
-    this.broadcast = new LearnerBroadcast({ ...parts, turn: host.turn, requests: this.#requests });
+    this.broadcast = new LearnerBroadcast({ ...parts, requests: this.#requests });
     this.#protocol = new LeaderProtocol({
       ...parts,
       acceptedEpoch: database.acceptedEpoch,
@@ -265,7 +268,17 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   onAcked(learner: LearnerLink): void {
     const { progress, ackedUpTo } = learner;
     learner.ackedUpTo = -1;
-    if (!this.#hasEnded) this.#role!.onLearnerAck(progress.serverId, ackedUpTo);
+    if (this.#hasEnded) return;
+    progress.onAck(ackedUpTo, this.#parts.host.turn.nowMs);
+    this.#role!.onLearnerAck(progress.serverId, ackedUpTo);
+    this.broadcast.checkBacklog();
+  }
+
+  onPartOfPacket({ progress }: LearnerLink): void {
+    if (progress.phase !== "broadcast") return;
+    const { nowMs } = this.#parts.host.turn;
+    this.#protocol.onHeard(progress, nowMs);
+    progress.onProgress(nowMs);
   }
 
   onLinkClosed(learner: LearnerLink, reason: string): void {
@@ -394,8 +407,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       return link.close(`its first packet is ${packetName(packet.type)}, not FOLLOWERINFO or OBSERVERINFO`);
     }
     const isObserver = packet.type === PacketType.observerInfo;
-    const { serverId, configVersion, fieldBytesMax } = decodeLearnerInfo(packet);
+    const { serverId, configVersion, fieldBytesMax, features = 0 } = decodeLearnerInfo(packet);
     link.peer = serverId;
+    link.peerTakesBacklog = (features & LearnerFeature.backlog) !== 0;
     if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;
     this.#parts.logger[this.#logLevelOf(serverId)]("Learner connected", {
       server: serverId,
@@ -461,9 +475,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     if (zxid > this.#role!.lastProposed) {
       return link.close(`it acked 0x${zxidToHex(zxid)}, which was never proposed`);
     }
-    // The ack of UPTODATE.
-    if (counterOf(zxid) === 0) return;
-    progress.onAck(zxid);
+    // The ack of UPTODATE, or of a part of a large proposal.
+    if (counterOf(zxid) === 0) return progress.onProgress(this.#parts.host.turn.nowMs);
     if (!progress.isObserver) learner.ackedUpTo = Math.max(learner.ackedUpTo, zxid);
   }
 

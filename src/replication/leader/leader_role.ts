@@ -251,6 +251,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       learners?.broadcast.onProposed(proposal);
       log.append(proposal.bytes, proposal.start, proposal.end, proposal.zxid);
     }
+    learners?.broadcast.checkBacklog();
   }
 
   onDurable(zxid: Zxid): void {

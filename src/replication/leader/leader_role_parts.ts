@@ -26,6 +26,8 @@ export interface ProposalLog {
 export interface Broadcast {
   /** Sends a proposal to every follower. */
   onProposed(proposal: Proposal): void;
+  /** Proposals were sent or acked: bulk writes may have to wait, or may go on. */
+  checkBacklog(): void;
   /** Tells every learner that a quorum has this txn. */
   onCommitted(proposal: Proposal): void;
 }

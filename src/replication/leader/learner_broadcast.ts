@@ -1,9 +1,11 @@
+import type { Clock, Timer } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
+import { doublingMs } from "../../consensus/follower_backlog.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import { PacketType } from "../../protocol/quorum_packet.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { EventLoopTurn } from "../../serving/event_loop_turn.ts";
+import type { RoleHost } from "../../serving/role_host.ts";
 import type { Database } from "../../storage/database.ts";
 import type { Broadcast } from "./leader_role_parts.ts";
 import type { LearnerLink } from "./learner_link.ts";
@@ -22,7 +24,8 @@ export interface BroadcastMembership {
 }
 
 export interface LearnerBroadcastParts {
-  readonly turn: Pick<EventLoopTurn, "nowMs">;
+  readonly host: Pick<RoleHost, "turn" | "onBacklog">;
+  readonly clock: Clock;
   readonly database: Pick<Database, "remember">;
   readonly requests: LearnerRequests;
   readonly membership: BroadcastMembership;
@@ -32,6 +35,8 @@ export interface LearnerBroadcastParts {
 /**
  * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part in the decision: it
  * gets the whole txn once it is committed, as INFORM.
+ *
+ * While a follower lacks too much (`FollowerBacklog`), all servers hold the bulk writes of their clients back (`BulkWrites`).
  */
 export class LearnerBroadcast implements Broadcast {
   readonly #parts: LearnerBroadcastParts;
@@ -39,6 +44,9 @@ export class LearnerBroadcast implements Broadcast {
   #receivers: LearnerLink[] = [];
   /** Null while this leader makes no txns yet. */
   #preparation: Preparation | null = null;
+  #isBacklogFull = false;
+  /** Runs while the backlog is full, as a follower that has stopped causes no event. */
+  #timer: Timer | null = null;
 
   constructor(parts: LearnerBroadcastParts) {
     this.#parts = parts;
@@ -53,6 +61,7 @@ export class LearnerBroadcast implements Broadcast {
   remove(learner: LearnerLink): void {
     this.#receivers = this.#receivers.filter((one) => one !== learner);
     this.#limitTxns();
+    this.checkBacklog();
   }
 
   /** From now on `preparation` makes txns, none larger than all learners can read. */
@@ -62,13 +71,37 @@ export class LearnerBroadcast implements Broadcast {
   }
 
   onProposed(proposal: Proposal): void {
-    const { membership, turn: { nowMs } } = this.#parts;
+    const { membership, host: { turn: { nowMs } } } = this.#parts;
     if (proposal.membership !== null) membership.onReconfigProposed(proposal);
     const { zxid, bytes, start, end } = proposal;
     for (const { link, progress } of this.#receivers) {
       if (progress.isObserver) continue;
-      progress.onProposal(zxid, nowMs);
+      progress.onProposal(zxid, end - start, nowMs);
       link.sendEntry(PacketType.proposal, zxid, bytes, start, end);
+    }
+  }
+
+  checkBacklog(): void {
+    const { host, clock } = this.#parts;
+    let isFull = false;
+    for (const { progress } of this.#receivers) if (progress.isBacklogFull(host.turn.nowMs)) isFull = true;
+    if (isFull) {
+      this.#timer ??= clock.setTimer(doublingMs, () => {
+        this.#timer = null;
+        host.turn.begin();
+        this.checkBacklog();
+      });
+    } else {
+      this.#timer?.cancel();
+      this.#timer = null;
+    }
+    if (isFull === this.#isBacklogFull) return;
+    this.#isBacklogFull = isFull;
+    host.onBacklog(isFull);
+    for (const { link, progress } of this.#receivers) {
+      if (link.peerTakesBacklog && progress.phase === "broadcast") {
+        link.send(PacketType.backlog, isFull ? 1 : 0, null);
+      }
     }
   }
 

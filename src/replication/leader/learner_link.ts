@@ -8,6 +8,7 @@ export interface LearnerLinkHost {
   onPacket(learner: LearnerLink, packet: QuorumPacket): void;
   /** The learner has acked up to {@link LearnerLink.ackedUpTo}. */
   onAcked(learner: LearnerLink): void;
+  onPartOfPacket(learner: LearnerLink): void;
   onLinkClosed(learner: LearnerLink, reason: string): void;
 }
 
@@ -31,6 +32,10 @@ export class LearnerLink implements QuorumLinkOwner {
 
   onInputEnd(): void {
     if (this.ackedUpTo >= 0) this.#host.onAcked(this);
+  }
+
+  onPartOfPacket(): void {
+    this.#host.onPartOfPacket(this);
   }
 
   onLinkClosed(reason: string): void {

@@ -8,6 +8,7 @@ import type { Preparation } from "../../pipeline/preparation.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import {
   decodeLeaderInfo,
+  LearnerFeature,
   learnerProtocolVersion,
   PacketType,
   type QuorumPacket,
@@ -228,6 +229,11 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     }
   }
 
+  onPartOfPacket(): void {
+    this.#heardMs = this.#parts.host.turn.nowMs;
+    this.#role?.onPartOfPacket(makeZxid(this.epoch, 0));
+  }
+
   onLinkClosed(reason: string): void {
     this.#end(reason);
   }
@@ -242,7 +248,13 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
         out,
         isObserver ? PacketType.observerInfo : PacketType.followerInfo,
         makeZxid(acceptedEpoch, 0),
-        { serverId: self, protocolVersion: learnerProtocolVersion, configVersion, fieldBytesMax },
+        {
+          serverId: self,
+          protocolVersion: learnerProtocolVersion,
+          configVersion,
+          fieldBytesMax,
+          features: LearnerFeature.backlog,
+        },
       )
     );
   }
@@ -381,6 +393,10 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   onSynced(): void {
     this.#role!.onSynced();
+  }
+
+  onBacklog(isFull: boolean): void {
+    this.#parts.host.onBacklog(isFull);
   }
 
   leave(reason: string, cause: LeaveCause): void {

@@ -66,6 +66,8 @@ export interface LearnerRoleParts {
 
 /** Session id, number and type, before the request in a REQUEST. */
 const requestHeadBytes = 16;
+/** While a large proposal arrives, the leader hears of that this often, ms. */
+const partAckMs = 50;
 
 /**
  * The role of a follower or observer. It answers reads from its own tree and forwards everything else to the leader
@@ -94,6 +96,7 @@ export class LearnerRole implements Role {
   readonly #entries = new Deque<LoggedEntry>(1024);
   /** Proposed and not acked. */
   readonly #unacked = new Deque<Zxid>(1024);
+  #partAckedMs = -Infinity;
   #committed: Zxid;
   #durable: Zxid;
   /** Syncs without an answer from the leader, oldest first. */
@@ -248,6 +251,19 @@ export class LearnerRole implements Role {
     this.#parts.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
     this.#parts.metrics.learnerProposals.add(1);
     this.#parts.metrics.txnsQueuedForLog.add(1);
+  }
+
+  /**
+   * Tells the leader that a large packet is arriving, so that it can tell a slow link from a server that has stopped. Not while
+   * an ack waits for the disk: a disk that hangs must not look like progress.
+   *
+   * @param epochZxid Counter 0 of the epoch. Leaders of every kind take that for no txn.
+   */
+  onPartOfPacket(epochZxid: Zxid): void {
+    const { nowMs } = this.#parts.host.turn;
+    if (this.mode === "observer" || this.#unacked.length > 0 || nowMs - this.#partAckedMs < partAckMs) return;
+    this.#partAckedMs = nowMs;
+    this.#parts.link.send(PacketType.ack, epochZxid, null);
   }
 
   /** COMMIT of this txn, and so of all before it. */

@@ -1,3 +1,4 @@
+import { bulkWrites } from "./bulk_writes.ts";
 import { acksBeforeACut } from "./acks_before_a_cut.ts";
 import { allDisksDamaged } from "./all_disks_damaged.ts";
 import { damagedInALaterEpoch } from "./damaged_in_a_later_epoch.ts";
@@ -106,6 +107,7 @@ export const scenarios: readonly Scenario[] = [
   newMajority,
   lateWriteOfAClosedSession,
   slowCatchUp,
+  ...bulkWrites,
   reconnectKeepsNothingAside,
   forgottenPromise,
   fullDiskHeals,

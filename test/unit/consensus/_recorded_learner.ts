@@ -121,6 +121,10 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(`session ${sessionId} is ${isValid ? "valid" : "gone"}`);
   }
 
+  onBacklog(isFull: boolean): void {
+    this.#do(isFull ? "bulk writes wait" : "bulk writes go on");
+  }
+
   onSynced(): void {
     this.#do("the oldest sync is done");
   }

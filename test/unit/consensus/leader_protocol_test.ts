@@ -195,10 +195,10 @@ test("a leader does what leader_protocol.txt says", () => {
           leader.protocol.onPong(leader.learner(link));
           break;
         case "PROPOSAL":
-          leader.learner(link).onProposal(zxid(rest[0]), leader.nowMs);
+          leader.learner(link).onProposal(zxid(rest[0]), 100, leader.nowMs);
           break;
         case "acked":
-          leader.learner(link).onAck(zxid(rest[0]));
+          leader.learner(link).onAck(zxid(rest[0]), leader.nowMs);
           break;
         case "membership":
           leader.protocol.setMembership(link.split("+").map(quorum), zxid(option(rest, "config") ?? "0.0"));

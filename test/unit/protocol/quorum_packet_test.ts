@@ -215,6 +215,7 @@ describe("packets", () => {
       "LEADERINFO",
       "ACKEPOCH",
       "INFORMANDACTIVATE",
+      "BACKLOG",
     ]);
     expect(packetName(99)).toBe("packet type 99");
   });

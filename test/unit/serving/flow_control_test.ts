@@ -100,6 +100,9 @@ test("writes that are committed together are applied for 10 ms, then others' rea
   writer.request(0, OpCode.create, createBody("/w"));
   bench.settle();
   writer.take();
+  // A disk that has been fast lets all of the writes be pending at once.
+  bench.hub.flow.bulk.window.onSent(10_000_000, bench.clock.nowMs);
+  bench.hub.flow.bulk.window.onAcked(10_000_000, bench.clock.nowMs);
   const apply = bench.tree.apply.bind(bench.tree);
   bench.tree.apply = (...entry) => {
     bench.clock.nowMs += 3;

@@ -1,0 +1,66 @@
+/** The window is never smaller, so that a sender that was idle can begin. */
+export const windowBytesMin = 128 * 1024;
+/** A full window waits in queues for about this time, ms. */
+export const queuedMs = 200;
+/** Only an ack of fewer bytes than this shows the latency without the time for sending. */
+const probeBytesMax = 4096;
+/** A longer latency is taken for a stall, ms. */
+const latencyMsMax = 1000;
+/** The average is brought up to date at most this often, ms. */
+const decayEveryMs = 10;
+
+/**
+ * A bound on the bytes in flight that follows what the receiver takes.
+ *
+ * A fixed bound is too small for a fast link, and lets seconds of data queue up before a slow one. So the bound is what was
+ * acknowledged lately within `queuedMs + latency`. While acks come sooner, it grows by half with each round trip. It settles
+ * where the last byte waits for that time, and shrinks again while nothing is sent.
+ */
+export class AckWindow {
+  #inFlight = 0;
+  /** Acknowledged bytes, fading exponentially with the time constant `2 * (queuedMs + latency)`. */
+  #recent = 0;
+  #decayedMs = 0;
+  /** The time that the last small message took which had nothing in flight before it. */
+  #latencyMs = 0;
+  /** When such a message was sent; -1 if none is in flight. */
+  #probeMs = -1;
+
+  /** Bytes sent and not acknowledged. */
+  get inFlight(): number {
+    return this.#inFlight;
+  }
+
+  /** Bytes that may be in flight. */
+  get limit(): number {
+    return Math.max(windowBytesMin, this.#recent / 2);
+  }
+
+  onSent(bytes: number, nowMs: number): void {
+    if (this.#inFlight === 0) {
+      this.#decay(nowMs);
+      if (bytes < probeBytesMax) this.#probeMs = nowMs;
+    }
+    this.#inFlight += bytes;
+  }
+
+  onAcked(bytes: number, nowMs: number): void {
+    if (this.#probeMs >= 0) this.#latencyMs = Math.min(nowMs - this.#probeMs, latencyMsMax);
+    this.#probeMs = -1;
+    this.#decay(nowMs);
+    this.#recent += bytes;
+    this.#inFlight -= bytes;
+  }
+
+  /** No ack will come for these bytes. */
+  onLost(bytes: number): void {
+    this.#probeMs = -1;
+    this.#inFlight -= bytes;
+  }
+
+  #decay(nowMs: number): void {
+    if (nowMs - this.#decayedMs < decayEveryMs) return;
+    this.#recent *= Math.exp((this.#decayedMs - nowMs) / (2 * (queuedMs + this.#latencyMs)));
+    this.#decayedMs = nowMs;
+  }
+}

@@ -1,0 +1,67 @@
+import { AckWindow, queuedMs } from "../base/ack_window.ts";
+import { Deque } from "../base/deque.ts";
+import type { Zxid } from "../protocol/zxid.ts";
+
+/** Acks are counted in steps of this many bytes, so that small proposals need no record each. */
+const markBytes = 16 * 1024;
+/** The bytes that a silent follower may lack double within this time, ms. */
+export const doublingMs = 100;
+
+/**
+ * The bytes of proposals that one follower has not acked, and whether bulk writes have to wait for it.
+ *
+ * A quorum commits without its slowest follower. But pings and commits queue up behind the proposals on that follower's link,
+ * so its clients would wait and their sessions expire. Hence bulk writes wait for a follower that is slow, and not for one
+ * that has stopped:
+ *
+ * - A follower that makes progress may lack one {@link AckWindow}.
+ * - While it makes none, more and more bytes are excused.
+ * - When it is back, half of what it acks pays for the excused bytes. The other half makes room for new ones.
+ */
+export class FollowerBacklog {
+  readonly #window = new AckWindow();
+  /** Bytes proposed since the connection began. */
+  #sent = 0;
+  #newest: Zxid = 0;
+  /** Values of {@link #newest} and {@link #sent}, oldest first. */
+  readonly #marks = new Deque<{ readonly zxid: Zxid; readonly sent: number }>();
+  #marked = 0;
+  /** `excused <= window.inFlight`. */
+  #excused = 0;
+  #excusedMs = -Infinity;
+
+  onProposal(zxid: Zxid, bytes: number, nowMs: number): void {
+    this.#window.onSent(bytes, nowMs);
+    this.#newest = zxid;
+    this.#sent += bytes;
+    if (this.#sent - this.#marked < markBytes) return;
+    this.#marked = this.#sent;
+    this.#marks.push({ zxid, sent: this.#sent });
+  }
+
+  /** It acked everything up to `zxid`. */
+  onAck(zxid: Zxid, nowMs: number): void {
+    const window = this.#window;
+    const before = this.#sent - window.inFlight;
+    let acked = before;
+    while (this.#marks.length > 0 && this.#marks.peek()!.zxid <= zxid) acked = this.#marks.shift()!.sent;
+    if (zxid >= this.#newest) acked = this.#sent;
+    window.onAcked(acked - before, nowMs);
+    this.#excused = Math.min(Math.max(0, this.#excused - (acked - before) / 2), window.inFlight);
+  }
+
+  /** Nobody waits for what it lacks now. */
+  excuseAll(): void {
+    this.#excused = this.#window.inFlight;
+  }
+
+  /** @param silentMs For how long it has made no progress. */
+  isFull(nowMs: number, silentMs: number): boolean {
+    const { inFlight, limit } = this.#window;
+    if (inFlight - this.#excused < limit) return false;
+    if (silentMs < queuedMs || nowMs - this.#excusedMs < doublingMs) return true;
+    this.#excusedMs = nowMs;
+    this.#excused = Math.min(2 * this.#excused + limit, inFlight);
+    return inFlight - this.#excused >= limit;
+  }
+}
