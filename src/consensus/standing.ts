@@ -3,11 +3,11 @@
  *
  * - It votes for no candidate, and follows no leader, that lacks a txn which it knows was committed.
  * - It **yields** if the order of votes puts it first, although another voter has committed txns that it lacks, and has all of its own.
- *   Then it is no candidate, and takes a snapshot. A leader steps down for that.
+ *   Then it is no candidate, and takes a snapshot. A leader steps down for that. If that voter is damaged, nobody may be able to lead.
  * - It **stays out** if others serve another history. Then it is no candidate either, and keeps its files.
  * - If the ensemble has **gone on elsewhere** without it, as after `zoon recover-quorum`, it helps no older data to a quorum.
  */
-import type { DataSummary } from "../protocol/data_summary.ts";
+import type { DataState, DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, SenderData } from "../protocol/notification.ts";
 import { epochMax, epochOf, makeZxid, type Zxid } from "../protocol/zxid.ts";
 import { type ServerId, votesInAny } from "../quorum/quorum.ts";
@@ -98,7 +98,8 @@ export class Standing {
     if (!isLeading && this.heard.values().some(excludes)) {
       return "stays out";
     }
-    for (const [vote, other] of this.#candidates(membership)) {
+    if (!isLeading && this.#isBehindDamaged(self)) return "yields";
+    for (const [vote, other] of this.#voters(membership, "whole")) {
       if (!isLeading && !ranksFirst(data.currentEpoch, data.zxid, other)) continue;
       const answer = answerOf(allCommitted(data), other);
       if (answer === "lacks") continue;
@@ -126,7 +127,7 @@ export class Standing {
     if (answerOf(demandOf(data, stance), candidate) === "lacks") return true;
     // A server without data does not choose between two histories.
     return isLooking && !hasOwnVote &&
-      this.#candidates(membership).some(([heard, other]) =>
+      this.#voters(membership, "whole").some(([heard, other]) =>
         heard.leader !== vote.leader && !lacksData(heard) && answerOf(other, candidate) === "lacks"
       );
   }
@@ -139,11 +140,23 @@ export class Standing {
       (data !== undefined && there !== undefined && lacksDecision(data.history, there.history));
   }
 
-  /** The connected voters that have whole data and may lead. */
-  *#candidates({ quorums, weightOf }: ElectionMembership): Generator<[Notification, DataSummary]> {
+  /** True if a damaged voter had all txns of this server, and committed ones that no candidate has. */
+  #isBehindDamaged({ data, membership }: Self): boolean {
+    const whole = [data, ...this.#voters(membership, "whole").map(([, other]) => other)];
+    return this.#voters(membership, "damaged").some(([, damaged]) =>
+      answerOf(allCommitted(data), { ...damaged, zxid: damaged.hadAtLeast }) === "contains" &&
+      whole.every((other) => answerOf(damaged, other) === "lacks")
+    );
+  }
+
+  /** The connected voters that have weight, and data in that state. */
+  *#voters(
+    { quorums, weightOf }: ElectionMembership,
+    state: DataState,
+  ): Generator<[Notification, DataSummary]> {
     for (const [server, { vote, isLinked }] of this.heard) {
       const mayLead = votesInAny(quorums, server) && weightOf(server) > 0;
-      if (isLinked && mayLead && vote.data?.state === "whole") yield [vote, vote.data];
+      if (isLinked && mayLead && vote.data?.state === state) yield [vote, vote.data];
     }
   }
 }
