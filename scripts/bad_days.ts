@@ -2,8 +2,10 @@
 /** Plays bad days in the simulator: accidents, an operator's commands, and then the servers' advice. Ends with `N passed, N failed`. */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
+import { countPlans, distinctPlans } from "../test/simulation/operator/all_plans.ts";
 import { playBadDay } from "../test/simulation/operator/bad_day.ts";
-import { allPlans, type Plan, randomPlan } from "../test/simulation/operator/plans.ts";
+import { type Plan, randomPlan } from "../test/simulation/operator/plans.ts";
+import type { Scene } from "../test/simulation/operator/scene.ts";
 import { runScenario } from "../test/simulation/seed_run.ts";
 
 const help = `Usage: bun scripts/bad_days.ts [OPTIONS]
@@ -12,9 +14,15 @@ Simulated servers are stopped, killed, wiped, damaged, set back, restored and re
 
   --steps N    all plans of N steps on three servers, in each order of starting
   --every K    of those, only each Kth (default: 1)
+  --part P     which of those K parts, from 0 (default: 0)
   --seeds N    that many random plans of up to 12 steps, also on five servers with a mirror
   --seed N     the first of them (default: 1)
   --plan JSON  one plan, as a failure prints it; writes its trace to out.ndjson
+
+--steps skips a plan if one with as many steps or fewer reaches the same state before the servers start: the same bytes in all
+files, the same writes and decisions, and the same history for a server that still runs. Only the files that a restore has set aside
+may differ; no server reads them. It also skips an order of starting that differs from another only in servers that run already.
+So --steps 0 to --steps N together cover all plans of up to N steps.
 
 Example: bun scripts/bad_days.ts --steps 2 --seeds 100`;
 
@@ -23,6 +31,7 @@ const { values } = parseArgs({
   options: {
     steps: text,
     every: text,
+    part: text,
     seeds: text,
     seed: text,
     plan: text,
@@ -34,19 +43,23 @@ if (values.help || (values.steps ?? values.seeds ?? values.plan) === undefined) 
   process.exit(values.help ? 0 : 2);
 }
 
-function* plans(): Generator<Plan> {
-  if (values.plan !== undefined) yield JSON.parse(values.plan) as Plan;
+function* plans(): Generator<[Plan, Scene?]> {
+  if (values.plan !== undefined) yield [JSON.parse(values.plan) as Plan];
   if (values.steps !== undefined) {
-    yield* allPlans(Number(values.steps)).filter((_, at) => at % Number(values.every ?? 1) === 0);
+    const [steps, every, part] = [values.steps, values.every ?? 1, values.part ?? 0].map(Number);
+    let distinct = 0;
+    for (const plan of distinctPlans(steps)) if (distinct++ % every === part) yield plan;
+    const all = countPlans(steps);
+    console.log(`${all} plans of ${steps} steps: ${distinct} distinct, ${all - distinct} equal to another`);
   }
-  for (let at = 0; at < Number(values.seeds ?? 0); at++) yield randomPlan(Number(values.seed ?? 1) + at);
+  for (let at = 0; at < Number(values.seeds ?? 0); at++) yield [randomPlan(Number(values.seed ?? 1) + at)];
 }
 
 const lines: string[] = [];
 let [passed, failed] = [0, 0];
-for (const plan of plans()) {
+for (const [plan, scene] of plans()) {
   const problem = await runScenario(
-    { name: "bad day", summary: "", run: (trace) => playBadDay(plan, trace) },
+    { name: "bad day", summary: "", run: (trace) => playBadDay(plan, trace, scene) },
     values.plan === undefined ? undefined : (line) => lines.push(line),
   );
   if (problem === null) passed++;

@@ -46,7 +46,7 @@ function play(voters: number, left: readonly number[], each: readonly State[], r
   const alone = left.map((id) => stage.server(id)).reduce((one, other) =>
     isBetter(dataOf(other), dataOf(one)) ? other : one
   );
-  recoverQuorum(ensemble, alone);
+  recoverQuorum(alone);
   stage.start(alone);
   const client = stage.client(alone);
   const best = states.find((state) => each.includes(state));

@@ -9,28 +9,45 @@ import { noZnode } from "../../../src/tree/znode_store.ts";
 import { machineOf, type SimServer } from "../../kit/sim_server.ts";
 import { Stage } from "../scenarios/stage.ts";
 import { installConfig, ports } from "../sim_config.ts";
+import { type Image, imageOf, initialize, readImage, repair, setBack, waitingOf } from "./machines.ts";
+import { type Plan, type Step, stopsOf } from "./plans.ts";
 import {
-  damage,
-  type Image,
-  imageOf,
-  initialize,
-  logsOf,
-  readImage,
-  recoverQuorum,
-  repair,
-  restore,
-  setBack,
-  waitingOf,
-} from "./machines.ts";
-import type { Action, Plan } from "./plans.ts";
+  act,
+  Files,
+  isAllowed,
+  keyOf,
+  type Notes,
+  noteStep,
+  noteWrites,
+  type Props,
+  type Scene,
+} from "./scene.ts";
 
 /** Longer than new servers wait for the others, ms. */
 const settleMs = 6500;
 const adviceMax = 8;
 
-/** @throws {ScenarioFailure} If a property is broken. */
-export function playBadDay(plan: Plan, trace?: (line: string) => void): void {
-  new BadDay(plan, trace).play();
+/** The time at which a new simulation takes over stopped servers, ms. It is later than all steps. */
+const resumeMs = 600_000;
+
+type Trace = (line: string) => void;
+
+/**
+ * @param scene The result of the plan's steps, if it is known. If all servers are stopped in it, the steps are not played.
+ * @throws {ScenarioFailure} If a property is broken.
+ */
+export function playBadDay(plan: Plan, trace?: Trace, scene?: Scene): void {
+  if (scene === undefined || scene.files.includes(null)) {
+    const day = new BadDay(plan, trace);
+    scene = day.playSteps();
+    if (plan.hasMirror || scene.files.includes(null)) return day.finish();
+  }
+  // Stopped servers are only their files. So plans with equal scenes end alike, event for event.
+  new BadDay(plan, trace).resume(scene).finish();
+}
+
+export function sceneAfterSteps(plan: Plan): Scene {
+  return new BadDay(plan).playSteps();
 }
 
 class BadDay {
@@ -38,19 +55,10 @@ class BadDay {
   readonly #stage: Stage;
   readonly #voters: SimServer[];
   readonly #note: (text: string) => void;
-  /** Znodes whose creation was acknowledged, and those of them that no decision has seen. */
-  readonly #written: string[] = [];
-  #undecided: string[] = [];
-  readonly #images = new Map<SimServer, Image>();
-  readonly #removed = new Map<SimServer, Image>();
-  /** The server that lists only itself. */
-  #alone: SimServer | null = null;
-  /** The znodes of each disk, and the number of its calls at that time. */
-  readonly #read = new Map<SimServer, { readonly calls: number; readonly paths: Set<string> }>();
-  /** Somebody has chosen data that may not be the most. */
-  #hasChosen = false;
+  #notes: Notes = { written: [], undecided: [], alone: null, hasChosen: false };
+  readonly #removed = new Map<SimServer, Image | null>();
 
-  constructor(plan: Plan, trace?: (line: string) => void) {
+  constructor(plan: Plan, trace?: Trace) {
     const { voters, hasMirror, seed } = plan;
     this.#plan = plan;
     this.#note = (text) => trace?.(JSON.stringify({ operator: text }));
@@ -66,28 +74,40 @@ class BadDay {
     this.#voters = this.#stage.ensemble.servers.slice(0, voters);
   }
 
-  play(): void {
-    const { first, steps, order } = this.#plan;
+  playSteps(): Scene {
+    const { first, steps } = this.#plan;
     const stage = this.#stage.start();
     // Two epochs with a log each. The images, and so the backup, are of the first.
     this.#write();
     this.#write();
     for (const server of this.#voters) this.#stop(server, "stop");
-    for (const server of this.#voters) this.#images.set(server, imageOf(server));
+    const props = { parameters: stage.ensemble.parameters, images: this.#voters.map(imageOf) };
     stage.start(...this.#voters);
     this.#write();
     this.#write();
     if (first !== "run") this.#voters.forEach((server) => this.#stop(server, first));
-    for (const [action, id] of steps) {
-      this.#note(`${action} ${id}`);
-      this.#do(action, stage.server(id));
-      this.#write();
-    }
+    for (const step of steps) this.#do(step, props);
+    const files = this.#voters.map(({ isOn, disk }) => isOn ? null : new Files(disk));
+    return { props, notes: this.#notes, files };
+  }
+
+  resume({ notes, files }: Scene): this {
+    this.#stage.pass(resumeMs);
+    this.#notes = notes;
+    for (const { id, disk } of this.#voters) files[id - 1]!.putOn(disk);
+    return this;
+  }
+
+  /** Starts the servers that are stopped, and follows their advice. */
+  finish(): void {
+    const { steps, order } = this.#plan;
+    const stage = this.#stage;
     const isComplete = this.#voters.every(({ isOn }) => !isOn) && order === null &&
-      steps.every(([action]) => action !== "start") && first !== "run";
+      steps.every(([action]) => action !== "start");
     for (const group of order?.map((id) => [stage.server(id)]) ?? [this.#voters]) {
-      if (group.some(({ isOn }) => !isOn)) this.#start(group);
-      if (isComplete) this.#expectServed([...this.#copies()[0].intersection(new Set(this.#undecided))]);
+      if (group.every(({ isOn }) => isOn)) continue;
+      this.#start(group);
+      if (isComplete) this.#expectServed([...this.#copies()[0].intersection(new Set(this.#notes.undecided))]);
       this.#write();
     }
     stage.pass(2500);
@@ -96,58 +116,25 @@ class BadDay {
     this.#followAdvice();
   }
 
-  #do(action: Action, server: SimServer): void {
-    const { ensemble } = this.#stage;
-    if (action === "start") return this.#start([server]);
-    // It refuses while other members run.
-    for (const each of action === "recover quorum" ? this.#voters : [server]) {
-      this.#stop(each, action === "kill" ? "kill" : "stop");
+  #do(step: Step, props: Props): void {
+    const [action, id] = step;
+    const server = this.#stage.server(id);
+    const running = this.#voters.filter(({ isOn }) => isOn).length;
+    this.#note(`${action} ${id}`);
+    if (action === "start") {
+      this.#start([server]);
+      return this.#write();
     }
-    const lastLog = logsOf(server).at(-1);
-    switch (action) {
-      case "wipe":
-        return this.#replaceDisk(server, new Map());
-      case "damage":
-        // Not the last write of a log, which would look like a power cut.
-        return void damage(server, this.#written[2]);
-      case "remove log":
-        if (lastLog === undefined) return;
-        this.#removed.set(server, new Map([[lastLog, server.disk.bytesOf(lastLog)]]));
-        return server.disk.lose(lastLog);
-      case "put back":
-        // Only into the data that it came from.
-        if (readImage(imageOf(server)).damages.length > 0) {
-          this.#removed.get(server)?.forEach((bytes, path) => server.disk.put(path, bytes));
-        }
-        return;
-      case "set back":
-        return this.#replaceDisk(server, this.#images.get(server)!);
-      case "restore":
-        restore(server, this.#images.get(this.#voters[0])!);
-        return this.#onDecision(true);
-      case "repair":
-        return repair(server) ? this.#onDecision(true) : undefined;
-      case "recover quorum":
-        // Two servers that each list only themselves never reach each other.
-        if ((this.#alone ?? server) !== server || !recoverQuorum(ensemble, server)) return;
-        this.#alone = server;
-        return this.#onDecision(true);
-      case "initialize":
-        // It gives up what is lost, and nothing that can be read.
-        return initialize(server);
+    for (const [how, each] of stopsOf(step, this.#voters.map(({ id }) => id))) {
+      this.#stop(this.#stage.server(each), how);
     }
-  }
-
-  /** With its zoo.cfg. */
-  #replaceDisk(server: SimServer, image: Image): void {
-    setBack(server, image);
-    installConfig(server, this.#stage.ensemble.parameters);
-    if (this.#alone === server) this.#alone = null;
-  }
-
-  #onDecision(isChoice: boolean): void {
-    this.#undecided = [];
-    this.#hasChosen ||= isChoice;
+    if (isAllowed(action, id, this.#notes)) {
+      const effect = act(action, server, this.#removed.get(server) ?? null, props, this.#notes);
+      this.#removed.set(server, effect.removed);
+      this.#notes = noteStep(this.#notes, action, id, effect);
+    }
+    // If only one server runs and it does not serve, nobody can write, and the step takes no time.
+    if (running > 1 || this.#stage.ensemble.leader() !== undefined) this.#write();
   }
 
   #stop(server: SimServer, how: "stop" | "kill"): void {
@@ -169,7 +156,7 @@ class BadDay {
     this.#stage.pass(300);
     const after = this.#copies();
     for (const [place, paths] of before.entries()) {
-      const lost = this.#undecided.filter((path) => paths.has(path) && !after[place].has(path));
+      const lost = this.#notes.undecided.filter((path) => paths.has(path) && !after[place].has(path));
       this.#stage.expect(
         lost.length === 0,
         `${lost} is erased from ${place === 0 ? "all voters" : "the mirror"}, and nobody has decided that`,
@@ -181,20 +168,8 @@ class BadDay {
   #copies(): Set<string>[] {
     const mirrors = this.#stage.ensemble.servers.slice(this.#voters.length);
     return [this.#voters, mirrors].map((servers) =>
-      new Set(servers.flatMap((server) => [...this.#znodesOf(server)]))
+      new Set(servers.flatMap((server) => [...znodesOf(server)]))
     );
-  }
-
-  #znodesOf(server: SimServer): Set<string> {
-    const { calls } = server.disk;
-    if (server.isOn && this.#read.get(server)?.calls === calls) return this.#read.get(server)!.paths;
-    const { store } = readImage(imageOf(server)).tree;
-    const paths = new Set<string>();
-    for (let ref = store.firstChildOf(store.root); ref !== noZnode; ref = store.nextSiblingOf(ref)) {
-      paths.add(store.pathOf(ref));
-    }
-    this.#read.set(server, { calls, paths });
-    return paths;
   }
 
   /** Creates a znode if a leader serves, and closes the session. */
@@ -220,8 +195,7 @@ class BadDay {
       ensemble.run(1000, () => operation.outcome !== "pending");
       if (operation.outcome === "replied" && operation.error === 0) {
         this.#note(`wrote ${path}`);
-        this.#written.push(path);
-        this.#undecided.push(path);
+        this.#notes = noteWrites(this.#notes, [path]);
       }
       session.close();
       this.#stage.pass(100);
@@ -231,7 +205,7 @@ class BadDay {
 
   #expectServed(paths: readonly string[]): void {
     const leader = this.#stage.ensemble.leader();
-    const served = leader && this.#znodesOf(leader);
+    const served = leader && znodesOf(leader);
     const lacking = paths.filter((path) => served?.has(path) === false);
     this.#stage.expect(
       lacking.length === 0,
@@ -241,10 +215,10 @@ class BadDay {
 
   #followAdvice(): void {
     const stage = this.#stage;
-    const countOf = (server: SimServer) => this.#znodesOf(server).intersection(new Set(this.#written)).size;
+    const countOf = (server: SimServer) => znodesOf(server).intersection(new Set(this.#notes.written)).size;
     const most = Math.max(...this.#voters.map(countOf));
     // What a leader serves already counts more than a longer history that nobody serves.
-    this.#hasChosen ||= stage.ensemble.leader() !== undefined;
+    if (stage.ensemble.leader() !== undefined) this.#notes = { ...this.#notes, hasChosen: true };
     for (
       let round = 0;
       !stage.ensemble.run(settleMs, () => this.#voters.every(({ isServing }) => isServing));
@@ -267,7 +241,7 @@ class BadDay {
     }
     const served = countOf(stage.leader);
     stage.expect(
-      this.#hasChosen || served >= most,
+      this.#notes.hasChosen || served >= most,
       `advice ends with ${served} writes, and a disk had ${most}`,
     );
   }
@@ -287,7 +261,26 @@ class BadDay {
     else if (text.includes("each zoo.cfg")) {
       this.#voters.forEach((server) => installConfig(server, stage.ensemble.parameters));
     } else if (!text.startsWith("start ")) stage.fail(`nobody can follow the advice: ${text}`);
-    if (text.includes("repair") || text.includes("mv ")) this.#onDecision(text.includes("mv "));
+    if (text.includes("repair") || text.includes("mv ")) this.#notes = { ...this.#notes, undecided: [] };
+    if (text.includes("mv ")) this.#notes = { ...this.#notes, hasChosen: true };
     this.#start(this.#voters.filter(({ isOn }) => !isOn));
   }
+}
+
+/** The znodes of data directories, by {@link keyOf}. Many plans begin with the same files. */
+const knownZnodes = new Map<string, ReadonlySet<string>>();
+const knownZnodesMax = 20_000;
+
+/** @returns The children of the root that can be read from a server's files. */
+function znodesOf(server: SimServer): ReadonlySet<string> {
+  const image = imageOf(server);
+  if (knownZnodes.size === knownZnodesMax) knownZnodes.clear();
+  return knownZnodes.getOrInsertComputed(keyOf(image), () => {
+    const { store } = readImage(image).tree;
+    const paths = new Set<string>();
+    for (let ref = store.firstChildOf(store.root); ref !== noZnode; ref = store.nextSiblingOf(ref)) {
+      paths.add(store.pathOf(ref));
+    }
+    return paths;
+  });
 }

@@ -2,7 +2,7 @@
 import type { StatusView, WaitingStatus } from "../../../src/admin/status_view.ts";
 import { latin1 } from "../../../src/base/text.ts";
 import type { Decision } from "../../../src/protocol/data_summary.ts";
-import { serverOf } from "../../../src/quorum/membership.ts";
+import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";
 import { zxidOfName } from "../../../src/storage/file_names.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
@@ -10,21 +10,23 @@ import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survi
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/pipeline.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
-import type { SimEnsemble } from "../sim_ensemble.ts";
+import { serverLine } from "../sim_config.ts";
 
 const directory = "/data/version-2";
 const dirs = { snapshots: directory, logs: directory };
 const zooCfg = "/conf/zoo.cfg";
 
+export type Machine = Pick<SimServer, "id" | "disk">;
+
 /** The files of a data directory, by path. */
 export type Image = ReadonlyMap<string, Uint8Array>;
 
-export function imageOf({ disk }: SimServer): Image {
+export function imageOf({ disk }: Machine): Image {
   return new Map([...disk.files()].filter(([path]) => path.startsWith(`${directory}/`)));
 }
 
 /** Replaces the data directory. With an empty image, that is `rm -r`. */
-export function setBack(server: SimServer, image: Image): void {
+export function setBack(server: Machine, image: Image): void {
   for (const path of imageOf(server).keys()) server.disk.lose(path);
   for (const [path, bytes] of image) server.disk.put(path, bytes);
 }
@@ -38,7 +40,7 @@ export function readImage(image: Image): Survivor {
 }
 
 /** @returns Paths of the txn logs, the oldest first. */
-export function logsOf(server: SimServer): string[] {
+export function logsOf(server: Machine): string[] {
   const zxidOf = (path: string) => zxidOfName(path.slice(directory.length + 1), "log") ?? -1;
   return [...imageOf(server).keys()].filter((path) => zxidOf(path) >= 0).sort((one, other) =>
     zxidOf(one) - zxidOf(other)
@@ -46,7 +48,7 @@ export function logsOf(server: SimServer): string[] {
 }
 
 /** Changes a byte of the txn that created a znode. @returns False if no log has it. */
-export function damage(server: SimServer, znode: string): boolean {
+export function damage(server: Machine, znode: string): boolean {
   return logsOf(server).some((path) => {
     const bytes = server.disk.bytesOf(path);
     const at = latin1(bytes).indexOf(znode);
@@ -58,36 +60,36 @@ export function damage(server: SimServer, znode: string): boolean {
 }
 
 /** As `zoon backup restore --move-old`, for a backup of these files. */
-export function restore(server: SimServer, backup: Image): void {
+export function restore(server: Machine, backup: Image): void {
   replace(server, readImage(backup), "restore", [findOldData(server.disk, dirs)]);
 }
 
 /** As `zoon backup repair`. @returns False if there is nothing to repair. */
-export function repair(server: SimServer): boolean {
+export function repair(server: Machine): boolean {
   const survivor = readImage(imageOf(server));
   if (survivor.damages.length > 0) replace(server, survivor, "repair", [survivor.old]);
   return survivor.damages.length > 0;
 }
 
 /** As `zoon recover-quorum`. @returns False if there is no data. */
-export function recoverQuorum(ensemble: SimEnsemble, server: SimServer): boolean {
+export function recoverQuorum(server: Machine): boolean {
   const survivor = readImage(imageOf(server));
   if (survivor.old.files.length === 0) return false;
   replace(server, survivor, "recover-quorum", [survivor.old]);
   const alone = withOnlyMember(
     latin1(server.disk.bytesOf(zooCfg)),
-    serverOf(ensemble.membership, server.id)!,
+    parseMembershipText(`${serverLine(server.id, "participant")}\nversion=0`).servers[0],
   );
   server.disk.put(zooCfg, new TextEncoder().encode(alone));
   return true;
 }
 
-export function initialize({ disk }: SimServer): void {
+export function initialize({ disk }: Machine): void {
   disk.put("/data/initialize", new Uint8Array());
 }
 
 function replace(
-  { disk }: SimServer,
+  { disk }: Machine,
   { tree }: Survivor,
   kind: Decision["kind"],
   seen: Survivor["old"][],

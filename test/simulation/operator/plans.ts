@@ -1,4 +1,4 @@
-/** Plans for a bad day: all short ones on three servers, and random longer ones on five with a mirror. */
+/** Plans for a bad day: what they consist of, and random long ones. All short ones are in all_plans.ts. */
 import { Chance } from "../../kit/chance.ts";
 
 export const actions = [
@@ -15,66 +15,29 @@ export const actions = [
   "initialize",
 ] as const;
 
-/** `start` is only in random plans. The others start all servers at the end. */
-export type Action = typeof actions[number] | "start";
+/** `start` is only in random plans: the others start all servers at the end. `stop all` is a part of `recover quorum`. */
+export type Action = typeof actions[number] | "start" | "stop all";
+
+export type Step = readonly [action: Action, server: number];
 
 export interface Plan {
   readonly voters: number;
   readonly hasMirror: boolean;
   /** What happens to all servers before the first step. While they run, a client writes after each step. */
   readonly first: "run" | "stop" | "kill";
-  readonly steps: readonly (readonly [action: Action, server: number])[];
+  readonly steps: readonly Step[];
   /** The servers start one after another, and a client writes whenever it can. Null: all start together. */
   readonly order: readonly number[] | null;
   readonly seed: number;
 }
 
-const firsts = ["run", "stop", "kill"] as const;
-const orders = [null, [1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
+export const firsts = ["run", "stop", "kill"] as const;
 
-/** @returns All plans of exactly that number of steps on three servers, without those that only repeat another one. */
-export function* allPlans(stepCount: number): Generator<Plan> {
-  for (const first of firsts) {
-    for (const steps of sequences(stepCount, first !== "run")) {
-      for (const order of orders) yield { voters: 3, hasMirror: false, first, steps, order, seed: 1 };
-    }
-  }
-}
-
-function* sequences(
-  count: number,
-  areStopped: boolean,
-  before: Plan["steps"] = [],
-): Generator<Plan["steps"]> {
-  if (count === 0) return yield before;
-  // Steps on different servers that are stopped do the same in any order.
-  for (let server = areStopped ? before.at(-1)?.[1] ?? 1 : 1; server <= 3; server++) {
-    const last = before.findLast(([, other]) => other === server)?.[0];
-    for (const action of actions) {
-      if (changesSomething(action, last, areStopped)) {
-        yield* sequences(count - 1, areStopped, [...before, [action, server]]);
-      }
-    }
-  }
-}
-
-/** @param last The step before on the same server. */
-function changesSomething(action: Action, last: Action | undefined, areStopped: boolean): boolean {
-  switch (action) {
-    case "stop":
-    case "kill":
-      return !areStopped && last === undefined;
-    case "put back":
-      return last === "remove log";
-    case "repair":
-      return last === "damage" || last === "remove log";
-    case "wipe":
-    case "set back":
-      // They undo all steps but this one.
-      return last === undefined || last === "recover quorum" || last === "initialize";
-    default:
-      return action !== last && (last !== "wipe" || action === "restore" || action === "initialize");
-  }
+/** @returns The servers that a step stops before it changes files, and how. */
+export function stopsOf([action, id]: Step, voters: readonly number[]): ["stop" | "kill", number][] {
+  // `recover-quorum` refuses while other members run.
+  if (action === "recover quorum" || action === "stop all") return voters.map((id) => ["stop", id]);
+  return [[action === "kill" ? "kill" : "stop", id]];
 }
 
 export function randomPlan(seed: number): Plan {

@@ -1,0 +1,28 @@
+import { expect, test } from "bun:test";
+import { distinctPlans } from "./operator/all_plans.ts";
+import { playBadDay, sceneAfterSteps } from "./operator/bad_day.ts";
+import type { Plan, Step } from "./operator/plans.ts";
+import type { Scene } from "./operator/scene.ts";
+
+/** Plans that once failed. */
+const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["order"]][] = [
+  [
+    "two servers that were set back wait for a damaged one that has more",
+    "stop",
+    [["damage", 3], ["set back", 1], ["set back", 2]],
+    null,
+  ],
+];
+
+test.each(failed)("%s", (_what, first, steps, order) => {
+  expect(() => playBadDay({ voters: 3, hasMirror: false, first, steps, order, seed: 1 })).not.toThrow();
+});
+
+test("the search over states computes the scenes that the simulator reaches", () => {
+  const comparable = ({ notes, files }: Scene) => ({ notes, files: files.map((one) => one?.key) });
+  const sample = [...distinctPlans(2)].filter((_, at) => at % 151 === 0);
+  expect(sample.length).toBeGreaterThan(20);
+  for (const [plan, scene] of sample) {
+    expect(comparable(scene), JSON.stringify(plan)).toEqual(comparable(sceneAfterSteps(plan)));
+  }
+});

@@ -1,0 +1,150 @@
+/** A bad day as a value: the files on the disks, and what the operator remembers. A step on a stopped server needs no more. */
+import { MemoryDisk } from "../../kit/memory_disk.ts";
+import type { Parameters } from "../parameters.ts";
+import { installConfig } from "../sim_config.ts";
+import {
+  damage,
+  type Image,
+  imageOf,
+  initialize,
+  logsOf,
+  type Machine,
+  readImage,
+  recoverQuorum,
+  repair,
+  restore,
+  setBack,
+} from "./machines.ts";
+import type { Action } from "./plans.ts";
+
+/** All files of a machine. */
+export class Files {
+  readonly #image: Image;
+  /** Equal for equal files. It leaves out the files that a restore has set aside, which no server reads. */
+  readonly key: string;
+
+  constructor(disk: MemoryDisk) {
+    this.#image = disk.files();
+    this.key = keyOf(new Map([...this.#image].filter(([path]) => !path.includes("/version-2.before-"))));
+  }
+
+  /** Replaces all files of a disk. */
+  putOn(disk: MemoryDisk): MemoryDisk {
+    for (const path of disk.files().keys()) disk.lose(path);
+    disk.makeDirectory("/data/version-2");
+    for (const [path, bytes] of this.#image) disk.put(path, bytes);
+    return disk;
+  }
+}
+
+export function keyOf(image: Image): string {
+  const hasher = new Bun.CryptoHasher("sha1");
+  for (const path of [...image.keys()].sort()) {
+    hasher.update(`${path} ${image.get(path)!.length} `).update(image.get(path)!);
+  }
+  return hasher.digest("base64");
+}
+
+/** What the operator remembers. */
+export interface Notes {
+  /** Znodes whose creation was acknowledged, and those of them that no decision has seen. */
+  readonly written: readonly string[];
+  readonly undecided: readonly string[];
+  /** The server that lists only itself. */
+  readonly alone: number | null;
+  /** Somebody has chosen data that may not be the most. */
+  readonly hasChosen: boolean;
+}
+
+/** What does not change after the first epoch. */
+export interface Props {
+  readonly parameters: Parameters;
+  /** The data directories after the first epoch, by id - 1. That of server 1 is the backup. */
+  readonly images: readonly Image[];
+}
+
+/** The voters after the steps of a plan. */
+export interface Scene {
+  readonly props: Props;
+  readonly notes: Notes;
+  /** By id - 1; null for a server that runs. */
+  readonly files: readonly (Files | null)[];
+}
+
+/** What a step did to the files of a stopped server. */
+export interface Effect {
+  /** The log that the operator has taken away from it, and can put back. */
+  readonly removed: Image | null;
+  readonly isDecision: boolean;
+}
+
+/** Two servers that each list only themselves never reach each other, so there is at most one. */
+export function isAllowed(action: Action, id: number, { alone }: Notes): boolean {
+  return action !== "recover quorum" || (alone ?? id) === id;
+}
+
+/** Takes a step on the files of a stopped server. */
+export function act(
+  action: Action,
+  machine: Machine,
+  removed: Image | null,
+  { parameters, images }: Props,
+  { written }: Notes,
+): Effect {
+  const { id, disk } = machine;
+  let isDecision = false;
+  switch (action) {
+    case "wipe":
+    case "set back":
+      setBack(machine, action === "wipe" ? new Map() : images[id - 1]);
+      installConfig(machine, parameters);
+      break;
+    case "damage":
+      // Not the last write of a log, which would look like a power cut.
+      damage(machine, written[2]);
+      break;
+    case "remove log":
+      for (const path of logsOf(machine).slice(-1)) {
+        removed = new Map([[path, disk.bytesOf(path)]]);
+        disk.lose(path);
+      }
+      break;
+    case "put back":
+      // Only into the data that it came from.
+      if (removed === null || readImage(imageOf(machine)).damages.length === 0) break;
+      removed.forEach((bytes, path) => disk.put(path, bytes));
+      break;
+    case "restore":
+      restore(machine, images[0]);
+      isDecision = true;
+      break;
+    case "repair":
+      isDecision = repair(machine);
+      break;
+    case "recover quorum":
+      isDecision = recoverQuorum(machine);
+      break;
+    case "initialize":
+      // No decision: it gives up what is lost, and nothing that can be read.
+      initialize(machine);
+  }
+  return { removed, isDecision };
+}
+
+/** @returns The notes after {@link act}. */
+export function noteStep(notes: Notes, action: Action, id: number, { isDecision }: Effect): Notes {
+  if (isDecision) {
+    return {
+      ...notes,
+      undecided: [],
+      hasChosen: true,
+      alone: action === "recover quorum" ? id : notes.alone,
+    };
+  }
+  const hasNewConfig = action === "wipe" || action === "set back";
+  return hasNewConfig && notes.alone === id ? { ...notes, alone: null } : notes;
+}
+
+export function noteWrites(notes: Notes, paths: readonly string[]): Notes {
+  return { ...notes, written: [...notes.written, ...paths], undecided: [...notes.undecided, ...paths] };
+}
