@@ -30,7 +30,7 @@ const chunkBytes = 256 * 1024;
 /** @returns The exit code. @throws {CliError} If the file cannot be read, or the copy not written. */
 export function runTxnLog(path: string, flags: TxnLogFlags): ExitCode {
   const damages: string[] = [];
-  const reader = new LogFileReader({
+  using reader = new LogFileReader({
     disk: nodeDisk,
     logger: silentLogger,
     readsBadChecksums: true,
@@ -43,8 +43,6 @@ export function runTxnLog(path: string, flags: TxnLogFlags): ExitCode {
   } catch (error) {
     if (!(error instanceof CorruptLogError) && !(error instanceof DiskError)) throw error;
     throw failure(error.message);
-  } finally {
-    reader.close();
   }
 }
 

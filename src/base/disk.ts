@@ -56,6 +56,27 @@ export function isDiskFull(error: DiskError): boolean {
   return error.code === "ENOSPC" || error.code === "EDQUOT";
 }
 
+/** Makes disk calls that may fail without harm. @returns Their error; null if there is none. */
+export function diskErrorOf(calls: () => void): DiskError | null {
+  try {
+    calls();
+    return null;
+  } catch (error) {
+    if (error instanceof DiskError) return error;
+    throw error;
+  }
+}
+
+/** @returns What `calls` returns; undefined if it fails with that code, by default with any. */
+export function unlessDiskError<T>(calls: () => T, code?: DiskErrorCode): T | undefined {
+  try {
+    return calls();
+  } catch (error) {
+    if (error instanceof DiskError && error.code === (code ?? error.code)) return undefined;
+    throw error;
+  }
+}
+
 /**
  * How a file is opened:
  *
@@ -69,7 +90,7 @@ export type OpenMode = "read" | "write" | "create" | "exclusive";
 /**
  * An open file. A write returns when the bytes are in the operating system's cache. Only an fsync makes them durable.
  */
-export interface DiskFile {
+export interface DiskFile extends Disposable {
   readonly path: string;
   /** @returns Length in bytes. */
   size(): number;

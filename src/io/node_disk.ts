@@ -191,6 +191,10 @@ class NodeFile implements DiskFile {
     if (this.#pending === 0) closeSync(this.#descriptor);
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   #writeRest(
     source: Uint8Array,
     from: number,

@@ -65,7 +65,7 @@ export function writeRestored({ disk, dirs, tree, wallMs }: OnlineRestore, histo
 }
 
 async function receive(disk: Disk, path: string, snapshot: AsyncIterable<Uint8Array>): Promise<void> {
-  const file = disk.open(path, "create");
+  using file = disk.open(path, "create");
   let position = 0;
   try {
     for await (const bytes of snapshot) {
@@ -75,7 +75,5 @@ async function receive(disk: Disk, path: string, snapshot: AsyncIterable<Uint8Ar
   } catch (error) {
     if (error instanceof DiskError) throw error;
     throw new RestoreError("the connection was lost before the end of the snapshot");
-  } finally {
-    file.close();
   }
 }

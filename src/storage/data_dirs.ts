@@ -17,7 +17,7 @@ export interface DataDirsOptions {
   readonly create: boolean;
 }
 
-const versionDirectory = "version-2";
+export const versionDirectory = "version-2";
 
 /**
  * Finds or creates a server's directories (FileTxnSnapLog).

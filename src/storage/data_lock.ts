@@ -1,6 +1,7 @@
-import { type Disk, DiskError, isDiskFull } from "../base/disk.ts";
+import { type Disk, diskErrorOf, isDiskFull } from "../base/disk.ts";
 import { DataDirectoryError } from "./errors.ts";
 import { joinPath } from "./file_names.ts";
+import { overwrite, readText } from "./small_files.ts";
 
 /** The process that locks a data directory, and how it recognises others. */
 export interface LockHolder {
@@ -73,7 +74,8 @@ export function lockDataDir(disk: Disk, dataDir: string, holder: LockHolder): Da
   }
   return {
     release() {
-      removeOwn(disk, path, text);
+      // If that fails, the next server finds that the lock's process has ended.
+      diskErrorOf(() => readText(disk, path) === text && disk.remove(path));
       lock?.release();
     },
   };
@@ -100,41 +102,9 @@ export function lockDataDirs(disk: Disk, directories: readonly string[], holder:
 
 /** The old file is removed first: it may belong to another user. */
 function writeText(disk: Disk, path: string, text: string): void {
-  try {
+  const error = diskErrorOf(() => {
     if (disk.exists(path)) disk.remove(path);
-    const file = disk.open(path, "create");
-    try {
-      file.writeAt(new TextEncoder().encode(text), 0);
-    } finally {
-      file.close();
-    }
-  } catch (error) {
-    if (!(error instanceof DiskError) || !isDiskFull(error)) throw error;
-  }
-}
-
-/** Ignores disk errors: the next server finds that the lock's process has ended. */
-function removeOwn(disk: Disk, path: string, text: string): void {
-  try {
-    if (readText(disk, path) === text) disk.remove(path);
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-  }
-}
-
-/** @returns Null if there is no lock file. */
-function readText(disk: Disk, path: string): string | null {
-  let file;
-  try {
-    file = disk.open(path, "read");
-  } catch (error) {
-    if (error instanceof DiskError && error.code === "ENOENT") return null;
-    throw error;
-  }
-  try {
-    const bytes = new Uint8Array(1024);
-    return new TextDecoder().decode(bytes.subarray(0, file.readAt(bytes, 0))).trim();
-  } finally {
-    file.close();
-  }
+    overwrite(disk, path, text);
+  });
+  if (error !== null && !isDiskFull(error)) throw error;
 }

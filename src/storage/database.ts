@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import { DiskError } from "../base/disk.ts";
+import { type DiskError, unlessDiskError } from "../base/disk.ts";
 import { limits } from "../base/limits.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
@@ -171,12 +171,8 @@ export class Database {
 
   /** @returns Directories of old data that may be removed to make room. */
   replacedDirectories(): string[] {
-    try {
-      return findReplaced(this.#parts.disk, this.#parts.dirs).flatMap(([, directories]) => directories);
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      return [];
-    }
+    const found = unlessDiskError(() => findReplaced(this.#parts.disk, this.#parts.dirs)) ?? [];
+    return found.flatMap(([, directories]) => directories);
   }
 
   /** See {@link ServerLog.hasFailed}. */

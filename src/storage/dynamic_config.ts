@@ -5,7 +5,8 @@ import { isMemberKey } from "../quorum/member_lines.ts";
 import { type Membership, membershipLines, serverOf } from "../quorum/membership.ts";
 import { escapeValue, withoutKeys } from "../quorum/properties.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { removeIfThere } from "./small_files.ts";
+import { parentOf } from "./file_names.ts";
+import { readBytes, removeIfThere, writeWhole } from "./small_files.ts";
 
 /**
  * Stores the members of an ensemble that can be reconfigured, in files beside zoo.cfg. A restarted server begins with them.
@@ -37,20 +38,22 @@ export class DynamicConfig {
   /** Copies zoo.cfg. Call it at the start if zoo.cfg has `server.N` lines: {@link commit} removes them. */
   backUp(): void {
     const path = backupConfigPath(this.#zooCfg);
-    const bytes = this.#read(this.#zooCfg);
-    if (this.#disk.exists(path) && equal(this.#read(path), bytes)) return;
-    this.#write(path, bytes);
+    const bytes = readBytes(this.#disk, this.#zooCfg);
+    if (this.#disk.exists(path) && latin1(readBytes(this.#disk, path)) === latin1(bytes)) return;
+    writeWhole(this.#disk, path, bytes);
   }
 
   /** Stores a proposed membership. It replaces an earlier one. */
   propose(membership: Membership): void {
     const version = `version=${membership.version.toString(16)}`;
-    this.#write(nextConfigPath(this.#zooCfg), bytesOf(textOf([...linesOf(membership), version])));
+    writeWhole(this.#disk, nextConfigPath(this.#zooCfg), bytesOf(textOf([...linesOf(membership), version])));
   }
 
   /** Forgets the proposed membership: it will never be committed. */
   withdraw(): void {
-    if (removeIfThere(this.#disk, nextConfigPath(this.#zooCfg))) this.#fsyncDirectory();
+    if (removeIfThere(this.#disk, nextConfigPath(this.#zooCfg))) {
+      this.#disk.fsyncDirectory(parentOf(this.#zooCfg));
+    }
   }
 
   /**
@@ -62,53 +65,19 @@ export class DynamicConfig {
    */
   commit(membership: Membership, isLast: boolean): void {
     const dynamicPath = dynamicConfigPath(this.#zooCfg, membership.version);
-    this.#write(dynamicPath, bytesOf(textOf(linesOf(membership))));
+    writeWhole(this.#disk, dynamicPath, bytesOf(textOf(linesOf(membership))));
 
     const { client, secureClient } = serverOf(membership, this.#ownId) ?? {};
     const kept = withoutKeys(
-      latin1(plainBytes(this.#read(this.#zooCfg))),
+      latin1(plainBytes(readBytes(this.#disk, this.#zooCfg))),
       (key) =>
         isMemberKey(key) || key === "dynamicConfigFile" || key === "peerType" ||
         (client !== undefined && /^clientPort(?:Address)?$/.test(key)) ||
         (secureClient !== undefined && /^secureClientPort(?:Address)?$/.test(key)),
     );
-    this.#write(this.#zooCfg, bytesOf(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`));
+    writeWhole(this.#disk, this.#zooCfg, bytesOf(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`));
 
     if (isLast) this.withdraw();
-  }
-
-  #read(path: string): Uint8Array {
-    const file = this.#disk.open(path, "read");
-    try {
-      const bytes = new Uint8Array(file.size());
-      let length = 0;
-      while (length < bytes.length) {
-        const count = file.readAt(bytes.subarray(length), length);
-        if (count === 0) break;
-        length += count;
-      }
-      return bytes.subarray(0, length);
-    } finally {
-      file.close();
-    }
-  }
-
-  /** Writes under another name, fsyncs and renames, so that the file is never incomplete. */
-  #write(path: string, bytes: Uint8Array): void {
-    const next = `${path}.tmp`;
-    const file = this.#disk.open(next, "create");
-    try {
-      file.writeAt(bytes, 0);
-      file.fsync();
-    } finally {
-      file.close();
-    }
-    this.#disk.rename(next, path);
-    this.#fsyncDirectory();
-  }
-
-  #fsyncDirectory(): void {
-    this.#disk.fsyncDirectory(this.#zooCfg.slice(0, this.#zooCfg.lastIndexOf("/")) || "/");
   }
 }
 
@@ -125,8 +94,4 @@ function textOf(lines: readonly string[]): string {
 /** @param text Has no characters outside of ISO-8859-1. */
 function bytesOf(text: string): Uint8Array {
   return Uint8Array.from(text, (unit) => unit.charCodeAt(0));
-}
-
-function equal(left: Uint8Array, right: Uint8Array): boolean {
-  return left.length === right.length && left.every((byte, index) => byte === right[index]);
 }

@@ -1,6 +1,5 @@
 import type { DiskFile } from "../base/disk.ts";
-
-const initialBytes = 256 * 1024;
+import { type ByteSource, FileSource } from "./byte_source.ts";
 
 /**
  * A window into a file that is read from front to back. It grows if more bytes are needed at once. One window serves many
@@ -8,17 +7,24 @@ const initialBytes = 256 * 1024;
  */
 export class FileWindow {
   /** `bytes[at, #filled)` is read and not used yet. {@link has} may move these bytes and replace the array. */
-  bytes: Uint8Array = new Uint8Array(initialBytes);
-  view: DataView = new DataView(this.bytes.buffer);
+  bytes: Uint8Array;
+  view: DataView;
   at = 0;
   #filled = 0;
   /** Where `bytes[0]` is in the file. */
   #startOffset = 0;
-  #file: DiskFile | null = null;
+  #source: ByteSource | null;
+
+  /** @param source Without it, {@link open} comes first. */
+  constructor(source: ByteSource | null = null, initialBytes = 256 * 1024) {
+    this.#source = source;
+    this.bytes = new Uint8Array(initialBytes);
+    this.view = new DataView(this.bytes.buffer);
+  }
 
   /** Begins at the start of a file, or at `offset`. The caller closes the file. */
   open(file: DiskFile, offset = 0): void {
-    this.#file = file;
+    this.#source = new FileSource(file, offset);
     this.at = 0;
     this.#filled = 0;
     this.#startOffset = offset;
@@ -36,28 +42,25 @@ export class FileWindow {
 
   /** Reads on until `count` bytes are available from `at` on. @returns False if the file ends before. @throws {DiskError} */
   has(count: number): boolean {
-    if (this.available >= count) return true;
-    this.#moveToFront(count);
-    while (this.#filled < count) {
-      const read = this.#file!.readAt(this.bytes.subarray(this.#filled), this.#startOffset + this.#filled);
+    while (this.available < count) {
+      this.#makeRoom();
+      const read = this.#source!.read(this.bytes, this.#filled, this.bytes.length);
       if (read === 0) return false;
       this.#filled += read;
     }
     return true;
   }
 
-  #moveToFront(count: number): void {
-    const available = this.available;
-    if (count > this.bytes.length) {
-      const larger = new Uint8Array(Math.max(count, this.bytes.length * 2));
-      larger.set(this.bytes.subarray(this.at, this.#filled));
-      this.bytes = larger;
-      this.view = new DataView(larger.buffer);
-    } else {
-      this.bytes.copyWithin(0, this.at, this.#filled);
-    }
+  #makeRoom(): void {
+    if (this.at > 0) this.bytes.copyWithin(0, this.at, this.#filled);
     this.#startOffset += this.at;
+    this.#filled -= this.at;
     this.at = 0;
-    this.#filled = available;
+    if (this.#filled < this.bytes.length) return;
+    // Only doubled, as the needed length may come from damaged bytes and be huge.
+    const larger = new Uint8Array(2 * this.bytes.length);
+    larger.set(this.bytes);
+    this.bytes = larger;
+    this.view = new DataView(larger.buffer);
   }
 }

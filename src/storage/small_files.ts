@@ -1,44 +1,59 @@
-/** Text files that are read and written in one piece. */
-import { type Disk, DiskError } from "../base/disk.ts";
-import { joinPath } from "./file_names.ts";
+/** Files that are read and written in one piece. */
+import { type Disk, diskErrorOf, unlessDiskError } from "../base/disk.ts";
+import { parentOf } from "./file_names.ts";
 
-/** No such file is longer, unless it is damaged. */
-const bytesMax = 64 * 1024;
+/** No text file of a data directory is longer, unless it is damaged. */
+const textBytesMax = 64 * 1024;
+
+/** @throws {DiskError} */
+export function readBytes(disk: Disk, path: string, bytesMax = Infinity): Uint8Array {
+  using file = disk.open(path, "read");
+  const bytes = new Uint8Array(Math.min(file.size(), bytesMax));
+  let length = 0;
+  while (length < bytes.length) {
+    const count = file.readAt(bytes.subarray(length), length);
+    if (count === 0) break;
+    length += count;
+  }
+  return bytes.subarray(0, length);
+}
 
 /** @returns Null if there is no such file. @throws {DiskError} */
 export function readText(disk: Disk, path: string): string | null {
   if (!disk.exists(path)) return null;
-  const file = disk.open(path, "read");
-  try {
-    const bytes = new Uint8Array(Math.min(file.size(), bytesMax));
-    return new TextDecoder().decode(bytes.subarray(0, file.readAt(bytes, 0)));
-  } finally {
-    file.close();
-  }
+  // Another process may remove it meanwhile.
+  return unlessDiskError(() => new TextDecoder().decode(readBytes(disk, path, textBytesMax)), "ENOENT") ??
+    null;
 }
 
 /** Writes a file, durably. After an error or a crash it is as before or complete. @throws {DiskError} */
-export function writeWhole(disk: Disk, directory: string, name: string, text: string): void {
-  const path = joinPath(directory, name);
+export function writeWhole(disk: Disk, path: string, content: string | Uint8Array): void {
   const next = `${path}.tmp`;
-  const file = disk.open(next, "create");
-  try {
-    file.writeAt(new TextEncoder().encode(text), 0);
+  {
+    using file = disk.open(next, "create");
+    file.writeAt(typeof content === "string" ? new TextEncoder().encode(content) : content, 0);
     file.fsync();
-  } finally {
-    file.close();
   }
   disk.rename(next, path);
-  disk.fsyncDirectory(directory);
+  disk.fsyncDirectory(parentOf(path));
+}
+
+/** Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk. @throws {DiskError} */
+export function overwrite(disk: Disk, path: string, text: string): void {
+  const bytes = new TextEncoder().encode(text);
+  using file = disk.open(path, disk.exists(path) ? "write" : "create");
+  file.writeAt(bytes, 0);
+  if (file.size() > bytes.length) file.truncate(bytes.length);
 }
 
 /** Removes a file if it exists. @returns True if it did. @throws {DiskError} */
 export function removeIfThere(disk: Disk, path: string): boolean {
-  try {
-    disk.remove(path);
-    return true;
-  } catch (error) {
-    if (error instanceof DiskError && error.code === "ENOENT") return false;
-    throw error;
-  }
+  const error = diskErrorOf(() => disk.remove(path));
+  if (error !== null && error.code !== "ENOENT") throw error;
+  return error === null;
+}
+
+/** Removes an unfinished file, which nobody reads. If that fails, the next purge or start removes it. */
+export function removeQuietly(disk: Disk, path: string): void {
+  diskErrorOf(() => disk.remove(path));
 }

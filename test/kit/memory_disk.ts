@@ -2,6 +2,7 @@ import {
   type Disk,
   DiskError,
   type DiskErrorCode,
+  diskErrorOf,
   type DiskFile,
   type OpenMode,
 } from "../../src/base/disk.ts";
@@ -428,7 +429,7 @@ export class MemoryDisk implements Disk {
         const error = this.#faultOf("fsync", path);
         const upTo = this.#changeId;
         this.#startLater({
-          run: () => done(caught(() => this.#fsync(path, node, error, upTo))),
+          run: () => done(diskErrorOf(() => this.#fsync(path, node, error, upTo))),
           onCrash: () => {},
         });
       },
@@ -441,7 +442,7 @@ export class MemoryDisk implements Disk {
             if (before.some((byte, at) => byte !== source[at])) {
               throw new Error(`bytes for ${path} changed while they were being written`);
             }
-            done(caught(() => this.#write(path, node, source, position, error)));
+            done(diskErrorOf(() => this.#write(path, node, source, position, error)));
           },
           onCrash: () => this.#put(node, source, position),
         });
@@ -449,6 +450,9 @@ export class MemoryDisk implements Disk {
       close: () => {
         if (!closed && boot === this.#boot) this.openFiles--;
         closed = true;
+      },
+      [Symbol.dispose]() {
+        this.close();
       },
     };
   }
@@ -614,14 +618,4 @@ function namesOf(path: string): string[] {
 
 function chance(random: Random, outOf: number): boolean {
   return randomBelow(random, outOf) === 0;
-}
-
-function caught(call: () => void): DiskError | null {
-  try {
-    call();
-    return null;
-  } catch (error) {
-    if (error instanceof DiskError) return error;
-    throw error;
-  }
 }

@@ -70,6 +70,7 @@ export class SimDisk implements Disk {
       writeLater: (source, position, done) =>
         enter().writeLater(source, position, (error) => process.take("io", () => done(error))),
       close: () => file.close(),
+      [Symbol.dispose]: () => file.close(),
     };
   }
 

@@ -26,7 +26,7 @@ export const storage: readonly Mutation[] = [
   {
     bug: "the new name of an epoch file is not fsynced",
     file: "src/storage/small_files.ts",
-    from: "  disk.rename(next, path);\n  disk.fsyncDirectory(directory);",
+    from: "  disk.rename(next, path);\n  disk.fsyncDirectory(parentOf(path));",
     to: "  disk.rename(next, path);",
     noticedBy: ["zookeeper-4646", "seeds"],
   },

@@ -72,19 +72,15 @@ interface CutPlace {
 /** @returns Null if the log ends before that zxid. */
 function findCut(options: CutOptions): CutPlace | null {
   const { logDirectory: directory, afterZxid, searchFrom } = options;
-  const reader = new LogReader({ ...options, directory, fromZxid: searchFrom ?? afterZxid });
-  try {
-    while (reader.next()) {
-      const { zxid, path } = reader;
-      if (zxid > afterZxid) return { path, bytes: reader.offset, isAfterTxn: false };
-      if (zxid === afterZxid && searchFrom === undefined) {
-        return { path, bytes: reader.endOffset, isAfterTxn: true };
-      }
+  using reader = new LogReader({ ...options, directory, fromZxid: searchFrom ?? afterZxid });
+  while (reader.next()) {
+    const { zxid, path } = reader;
+    if (zxid > afterZxid) return { path, bytes: reader.offset, isAfterTxn: false };
+    if (zxid === afterZxid && searchFrom === undefined) {
+      return { path, bytes: reader.endOffset, isAfterTxn: true };
     }
-    return null;
-  } finally {
-    reader.close();
   }
+  return null;
 }
 
 function cutAt({ disk, logDirectory, afterZxid, moved }: CutOptions, place: CutPlace | null): void {
@@ -97,15 +93,11 @@ function cutAt({ disk, logDirectory, afterZxid, moved }: CutOptions, place: CutP
     disk.fsyncDirectory(logDirectory);
   }
   if (cut === null) return;
-  const file = disk.open(cut.path, "write");
-  try {
-    const end = endOfTxns(file, cut.bytes);
-    if (end > cut.bytes) moved?.copyPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
-    file.truncate(cut.bytes);
-    file.fsync();
-  } finally {
-    file.close();
-  }
+  using file = disk.open(cut.path, "write");
+  const end = endOfTxns(file, cut.bytes);
+  if (end > cut.bytes) moved?.copyPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
+  file.truncate(cut.bytes);
+  file.fsync();
 }
 
 /** @returns Where the last txn ends, whole or not; `from` if none follows. */

@@ -1,7 +1,8 @@
-import { type Disk, DiskError, type DiskFile } from "../../base/disk.ts";
+import { type Disk, DiskError, diskErrorOf, type DiskFile } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { joinPath, logName, nextLogName, partialName } from "../file_names.ts";
+import { removeQuietly } from "../small_files.ts";
 import { logHeader, logHeaderBytes, paddedLogBytes, zxidBeforeOffset } from "./txn_log_format.ts";
 
 const oneZero = new Uint8Array(1);
@@ -91,13 +92,8 @@ export class LogFile {
     const start = this.#endBytes;
     const count = writtenBytes > smallWriteMax ? 0 : Math.min(zeros.length, this.#fileBytes - start);
     this.#blocksEnd = start + count;
-    if (count === 0) return;
-    try {
-      this.#file.writeAt(zeros.subarray(0, count), start);
-    } catch (error) {
-      // The disk may be nearly full. The entry is written, and the next one does not need the zeros.
-      if (!(error instanceof DiskError)) throw error;
-    }
+    // The disk may be nearly full. The entry is written, and the next one does not need the zeros.
+    if (count > 0) diskErrorOf(() => this.#file.writeAt(zeros.subarray(0, count), start));
   }
 }
 
@@ -218,13 +214,4 @@ function writeHeader(file: DiskFile, preallocBytes: number): void {
 
 function extend(file: DiskFile, bytes: number): void {
   file.writeAt(oneZero, bytes - 1);
-}
-
-/** Removes a file that nobody reads. If that fails, the next purge or start removes it. */
-function removeQuietly(disk: Disk, path: string): void {
-  try {
-    disk.remove(path);
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-  }
 }

@@ -90,12 +90,13 @@ export class LogFileReader {
   }
 
   /**
-   * Opens a file and reads its header.
+   * Closes the present file, opens another one and reads its header.
    *
    * @param isLast True if no newer log follows. Then an empty file is no error: the server stopped before it wrote the header.
    * @throws {CorruptLogError | DiskError}
    */
   open(path: string, isLast: boolean): void {
+    this.close();
     const file = this.#file = this.#options.disk.open(path, "read");
     const window = this.#window;
     this.path = path;
@@ -105,9 +106,8 @@ export class LogFileReader {
     this.zxidBefore = hasHeader ? Number(window.view.getBigInt64(zxidBeforeOffset)) : 0;
     const damage = hasHeader ? this.#wrongMagic() : this.#cutHeader(isLast);
     if (damage !== null) {
-      if (!hasHeader || this.#options.onDamage === undefined) this.close();
-      if (this.#options.onDamage === undefined) throw damage;
-      this.#options.onDamage(damage);
+      if (!hasHeader) this.close();
+      this.report(damage);
     }
     window.at = logHeaderBytes;
   }
@@ -137,13 +137,14 @@ export class LogFileReader {
     );
   }
 
-  /** Moves to the next txn. @returns False at the end of the file. @throws {CorruptLogError | DiskError} */
+  /** Moves to the next txn. @returns False at the end of the file, or if none is open. @throws {CorruptLogError | DiskError} */
   next(): boolean {
+    const file = this.#file;
+    if (file === null) return false;
     for (;;) {
       const problem = this.#readEntry();
       if (problem === null) return true;
       const window = this.#window;
-      const file = this.#file!;
       const { offset } = window;
       // If its length seems right, the search begins after it: data of znodes can look like entries.
       const isLengthRight = problem === "checksum" || problem === "too short";
@@ -164,12 +165,7 @@ export class LogFileReader {
         }
         return false;
       }
-      const damage = this.#damage(problem, behind);
-      if (this.#options.onDamage === undefined) {
-        this.close();
-        throw damage;
-      }
-      this.#options.onDamage(damage);
+      this.report(this.#damage(problem, behind));
       if (behind.count === 0) return false;
       window.open(file, behind.offset);
     }
@@ -178,6 +174,17 @@ export class LogFileReader {
   close(): void {
     this.#file?.close();
     this.#file = null;
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  /** @throws {CorruptLogError} Unless {@link LogFileReaderOptions.onDamage} takes it. */
+  protected report(damage: CorruptLogError): void {
+    if (this.#options.onDamage !== undefined) return this.#options.onDamage(damage);
+    this.close();
+    throw damage;
   }
 
   /** Reads the entry at the window's place. @returns Null if it is whole. */

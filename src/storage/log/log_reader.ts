@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { type Disk, unlessDiskError } from "../../base/disk.ts";
 import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { MissingTxnsError } from "../errors.ts";
 import { type DatedFile, listDated } from "../file_names.ts";
@@ -19,61 +19,23 @@ export interface LogReaderOptions extends LogFileReaderOptions {
  *
  * If files overlap, txns that were already read are skipped, as they would undo newer ones. Missing zxids are an error.
  */
-export class LogReader {
+export class LogReader extends LogFileReader {
+  /** Zxid of the txn before the present one, even if it was skipped; -1 for none. */
+  previousZxid: Zxid = -1;
   readonly #files: readonly DatedFile[];
-  readonly #reader: LogFileReader;
   readonly #options: LogReaderOptions;
-  readonly #fromZxid: Zxid;
   #nextFile = 0;
   /** The next zxid must follow this one. -1: any may come. */
   #follows: Zxid;
   #newest: Zxid = -1;
-  #previous: Zxid = -1;
   /** The warning about repeated txns was logged for the present file. */
   #isRepeatLogged = false;
 
   constructor(options: LogReaderOptions) {
+    super(options);
     this.#options = options;
-    this.#fromZxid = options.fromZxid;
     this.#follows = options.gapless === true ? options.fromZxid - 1 : -1;
     this.#files = logsFrom(options.disk, options.directory, options.fromZxid);
-    this.#reader = new LogFileReader(options);
-  }
-
-  /** The present txn is `bytes[start, end)`, until the next call of {@link next}. */
-  get bytes(): Uint8Array {
-    return this.#reader.bytes;
-  }
-
-  get start(): number {
-    return this.#reader.start;
-  }
-
-  get end(): number {
-    return this.#reader.end;
-  }
-
-  get zxid(): Zxid {
-    return this.#reader.zxid;
-  }
-
-  /** Zxid of the txn before the present one, even if it was skipped; -1 for none. */
-  get previousZxid(): Zxid {
-    return this.#previous;
-  }
-
-  /** Path of the file that has the present txn. */
-  get path(): string {
-    return this.#reader.path;
-  }
-
-  /** Where its entry begins and ends in that file. */
-  get offset(): number {
-    return this.#reader.offset;
-  }
-
-  get endOffset(): number {
-    return this.#reader.endOffset;
   }
 
   /**
@@ -83,27 +45,14 @@ export class LogReader {
    * @throws {CorruptLogError} If a log is damaged or lacks txns.
    * @throws {DiskError} If a file cannot be read.
    */
-  next(): boolean {
-    const reader = this.#reader;
+  override next(): boolean {
     for (;;) {
-      if (!reader.isOpen && !this.#openNext()) return false;
-      if (!reader.isOpen) continue;
-      if (!reader.next()) reader.close();
-      else if (this.#isNew(reader.zxid)) return true;
+      while (super.next()) if (this.#isNew(this.zxid)) return true;
+      this.close();
+      if (this.#nextFile === this.#files.length) return false;
+      this.#isRepeatLogged = false;
+      this.open(this.#files[this.#nextFile++].path, this.#nextFile === this.#files.length);
     }
-  }
-
-  close(): void {
-    this.#reader.close();
-    this.#nextFile = this.#files.length;
-  }
-
-  #openNext(): boolean {
-    if (this.#nextFile === this.#files.length) return false;
-    const { path } = this.#files[this.#nextFile++];
-    this.#isRepeatLogged = false;
-    this.#reader.open(path, this.#nextFile === this.#files.length);
-    return true;
   }
 
   /** @returns False for a txn that was read already or is older than the first one wanted. @throws {MissingTxnsError} */
@@ -112,18 +61,13 @@ export class LogReader {
       this.#logRepeat(zxid);
       return false;
     }
-    if (lacksTxns(this.#follows, this.#reader)) {
+    if (lacksTxns(this.#follows, this)) {
       const where = { file: this.path, offset: this.offset };
-      const gap = new MissingTxnsError({ before: this.#follows, after: zxid }, where, logRemedy);
-      if (this.#options.onDamage === undefined) {
-        this.#reader.close();
-        throw gap;
-      }
-      this.#options.onDamage(gap);
+      this.report(new MissingTxnsError({ before: this.#follows, after: zxid }, where, logRemedy));
     }
-    this.#previous = this.#newest;
+    this.previousZxid = this.#newest;
     this.#newest = zxid;
-    if (zxid < this.#fromZxid) return false;
+    if (zxid < this.#options.fromZxid) return false;
     this.#follows = zxid;
     return true;
   }
@@ -167,14 +111,7 @@ export function logsFrom(disk: Disk, directory: string, zxid: Zxid): DatedFile[]
 
 /** @returns Bytes of the logs with txns from `zxid` on, to compare them with a snapshot. @throws {DiskError} */
 export function logBytesFrom(disk: Disk, directory: string, zxid: Zxid): number {
-  let bytes = 0;
-  for (const { path } of logsFrom(disk, directory, zxid)) {
-    try {
-      bytes += disk.sizeOf(path);
-    } catch (error) {
-      // It was purged meanwhile.
-      if (!(error instanceof DiskError) || error.code !== "ENOENT") throw error;
-    }
-  }
-  return bytes;
+  // One may be purged meanwhile.
+  const sizeOf = ({ path }: DatedFile) => unlessDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;
+  return logsFrom(disk, directory, zxid).reduce((bytes, log) => bytes + sizeOf(log), 0);
 }

@@ -14,7 +14,7 @@ import { LogFileReader } from "./log_file_reader.ts";
  * @throws {DiskError}
  */
 export function logAt(disk: Disk, logs: readonly DatedFile[], timeMs: number): number {
-  const reader = new LogFileReader({ disk, logger: silentLogger });
+  using reader = new LogFileReader({ disk, logger: silentLogger });
   let low = -1;
   let high = logs.length;
   while (high - low > 1) {
@@ -29,11 +29,9 @@ export function logAt(disk: Disk, logs: readonly DatedFile[], timeMs: number): n
 function beginsBy(reader: LogFileReader, path: string, timeMs: number): boolean {
   try {
     reader.open(path, true);
-    return reader.isOpen && reader.next() && txnTimeOf(reader.bytes, reader.start) <= timeMs;
+    return reader.next() && txnTimeOf(reader.bytes, reader.start) <= timeMs;
   } catch (error) {
     if (error instanceof CorruptLogError) return false;
     throw error;
-  } finally {
-    reader.close();
   }
 }

@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { type Disk, DiskError, diskErrorOf } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import { counterOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { LogEntryBuffer } from "./log_entry_buffer.ts";
@@ -211,15 +211,12 @@ export class LogWriter {
     this.#buffer.clear();
     const file = this.#file;
     if (file !== null) {
-      try {
+      const isCut = this.#orFail("A failed write could not be cut off the txn log", () => {
         file.cutBack();
         // Otherwise a crash could bring back the refused txns.
         if (this.#options.forceSync) file.fsync();
-      } catch (cutError) {
-        if (!(cutError instanceof DiskError)) throw cutError;
-        this.#fail(cutError, "A failed write could not be cut off the txn log");
-        return false;
-      }
+      });
+      if (!isCut) return false;
       // A file has the zxid of its first txn in its name. The next txn may have another.
       if (file.isEmpty) this.#removeFile(file);
     }
@@ -231,13 +228,9 @@ export class LogWriter {
     this.#file = null;
     this.#isFileDirty = false;
     file.close();
-    try {
-      this.#options.disk.remove(file.path);
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      // A log without txns does no harm.
-      this.#options.logger.warn("An empty txn log could not be removed", { error: error.message });
-    }
+    const error = diskErrorOf(() => this.#options.disk.remove(file.path));
+    // A log without txns does no harm.
+    if (error) this.#options.logger.warn("An empty txn log could not be removed", { error: error.message });
   }
 
   /** @returns Null after a fatal error. @throws {DiskError} If there is no new file. */
@@ -249,15 +242,9 @@ export class LogWriter {
     this.#isNameDirty = forceSync;
     if (ready !== null || !forceSync) return file;
     // This file was created on demand, with a blocking fsync. So the one for its name is blocking, too.
-    try {
-      disk.fsyncDirectory(directory);
-      this.#isNameDirty = false;
-      return file;
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      this.#fail(error, "The directory of the txn log could not be fsynced");
-      return null;
-    }
+    this.#isNameDirty = false;
+    const failure = "The directory of the txn log could not be fsynced";
+    return this.#orFail(failure, () => disk.fsyncDirectory(directory)) ? file : null;
   }
 
   #rollIfDue(): void {
@@ -378,6 +365,13 @@ export class LogWriter {
     if (!this.isFsyncInFlight) closeAll(this.#fsyncedFiles);
     this.#file?.close();
     this.#file = null;
+  }
+
+  /** Makes disk calls whose failure is fatal. @returns False if they fail. */
+  #orFail(what: string, calls: () => void): boolean {
+    const error = diskErrorOf(calls);
+    if (error !== null) this.#fail(error, what);
+    return error === null;
   }
 
   #fail(error: DiskError, what: string): void {

@@ -51,39 +51,34 @@ const clockSkewMs = 600_000;
 export function* changesOf(search: HistorySearch): Generator<ZnodeChange> {
   const { disk, directory, path, below, sinceMs = 0 } = search;
   const logs = listDated(disk, directory, "log");
-  const reader = new LogFileReader({ disk, logger: silentLogger });
+  using reader = new LogFileReader({ disk, logger: silentLogger });
   const pathBytes = new TextEncoder().encode(path);
   const prefix = path === "/" ? "/" : `${path}/`;
   const isWanted = (changed: string) => changed === path || (below && changed.startsWith(prefix));
   let newest: Zxid = -1;
   let hasBegun = false;
-  try {
-    const first = sinceMs > 0 ? Math.max(0, logAt(disk, logs, sinceMs - clockSkewMs)) : 0;
-    for (let index = first; index < logs.length; index++) {
-      reader.open(logs[index].path, index === logs.length - 1);
-      while (reader.isOpen && reader.next()) {
-        if (reader.zxid <= newest) continue;
-        const before = newest;
-        newest = reader.zxid;
-        const timeMs = txnTimeOf(reader.bytes, reader.start);
-        if (timeMs < sinceMs) continue;
-        if (!hasBegun || lacksTxns(before, reader)) {
-          search.onBegin?.(hasBegun ? before : -1, { zxid: newest, timeMs });
-        }
-        hasBegun = true;
-        // Most txns are about other znodes. To search for the path's bytes is faster than to decode them all.
-        if (!hasBytes(reader.bytes, reader.start, reader.end, pathBytes)) continue;
-        const fields = new JuteReader(reader.bytes, reader.start, reader.end);
-        fields.fieldBytesMax = reader.end - reader.start;
-        const header = decodeTxnHeader(fields);
-        for (const change of changesIn(decodeTxnBody(header.type, fields))) {
-          if (isWanted(change.path)) yield { header, ...change };
-        }
+  const first = sinceMs > 0 ? Math.max(0, logAt(disk, logs, sinceMs - clockSkewMs)) : 0;
+  for (let index = first; index < logs.length; index++) {
+    reader.open(logs[index].path, index === logs.length - 1);
+    while (reader.next()) {
+      if (reader.zxid <= newest) continue;
+      const before = newest;
+      newest = reader.zxid;
+      const timeMs = txnTimeOf(reader.bytes, reader.start);
+      if (timeMs < sinceMs) continue;
+      if (!hasBegun || lacksTxns(before, reader)) {
+        search.onBegin?.(hasBegun ? before : -1, { zxid: newest, timeMs });
       }
-      reader.close();
+      hasBegun = true;
+      // Most txns are about other znodes. To search for the path's bytes is faster than to decode them all.
+      if (!hasBytes(reader.bytes, reader.start, reader.end, pathBytes)) continue;
+      const fields = new JuteReader(reader.bytes, reader.start, reader.end);
+      fields.fieldBytesMax = reader.end - reader.start;
+      const header = decodeTxnHeader(fields);
+      for (const change of changesIn(decodeTxnBody(header.type, fields))) {
+        if (isWanted(change.path)) yield { header, ...change };
+      }
     }
-  } finally {
-    reader.close();
   }
 }
 

@@ -87,18 +87,7 @@ export function reachOf({ disk, dirs }: PastFiles, tree: DataTree): Reach | null
 export function zxidAt({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
   const logs = listDated(disk, dirs.logs, "log");
   const index = logAt(disk, logs, timeMs);
-  if (index < 0) return null;
-  const reader = new LogFileReader({ disk, logger: silentLogger });
-  let found: Zxid | null = null;
-  try {
-    reader.open(logs[index].path, index === logs.length - 1);
-    while (reader.isOpen && reader.next()) {
-      if (txnTimeOf(reader.bytes, reader.start) <= timeMs) found = reader.zxid;
-    }
-  } finally {
-    reader.close();
-  }
-  return found;
+  return index < 0 ? null : lastMomentIn(disk, logs, index, timeMs)?.zxid ?? null;
 }
 
 /**
@@ -117,7 +106,7 @@ function loadOne(disk: Disk, snapshot: DatedFile, tree: DataTree, newer: Zxid | 
 
 /** @returns False if the log ends before `zxid`. */
 function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
-  const reader = new LogReader({
+  using reader = new LogReader({
     disk,
     directory: dirs.logs,
     fromZxid: tree.lastProcessedZxid + 1,
@@ -135,36 +124,30 @@ function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boo
     // Only txns after `zxid` are missing.
     if (error instanceof MissingTxnsError && error.before >= zxid) return true;
     throw error;
-  } finally {
-    reader.close();
   }
 }
 
 /** @returns The time of a txn, or of the next one that the logs have. */
 function timeAt({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
-  const reader = new LogReader({ disk, directory: dirs.logs, fromZxid: zxid, logger: silentLogger });
-  try {
-    return reader.next() ? txnTimeOf(reader.bytes, reader.start) : null;
-  } finally {
-    reader.close();
-  }
+  using reader = new LogReader({ disk, directory: dirs.logs, fromZxid: zxid, logger: silentLogger });
+  return reader.next() ? txnTimeOf(reader.bytes, reader.start) : null;
 }
 
 function newestMoment({ disk, dirs }: PastFiles): Moment | null {
-  const reader = new LogFileReader({ disk, logger: silentLogger });
   const logs = listDated(disk, dirs.logs, "log");
   let newest: Moment | null = null;
-  try {
-    for (const log of logs.toReversed()) {
-      reader.open(log.path, log === logs.at(-1));
-      while (reader.isOpen && reader.next()) {
-        newest = { zxid: reader.zxid, timeMs: txnTimeOf(reader.bytes, reader.start) };
-      }
-      reader.close();
-      if (newest !== null) break;
-    }
-  } finally {
-    reader.close();
-  }
+  for (let index = logs.length - 1; index >= 0; index--) newest ??= lastMomentIn(disk, logs, index, Infinity);
   return newest;
+}
+
+/** @returns The newest txn of one log that is not later than `untilMs`. */
+function lastMomentIn(disk: Disk, logs: readonly DatedFile[], index: number, untilMs: number): Moment | null {
+  using reader = new LogFileReader({ disk, logger: silentLogger });
+  reader.open(logs[index].path, index === logs.length - 1);
+  let last: Moment | null = null;
+  while (reader.next()) {
+    const timeMs = txnTimeOf(reader.bytes, reader.start);
+    if (timeMs <= untilMs) last = { zxid: reader.zxid, timeMs };
+  }
+  return last;
 }

@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
-import { DiskError } from "../../base/disk.ts";
+import { DiskError, diskErrorOf } from "../../base/disk.ts";
 import { upTo, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
@@ -188,18 +188,10 @@ export class DataRecord {
     this.noteCommitted();
     if (this.stored === this.#written && (!isStopped || this.stored.isStopped)) return false;
     this.stored = { ...this.stored, isStopped };
-    try {
-      // Without fsyncs a power cut may take committed txns, and that is no damage.
-      overwriteHistory(
-        disk,
-        dirs.snapshots,
-        config.storage.forceSync ? this.stored : { ...this.stored, committed: 0 },
-      );
-      this.#written = this.stored;
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-    }
-    this.#hasFailed = this.stored !== this.#written;
+    // Without fsyncs a power cut may take committed txns, and that is no damage.
+    const stored = config.storage.forceSync ? this.stored : { ...this.stored, committed: 0 };
+    this.#hasFailed = diskErrorOf(() => overwriteHistory(disk, dirs.snapshots, stored)) !== null;
+    if (!this.#hasFailed) this.#written = this.stored;
     return true;
   }
 }

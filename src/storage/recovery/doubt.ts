@@ -17,12 +17,8 @@ export interface Doubt {
 
 /** @throws {DiskError} */
 export function writeDoubt(disk: Disk, dirs: DataDirs, acknowledgedMax: Zxid | null): void {
-  writeWhole(
-    disk,
-    dirs.snapshots,
-    doubtName,
-    acknowledgedMax === null ? "unknown" : zxidToHex(acknowledgedMax),
-  );
+  const text = acknowledgedMax === null ? "unknown" : zxidToHex(acknowledgedMax);
+  writeWhole(disk, joinPath(dirs.snapshots, doubtName), text);
 }
 
 /** @throws {DiskError} */

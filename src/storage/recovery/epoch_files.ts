@@ -5,7 +5,7 @@
  *     ZXID      hexadecimal, only in currentEpoch: the newest txn at the last election, start or stop. It shows if the log is lost later
  *     sum=SUM   Adler32 of the lines before it
  */
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { type Disk, unlessDiskError } from "../../base/disk.ts";
 import { epochMax, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { adler32 } from "../adler32.ts";
 import { joinPath } from "../file_names.ts";
@@ -36,13 +36,8 @@ const damaged: EpochFile = { epoch: null, loggedZxid: 0, isDamaged: true };
 
 /** @throws {DiskError} Unless it shows damage. */
 export function readEpoch(disk: Disk, directory: string, name: EpochName): EpochFile {
-  let text: string | null;
-  try {
-    text = readText(disk, joinPath(directory, name));
-  } catch (error) {
-    if (error instanceof DiskError && error.code === "EIO") return damaged;
-    throw error;
-  }
+  const text = unlessDiskError(() => readText(disk, joinPath(directory, name)), "EIO");
+  if (text === undefined) return damaged;
   if (text === null) return { ...damaged, isDamaged: false };
   const sum = /\nsum=(\w+)$/.exec(text);
   if (sum !== null && sum[1] !== sumOf(text.slice(0, sum.index))) return damaged;
@@ -63,7 +58,7 @@ export function writeEpoch(
   loggedZxid: Zxid = 0,
 ): void {
   const text = loggedZxid > 0 ? `${epoch}\n${zxidToHex(loggedZxid)}` : String(epoch);
-  writeWhole(disk, directory, name, `${text}\nsum=${sumOf(text)}`);
+  writeWhole(disk, joinPath(directory, name), `${text}\nsum=${sumOf(text)}`);
 }
 
 /** Writes the epochs that the files do not have yet. A file that could not be read before keeps a later one. @throws {DiskError} */

@@ -9,11 +9,11 @@
  * Zxids are hexadecimal. Version 1 has only `EPOCH MARK` and the checksum, and its readers ignore the other words.
  */
 import { crc32 } from "../../base/crc32.ts";
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { type Disk, unlessDiskError } from "../../base/disk.ts";
 import { decisionKinds, type History, type HistoryEntry } from "../../protocol/data_summary.ts";
 import { makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { historyName, joinPath } from "../file_names.ts";
-import { readText, writeWhole } from "../small_files.ts";
+import { overwrite, readText, writeWhole } from "../small_files.ts";
 
 export interface StoredHistory {
   readonly history: History;
@@ -27,13 +27,7 @@ export const noHistory: StoredHistory = { history: [], committed: 0, isStopped: 
 
 /** @returns {@link noHistory} if the file is missing or damaged: then fewer epochs can be compared. */
 export function readHistory(disk: Disk, directory: string): StoredHistory {
-  let lines: string[];
-  try {
-    lines = readText(disk, joinPath(directory, historyName))?.split("\n") ?? [];
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    return noHistory;
-  }
+  const lines = unlessDiskError(() => readText(disk, joinPath(directory, historyName)))?.split("\n") ?? [];
   if (lines.pop() !== String(markOf(new TextEncoder().encode(lines.join("\n"))))) return noHistory;
   const rows = lines.map((line) => line.split(" "));
   const [, , , committed = "0", state] = rows.find(([epoch]) => epoch === "0") ?? [];
@@ -57,20 +51,12 @@ function entryOf([epochText, markText, follows, kindText, from, begins]: string[
 
 /** Writes the file, durably. @throws {DiskError} */
 export function writeHistory(disk: Disk, directory: string, stored: StoredHistory): void {
-  writeWhole(disk, directory, historyName, textOf(stored));
+  writeWhole(disk, joinPath(directory, historyName), textOf(stored));
 }
 
-/** Writes over the file without an fsync. It does not empty the file first, as that would wait for the disk. @throws {DiskError} */
+/** Writes over the file without an fsync. @throws {DiskError} */
 export function overwriteHistory(disk: Disk, directory: string, stored: StoredHistory): void {
-  const path = joinPath(directory, historyName);
-  const bytes = new TextEncoder().encode(textOf(stored));
-  const file = disk.open(path, disk.exists(path) ? "write" : "create");
-  try {
-    file.writeAt(bytes, 0);
-    if (file.size() > bytes.length) file.truncate(bytes.length);
-  } finally {
-    file.close();
-  }
+  overwrite(disk, joinPath(directory, historyName), textOf(stored));
 }
 
 function textOf({ history, committed, isStopped }: StoredHistory): string {

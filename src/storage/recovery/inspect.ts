@@ -134,7 +134,7 @@ export function readLogEnd(disk: Disk, dirs: DataDirs, entryBytesMax?: number): 
   let isReadable = logs.length > 0;
   for (const log of logs.toReversed()) {
     let isEndDamaged = false;
-    const reader = new LogFileReader({
+    using reader = new LogFileReader({
       disk,
       logger: silentLogger,
       entryBytesMax,
@@ -142,15 +142,13 @@ export function readLogEnd(disk: Disk, dirs: DataDirs, entryBytesMax?: number): 
     });
     try {
       reader.open(log.path, true);
-      while (reader.isOpen && reader.next()) {
+      while (reader.next()) {
         zxid = Math.max(zxid, reader.zxid);
         isEndDamaged = false;
       }
     } catch (error) {
       if (!isDamage(error)) throw error;
       isEndDamaged = true;
-    } finally {
-      reader.close();
     }
     isReadable &&= !isEndDamaged;
     if (zxid > 0) break;

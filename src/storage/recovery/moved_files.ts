@@ -1,4 +1,4 @@
-import { type Disk, DiskError, type DiskFile } from "../../base/disk.ts";
+import { type Disk, DiskError, diskErrorOf } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { joinPath, listDated, parentOf } from "../file_names.ts";
@@ -73,11 +73,9 @@ export class MovedFiles {
     const disk = this.#disk;
     const target = joinPath(this.#directoryFor(path), name);
     if (disk.exists(target)) return;
-    let source: DiskFile | null = null;
-    let copy: DiskFile | null = null;
     try {
-      source = disk.open(path, "read");
-      copy = disk.open(target, "exclusive");
+      using source = disk.open(path, "read");
+      using copy = disk.open(target, "exclusive");
       copy.writeAt(head as Uint8Array, 0);
       const piece = new Uint8Array(Math.min(pieceBytes, to - from));
       for (let at = from; at < to;) {
@@ -88,22 +86,12 @@ export class MovedFiles {
       copy.fsync();
       disk.fsyncDirectory(parentOf(target));
     } catch (error) {
-      this.#discard(target, parentOf(path));
+      // The disk may be full, and the caller may try again often. The first error says more than a second one.
+      diskErrorOf(() => {
+        if (disk.exists(target)) disk.remove(target);
+        this.#giveUp(parentOf(path));
+      });
       throw error;
-    } finally {
-      source?.close();
-      copy?.close();
-    }
-  }
-
-  /** Removes an incomplete copy. The disk may be full, and the caller may try again often. */
-  #discard(copy: string, from: string): void {
-    try {
-      if (this.#disk.exists(copy)) this.#disk.remove(copy);
-      this.#giveUp(from);
-    } catch (error) {
-      // The caller throws the first error, which says more.
-      if (!(error instanceof DiskError)) throw error;
     }
   }
 
@@ -195,10 +183,7 @@ export function findOldReplaced(disk: Disk, dirs: DataDirs, nowMs: number, since
 /** Removes a file. After the last file of a directory for replaced files, removes that directory, too. @throws {DiskError} */
 export function removeOldFile(disk: Disk, path: string): void {
   disk.remove(path);
-  removeIfEmpty(disk, parentOf(path));
-}
-
-function removeIfEmpty(disk: Disk, directory: string): void {
+  const directory = parentOf(path);
   const name = directory.slice(parentOf(directory).length + 1);
   if (replaced.test(name) && disk.list(directory).length === 0) disk.removeDirectory(directory);
 }

@@ -1,11 +1,18 @@
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { type Disk, unlessDiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import { type DataDirs, versionDirectory } from "../data_dirs.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { DataDirectoryError } from "../errors.ts";
-import { type FileKind, joinPath, listCopies, listDated, parentOf, quoted } from "../file_names.ts";
+import {
+  type FileKind,
+  joinPath,
+  listCopies,
+  listDated,
+  parentOf,
+  quoted,
+  zxidOfName,
+} from "../file_names.ts";
 
-const versionDirectory = "version-2";
 /** Files that show that a server has used a dataDir. The last one is from zkServer.sh. */
 const traces = ["version-2/currentEpoch", "version-2/acceptedEpoch", "zookeeper_server.pid"];
 
@@ -113,12 +120,7 @@ export function misplacedData(disk: Disk, dirs: DataDirs): string | undefined {
 }
 
 function hasKind(disk: Disk, directory: string, kind: FileKind): boolean {
-  try {
-    return listDated(disk, directory, kind).length > 0;
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    return false;
-  }
+  return namesIn(disk, directory).some((name) => zxidOfName(name, kind) !== null);
 }
 
 /** @returns True if a server with these directories has more than an empty database. */
@@ -134,12 +136,7 @@ function hasData(disk: Disk, directory: string): boolean {
 
 /** @returns Nothing if the directory cannot be read. */
 function namesIn(disk: Disk, directory: string): string[] {
-  try {
-    return disk.list(directory);
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    return [];
-  }
+  return unlessDiskError(() => disk.list(directory)) ?? [];
 }
 
 /** True if two paths differ only in letter case, blanks, quotes and the like. */

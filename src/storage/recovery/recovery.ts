@@ -164,7 +164,7 @@ export function digestProblem(tree: DataTree, { logs }: DataDirs): RecoveryError
 
 function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: UnusableSnapshots): void {
   const { disk, dirs, tree, logger, fieldBytesMax, untilZxid = Infinity } = options;
-  const reader = new LogReader({
+  using reader = new LogReader({
     disk,
     directory: dirs.logs,
     fromZxid: tree.lastProcessedZxid + 1,
@@ -193,7 +193,5 @@ function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: Unusab
   } catch (error) {
     if (error instanceof MissingTxnsError) unusable.onGap(error.before);
     throw error;
-  } finally {
-    reader.close();
   }
 }

@@ -1,4 +1,4 @@
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { type Disk, diskErrorOf } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
@@ -57,26 +57,17 @@ export function repairDataDirectory(options: RepairOptions): boolean {
  */
 export function fsyncDataDirectory(disk: Disk, dirs: DataDirs, zxid: Zxid): void {
   for (const log of logsFrom(disk, dirs.logs, zxid)) {
-    const file = disk.open(log.path, "write");
-    try {
-      file.fsync();
-    } finally {
-      file.close();
-    }
+    using file = disk.open(log.path, "write");
+    file.fsync();
   }
   for (const directory of new Set([dirs.logs, dirs.snapshots])) disk.fsyncDirectory(directory);
 }
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */
 function removeUnfinished({ disk, dirs, logger }: RepairOptions): void {
-  try {
-    removePartials(disk, dirs, true);
-  } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    logger.warn("An unfinished file cannot be removed; it only takes up disk space", {
-      error: error.message,
-    });
-  }
+  const error = diskErrorOf(() => removePartials(disk, dirs, true));
+  if (error === null) return;
+  logger.warn("An unfinished file cannot be removed; it only takes up disk space", { error: error.message });
 }
 
 /** Removes an empty log. A server leaves one if it stops while it creates the file (FileTxnLog of 3.9.5). */

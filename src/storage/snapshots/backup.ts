@@ -11,7 +11,7 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import { type Compression, snapshotName } from "../file_names.ts";
 import { SnapshotCheck, type SnapshotSummary } from "./snapshot_check.ts";
 import { loadSnapshot, unpackedSource } from "./snapshot_reader.ts";
-import { FileSource } from "./byte_source.ts";
+import { FileSource } from "../byte_source.ts";
 
 const readBytes = 64 * 1024;
 
@@ -24,24 +24,19 @@ const readBytes = 64 * 1024;
 export function checkBackup(disk: Disk, path: string): SnapshotSummary {
   const check = new SnapshotCheck();
   const bytes = new Uint8Array(readBytes);
-  const file = disk.open(path, "read");
-  try {
-    const source = unpackedSource(new FileSource(file), compressionOf(file));
-    for (let count = source.read(bytes, 0, readBytes); count > 0; count = source.read(bytes, 0, readBytes)) {
-      check.push(bytes.subarray(0, count));
-    }
-    return check.finish();
-  } finally {
-    file.close();
+  using file = disk.open(path, "read");
+  const source = unpackedSource(new FileSource(file), compressionOf(file));
+  for (let count = source.read(bytes, 0, readBytes); count > 0; count = source.read(bytes, 0, readBytes)) {
+    check.push(bytes.subarray(0, count));
   }
+  return check.finish();
 }
 
 /** Checks a backup, or any other snapshot file, and loads it into a tree. @throws {BadSnapshotError | DiskError} */
 export function loadBackup(disk: Disk, path: string, tree: DataTree): SnapshotSummary {
   const summary = checkBackup(disk, path);
-  const file = disk.open(path, "read");
+  using file = disk.open(path, "read");
   const name = snapshotName(summary.zxid, compressionOf(file));
-  file.close();
   loadSnapshot(disk, { name, path, zxid: summary.zxid }, tree);
   return summary;
 }

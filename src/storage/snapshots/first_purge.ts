@@ -10,6 +10,7 @@ import type { Logger } from "../../base/log.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { joinPath, parentOf } from "../file_names.ts";
+import { overwrite, readText } from "../small_files.ts";
 import { findPurgeable, type PurgeRules } from "./purge.ts";
 
 /** The start itself comes first. */
@@ -45,17 +46,10 @@ export function planFirstPurge(
 /** @returns The time in the file, in ms since 1970. If it has none, one is written. */
 function endOfGrace(disk: Disk, dirs: DataDirs, nowMs: number): number {
   const path = joinPath(parentOf(dirs.snapshots), ".zoon.purge");
-  const file = disk.open(path, disk.exists(path) ? "write" : "create");
-  try {
-    const bytes = new Uint8Array(64);
-    // The format's version, and the time.
-    const [, stored] =
-      /^1 (\d+)\n/.exec(new TextDecoder().decode(bytes.subarray(0, file.readAt(bytes, 0)))) ?? [];
-    if (stored !== undefined) return Number(stored);
-    const endMs = Math.round(nowMs + graceMs);
-    file.writeAt(new TextEncoder().encode(`1 ${endMs}\n`), 0);
-    return endMs;
-  } finally {
-    file.close();
-  }
+  // The format's version, and the time.
+  const [, stored] = /^1 (\d+)\n/.exec(readText(disk, path) ?? "") ?? [];
+  if (stored !== undefined) return Number(stored);
+  const endMs = Math.round(nowMs + graceMs);
+  overwrite(disk, path, `1 ${endMs}\n`);
+  return endMs;
 }

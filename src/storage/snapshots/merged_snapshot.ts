@@ -24,7 +24,7 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import { TreeSnapshotCursor, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
 import { noZnode, type ZnodeRef } from "../../tree/znode_store.ts";
 import { certify } from "./backup.ts";
-import { type ByteSource, FileSource } from "./byte_source.ts";
+import { type ByteSource, FileSource } from "../byte_source.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { isDamage } from "../errors.ts";
 import { compressionOfName, listDated } from "../file_names.ts";
@@ -104,29 +104,25 @@ class LoggedPaths implements ZnodeChoice {
     // A tree adds these by itself if it lacks them.
     const paths = new Set(["/zookeeper", "/zookeeper/config", "/zookeeper/quota"]);
     let lastZxid = afterZxid;
-    const reader = new LogReader({
+    using reader = new LogReader({
       disk,
       directory: dirs.logs,
       fromZxid: afterZxid + 1,
       logger: silentLogger,
       entryBytesMax,
     });
-    try {
-      while (reader.next()) {
-        const fields = new JuteReader(reader.bytes, reader.start, reader.end);
-        fields.fieldBytesMax = reader.end - reader.start;
-        const txn = decodeTxnBody(decodeTxnHeader(fields).type, fields);
-        // Before 3.6, a txn that closes a session does not name its ephemerals.
-        if (txn.type === OpCode.closeSession && txn.paths === null) return null;
-        for (const { path } of changesIn(txn)) {
-          for (let at = path; at !== "" && !paths.has(at); at = at.slice(0, at.lastIndexOf("/"))) {
-            paths.add(at);
-          }
+    while (reader.next()) {
+      const fields = new JuteReader(reader.bytes, reader.start, reader.end);
+      fields.fieldBytesMax = reader.end - reader.start;
+      const txn = decodeTxnBody(decodeTxnHeader(fields).type, fields);
+      // Before 3.6, a txn that closes a session does not name its ephemerals.
+      if (txn.type === OpCode.closeSession && txn.paths === null) return null;
+      for (const { path } of changesIn(txn)) {
+        for (let at = path; at !== "" && !paths.has(at); at = at.slice(0, at.lastIndexOf("/"))) {
+          paths.add(at);
         }
-        lastZxid = reader.zxid;
       }
-    } finally {
-      reader.close();
+      lastZxid = reader.zxid;
     }
     return new LoggedPaths(paths, lastZxid);
   }

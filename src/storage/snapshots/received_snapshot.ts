@@ -1,5 +1,5 @@
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
-import { DiskError } from "../../base/disk.ts";
+import { type DiskError, diskErrorOf } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { Adler32 } from "../adler32.ts";
@@ -80,12 +80,6 @@ export class ReceivedSnapshot {
 
   /** Does nothing after an error: the file is useless then. */
   #attempt(call: () => void): void {
-    if (this.#error !== null) return;
-    try {
-      call();
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      this.#error = error;
-    }
+    this.#error ??= diskErrorOf(call);
   }
 }

@@ -1,6 +1,7 @@
-import { type Disk, DiskError, type DiskFile } from "../../base/disk.ts";
+import type { Disk, DiskError, DiskFile } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type Compression, joinPath, partialName, snapshotName } from "../file_names.ts";
+import { removeQuietly } from "../small_files.ts";
 
 /** Compresses bytes piece by piece. Header and pieces together are a valid stream. */
 export interface SnapshotPacker {
@@ -80,13 +81,7 @@ export class SnapshotFile {
   /** Removes the unfinished file. */
   discard(): void {
     this.#file?.close();
-    const { disk } = this.#target;
-    try {
-      if (disk.exists(this.#partialPath)) disk.remove(this.#partialPath);
-    } catch (removing) {
-      // The next purge removes the file. The first error is the one to report.
-      if (!(removing instanceof DiskError)) throw removing;
-    }
+    removeQuietly(this.#target.disk, this.#partialPath);
   }
 
   #pack(bytes: Uint8Array): Uint8Array {

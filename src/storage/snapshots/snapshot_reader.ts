@@ -6,10 +6,11 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import type { ZxidDigest } from "../../tree/digest_audit.ts";
 import { TreeSnapshotLoader, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
 import { Adler32 } from "../adler32.ts";
-import { type ByteSource, FileSource } from "./byte_source.ts";
+import { type ByteSource, FileSource, joined } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
+import { FileWindow } from "../file_window.ts";
 import { type Compression, compressionOfName, type DatedFile, listDated } from "../file_names.ts";
-import { GunzipSource } from "./gunzip.ts";
+import { gunzip } from "./gunzip.ts";
 import {
   checkMagic,
   digestPartBytes,
@@ -17,7 +18,7 @@ import {
   sealBytes,
   snapshotHeader,
 } from "./snapshot_format.ts";
-import { UnsnappySource } from "./unsnappy.ts";
+import { unsnappy } from "./unsnappy.ts";
 
 const windowBytes = 512 * 1024;
 const slash = 0x2f;
@@ -44,16 +45,13 @@ export function loadSnapshot(
   fieldBytesMax?: number,
   choice?: ZnodeChoice,
 ): SnapshotEnd {
-  const file = disk.open(snapshot.path, "read");
+  using file = disk.open(snapshot.path, "read");
   try {
-    const packed = new FileSource(file);
     const loader = new TreeSnapshotLoader(tree, fieldBytesMax, choice);
-    return new SnapshotReader(packed, compressionOfName(snapshot.name), tree, loader).load(snapshot.zxid);
+    return new SnapshotReader(file, compressionOfName(snapshot.name), tree, loader).load(snapshot.zxid);
   } catch (error) {
     if (error instanceof JuteError) throw new BadSnapshotError(error.message);
     throw error;
-  } finally {
-    file.close();
   }
 }
 
@@ -61,9 +59,9 @@ export function loadSnapshot(
 export function unpackedSource(source: FileSource, compression: Compression): ByteSource {
   switch (compression) {
     case "gz":
-      return new GunzipSource(source);
+      return joined(gunzip(source));
     case "snappy":
-      return new UnsnappySource(source);
+      return joined(unsnappy(source));
     case "none":
       return source;
   }
@@ -71,45 +69,43 @@ export function unpackedSource(source: FileSource, compression: Compression): By
 
 class SnapshotReader {
   readonly #packed: FileSource;
-  readonly #source: ByteSource;
+  readonly #packedBytes: number;
   readonly #tree: DataTree;
   readonly #loader: TreeSnapshotLoader;
   readonly #sum = new Adler32();
-  /** `[#start, #end)` is read and not used yet. */
-  #window: Uint8Array = new Uint8Array(windowBytes);
-  #view = new DataView(this.#window.buffer);
-  #start = 0;
-  #end = 0;
-  #atEnd = false;
+  readonly #window: FileWindow;
 
-  constructor(packed: FileSource, compression: Compression, tree: DataTree, loader: TreeSnapshotLoader) {
-    this.#packed = packed;
-    this.#source = unpackedSource(packed, compression);
+  constructor(file: DiskFile, compression: Compression, tree: DataTree, loader: TreeSnapshotLoader) {
+    this.#packed = new FileSource(file);
+    this.#packedBytes = file.size();
+    const bytes = Math.min(windowBytes, this.#packedBytes + 1);
+    this.#window = new FileWindow(unpackedSource(this.#packed, compression), bytes);
     this.#tree = tree;
     this.#loader = loader;
   }
 
   load(snapshotZxid: number): SnapshotEnd {
+    const window = this.#window;
     this.#need(snapshotHeader.length);
-    checkMagic(this.#window, this.#start, this.#end);
+    checkMagic(window.bytes, window.at, window.at + window.available);
     this.#use(snapshotHeader.length);
     const { store } = this.#tree;
     while (!this.#loader.done) {
-      const used = this.#loader.push(this.#window, this.#start, this.#end);
+      const used = this.#loader.push(window.bytes, window.at, window.at + window.available);
       this.#use(used);
       if (this.#loader.done) break;
-      store.expect(store.size / this.#packed.progress);
-      this.#need(Math.max(this.#loader.wanted, this.#end - this.#start + 1));
+      store.expect(store.size / (this.#packed.position / this.#packedBytes));
+      this.#need(Math.max(this.#loader.wanted, window.available + 1));
     }
     store.expect(0);
     this.#checkSeal();
     this.#tree.lastProcessedZxid = snapshotZxid;
     // With digests turned off, the part with the last zxid comes first. It is shorter than that with a digest.
     const onlyLastZxid = lastZxidPartBytes + sealBytes;
-    const digest = this.#has(onlyLastZxid + 1) ? this.#takeDigest(snapshotZxid) : null;
-    if (!this.#has(1)) return { digest, lastZxid: null };
+    const digest = window.has(onlyLastZxid + 1) ? this.#takeDigest(snapshotZxid) : null;
+    if (!window.has(1)) return { digest, lastZxid: null };
     this.#need(onlyLastZxid);
-    const lastZxid = this.#zxidAt(this.#start);
+    const lastZxid = this.#zxidAt(window.at);
     this.#use(lastZxidPartBytes);
     this.#checkSeal();
     return { digest, lastZxid };
@@ -118,12 +114,12 @@ class SnapshotReader {
   /** @returns Null for a digest of version 1, which cannot be compared. */
   #takeDigest(snapshotZxid: number): ZxidDigest | null {
     this.#need(digestPartBytes);
-    const at = this.#start;
+    const { at, view } = this.#window;
     const zxid = this.#zxidAt(at);
-    const version = this.#view.getInt32(at + 8);
-    const digest = this.#view.getBigInt64(at + 12);
+    const version = view.getInt32(at + 8);
+    const digest = view.getBigInt64(at + 12);
     if (version < digestVersion) {
-      const length = this.#view.getInt32(at + 12);
+      const length = view.getInt32(at + 12);
       if (length < -1 || length > 16) throw new BadSnapshotError("its digest is no number");
       const bytes = 16 + Math.max(length, 0);
       this.#need(bytes);
@@ -138,53 +134,30 @@ class SnapshotReader {
   }
 
   #zxidAt(at: number): Zxid {
-    return this.#view.getInt32(at) * 0x100000000 + this.#view.getUint32(at + 4);
+    return this.#window.view.getInt32(at) * 0x100000000 + this.#window.view.getUint32(at + 4);
   }
 
   #checkSeal(): void {
     const expected = this.#sum.value;
     this.#need(sealBytes);
-    const at = this.#start;
-    if (this.#view.getUint32(at) !== 0 || this.#view.getUint32(at + 4) !== expected) {
+    const { bytes, at, view } = this.#window;
+    if (view.getUint32(at) !== 0 || view.getUint32(at + 4) !== expected) {
       throw new BadSnapshotError("a checksum does not match its bytes");
     }
-    if (this.#view.getInt32(at + 8) !== 1 || this.#window[at + 12] !== slash) {
+    if (view.getInt32(at + 8) !== 1 || bytes[at + 12] !== slash) {
       throw new BadSnapshotError("a checksum lacks its end");
     }
     this.#use(sealBytes);
   }
 
   #use(count: number): void {
-    this.#sum.update(this.#window, this.#start, this.#start + count);
-    this.#start += count;
+    const { bytes, at } = this.#window;
+    this.#sum.update(bytes, at, at + count);
+    this.#window.at += count;
   }
 
   #need(count: number): void {
-    if (!this.#has(count)) throw new BadSnapshotError("it ends too early", true);
-  }
-
-  /** Reads until `count` bytes are available. @returns False if the file ends before. */
-  #has(count: number): boolean {
-    while (this.#end - this.#start < count && !this.#atEnd) this.#fill();
-    return this.#end - this.#start >= count;
-  }
-
-  #fill(): void {
-    if (this.#start > 0) {
-      this.#window.copyWithin(0, this.#start, this.#end);
-      this.#end -= this.#start;
-      this.#start = 0;
-    }
-    // Doubled each time, as the needed length may come from damaged bytes and be huge.
-    if (this.#end === this.#window.length) {
-      const larger = new Uint8Array(this.#window.length * 2);
-      larger.set(this.#window.subarray(0, this.#end));
-      this.#window = larger;
-      this.#view = new DataView(larger.buffer);
-    }
-    const got = this.#source.read(this.#window, this.#end, this.#window.length);
-    if (got === 0) this.#atEnd = true;
-    this.#end += got;
+    if (!this.#window.has(count)) throw new BadSnapshotError("it ends too early", true);
   }
 }
 
@@ -207,19 +180,15 @@ export function isUnusable(error: unknown): error is BadSnapshotError | DiskErro
 
 /** Quick check: true if a file has the last bytes of a snapshot, or the first of a compressed one (SnapStream.isValidSnapshot). */
 export function looksWhole(disk: Disk, snapshot: DatedFile): boolean {
-  const file = disk.open(snapshot.path, "read");
-  try {
-    const size = file.size();
-    const compression = compressionOfName(snapshot.name);
-    if (compression === "gz") return beginsWith(file, [0x1f, 0x8b]);
-    if (compression === "snappy") return beginsWith(file, [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]);
-    if (size < 10) return false;
-    const tail = new Uint8Array(5);
-    file.readAt(tail, size - 5);
-    return tail[0] === 0 && tail[1] === 0 && tail[2] === 0 && tail[3] === 1 && tail[4] === 0x2f;
-  } finally {
-    file.close();
-  }
+  using file = disk.open(snapshot.path, "read");
+  const size = file.size();
+  const compression = compressionOfName(snapshot.name);
+  if (compression === "gz") return beginsWith(file, [0x1f, 0x8b]);
+  if (compression === "snappy") return beginsWith(file, [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]);
+  if (size < 10) return false;
+  const tail = new Uint8Array(5);
+  file.readAt(tail, size - 5);
+  return tail[0] === 0 && tail[1] === 0 && tail[2] === 0 && tail[3] === 1 && tail[4] === 0x2f;
 }
 
 function beginsWith(file: DiskFile, magic: readonly number[]): boolean {

@@ -4,10 +4,10 @@ import { gzipSync } from "node:zlib";
 import { compress } from "snappyjs";
 import { seededRandom } from "../../../src/base/random.ts";
 import { packerFor } from "../../../src/io/packers.ts";
-import type { ByteSource } from "../../../src/storage/snapshots/byte_source.ts";
+import { type ByteSource, joined } from "../../../src/storage/byte_source.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
-import { GunzipSource } from "../../../src/storage/snapshots/gunzip.ts";
-import { UnsnappySource } from "../../../src/storage/snapshots/unsnappy.ts";
+import { gunzip } from "../../../src/storage/snapshots/gunzip.ts";
+import { unsnappy } from "../../../src/storage/snapshots/unsnappy.ts";
 import { join } from "../../kit/log_files.ts";
 
 /** Hands out at most `pieceBytes` at a time. */
@@ -48,10 +48,11 @@ function someBytes(length: number, seed = 1): Uint8Array {
   return bytes;
 }
 
+const gunzipped = (packed: ByteSource) => joined(gunzip(packed));
+const unsnapped = (packed: ByteSource) => joined(unsnappy(packed));
 const unzip = (packed: Uint8Array, pieceBytes?: number, windowBytes?: number) =>
-  readAll(new GunzipSource(sourceOf(packed, pieceBytes)), windowBytes);
-const unsnap = (packed: Uint8Array, pieceBytes?: number) =>
-  readAll(new UnsnappySource(sourceOf(packed, pieceBytes)));
+  readAll(gunzipped(sourceOf(packed, pieceBytes)), windowBytes);
+const unsnap = (packed: Uint8Array, pieceBytes?: number) => readAll(unsnapped(sourceOf(packed, pieceBytes)));
 
 describe("a gzip stream", () => {
   test("of every level and strategy is unpacked", () => {
@@ -88,7 +89,7 @@ describe("a gzip stream", () => {
     const bytes = someBytes(2000);
     const packed = join(gzipSync(bytes.subarray(0, 900)), gzipSync(bytes.subarray(900)));
     for (let length = 0; length < packed.length; length++) {
-      const source = new GunzipSource(sourceOf(packed.subarray(0, length)));
+      const source = gunzipped(sourceOf(packed.subarray(0, length)));
       const window = new Uint8Array(5000);
       let end = 0;
       try {
@@ -106,7 +107,7 @@ describe("a gzip stream", () => {
       const damaged = new Uint8Array(packed);
       damaged[at] ^= 0x55;
       try {
-        readAll(new GunzipSource(sourceOf(damaged)));
+        readAll(gunzipped(sourceOf(damaged)));
       } catch (error) {
         expect(error).toBeInstanceOf(BadSnapshotError);
       }
