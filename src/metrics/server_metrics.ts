@@ -18,6 +18,13 @@ export interface MetricsShare {
 
 /** The metrics of a server. One object per server. */
 export class ServerMetrics {
+  /** The counters shown by `mntr`, by Apache's names. */
+  readonly counters: [name: string, counter: Counter][] = [];
+  /** The summaries of which `mntr` shows no quantiles and Prometheus the median, by Apache's names. */
+  readonly summaries: [name: string, summary: Histogram][] = [];
+  /** The summaries of which `mntr` and Prometheus show several quantiles, by Apache's names. */
+  readonly histograms: [name: string, histogram: Histogram][] = [];
+
   /** Requests, pings and four-letter words of clients (`packets_received`). */
   readonly packetsReceived: Counter = new Counter();
   /**
@@ -33,178 +40,109 @@ export class ServerMetrics {
   /** Failed `auth` requests (`auth_failed_count`); `srst` does not reset it. */
   readonly authFailed: Counter = new Counter();
 
-  /** Time from arrival to reply of reads, in ms (`readlatency`). */
-  readonly readLatency: Histogram = new Histogram();
-  /** Time from arrival to reply of writes, in ms (`updatelatency`). */
-  readonly updateLatency: Histogram = new Histogram();
-  /** Time from a txn's append to the end of its fsync, in ms (`sync_processor_queue_and_flush_time_ms`). */
-  readonly appendToSyncedTime: Histogram = new Histogram();
-  /** Time from a proposal to its quorum of acknowledgements, in ms (`quorum_ack_latency`). */
-  readonly quorumAckLatency: Histogram = new Histogram();
+  /** Time from arrival to reply of reads, in ms. */
+  readonly readLatency: Histogram = this.#histogram("readlatency");
+  /** Time from arrival to reply of writes, in ms. */
+  readonly updateLatency: Histogram = this.#histogram("updatelatency");
+  /** Time from a txn's append to the end of its fsync, in ms. */
+  readonly appendToSyncedTime: Histogram = this.#histogram("sync_processor_queue_and_flush_time_ms");
+  /** Time from a proposal to its quorum of acknowledgements, in ms. */
+  readonly quorumAckLatency: Histogram = this.#histogram("quorum_ack_latency");
 
-  /** Duration of an fsync of the txn log, in ms (`fsynctime`). */
-  readonly fsyncTime: Histogram = new Histogram();
-  /** Txns per fsync (`sync_processor_batch_size`). */
-  readonly syncBatchSize: Histogram = new Histogram();
-  /** Duration of a snapshot, in ms (`snapshottime`). */
-  readonly snapshotTime: Histogram = new Histogram();
-  /** Duration of loading the tree at the start, in ms (`dbinittime`). */
-  readonly databaseInitTime: Histogram = new Histogram();
-  /** The two parts of that in ms, and the number of replayed txns (`startup_…`). */
-  readonly startupSnapshotLoadTime: Histogram = new Histogram();
-  readonly startupTxnsLoadTime: Histogram = new Histogram();
-  readonly startupTxnsLoaded: Histogram = new Histogram();
-  /** Duration of an election, in ms (`election_time`). */
-  readonly electionTime: Histogram = new Histogram();
-  /**
-   * Time outside of the broadcast phase, in ms (`unavailable_time`), and the same before leading
-   * (`leader_unavailable_time`).
-   */
-  readonly unavailableTime: Histogram = new Histogram();
-  readonly leaderUnavailableTime: Histogram = new Histogram();
-  /** Time from accepting the epoch to the broadcast phase, in ms (`follower_sync_time`, `observer_sync_time`). */
-  readonly followerSyncTime: Histogram = new Histogram();
-  readonly observerSyncTime: Histogram = new Histogram();
-  /** Watches fired by one change, by the kind of event (`node_created_watch_count`, …). */
-  readonly nodeCreatedWatches: Histogram = new Histogram();
-  readonly nodeDeletedWatches: Histogram = new Histogram();
-  readonly nodeChangedWatches: Histogram = new Histogram();
-  readonly nodeChildrenWatches: Histogram = new Histogram();
+  /** Duration of an fsync of the txn log, in ms. */
+  readonly fsyncTime: Histogram = this.#summary("fsynctime");
+  /** Txns per fsync. */
+  readonly syncBatchSize: Histogram = this.#summary("sync_processor_batch_size");
+  /** Duration of a snapshot, in ms. */
+  readonly snapshotTime: Histogram = this.#summary("snapshottime");
+  /** Duration of loading the tree at the start, in ms. */
+  readonly databaseInitTime: Histogram = this.#summary("dbinittime");
+  /** The two parts of that in ms, and the number of replayed txns. */
+  readonly startupSnapshotLoadTime: Histogram = this.#summary("startup_snap_load_time");
+  readonly startupTxnsLoadTime: Histogram = this.#summary("startup_txns_load_time");
+  readonly startupTxnsLoaded: Histogram = this.#summary("startup_txns_loaded");
+  /** Duration of an election, in ms. */
+  readonly electionTime: Histogram = this.#summary("election_time");
+  /** Time outside of the broadcast phase, in ms, and the same before leading. */
+  readonly unavailableTime: Histogram = this.#summary("unavailable_time");
+  readonly leaderUnavailableTime: Histogram = this.#summary("leader_unavailable_time");
+  /** Time from accepting the epoch to the broadcast phase, in ms. */
+  readonly followerSyncTime: Histogram = this.#summary("follower_sync_time");
+  readonly observerSyncTime: Histogram = this.#summary("observer_sync_time");
+  /** Watches fired by one change, by the kind of event. */
+  readonly nodeCreatedWatches: Histogram = this.#summary("node_created_watch_count");
+  readonly nodeDeletedWatches: Histogram = this.#summary("node_deleted_watch_count");
+  readonly nodeChangedWatches: Histogram = this.#summary("node_changed_watch_count");
+  readonly nodeChildrenWatches: Histogram = this.#summary("node_children_watch_count");
 
-  /** Bytes of requests (`bytes_received_count`), of replies (`response_bytes`) and of watch events (`watch_bytes`). */
-  readonly bytesReceived: Counter = new Counter();
-  readonly responseBytes: Counter = new Counter();
-  readonly watchBytes: Counter = new Counter();
-  /** Connect requests read (`connection_request_count`). */
-  readonly connectionRequests: Counter = new Counter();
-  /** Connections that clients closed or lost (`connection_drop_count`; NIOServerCnxn.handleFailedRead). */
-  readonly connectionsDropped: Counter = new Counter();
-  /** Refused connections: too many, or throttled (`connection_rejected`). */
-  readonly connectionsRejected: Counter = new Counter();
-  /** Connect requests while not serving (`cnxn_closed_without_zk_server_running`). */
-  readonly connectionsClosedNotServing: Counter = new Counter();
-  /** Connections closed because they sent no connect request (`sessionless_connections_expired`). */
-  readonly sessionlessConnectionsExpired: Counter = new Counter();
-  /** Sessions expired (`stale_sessions_expired`). */
-  readonly sessionsExpired: Counter = new Counter();
-  /** Requests refused because of their size (`large_requests_rejected`). */
-  readonly largeRequestsRejected: Counter = new Counter();
-  /** Connect requests that resume a session (`connection_revalidate_count`). */
-  readonly connectionRevalidations: Counter = new Counter();
-  /** Sessions that learners asked the leader about (`revalidate_count`). */
-  readonly revalidations: Counter = new Counter();
-  /** Proposals made (`proposal_count`) and txns committed (`commit_count`), by a leader. */
-  readonly proposals: Counter = new Counter();
-  readonly commits: Counter = new Counter();
-  /**
-   * Proposals and commits that a learner received (`learner_proposal_received_count`,
-   * `learner_commit_received_count`).
-   */
-  readonly learnerProposals: Counter = new Counter();
-  readonly learnerCommits: Counter = new Counter();
-  /** Txns appended to the log (`sync_processor_request_queued`). */
-  readonly txnsQueuedForLog: Counter = new Counter();
-  /** Learners synchronized by a snapshot (`snap_count`) and by missing txns (`diff_count`). */
-  readonly snapshotsSent: Counter = new Counter();
-  readonly diffsSent: Counter = new Counter();
-  /** Elections that this server took part in (`looking_count`). */
-  readonly lookings: Counter = new Counter();
-  /** Txns whose recorded tree digest differs from ours (`digest_mismatches_count`). */
-  readonly digestMismatches: Counter = new Counter();
-  /** Failures that stop the server (`unrecoverable_error_count`). */
-  readonly unrecoverableErrors: Counter = new Counter();
-  /** Writes answered with THROTTLEDOP, as too many are pending (`throttled_ops`). */
-  readonly throttledOps: Counter = new Counter();
-  /** Times that a connection had to wait before more of its requests were read (`request_throttle_wait_count`). */
-  readonly throttleWaits: Counter = new Counter();
-  /** TLS handshakes of clients that failed (`unsuccessful_handshake`), and those refused as too many (`tls_handshake_exceeded`). */
-  readonly unsuccessfulHandshakes: Counter = new Counter();
-  readonly handshakesExceeded: Counter = new Counter();
-  /** Checks of scheme `ensemble`: the client named this ensemble, another one, or none (`ensemble_auth_…`). */
-  readonly ensembleAuth = { successes: new Counter(), failures: new Counter(), skips: new Counter() };
+  /** Bytes of requests, of replies and of watch events. */
+  readonly bytesReceived: Counter = this.#counter("bytes_received_count");
+  readonly responseBytes: Counter = this.#counter("response_bytes");
+  readonly watchBytes: Counter = this.#counter("watch_bytes");
+  /** Connect requests read. */
+  readonly connectionRequests: Counter = this.#counter("connection_request_count");
+  /** Connections that clients closed or lost (NIOServerCnxn.handleFailedRead). */
+  readonly connectionsDropped: Counter = this.#counter("connection_drop_count");
+  /** Refused connections: too many, or throttled. */
+  readonly connectionsRejected: Counter = this.#counter("connection_rejected");
+  /** Connect requests while not serving. */
+  readonly connectionsClosedNotServing: Counter = this.#counter("cnxn_closed_without_zk_server_running");
+  /** Connections closed because they sent no connect request. */
+  readonly sessionlessConnectionsExpired: Counter = this.#counter("sessionless_connections_expired");
+  /** Sessions expired. */
+  readonly sessionsExpired: Counter = this.#counter("stale_sessions_expired");
+  /** Requests refused because of their size. */
+  readonly largeRequestsRejected: Counter = this.#counter("large_requests_rejected");
+  /** Connect requests that resume a session. */
+  readonly connectionRevalidations: Counter = this.#counter("connection_revalidate_count");
+  /** Sessions that learners asked the leader about. */
+  readonly revalidations: Counter = this.#counter("revalidate_count");
+  /** Proposals made and txns committed, by a leader. */
+  readonly proposals: Counter = this.#counter("proposal_count");
+  readonly commits: Counter = this.#counter("commit_count");
+  /** Proposals and commits that a learner received. */
+  readonly learnerProposals: Counter = this.#counter("learner_proposal_received_count");
+  readonly learnerCommits: Counter = this.#counter("learner_commit_received_count");
+  /** Txns appended to the log. */
+  readonly txnsQueuedForLog: Counter = this.#counter("sync_processor_request_queued");
+  /** Learners synchronized by a snapshot and by missing txns. */
+  readonly snapshotsSent: Counter = this.#counter("snap_count");
+  readonly diffsSent: Counter = this.#counter("diff_count");
+  /** Elections that this server took part in. */
+  readonly lookings: Counter = this.#counter("looking_count");
+  /** Txns whose recorded tree digest differs from ours. */
+  readonly digestMismatches: Counter = this.#counter("digest_mismatches_count");
+  /** Failures that stop the server. */
+  readonly unrecoverableErrors: Counter = this.#counter("unrecoverable_error_count");
+  /** Writes answered with THROTTLEDOP, as too many are pending. */
+  readonly throttledOps: Counter = this.#counter("throttled_ops");
+  /** Times that a connection had to wait before more of its requests were read. */
+  readonly throttleWaits: Counter = this.#counter("request_throttle_wait_count");
+  /** TLS handshakes of clients that failed, and those refused as too many. */
+  readonly unsuccessfulHandshakes: Counter = this.#counter("unsuccessful_handshake");
+  readonly handshakesExceeded: Counter = this.#counter("tls_handshake_exceeded");
+  /** Checks of scheme `ensemble`: the client named this ensemble, another one, or none. */
+  readonly ensembleAuth = {
+    successes: this.#counter("ensemble_auth_success"),
+    failures: this.#counter("ensemble_auth_fail"),
+    skips: this.#counter("ensemble_auth_skip"),
+  };
   /** TLS handshakes of clients that have not ended (`outstanding_tls_handshake`). */
   pendingHandshakes = 0;
-  /** Connections of clients without a TLS certificate, from other machines and from this one (`non_mtls_…_conn_count`). */
-  readonly remoteWithoutCertificate: Counter = new Counter();
-  readonly localWithoutCertificate: Counter = new Counter();
-  /** Requests for a snapshot over HTTP that failed (`snapshot_error_count`) or came too often (`snapshot_rate_limited_count`). */
-  readonly snapshotErrors: Counter = new Counter();
-  readonly snapshotsRateLimited: Counter = new Counter();
-  /** The same for restores (`restore_error_count`, `restore_rate_limited_count`). */
-  readonly restoreErrors: Counter = new Counter();
-  readonly restoresRateLimited: Counter = new Counter();
+  /** Connections of clients without a TLS certificate, from other machines and from this one. */
+  readonly remoteWithoutCertificate: Counter = this.#counter("non_mtls_remote_conn_count");
+  readonly localWithoutCertificate: Counter = this.#counter("non_mtls_local_conn_count");
+  /** Requests for a snapshot over HTTP that failed or came too often. */
+  readonly snapshotErrors: Counter = this.#counter("snapshot_error_count");
+  readonly snapshotsRateLimited: Counter = this.#counter("snapshot_rate_limited_count");
+  /** The same for restores. */
+  readonly restoreErrors: Counter = this.#counter("restore_error_count");
+  readonly restoresRateLimited: Counter = this.#counter("restore_rate_limited_count");
   /** Requests refused by a quota, by the first part of the path (`<ns>_quota_exceeded_error_per_namespace`). */
   readonly quotaExceeded: KeyedCounter = new KeyedCounter();
 
   /** Bytes read and written by namespace (`<ns>_read_per_namespace`, `<ns>_write_per_namespace`). */
   readonly traffic: TreeTraffic = new TreeTraffic();
-
-  /** The counters shown by `mntr`, by Apache's names. */
-  readonly counters: ReadonlyArray<readonly [name: string, counter: Counter]> = [
-    ["bytes_received_count", this.bytesReceived],
-    ["response_bytes", this.responseBytes],
-    ["watch_bytes", this.watchBytes],
-    ["connection_request_count", this.connectionRequests],
-    ["connection_drop_count", this.connectionsDropped],
-    ["connection_rejected", this.connectionsRejected],
-    ["cnxn_closed_without_zk_server_running", this.connectionsClosedNotServing],
-    ["sessionless_connections_expired", this.sessionlessConnectionsExpired],
-    ["stale_sessions_expired", this.sessionsExpired],
-    ["large_requests_rejected", this.largeRequestsRejected],
-    ["connection_revalidate_count", this.connectionRevalidations],
-    ["revalidate_count", this.revalidations],
-    ["proposal_count", this.proposals],
-    ["commit_count", this.commits],
-    ["learner_proposal_received_count", this.learnerProposals],
-    ["learner_commit_received_count", this.learnerCommits],
-    ["sync_processor_request_queued", this.txnsQueuedForLog],
-    ["snap_count", this.snapshotsSent],
-    ["diff_count", this.diffsSent],
-    ["looking_count", this.lookings],
-    ["digest_mismatches_count", this.digestMismatches],
-    ["unrecoverable_error_count", this.unrecoverableErrors],
-    ["throttled_ops", this.throttledOps],
-    ["request_throttle_wait_count", this.throttleWaits],
-    ["unsuccessful_handshake", this.unsuccessfulHandshakes],
-    ["tls_handshake_exceeded", this.handshakesExceeded],
-    ["ensemble_auth_success", this.ensembleAuth.successes],
-    ["ensemble_auth_fail", this.ensembleAuth.failures],
-    ["ensemble_auth_skip", this.ensembleAuth.skips],
-    ["non_mtls_remote_conn_count", this.remoteWithoutCertificate],
-    ["non_mtls_local_conn_count", this.localWithoutCertificate],
-    ["snapshot_error_count", this.snapshotErrors],
-    ["snapshot_rate_limited_count", this.snapshotsRateLimited],
-    ["restore_error_count", this.restoreErrors],
-    ["restore_rate_limited_count", this.restoresRateLimited],
-  ];
-
-  /** The summaries of which `mntr` shows no quantiles and Prometheus the median, by Apache's names. */
-  readonly summaries: ReadonlyArray<readonly [name: string, summary: Histogram]> = [
-    ["fsynctime", this.fsyncTime],
-    ["sync_processor_batch_size", this.syncBatchSize],
-    ["snapshottime", this.snapshotTime],
-    ["dbinittime", this.databaseInitTime],
-    ["startup_snap_load_time", this.startupSnapshotLoadTime],
-    ["startup_txns_load_time", this.startupTxnsLoadTime],
-    ["startup_txns_loaded", this.startupTxnsLoaded],
-    ["election_time", this.electionTime],
-    ["unavailable_time", this.unavailableTime],
-    ["leader_unavailable_time", this.leaderUnavailableTime],
-    ["follower_sync_time", this.followerSyncTime],
-    ["observer_sync_time", this.observerSyncTime],
-    ["node_created_watch_count", this.nodeCreatedWatches],
-    ["node_deleted_watch_count", this.nodeDeletedWatches],
-    ["node_changed_watch_count", this.nodeChangedWatches],
-    ["node_children_watch_count", this.nodeChildrenWatches],
-  ];
-
-  /** The summaries of which `mntr` and Prometheus show several quantiles, by Apache's names. */
-  readonly histograms: ReadonlyArray<readonly [name: string, histogram: Histogram]> = [
-    ["readlatency", this.readLatency],
-    ["updatelatency", this.updateLatency],
-    ["sync_processor_queue_and_flush_time_ms", this.appendToSyncedTime],
-    ["quorum_ack_latency", this.quorumAckLatency],
-  ];
 
   /** @returns The metrics of a worker process, to be added to those of its server. */
   share(): MetricsShare {
@@ -241,6 +179,18 @@ export class ServerMetrics {
     this.proposalSize.add(other.proposalSize);
     this.pendingHandshakes = other.pendingHandshakes;
     for (const [key, count] of other.quotaExceeded.values) this.quotaExceeded.add(key, count);
+  }
+
+  #counter(name: string): Counter {
+    return listed(this.counters, name, new Counter());
+  }
+
+  #summary(name: string): Histogram {
+    return listed(this.summaries, name, new Histogram());
+  }
+
+  #histogram(name: string): Histogram {
+    return listed(this.histograms, name, new Histogram());
   }
 
   /** The metrics that workers count, too. */
@@ -291,4 +241,9 @@ export class ServerMetrics {
     for (const [, summary] of this.summaries) summary.reset();
     for (const [, histogram] of this.histograms) histogram.reset();
   }
+}
+
+function listed<T>(list: [string, T][], name: string, metric: T): T {
+  list.push([name, metric]);
+  return metric;
 }
