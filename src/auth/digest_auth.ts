@@ -1,4 +1,4 @@
-import { encodeBase64 } from "../base/base64.ts";
+import { encodeBase64 } from "../base/bytes.ts";
 import type { Hasher } from "../base/hash.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import type { AuthProvider } from "./auth_provider.ts";

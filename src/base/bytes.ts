@@ -1,13 +1,30 @@
-const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+/** Helpers for bytes that work in all runtimes. They are not made for the hot path. */
+import { latin1 } from "./text.ts";
+
+export function concatBytes(parts: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+  let at = 0;
+  for (const part of parts) {
+    whole.set(part, at);
+    at += part.length;
+  }
+  return whole;
+}
+
+export function encodeHex(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
 
 /** @returns `bytes` in base64 with padding (RFC 4648). */
 export function encodeBase64(bytes: Uint8Array): string {
-  let text = "";
-  for (let at = 0; at < bytes.length; at += 3) {
-    const left = bytes.length - at;
-    const word = (bytes[at] << 16) | ((left > 1 ? bytes[at + 1] : 0) << 8) | (left > 2 ? bytes[at + 2] : 0);
-    text += alphabet[word >> 18] + alphabet[(word >> 12) & 63] +
-      (left > 1 ? alphabet[(word >> 6) & 63] : "=") + (left > 2 ? alphabet[word & 63] : "=");
+  return btoa(latin1(bytes));
+}
+
+/** @returns No bytes if the text is not base64. */
+export function decodeBase64(text: string): Uint8Array {
+  try {
+    return Uint8Array.from(atob(text.replace(/\s+/g, "")), (char) => char.charCodeAt(0));
+  } catch {
+    return new Uint8Array();
   }
-  return text;
 }

@@ -1,5 +1,5 @@
 /** Login by Kerberos. The program supplies the library that speaks it. */
-import { encodeBase64 } from "../base/base64.ts";
+import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
 import { GssapiClient, GssError } from "../protocol/sasl/gssapi.ts";
 import type { SaslMechanism } from "./types.ts";
 import { isFunction } from "./arguments.ts";
@@ -35,7 +35,7 @@ export function kerberosLogin(
     const client = await begin(host);
     const call = async (work: Promise<string | null>) => {
       try {
-        return bytesOf(await work ?? "");
+        return decodeBase64(await work ?? "");
       } catch (error) {
         throw new GssError(error instanceof Error ? error.message : String(error));
       }
@@ -52,8 +52,4 @@ export function kerberosLogin(
     };
     return new GssapiClient(context, `zookeeper/${host}`);
   };
-}
-
-function bytesOf(base64: string): Uint8Array {
-  return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 }

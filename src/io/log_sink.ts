@@ -1,5 +1,7 @@
 import { fstatSync, write, writeSync } from "node:fs";
+import { concatBytes } from "../base/bytes.ts";
 import type { LogFields, Logger, LogLevel } from "../base/log.ts";
+import { sessionIdToHex } from "../protocol/session_id.ts";
 
 /** How log lines look. */
 export type LogFormat = "text" | "json";
@@ -25,7 +27,7 @@ export function createLogger(
   wallMs: () => number,
   writeLine: (line: string) => void,
 ): Logger {
-  const format = options.format === "json" ? jsonLine : options.color ? colorLine : textLine;
+  const format = options.format === "json" ? jsonLine : textLine.bind(null, options.color);
   const lowest = levels.indexOf(options.level);
   const log = (level: LogLevel) =>
     levels.indexOf(level) < lowest
@@ -54,14 +56,6 @@ function auditLine(
   return `${new Date(wallMs).toISOString()} ${level.toUpperCase().padEnd(5)} audit: ${text}\n`;
 }
 
-function textLine(wallMs: number, level: LogLevel, message: string, fields: LogFields): string {
-  let line = `${new Date(wallMs).toISOString()} ${level.toUpperCase().padEnd(5)} ${oneLine(message)}`;
-  for (const [key, value] of Object.entries(fields)) {
-    if (value !== undefined) line += ` ${key}=${fieldText(value)}`;
-  }
-  return `${line}\n`;
-}
-
 const levelColors: Readonly<Record<LogLevel, string>> = {
   debug: "\x1b[90m",
   info: "\x1b[32m",
@@ -69,13 +63,19 @@ const levelColors: Readonly<Record<LogLevel, string>> = {
   error: "\x1b[31m",
 };
 const dim = "\x1b[2m";
-const plain = "\x1b[0m";
 
-function colorLine(wallMs: number, level: LogLevel, message: string, fields: LogFields): string {
-  const time = `${dim}${new Date(wallMs).toISOString()}${plain}`;
-  let line = `${time} ${levelColors[level]}${level.toUpperCase().padEnd(5)}${plain} ${oneLine(message)}`;
+function textLine(
+  hasColor: boolean,
+  wallMs: number,
+  level: LogLevel,
+  message: string,
+  fields: LogFields,
+): string {
+  const paint = (color: string, text: string) => hasColor ? `${color}${text}\x1b[0m` : text;
+  const time = paint(dim, new Date(wallMs).toISOString());
+  let line = `${time} ${paint(levelColors[level], level.toUpperCase().padEnd(5))} ${oneLine(message)}`;
   for (const [key, value] of Object.entries(fields)) {
-    if (value !== undefined) line += ` ${dim}${key}=${plain}${fieldText(value)}`;
+    if (value !== undefined) line += ` ${paint(dim, `${key}=`)}${fieldText(value)}`;
   }
   return `${line}\n`;
 }
@@ -83,7 +83,9 @@ function colorLine(wallMs: number, level: LogLevel, message: string, fields: Log
 function jsonLine(wallMs: number, level: LogLevel, message: string, fields: LogFields): string {
   const record: Record<string, unknown> = { time: new Date(wallMs).toISOString(), level, message };
   for (const [key, value] of Object.entries(fields)) {
-    record[Object.hasOwn(record, key) ? `${key}_` : key] = typeof value === "bigint" ? hexText(value) : value;
+    record[Object.hasOwn(record, key) ? `${key}_` : key] = typeof value === "bigint"
+      ? sessionIdToHex(value)
+      : value;
   }
   return `${JSON.stringify(record)}\n`;
 }
@@ -92,13 +94,9 @@ function jsonLine(wallMs: number, level: LogLevel, message: string, fields: LogF
 const bareText = /^[^\s"=\x00-\x1f\x7f]+$/;
 
 function fieldText(value: string | number | bigint | boolean | null): string {
-  if (typeof value === "bigint") return hexText(value);
+  if (typeof value === "bigint") return sessionIdToHex(value);
   if (typeof value !== "string") return String(value);
   return bareText.test(value) ? value : JSON.stringify(value);
-}
-
-function hexText(value: bigint): string {
-  return `0x${BigInt.asUintN(64, value).toString(16)}`;
 }
 
 /** Escapes control characters, which paths and clients' texts may contain, so that an event stays one line. */
@@ -137,7 +135,7 @@ export class LineWriter {
   readonly #file: FileWriter;
   readonly #onFailure: (error: unknown) => void;
   readonly #encoder = new TextEncoder();
-  #waiting: Uint8Array[] = [];
+  readonly #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
   #writing: Uint8Array | undefined;
   #dropped = 0;
@@ -169,9 +167,7 @@ export class LineWriter {
 
   /** Writes the waiting lines and blocks until it is done. For the end of the process. */
   writeWaitingNow(): void {
-    let rest = concat(this.#waiting, this.#waitingBytes);
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    let rest = this.#takeWaiting();
     try {
       while (rest.length > 0) rest = rest.subarray(this.#file.writeNow(rest));
     } catch (error) {
@@ -190,14 +186,8 @@ export class LineWriter {
       this.#push(`${this.#dropped} log lines were dropped, as stderr was not read\n`);
       this.#dropped = 0;
     }
-    if (this.#waitingBytes === 0) {
-      this.#writing = undefined;
-      this.#resolveDrained();
-      return;
-    }
-    this.#writing = concat(this.#waiting, this.#waitingBytes);
-    this.#waiting = [];
-    this.#waitingBytes = 0;
+    if (this.#waitingBytes === 0) return this.#onDrained();
+    this.#writing = this.#takeWaiting();
     this.#writeOn();
   }
 
@@ -223,26 +213,19 @@ export class LineWriter {
   #giveUp(error: unknown): void {
     this.#onFailure(error);
     this.#broken = true;
-    this.#waiting = [];
-    this.#waitingBytes = 0;
-    this.#writing = undefined;
-    this.#resolveDrained();
+    this.#takeWaiting();
+    this.#onDrained();
   }
 
-  #resolveDrained(): void {
+  #takeWaiting(): Uint8Array {
+    this.#waitingBytes = 0;
+    return concatBytes(this.#waiting.splice(0));
+  }
+
+  #onDrained(): void {
+    this.#writing = undefined;
     for (const resolve of this.#drained.splice(0)) resolve();
   }
-}
-
-function concat(parts: readonly Uint8Array[], length: number): Uint8Array {
-  if (parts.length === 1) return parts[0];
-  const whole = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }
 
 export interface StderrLog {

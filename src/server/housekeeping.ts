@@ -8,8 +8,6 @@ const roundMsMax = 1000;
 export interface Chore {
   /** Time between two calls, in ms. */
   readonly everyMs: number;
-  /** Time until the first call, in ms (default: `everyMs`). */
-  readonly firstMs?: number;
   /** @param lateMs Delay in ms. It is long if the process or the machine was suspended. */
   run(nowMs: number, lateMs: number): void;
 }
@@ -29,7 +27,7 @@ export class Housekeeping {
   constructor(clock: Clock, chores: readonly Chore[]) {
     this.#clock = clock;
     const nowMs = clock.monotonicMs();
-    this.#chores = chores.map((chore) => ({ chore, dueMs: nowMs + (chore.firstMs ?? chore.everyMs) }));
+    this.#chores = chores.map((chore) => ({ chore, dueMs: nowMs + chore.everyMs }));
     this.#arm(nowMs);
   }
 

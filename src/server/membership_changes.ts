@@ -1,4 +1,4 @@
-import { DiskError } from "../base/disk.ts";
+import { diskErrorOf } from "../base/disk.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
 import type { ReconfigContext } from "../pipeline/preparation.ts";
 import { makeZxid } from "../protocol/zxid.ts";
@@ -130,13 +130,10 @@ export class MembershipChanges {
    * @returns False after a disk error.
    */
   #write(run: () => void): boolean {
-    try {
-      run();
-      return true;
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
+    const error = diskErrorOf(run);
+    if (error) {
       this.#core.world.logger.error("The new membership cannot be written to disk", { error: error.message });
-      return false;
     }
+    return error === null;
   }
 }

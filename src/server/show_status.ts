@@ -1,7 +1,7 @@
 import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
 import type { AdminActions } from "../admin/status_view.ts";
 import { tlsLines } from "../admin/words/tls_lines.ts";
-import type { Disk, DiskError } from "../base/disk.ts";
+import { type Disk, unlessDiskError } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { ClientHub } from "../serving/client_hub.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
@@ -61,14 +61,8 @@ function resetsOf(hub: ClientHub): AdminActions {
 }
 
 function directoryBytes(disk: Disk, directory: string): number {
-  let bytes = 0;
-  for (const name of disk.list(directory)) {
-    try {
-      bytes += disk.sizeOf(joinPath(directory, name));
-    } catch (error) {
-      // A file that was purged meanwhile has no size.
-      if ((error as DiskError).code !== "ENOENT") throw error;
-    }
-  }
-  return bytes;
+  // A file that was purged meanwhile has no size.
+  const sizeOf = (name: string) =>
+    unlessDiskError(() => disk.sizeOf(joinPath(directory, name)), "ENOENT") ?? 0;
+  return disk.list(directory).reduce((bytes, name) => bytes + sizeOf(name), 0);
 }

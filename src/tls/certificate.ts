@@ -1,4 +1,6 @@
 /** Serial number, issuer and subject of X.509 certificates, in the form that ZooKeeper needs and the runtime does not have. */
+import { encodeHex } from "../base/bytes.ts";
+import { latin1 } from "../base/text.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 
 /** Serial number and names in a certificate. */
@@ -50,8 +52,7 @@ function attributeText(attribute: DerValue): string {
   const name = names[id.objectId];
   const text = name === undefined ? undefined : textOf(value);
   if (text !== undefined) return `${name}=${escaped(text)}`;
-  const hex = Array.from(value.bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-  return `${name ?? id.objectId}=#${hex}`;
+  return `${name ?? id.objectId}=#${encodeHex(value.bytes)}`;
 }
 
 /** @returns Undefined for a type that is no text. */
@@ -62,7 +63,7 @@ function textOf({ tag, content }: DerValue): string | undefined {
     case Tag.printableString:
     case Tag.ia5String:
     case Tag.teletexString:
-      return Array.from(content, (byte) => String.fromCharCode(byte)).join("");
+      return latin1(content);
     case Tag.bmpString:
       return new TextDecoder("utf-16be", { ignoreBOM: true }).decode(content);
     default:

@@ -1,4 +1,5 @@
 /** DER, the encoding of certificates, keys and PKCS12 stores: values made of a tag, a length and content (X.690). */
+import { concatBytes } from "../base/bytes.ts";
 
 /** Bytes are not valid DER, or hold another value than expected. */
 export class DerError extends Error {
@@ -8,7 +9,6 @@ export class DerError extends Error {
 /** Tags of the types that certificates and stores use. */
 export const Tag = {
   integer: 0x02,
-  bitString: 0x03,
   octetString: 0x04,
   null: 0x05,
   objectId: 0x06,
@@ -18,7 +18,6 @@ export const Tag = {
   ia5String: 0x16,
   utcTime: 0x17,
   generalizedTime: 0x18,
-  universalString: 0x1c,
   bmpString: 0x1e,
   sequence: 0x30,
   set: 0x31,
@@ -105,14 +104,7 @@ export function der(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
   const content = parts.reduce((sum, part) => sum + part.length, 0);
   const size = content < 0x80 ? [] : bigEndian(content);
   const head = [tag, ...(size.length === 0 ? [content] : [0x80 | size.length, ...size])];
-  const bytes = new Uint8Array(head.length + content);
-  bytes.set(head);
-  let at = head.length;
-  for (const part of parts) {
-    bytes.set(part, at);
-    at += part.length;
-  }
-  return bytes;
+  return concatBytes([Uint8Array.from(head), ...parts]);
 }
 
 function bigEndian(number: number): number[] {

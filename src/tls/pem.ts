@@ -1,4 +1,4 @@
-import { encodeBase64 } from "../base/base64.ts";
+import { decodeBase64, encodeBase64 } from "../base/bytes.ts";
 
 /** A part of a PEM file, between `-----BEGIN label-----` and `-----END label-----`. */
 export interface PemBlock {
@@ -40,13 +40,4 @@ export function toPem(label: string, der: Uint8Array, headers: readonly string[]
 /** @returns The blocks of a PEM text as OpenSSL reads them, without anything else. */
 export function tidyPem(file: string): string {
   return pemBlocks(file).map(({ text }) => text).join("");
-}
-
-/** @returns No bytes if the text is not base64. */
-export function decodeBase64(text: string): Uint8Array {
-  try {
-    return Uint8Array.from(atob(text.replace(/\s+/g, "")), (char) => char.charCodeAt(0));
-  } catch {
-    return new Uint8Array();
-  }
 }

@@ -1,4 +1,5 @@
 /** PKCS12 stores, as OpenSSL and keytool write them (RFC 7292; PBES2 is in RFC 8018). */
+import { concatBytes } from "../base/bytes.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { orderedChain } from "./chain.ts";
 import { toPem } from "./pem.ts";
@@ -220,12 +221,12 @@ function deriveKey(
 ): Uint8Array {
   const blockBytes = hash === "sha384" || hash === "sha512" ? 128 : 64;
   const diversifier = new Uint8Array(blockBytes).fill(purpose);
-  const input = joined(repeated(salt, blockBytes), repeated(terminatedUtf16(password), blockBytes));
+  const input = concatBytes([repeated(salt, blockBytes), repeated(terminatedUtf16(password), blockBytes)]);
   let key = new Uint8Array();
   while (key.length < length) {
     let block = functions.hash(hash, diversifier, input);
     for (let round = 1; round < iterations; round++) block = functions.hash(hash, block);
-    key = joined(key, block);
+    key = concatBytes([key, block]);
     addToBlocks(input, block, blockBytes);
   }
   return key.subarray(0, length);
@@ -251,12 +252,5 @@ function repeated(bytes: Uint8Array, blockBytes: number): Uint8Array {
 function terminatedUtf16(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length * 2 + 2);
   for (let at = 0; at < text.length; at++) new DataView(bytes.buffer).setUint16(at * 2, text.charCodeAt(at));
-  return bytes;
-}
-
-function joined(one: Uint8Array, other: Uint8Array): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(one.length + other.length);
-  bytes.set(one);
-  bytes.set(other, one.length);
   return bytes;
 }

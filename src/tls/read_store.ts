@@ -1,7 +1,8 @@
+import { decodeBase64 } from "../base/bytes.ts";
 import { plainText } from "../base/text.ts";
 import { DerError, Tag } from "./der.ts";
 import { isJks, readJks } from "./jks.ts";
-import { decodeBase64, type PemBlock, pemBlocks, toPem } from "./pem.ts";
+import { type PemBlock, pemBlocks, toPem } from "./pem.ts";
 import { isPkcs12, readPkcs12 } from "./pkcs12.ts";
 import { type Store, type StoreCrypto, StoreError } from "./store.ts";
 

@@ -3,6 +3,7 @@ import { JuteReader } from "../jute/reader.ts";
 import { LastView } from "../jute/byte_runs.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { type Acl, decodeAcl, encodeAcl, openAcl } from "../protocol/acl.ts";
+import { skipBuffer } from "../protocol/txn_fields.ts";
 
 /** The key of world:anyone:cdrwa, which is never stored or counted (ReferenceCountedACLCache). */
 export const openAclKey = -1;
@@ -167,15 +168,10 @@ export function skipAclVector(reader: JuteReader): number {
   const count = reader.vectorCount();
   for (let index = 0; index < count; index++) {
     reader.skip(4);
-    skipField(reader);
-    skipField(reader);
+    skipBuffer(reader);
+    skipBuffer(reader);
   }
   return reader.position;
-}
-
-function skipField(reader: JuteReader): void {
-  const length = reader.fieldLength();
-  if (length > 0) reader.skip(length);
 }
 
 const openBytes = encodeOpen();

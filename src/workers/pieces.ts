@@ -1,3 +1,4 @@
+import { concatBytes } from "../base/bytes.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { WorkerPacketType } from "../protocol/worker_packet.ts";
@@ -26,13 +27,6 @@ export class Pieces {
   take(reader: JuteReader): string | null {
     const isLast = reader.bool();
     this.#parts.push(reader.bytes.slice(reader.position, reader.end));
-    if (!isLast) return null;
-    const whole = new Uint8Array(this.#parts.reduce((sum, part) => sum + part.length, 0));
-    let at = 0;
-    for (const part of this.#parts) {
-      whole.set(part, at);
-      at += part.length;
-    }
-    return new TextDecoder().decode(whole);
+    return isLast ? new TextDecoder().decode(concatBytes(this.#parts)) : null;
   }
 }

@@ -1,4 +1,4 @@
-import { encodeBase64 } from "../../base/base64.ts";
+import { concatBytes, encodeBase64, encodeHex } from "../../base/bytes.ts";
 import type { Hasher } from "../../base/hash.ts";
 import type { Random } from "../../base/random.ts";
 import type { LoginMechanism, MechanismStep } from "./mechanism.ts";
@@ -184,12 +184,12 @@ function answerTo(
   const rest = utf8.encode(
     `:${nonce}:${cnonce}${authorizationId === undefined ? "" : `:${authorizationId}`}`,
   );
-  const first = new Uint8Array(secret.length + rest.length);
-  first.set(secret);
-  first.set(rest, secret.length);
+  const first = concatBytes([secret, rest]);
   const hashed = (method: string) =>
-    hex(md5(utf8.encode(
-      `${hex(md5(first))}:${nonce}:00000001:${cnonce}:auth:${hex(md5(utf8.encode(`${method}:${uri}`)))}`,
+    encodeHex(md5(utf8.encode(
+      `${encodeHex(md5(first))}:${nonce}:00000001:${cnonce}:auth:${
+        encodeHex(md5(utf8.encode(`${method}:${uri}`)))
+      }`,
     )));
   return { response: hashed("AUTHENTICATE"), proof: hashed("") };
 }
@@ -220,10 +220,6 @@ function latin1OrUtf8(text: string): Uint8Array {
 function randomText(random: Random): string {
   const numbers = Uint32Array.from({ length: Math.ceil(nonceBytes / 4) }, () => random.uint32());
   return encodeBase64(new Uint8Array(numbers.buffer, 0, nonceBytes));
-}
-
-function hex(bytes: Uint8Array): string {
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 
 /** Compares in constant time, so that the time does not tell where the texts differ. */
