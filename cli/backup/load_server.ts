@@ -1,6 +1,6 @@
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { certify } from "../../src/storage/snapshots/backup.ts";
-import { type MergedCursor, mergeSnapshot } from "../../src/storage/snapshots/merged_snapshot.ts";
+import { type MergedCursor, mergeSnapshot } from "./merged_snapshot.ts";
 import { listDated } from "../../src/storage/file_names.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
 import { loadData } from "../kit/files/load_data.ts";

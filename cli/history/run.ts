@@ -4,7 +4,7 @@ import { nodeDisk } from "../../src/io/node_disk.ts";
 import { sessionIdToHex } from "../../src/protocol/session_id.ts";
 import { zxidToHex } from "../../src/protocol/zxid.ts";
 import { CorruptLogError } from "../../src/storage/errors.ts";
-import { changesOf, type ZnodeChange } from "../../src/storage/look_back/history.ts";
+import { changesOf, type ZnodeChange } from "../server_files/look_back/history.ts";
 import { noDataError, storageOf } from "../server_files/server_storage.ts";
 import { dataExcerpt } from "../kit/text/data_excerpt.ts";
 import { ExitCode, failure } from "../kit/errors.ts";

@@ -9,7 +9,7 @@ import {
   MissingTxnsError,
   RecoveryError,
 } from "../../src/storage/errors.ts";
-import { loadPast, type Moment, type PastFiles, reachOf, zxidAt } from "../../src/storage/look_back/past.ts";
+import { loadPast, type Moment, type PastFiles, reachOf, zxidAt } from "./look_back/past.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
 import { noDataError, storageOf } from "./server_storage.ts";
 import { newTree } from "../kit/new_tree.ts";

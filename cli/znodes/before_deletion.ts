@@ -1,5 +1,5 @@
-import { type Deletion, lastDeletionOf } from "../../src/storage/look_back/deletion.ts";
-import type { PastFiles } from "../../src/storage/look_back/past.ts";
+import { type Deletion, lastDeletionOf } from "../server_files/look_back/deletion.ts";
+import type { PastFiles } from "../server_files/look_back/past.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
 import { guarded, loadZxid } from "../server_files/load_moment.ts";
 import { CliError, failure } from "../kit/errors.ts";

@@ -10,7 +10,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { movedName } from "../../../src/storage/recovery/moved_files.ts";
-import { loadPast } from "../../../src/storage/look_back/past.ts";
+import { loadPast } from "../../../cli/server_files/look_back/past.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";

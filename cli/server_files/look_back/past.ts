@@ -6,19 +6,19 @@
  *
  * This reaches back as far as snapshots and logs were not purged. It changes nothing on the disk, so the server may be running.
  */
-import type { Disk } from "../../base/disk.ts";
-import { silentLogger } from "../../base/log.ts";
-import { txnTimeOf } from "../../protocol/txn.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
-import type { DataTree } from "../../tree/data_tree.ts";
-import type { DataDirs } from "../data_dirs.ts";
-import { MissingTxnsError } from "../errors.ts";
-import { type DatedFile, listDated } from "../file_names.ts";
-import { LogFileReader } from "../log/log_file_reader.ts";
-import { logAt } from "../log/log_times.ts";
-import { LogReader } from "../log/log_reader.ts";
-import { digestProblem } from "../recovery/recovery.ts";
-import { isUnusable, listWhole, loadSnapshot } from "../snapshots/snapshot_reader.ts";
+import type { Disk } from "../../../src/base/disk.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import { txnTimeOf } from "../../../src/protocol/txn.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import type { DataDirs } from "../../../src/storage/data_dirs.ts";
+import { MissingTxnsError } from "../../../src/storage/errors.ts";
+import { type DatedFile, listDated } from "../../../src/storage/file_names.ts";
+import { LogFileReader } from "../../../src/storage/log/log_file_reader.ts";
+import { logAt } from "../../../src/storage/log/log_times.ts";
+import { LogReader } from "../../../src/storage/log/log_reader.ts";
+import { digestProblem } from "../../../src/storage/recovery/recovery.ts";
+import { isUnusable, listWhole, loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts";
 
 /** The files of a server. */
 export interface PastFiles {

@@ -1,5 +1,5 @@
-import type { SessionId } from "../../protocol/session_id.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
+import type { SessionId } from "../../../src/protocol/session_id.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { changesOf, type HistorySearch } from "./history.ts";
 
 /** How a znode and its descendants were deleted. */

@@ -10,29 +10,29 @@
  * 3. Replay the log. The digest is that of the whole tree, so it shows missing or damaged txns as ever.
  * 4. Copy the snapshot, but take the changed znodes from memory. Those that the log created follow at the end.
  */
-import { type Disk, DiskError, type DiskFile } from "../../base/disk.ts";
-import { silentLogger } from "../../base/log.ts";
-import { int32At } from "../../jute/int_at.ts";
-import { JuteError, JuteReader } from "../../jute/reader.ts";
-import type { JuteWriter } from "../../jute/writer.ts";
-import { OpCode } from "../../protocol/op_code.ts";
-import { statPersistedBytes } from "../../protocol/stat.ts";
-import { decodeTxnBody, decodeTxnHeader } from "../../protocol/txn.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
-import { openAclKey, unknownAclKey } from "../../tree/acl_cache.ts";
-import type { DataTree } from "../../tree/data_tree.ts";
-import { TreeSnapshotCursor, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
-import { noZnode, type ZnodeRef } from "../../tree/znode_store.ts";
-import { certify } from "./backup.ts";
-import { type ByteSource, FileSource } from "../byte_source.ts";
-import type { DataDirs } from "../data_dirs.ts";
-import { isDamage } from "../errors.ts";
-import { compressionOfName, listDated } from "../file_names.ts";
-import { changesIn } from "../look_back/history.ts";
-import { LogReader } from "../log/log_reader.ts";
-import { inspect, readSmallFiles } from "../recovery/inspect.ts";
-import { SnapshotCheck } from "./snapshot_check.ts";
-import { unpackedSource } from "./snapshot_reader.ts";
+import { type Disk, DiskError, type DiskFile } from "../../src/base/disk.ts";
+import { silentLogger } from "../../src/base/log.ts";
+import { int32At } from "../../src/jute/int_at.ts";
+import { JuteError, JuteReader } from "../../src/jute/reader.ts";
+import type { JuteWriter } from "../../src/jute/writer.ts";
+import { OpCode } from "../../src/protocol/op_code.ts";
+import { statPersistedBytes } from "../../src/protocol/stat.ts";
+import { decodeTxnBody, decodeTxnHeader } from "../../src/protocol/txn.ts";
+import type { Zxid } from "../../src/protocol/zxid.ts";
+import { openAclKey, unknownAclKey } from "../../src/tree/acl_cache.ts";
+import type { DataTree } from "../../src/tree/data_tree.ts";
+import { TreeSnapshotCursor, type ZnodeChoice } from "../../src/tree/tree_snapshot.ts";
+import { noZnode, type ZnodeRef } from "../../src/tree/znode_store.ts";
+import { certify } from "../../src/storage/snapshots/backup.ts";
+import { type ByteSource, FileSource } from "../../src/storage/byte_source.ts";
+import type { DataDirs } from "../../src/storage/data_dirs.ts";
+import { isDamage } from "../../src/storage/errors.ts";
+import { compressionOfName, listDated } from "../../src/storage/file_names.ts";
+import { changesIn } from "../server_files/look_back/history.ts";
+import { LogReader } from "../../src/storage/log/log_reader.ts";
+import { inspect, readSmallFiles } from "../../src/storage/recovery/inspect.ts";
+import { SnapshotCheck } from "../../src/storage/snapshots/snapshot_check.ts";
+import { unpackedSource } from "../../src/storage/snapshots/snapshot_reader.ts";
 
 /** What {@link mergeSnapshot} needs. */
 export interface MergeOptions {

@@ -1,20 +1,20 @@
-import type { Disk } from "../../base/disk.ts";
-import { JuteReader } from "../../jute/reader.ts";
-import { OpCode } from "../../protocol/op_code.ts";
+import type { Disk } from "../../../src/base/disk.ts";
+import { JuteReader } from "../../../src/jute/reader.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
 import {
   decodeTxnBody,
   decodeTxnHeader,
   type TxnBody,
   type TxnHeader,
   txnTimeOf,
-} from "../../protocol/txn.ts";
-import { type TxnType, typeOfTxn } from "../../protocol/txn_types.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
-import { silentLogger } from "../../base/log.ts";
-import { listDated } from "../file_names.ts";
-import { LogFileReader } from "../log/log_file_reader.ts";
-import { lacksTxns } from "../log/log_reader.ts";
-import { logAt } from "../log/log_times.ts";
+} from "../../../src/protocol/txn.ts";
+import { type TxnType, typeOfTxn } from "../../../src/protocol/txn_types.ts";
+import type { Zxid } from "../../../src/protocol/zxid.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import { listDated } from "../../../src/storage/file_names.ts";
+import { LogFileReader } from "../../../src/storage/log/log_file_reader.ts";
+import { lacksTxns } from "../../../src/storage/log/log_reader.ts";
+import { logAt } from "../../../src/storage/log/log_times.ts";
 
 /** A change of one znode, from the txn log. */
 export interface ZnodeChange {
