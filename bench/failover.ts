@@ -24,21 +24,21 @@ export async function failoverRows(
   const ensembles = [];
   for (const [side, options] of sides) ensembles.push(stack.use(await startEnsemble(rig, side, options)));
   if (znodes > 0) await Promise.all(ensembles.map((ensemble) => fillTree(ensemble, znodes)));
-  const values = await alternate(ensembles, rig.quick ? 2 : kills, async ({ cluster, servers, startAll }) => {
-    const leader = (await cluster.leader())!;
-    const hit = ["--fault", `run:kill -${signal} ${cluster.pid(leader)}@500ms`, "--duration", `${seconds}s`];
+  const values = await alternate(ensembles, rig.quick ? 2 : kills, async ({ ensemble, servers }) => {
+    const leader = await ensemble.settled();
+    const hit = ["--fault", `run:kill -${signal} ${leader.pid}@500ms`, "--duration", `${seconds}s`];
     const flags = ["--mix", "set", "--connections", "2", "--rate", "1000", "--warmup", "200ms", ...hit];
     // The clients are on the survivors, so that the figure does not depend on their timeouts.
     const { faults: found } = await startBench(
       rig.binary,
-      { servers: servers.toSpliced(leader - 1, 1) },
+      { servers: servers.toSpliced(leader.id - 1, 1) },
       flags,
     ).report();
     if (found?.writes.missing !== 0) {
       throw new Error(`acknowledged writes are missing: ${JSON.stringify(found?.writes)}`);
     }
-    await cluster.kill(leader);
-    await startAll();
+    await leader.kill();
+    await ensemble.start();
     rig.say(`leader ${fault}: no write for ${found.events[0].writeSilenceMs} ms`);
     return found.events[0].writeSilenceMs!;
   });

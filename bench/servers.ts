@@ -1,9 +1,8 @@
 /** Servers to measure: Zoon's and Apache's, with the same zoo.cfg, one or an ensemble. */
 import { spawnSync } from "node:child_process";
 import { textOf } from "../cli/kit/process/port_owner.ts";
-import { Cluster } from "../test/chaos/cluster.ts";
-import { LoopbackNetwork } from "../test/chaos/loopback_network.ts";
 import { type ApacheVersion, startApache, startZoon } from "../test/interop/apache_server.ts";
+import { alike, createEnsemble, sampleCfg } from "../test/kit/ensemble.ts";
 import { type Rig, startChild } from "./rig.ts";
 
 /** The product that is measured. */
@@ -59,31 +58,20 @@ export async function startServer(rig: Rig, side: Side, options: ServerOptions =
 
 /** Starts an ensemble on loopback with empty disks, and waits until all servers serve. */
 export async function startEnsemble(rig: Rig, side: Side, options: ServerOptions = {}) {
-  const { voters = 3, observers = 0, cfg, version, binary = rig.binary } = options;
-  const size = voters + observers;
-  const network = await LoopbackNetwork.open(size);
-  const cluster = new Cluster({
-    ...{ flavor: side, version, size, observers, dir: rig.directory(side), binary, network, heapMb },
-    // As in Apache's sample zoo.cfg.
-    cfg: { tickTime: "2000", initLimit: "10", syncLimit: "5", maxClientCnxns: "0", ...cfg },
-    onDeath: (id, how) => how.includes("SIGKILL") || rig.say(`server ${id} of ${side} ${how}`),
+  const { voters = 3, observers = 0, cfg, version = "3.8", binary = rig.binary } = options;
+  const members = alike(side === "zoon" ? side : `apache-${version}`, voters + observers, observers);
+  const ensemble = await createEnsemble(members, {
+    ...{ dir: rig.directory(side), binary, heapMb, base: sampleCfg(), cfg },
+    onDeath: (what) => what.includes("SIGKILL") || rig.say(`${side}: ${what}`),
   });
-  const startAll = async () => {
-    for (const id of cluster.ids) if (!cluster.isUp(id)) cluster.start(id);
-    const [late] = await cluster.settled(readyTimeoutMs);
-    if (late !== undefined) {
-      throw new Error(`Server ${late} of ${side} does not serve:\n${cluster.log(late).slice(-2000)}`);
-    }
-  };
   const beganMs = performance.now();
-  await startAll();
+  await ensemble.start();
   return {
-    cluster,
-    startAll,
+    ensemble,
     startMs: performance.now() - beganMs,
-    servers: cluster.ids.map((id) => network.statusTarget(id)),
-    pids: cluster.ids.map((id) => cluster.pid(id)!),
-    [Symbol.asyncDispose]: () => cluster.close(),
+    servers: ensemble.members.map(({ host, port }) => ({ host, port })),
+    pids: ensemble.members.map(({ pid }) => pid!),
+    [Symbol.asyncDispose]: () => ensemble.destroy(),
   };
 }
 

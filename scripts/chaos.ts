@@ -5,20 +5,11 @@ import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import type { ChaosNetwork } from "../test/chaos/chaos_network.ts";
 import { type ChaosReport, ChaosRun } from "../test/chaos/chaos_run.ts";
 import { damageAgainAndAgain } from "../test/chaos/damage_run.ts";
 import { faults } from "../test/chaos/faults.ts";
-import {
-  enterNamespace,
-  isInNamespace,
-  namespaceCommand,
-  NamespaceNetwork,
-} from "../test/chaos/namespace_network.ts";
 import { runLocks } from "../test/chaos/lock_run.ts";
-import { LoopbackNetwork } from "../test/chaos/loopback_network.ts";
-import { ProxyNetwork } from "../test/chaos/proxy_network.ts";
-import { SmallDisk } from "../test/chaos/small_disk.ts";
+import { enterMountNamespace, SmallDisk } from "../test/chaos/small_disk.ts";
 import { saturate, type SaturationReport } from "../test/chaos/saturation_run.ts";
 import { binary } from "./build.ts";
 
@@ -33,7 +24,6 @@ back, watches before data, ephemerals with their sessions, equal trees in the en
   --servers N      3 to 7 (default 3)
   --observers K    how many of them are observers; at least 3 must be voters (default: 0)
   --workers N      processes of each server (default 1)
-  --network KIND   namespaces (Linux, own network per server), proxy (anywhere), or auto (default)
   --tick MS        tickTime (default 400, 2000 with --saturate); initLimit is 10 and syncLimit 5, as in Apache's sample zoo.cfg
   --clients N      default 6
   --round S        seconds of faults between two checks (default: 45)
@@ -60,7 +50,6 @@ const { values } = parseArgs({
     servers: { type: "string", default: "3" },
     observers: { type: "string", default: "0" },
     workers: { type: "string", default: "1" },
-    network: { type: "string", default: "auto" },
     tick: { type: "string" },
     clients: { type: "string", default: "6" },
     round: { type: "string", default: "45" },
@@ -77,7 +66,7 @@ const { values } = parseArgs({
 });
 /** The server whose disk is filled. */
 const smallDiskServer = 1;
-const flavor = values.apache ? "apache" : "zoon";
+const flavor = values.apache ? "apache-3.8" : "zoon";
 const minutes = Number(values.minutes);
 const servers = Number(values.servers);
 const observers = Number(values.observers);
@@ -89,8 +78,7 @@ const roundMs = Number(values.round) * 1000;
 const usable = minutes > 0 && servers >= 3 && servers <= 7 && Number.isSafeInteger(servers) &&
   Number.isSafeInteger(workers) && workers >= 1 && !(values.apache && workers > 1) &&
   Number.isSafeInteger(observers) && observers >= 0 && servers - observers >= 3 &&
-  Number.isSafeInteger(seed) && tickMs >= 50 && clients >= 1 && roundMs >= 1000 &&
-  ["auto", "namespaces", "proxy"].includes(values.network);
+  Number.isSafeInteger(seed) && tickMs >= 50 && clients >= 1 && roundMs >= 1000;
 if (values.help || !usable) {
   (values.help ? console.log : console.error)(help);
   process.exit(values.help ? 0 : 2);
@@ -102,17 +90,8 @@ if (!values.apache && !existsSync(values.binary)) {
 
 if (values.locks) process.exit(await playLocks());
 
-const unshare = values.saturate || values.damage || values.network === "proxy" || isInNamespace()
-  ? null
-  : namespaceCommand();
-if (unshare !== null) {
-  enterNamespace(unshare);
-} else if (values.network === "namespaces" && !values.saturate && !values.damage && !isInNamespace()) {
-  console.error("Network namespaces are not permitted here (Linux, root or unprivileged user namespaces)");
-  process.exit(2);
-} else {
-  process.exit(await play());
-}
+if (!values.saturate && !values.damage) await enterMountNamespace();
+process.exit(await play());
 
 async function play(): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), "zoon-chaos-"));
@@ -146,20 +125,18 @@ async function playLocks(): Promise<number> {
 }
 
 async function playLoad(dir: string, own: string): Promise<boolean> {
-  const network = await LoopbackNetwork.open(servers);
   say(`${servers} servers of ${flavor} under load for ${minutes} minutes, data in ${dir}`);
   const durationMs = minutes * 60_000;
-  const report = await saturate({ flavor, servers, durationMs, tickMs, binary: own, network, dir, say });
+  const report = await saturate({ flavor, servers, durationMs, tickMs, binary: own, dir, say });
   for (const trouble of report.troubles) say(`FAILED: ${trouble}`);
   console.log(values.json ? JSON.stringify(report, null, 2) : saturationSummary(report));
   return report.elections === 0 && report.modeChanges === 0 && report.troubles.length === 0;
 }
 
 async function playDamage(dir: string, own: string): Promise<boolean> {
-  const network = await LoopbackNetwork.open(3);
   say(`seed ${seed}: one disk of three is damaged for ${minutes} minutes, data in ${dir}`);
   const durationMs = minutes * 60_000;
-  const report = await damageAgainAndAgain({ seed, durationMs, tickMs, binary: own, network, dir, say });
+  const report = await damageAgainAndAgain({ seed, durationMs, tickMs, binary: own, dir, say });
   for (const trouble of report.troubles) say(`FAILED: ${trouble}`);
   const damages = Object.entries(report.damages).map(([what, count]) => `${what} ${count}`).join(", ");
   console.log(
@@ -173,20 +150,17 @@ async function playDamage(dir: string, own: string): Promise<boolean> {
 }
 
 async function playFaults(dir: string, own: string): Promise<boolean> {
-  const network: ChaosNetwork = isInNamespace()
-    ? await NamespaceNetwork.open(servers)
-    : await ProxyNetwork.open(servers);
   const smallDisks = new Map<number, SmallDisk>();
   // Apache's server ends if its disk is full. That does not count as a failure of the ensemble.
-  if (isInNamespace() && flavor === "zoon") {
+  if (flavor === "zoon") {
     const disk = SmallDisk.mount(join(dir, String(smallDiskServer)));
     if (disk !== null) smallDisks.set(smallDiskServer, disk);
   }
   say(
-    `seed ${seed}: ${servers} servers of ${flavor}, ${network.kind}, ${minutes} minutes of faults, data in ${dir}`,
+    `seed ${seed}: ${servers} servers of ${flavor}, ${minutes} minutes of faults, data in ${dir}`,
   );
   const words = values.faults.split(",").map((word) => word.trim()).filter((word) => word !== "");
-  const run = new ChaosRun({
+  const run = await ChaosRun.create({
     flavor,
     servers,
     observers,
@@ -197,14 +171,12 @@ async function playFaults(dir: string, own: string): Promise<boolean> {
     clients,
     binary: own,
     workers,
-    network,
     smallDisks,
     dir,
     chosen: ({ name }) => words.length === 0 || words.some((word) => name.includes(word)),
     say,
   });
   const report = await run.run();
-  await network.close();
   const good = report.failed === 0 && report.passed > 0;
   for (const [id, disk] of smallDisks) {
     if (!good || values.keep) disk.keep(join(dir, `${id}-kept`));
@@ -238,14 +210,14 @@ function summary(report: ChaosReport): string {
     `${report.rounds} rounds, ${
       report.faultMinutes.toFixed(1)
     } minutes of faults on ${report.servers} servers ` +
-    `(${report.flavor}, ${report.network}), seed ${report.seed}`,
+    `(${report.flavor}), seed ${report.seed}`,
     `operations: ${operations.ok} ok (${operations.writesAcknowledged} writes), ${operations.fail} refused, ` +
     `${operations.unknown} of unknown fate`,
     `sessions: ${sessions.opened} opened, ${sessions.closed} closed, ${sessions.expired} expired, ` +
     `${sessions.abandoned} abandoned`,
     `elections: ${report.elections}; all served again after ${report.healMs.median} ms in the median, ` +
     `${report.healMs.max} ms at most` +
-    (report.flavor === "apache" ? `; syncs without the newest writes: ${report.syncsExcused}` : ""),
+    (report.flavor !== "zoon" ? `; syncs without the newest writes: ${report.syncsExcused}` : ""),
     "",
     "fault                                     times  median gap  longest gap",
   ];

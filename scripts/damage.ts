@@ -11,8 +11,7 @@ import { parseArgs } from "node:util";
 import { withSection } from "./doc_section.ts";
 import { zoonBinary } from "../test/interop/apache_server.ts";
 import { type Damage, damages } from "../test/interop/damages.ts";
-import { interopTiming } from "../test/interop/interop_server.ts";
-import { type Member, MixedEnsemble } from "../test/interop/mixed_ensemble.ts";
+import { alike, createEnsemble, type Member, testCfg } from "../test/kit/ensemble.ts";
 import { type Flavor, flavors, startFlavor } from "../test/interop/target.ts";
 import type { Target } from "../test/wire/connection.ts";
 import { WireSession } from "../test/wire/session.ts";
@@ -47,7 +46,7 @@ const settleMs = 60_000;
 const waits = /all voters are there, and none/;
 /** Three epochs, and so three logs. A snapshot is written in the first one. */
 const writesOfEpochs = [24, 3, 3];
-const cfg = { ...interopTiming, snapCount: "20" };
+const cfg = { ...testCfg, snapCount: "20" };
 const quorum = 2;
 
 const templates = mkdtempSync(join(tmpdir(), "zoon-damage-"));
@@ -63,7 +62,7 @@ interface Prepared {
 }
 
 async function prepare(flavor: Flavor): Promise<Prepared> {
-  await using ensemble = await newEnsemble(flavor);
+  await using ensemble = await createEnsemble(alike(flavor), { cfg });
   const files = join(templates, flavor);
   const names: string[] = [];
   for (const [epoch, writes] of writesOfEpochs.entries()) {
@@ -78,14 +77,10 @@ async function prepare(flavor: Flavor): Promise<Prepared> {
     await Bun.sleep(1000);
     await Promise.all(ensemble.members.map((member) => member.stop()));
   }
-  for (const { id, dataDir } of ensemble.members) {
-    cpSync(join(dataDir, "version-2"), join(files, String(id)), { recursive: true });
+  for (const { id, versionDir } of ensemble.members) {
+    cpSync(versionDir, join(files, String(id)), { recursive: true });
   }
   return { flavor, files, names };
-}
-
-function newEnsemble(flavor: Flavor): Promise<MixedEnsemble> {
-  return MixedEnsemble.create([1, 2, 3].map((id) => ({ id, flavor })), { cfg });
 }
 
 /** Damages the same files of the first servers of three. @returns What became of the data. */
@@ -94,13 +89,12 @@ async function damageEnsemble(
   damage: Damage,
   count: number,
 ): Promise<string> {
-  await using ensemble = await newEnsemble(flavor);
-  for (const { id, dataDir } of ensemble.members) {
-    const directory = join(dataDir, "version-2");
-    cpSync(join(files, String(id)), directory, { recursive: true });
-    if (id <= count) damage(directory);
+  await using ensemble = await createEnsemble(alike(flavor), { cfg });
+  for (const { id, versionDir } of ensemble.members) {
+    cpSync(join(files, String(id)), versionDir, { recursive: true });
+    if (id <= count) damage(versionDir);
   }
-  await Promise.all(ensemble.members.map((member) => member.start()));
+  for (const member of ensemble.members) member.start();
   const modes = await modesOf(ensemble.members);
   const serving = ensemble.members.filter((_, index) => modes[index] !== undefined);
   if (serving.length === 0) return "nobody serves";

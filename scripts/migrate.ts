@@ -5,7 +5,7 @@
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { apacheVersions } from "../test/interop/apache_server.ts";
-import { binaryVariable } from "../test/interop/mixed_ensemble.ts";
+import { binaryVariable } from "../test/kit/ensemble.ts";
 import { migrate, type MigrationReport } from "../test/interop/migration.ts";
 import { stockClients } from "../test/interop/stock_load.ts";
 import { type Flavor, flavors } from "../test/interop/target.ts";

@@ -5,18 +5,15 @@
  * It reads JSON lines from stdin: first its options, then orders. It writes JSON lines to stdout: first the servers' addresses,
  * then an answer for each order. When stdin ends, for whatever reason, it ends the servers and deletes their files.
  */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { escapeValue } from "../src/quorum/properties.ts";
 import type { KeeperAnswer, KeeperOptions, KeeperOrder } from "./keeper_protocol.ts";
-import { both, clients, type Link } from "./links.ts";
-import { fourLetterWord } from "./four_letter_word.ts";
-import { freePort } from "./free_port.ts";
-import { ProxyNetwork, type ServerPorts } from "./proxy_network.ts";
-import { ServerProcess } from "./server_process.ts";
+import { both, clients } from "./links.ts";
+import { LocalEnsemble } from "./local_ensemble.ts";
+import { LocalServer, type ServerPlace } from "./local_server.ts";
 
 /** Timing for one machine: followers leave a silent leader after 2 s. Nothing here has to survive a power cut. */
 const defaults: Readonly<Record<string, string>> = {
@@ -25,48 +22,9 @@ const defaults: Readonly<Record<string, string>> = {
   syncLimit: "8",
   minSessionTimeout: "500",
   maxSessionTimeout: "60000",
-  maxClientCnxns: "0",
   forceSync: "no",
-  "4lw.commands.whitelist": "*",
   extendedTypesEnabled: "true",
 };
-
-/** One server, its files and its place in the network. */
-class KeptServer extends ServerProcess {
-  readonly id: number;
-  readonly log: string;
-  isCut = false;
-
-  constructor(id: number, directory: string, command: readonly string[], config: Record<string, string>) {
-    const cwd = join(directory, String(id));
-    const log = join(cwd, "server.log");
-    super({
-      command: () => [...command, "server", join(cwd, "zoo.cfg"), "--exit-with-parent"],
-      cwd,
-      log,
-      hasReadyLine: true,
-    });
-    this.id = id;
-    this.log = log;
-    const dataDir = join(cwd, "data");
-    mkdirSync(dataDir, { recursive: true });
-    writeFileSync(join(dataDir, "myid"), `${id}\n`);
-    const lines = Object.entries({ ...config, dataDir }).map(([key, value]) =>
-      `${key}=${escapeValue(value)}\n`
-    );
-    writeFileSync(join(cwd, "zoo.cfg"), lines.join(""));
-  }
-
-  /** True if it runs and can be reached. */
-  get takesPart(): boolean {
-    return this.isRunning && !this.isPaused && !this.isCut;
-  }
-
-  /** The end of its log, for errors. */
-  lastWords(): string {
-    return readFileSync(this.log, "utf8").trimEnd().split("\n").slice(-5).join("\n");
-  }
-}
 
 const directoryName = /^zoon-testing-(\d+)-/;
 /** Younger files are never removed, in ms: a process in another container, which cannot be seen from here, may use them. */
@@ -90,105 +48,81 @@ function isAlive(pid: number): boolean {
   }
 }
 
-class Keeper {
-  readonly directory = mkdtempSync(join(tmpdir(), `zoon-testing-${process.pid}-`));
-  readonly #servers = new Map<number, KeptServer>();
-  #network: ProxyNetwork | null = null;
+const dir = mkdtempSync(join(tmpdir(), `zoon-testing-${process.pid}-`));
+/** Set by the first message. */
+let ensemble: LocalEnsemble<LocalServer>;
+/** Ids of the servers that are cut off. */
+const cut = new Set<number>();
 
-  /** @returns The servers' addresses. */
-  async start({ command, servers, config }: KeeperOptions): Promise<KeeperAnswer> {
-    const ports = new Map<number, ServerPorts>();
-    for (let id = 1; id <= servers; id++) {
-      const [client, quorum, election] = await Promise.all([freePort(), freePort(), freePort()]);
-      ports.set(id, { client, quorum, election });
-    }
-    const network = new ProxyNetwork(ports);
-    this.#network = network;
-    await network.open();
-    for (const id of ports.keys()) {
-      const addresses = network.configOf(id);
-      if (servers === 1) delete addresses["server.1"];
-      const server = new KeptServer(id, this.directory, command, { ...defaults, ...config, ...addresses });
-      this.#servers.set(id, server);
+/** @returns The servers' addresses. */
+async function start({ command, servers, config }: KeeperOptions): Promise<KeeperAnswer> {
+  const make = (place: ServerPlace) =>
+    new LocalServer(place, (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent"]);
+  const plans = Array.from({ length: servers }, () => ({ make }));
+  ensemble = await LocalEnsemble.create(plans, { dir, cfg: { ...defaults, ...config }, hasProxies: true });
+  for (const server of ensemble.members) server.start();
+  await Promise.all(ensemble.members.map(ready));
+  return { servers: ensemble.members.map(({ id, logFile, address }) => ({ id, log: logFile, address })) };
+}
+
+/** @throws {Error} The server ends before it serves. */
+async function ready(server: LocalServer): Promise<void> {
+  if (await server.ready) return;
+  const lastLines = server.log().trimEnd().split("\n").slice(-5);
+  throw new Error([`server ${server.id} did not start:`, ...lastLines].join("\n"));
+}
+
+async function carryOut({ action, server: id }: KeeperOrder): Promise<KeeperAnswer> {
+  if (action === "leader") return { leader: (await ensemble.leader(reachable()))?.id ?? null };
+  const server = ensemble.member(id);
+  switch (action) {
+    case "kill":
+      // The test's clients must see this before the answer.
+      ensemble.network.reset(clients, id);
+      await server.end();
+      return {};
+    case "start":
       server.start();
-    }
-    const all = [...this.#servers.values()];
-    const ready = await Promise.all(all.map((server) => server.ready));
-    const failed = all[ready.indexOf(false)];
-    if (failed !== undefined) return { problem: `server ${failed.id} did not start:\n${failed.lastWords()}` };
-    return { servers: all.map(({ id, log }) => ({ id, log, address: network.clientAddress(id) })) };
-  }
-
-  async carryOut({ action, server: id }: KeeperOrder): Promise<KeeperAnswer> {
-    if (action === "leader") return { leader: await this.#leader() };
-    const server = this.#servers.get(id);
-    if (server === undefined) return { problem: `there is no server ${id}` };
-    switch (action) {
-      case "kill":
-        // The test's clients must see this before the answer.
-        this.#network?.reset(clients, id);
-        await server.end();
-        return {};
-      case "start":
-        server.start();
-        // Without a quorum no server gets ready.
-        if (this.#hasQuorum() && server.takesPart && !await server.ready) {
-          return { problem: `server ${id} did not start:\n${server.lastWords()}` };
-        }
-        return {};
-      case "pause":
-        server.pause();
-        return server.isPaused || !server.isRunning
-          ? {}
-          : { problem: "on Windows, pause works only if the test runs on Bun" };
-      case "resume":
-        server.resume();
-        return {};
-      case "cut":
-      case "heal":
-        server.isCut = action === "cut";
-        await this.#network?.setBlocked(this.#cutLinks());
-        return {};
+      // Without a quorum no server gets ready.
+      if (reachable().includes(server) && reachable().length > ensemble.members.length / 2) {
+        await ready(server);
+      }
+      return {};
+    case "pause":
+      server.pause();
+      return server.isPaused || !server.isRunning
+        ? {}
+        : { problem: "on Windows, pause works only if the test runs on Bun" };
+    case "resume":
+      server.resume();
+      return {};
+    case "cut":
+    case "heal": {
+      cut[action === "cut" ? "add" : "delete"](id);
+      const places = [clients, ...ensemble.ids];
+      ensemble.network.setBlocked(new Set([...cut].flatMap((one) => places.flatMap((to) => both(one, to)))));
+      return {};
     }
   }
+}
 
-  /** Ends the servers and removes their files. */
-  async end(): Promise<void> {
-    await Promise.all([...this.#servers.values()].map((server) => server.end()));
-    rmSync(this.directory, { recursive: true, force: true });
-    try {
-      removeLeftovers();
-    } catch {
-      // Another process removes them at the same time, or they belong to another user.
-    }
-  }
+function reachable(): LocalServer[] {
+  return ensemble.running.filter(({ id, isPaused }) => !isPaused && !cut.has(id));
+}
 
-  #hasQuorum(): boolean {
-    const parts = [...this.#servers.values()].filter((server) => server.takesPart);
-    return parts.length > this.#servers.size / 2;
-  }
-
-  #cutLinks(): ReadonlySet<Link> {
-    const places = [clients, ...this.#servers.keys()];
-    const cut = [...this.#servers.values()].filter(({ isCut }) => isCut);
-    return new Set(cut.flatMap(({ id }) => places.flatMap((place) => place === id ? [] : both(id, place))));
-  }
-
-  /** @returns Id of the leader, if it can be reached; null if there is none now. */
-  async #leader(): Promise<number | null> {
-    const network = this.#network;
-    if (network === null) return null;
-    const asked = [...this.#servers.values()].filter((server) => server.takesPart).map(async ({ id }) => {
-      const answer = await fourLetterWord(network.statusTarget(id), "srvr", 1_000).catch(() => "");
-      return /^Mode: (leader|standalone)$/m.test(answer) ? id : null;
-    });
-    return (await Promise.all(asked)).find((id) => id !== null) ?? null;
+/** Ends the servers and removes their files. */
+async function end(): Promise<void> {
+  await ensemble?.destroy();
+  rmSync(dir, { recursive: true, force: true });
+  try {
+    removeLeftovers();
+  } catch {
+    // Another process removes them at the same time, or they belong to another user.
   }
 }
 
 // This variable makes the zoon executable run this file. The servers must not inherit it.
 delete process.env.BUN_BE_BUN;
-const keeper = new Keeper();
 const answer = (number: number, content: KeeperAnswer) =>
   process.stdout.write(`${JSON.stringify({ ...content, number })}\n`);
 // The test may have ended. Then stdin ends, too, and that is handled below.
@@ -198,10 +132,10 @@ const input = createInterface({ input: process.stdin });
 input.on("line", (line) => {
   const number = count++;
   const message = JSON.parse(line);
-  const done = number === 0 ? keeper.start(message) : keeper.carryOut(message);
+  const done = number === 0 ? start(message) : carryOut(message);
   done.then(
     (content) => answer(number, content),
     (error: unknown) => answer(number, { problem: error instanceof Error ? error.message : String(error) }),
   );
 });
-input.on("close", () => void keeper.end().finally(() => process.exit()));
+input.on("close", () => void end().finally(() => process.exit()));

@@ -6,7 +6,6 @@
  * after the block, as with TCP. A connection that is opened through a blocked link is accepted and gets no bytes.
  */
 import { connect, createServer, type Server, type Socket } from "node:net";
-import type { ServerAddress } from "../src/client/connection_string.ts";
 import { HandshakeRewriter } from "./handshake_rewriter.ts";
 import { clients, type Link, link, type Place } from "./links.ts";
 
@@ -122,7 +121,7 @@ interface Pipe {
 
 /** See the head of this file. */
 export class ProxyNetwork {
-  readonly #ports: ReadonlyMap<Place, ServerPorts>;
+  readonly #ports: readonly ServerPorts[];
   readonly #proxies = new Map<string, number>();
   readonly #servers: Server[] = [];
   readonly #pipes = new Set<Pipe>();
@@ -130,35 +129,26 @@ export class ProxyNetwork {
   #delayed: ReadonlySet<Link> = new Set();
   #delayMs = 0;
 
-  /** @param ports By the servers' ids, which are 1, 2 and so on. */
-  constructor(ports: ReadonlyMap<Place, ServerPorts>) {
+  private constructor(ports: readonly ServerPorts[]) {
     this.#ports = ports;
   }
 
-  /** Opens the proxies. */
-  async open(): Promise<void> {
-    const opened: Promise<void>[] = [];
-    for (const [to, target] of this.#ports) {
-      opened.push(this.#listen(clients, to, "client", target.client));
-      for (const from of this.#ports.keys()) {
-        if (from === to) continue;
-        opened.push(this.#listen(from, to, "quorum", target.quorum));
-        opened.push(this.#listen(from, to, "election", target.election));
-      }
-    }
-    await Promise.all(opened);
+  /** Opens the proxies. @param ports Those of servers 1, 2 and so on. */
+  static async open(ports: readonly ServerPorts[]): Promise<ProxyNetwork> {
+    const network = new ProxyNetwork(ports);
+    const ids = ports.map((_, index) => index + 1);
+    await Promise.all(ids.flatMap((to) => [
+      network.#listen(clients, to, "client"),
+      ...ids.filter((from) => from !== to)
+        .flatMap((from) => [network.#listen(from, to, "quorum"), network.#listen(from, to, "election")]),
+    ]));
+    return network;
   }
 
-  /** Keys of zoo.cfg for server `id`: its own addresses, and those of the proxies to the others. */
-  configOf(id: Place): Record<string, string> {
-    const own = this.#ports.get(id)!;
-    const lines: Record<string, string> = { clientPort: String(own.client), clientPortAddress: host };
-    for (const [other, { quorum, election }] of this.#ports) {
-      lines[`server.${other}`] = other === id
-        ? `${host}:${quorum}:${election}`
-        : `${host}:${this.#proxy(id, other, "quorum")}:${this.#proxy(id, other, "election")}`;
-    }
-    return lines;
+  /** The ports of server `to` for the zoo.cfg of server `from`: those of proxies, unless it is the same server. */
+  portsSeenBy(from: Place, to: Place): Omit<ServerPorts, "client"> {
+    if (from === to) return this.#ports[to - 1];
+    return { quorum: this.#proxy(from, to, "quorum"), election: this.#proxy(from, to, "election") };
   }
 
   /** The address of a server's proxy for clients. */
@@ -166,18 +156,12 @@ export class ProxyNetwork {
     return `${host}:${this.#proxy(clients, id, "client")}`;
   }
 
-  /** The server's own address, which answers even if its links are blocked. */
-  statusTarget(id: Place): ServerAddress {
-    return { host, port: this.#ports.get(id)!.client };
-  }
-
   /** Blocks these links, and unblocks all others. */
-  setBlocked(links: ReadonlySet<Link>): Promise<void> {
+  setBlocked(links: ReadonlySet<Link>): void {
     this.#blocked = new Set(links);
     for (const { lanes } of this.#pipes) {
       for (const lane of lanes) lane.blocked = links.has(lane.link);
     }
-    return Promise.resolve();
   }
 
   /** Delays the traffic on these links by `delayMs`, and that on no others. */
@@ -197,23 +181,23 @@ export class ProxyNetwork {
     }
   }
 
-  async close(): Promise<void> {
+  close(): void {
+    for (const server of this.#servers.splice(0)) server.close();
     for (const { sockets } of this.#pipes) for (const socket of sockets) socket.destroy();
-    await Promise.all(this.#servers.map((server) => new Promise((done) => server.close(done))));
   }
 
   #proxy(from: Place, to: Place, service: keyof ServerPorts): number {
     return this.#proxies.get(`${from} ${to} ${service}`)!;
   }
 
-  #listen(from: Place, to: Place, service: keyof ServerPorts, port: number): Promise<void> {
+  #listen(from: Place, to: Place, service: keyof ServerPorts): Promise<void> {
     // A server's first message contains its election address, and the receiver connects there. It must be that of a proxy.
     const rewriter = () =>
       service === "election"
         ? new HandshakeRewriter(() => `${host}:${this.#proxy(to, from, "election")}`)
         : null;
     const server = createServer({ pauseOnConnect: true, noDelay: true }, (socket) => {
-      const upstream = connect({ host, port, noDelay: true });
+      const upstream = connect({ host, port: this.#ports[to - 1][service], noDelay: true });
       const forth = new Lane(socket, upstream, link(from, to), rewriter());
       const back = new Lane(upstream, socket, link(to, from), null);
       const pipe: Pipe = { from, to, lanes: [forth, back], sockets: [socket, upstream] };

@@ -8,10 +8,8 @@ export interface ServerProcessOptions {
   /** @returns The command line. Called at each start. */
   readonly command: () => readonly string[];
   readonly cwd: string;
-  /** File to which it appends what the server prints. */
+  /** File to which it appends the server's stderr. The first output on stdout says that the server serves. */
   readonly log: string;
-  /** True if the first output on stdout says that the server serves. The log does not get it then. */
-  readonly hasReadyLine?: boolean;
   /** True if the server reads commands from stdin. It then has a process group of its own, so that Ctrl-C does not reach it. */
   readonly hasInput?: boolean;
   /** Called when the process has ended. @param isAsked False if it ended by itself. */
@@ -44,7 +42,7 @@ export class ServerProcess {
     return this.#isPaused;
   }
 
-  /** With a ready line: resolves with true when it serves clients, and with false if it ended before. */
+  /** Resolves with true when it serves clients, and with false if it ended before. */
   get ready(): Promise<boolean> {
     return this.#ready;
   }
@@ -57,12 +55,12 @@ export class ServerProcess {
   /** Starts the server if it does not run. @throws {Error} The log cannot be written. */
   start(): void {
     if (this.#child !== null) return;
-    const { command, cwd, log, hasReadyLine, hasInput, onEnd } = this.#options;
+    const { command, cwd, log, hasInput, onEnd } = this.#options;
     const [executable, ...args] = command();
     const output = openSync(log, "a");
     const child = spawn(executable, args, {
       cwd,
-      stdio: [hasInput ? "pipe" : "ignore", hasReadyLine ? "pipe" : output, output],
+      stdio: [hasInput ? "pipe" : "ignore", "pipe", output],
       detached: hasInput,
       windowsHide: true,
     });

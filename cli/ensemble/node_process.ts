@@ -27,7 +27,6 @@ export class NodeProcess extends ServerProcess {
       command: () => [...command, "server", paths.config, "--exit-with-parent", "--cut-by-stdin"],
       cwd: paths.home,
       log: paths.log,
-      hasReadyLine: true,
       hasInput: true,
       onEnd: (how) => {
         this.#endGuard();

@@ -9,8 +9,8 @@ import { nodeDisk } from "../../src/io/node_disk.ts";
 import { removeOldFile } from "../../src/storage/recovery/moved_files.ts";
 import { findPurgeable } from "../../src/storage/snapshots/purge.ts";
 import { abandonSessions } from "./abandoned_sessions.ts";
-import type { ChaosNetwork } from "./chaos_network.ts";
-import { Cluster, type Flavor } from "./cluster.ts";
+import type { Flavor } from "../interop/target.ts";
+import { alike, createEnsemble, type Ensemble, sampleCfg } from "../kit/ensemble.ts";
 import { dumpQuiet } from "./dump_quiet.ts";
 import { type Fault, FaultDeck, type FaultWorld } from "./faults.ts";
 import { GapMeter } from "./gaps.ts";
@@ -19,7 +19,7 @@ import { Chance } from "../kit/chance.ts";
 import { insist } from "./insist.ts";
 import { Judge, type Violation } from "./judge.ts";
 import { type Layout, LoadClient } from "./load_client.ts";
-import { LogKeeper } from "./log_keeper.ts";
+import { LogKeeper, logPlaceOf } from "./log_keeper.ts";
 import { Recording } from "./recording.ts";
 import { clear, layOut, loadBallast } from "./round_layout.ts";
 import type { SmallDisk } from "./small_disk.ts";
@@ -40,7 +40,6 @@ export interface ChaosOptions {
   readonly binary: string;
   /** Processes of each server (usually 1). */
   readonly workers: number;
-  readonly network: ChaosNetwork;
   /** Servers with their data on a disk that can be filled. */
   readonly smallDisks: ReadonlyMap<number, SmallDisk>;
   /** Data, configurations, logs and the histories of rounds that failed. */
@@ -55,7 +54,6 @@ export interface ChaosReport {
   flavor: Flavor;
   servers: number;
   observers: number;
-  network: string;
   faultMinutes: number;
   rounds: number;
   passed: number;
@@ -72,7 +70,7 @@ export interface ChaosReport {
   gapsByFault: Record<string, { count: number; medianMs: number; maxMs: number }>;
 }
 
-/** Limits as in Apache's sample zoo.cfg, in ticks. */
+/** The limits of {@linkcode sampleCfg}, in ticks. */
 const initLimit = 10;
 const syncLimit = 5;
 /** Added to the configured limits: processes have to start, disks to fsync, and the machine is small. */
@@ -84,7 +82,7 @@ const messagesMax = 5;
 export class ChaosRun {
   readonly #options: ChaosOptions;
   readonly #chance: Chance;
-  readonly #cluster: Cluster;
+  readonly #ensemble: Ensemble;
   readonly #deck: FaultDeck;
   readonly #gaps = new GapMeter();
   readonly #logs: LogKeeper;
@@ -92,41 +90,42 @@ export class ChaosRun {
   readonly #report: ChaosReport;
   readonly #healMs: number[] = [];
   readonly #startMs = performance.now();
-  #deaths: string[] = [];
+  readonly #deaths: string[];
   #round = 0;
 
-  constructor(options: ChaosOptions) {
-    this.#options = options;
-    this.#chance = new Chance(options.seed);
-    const has = { delays: options.network.canDelay, "small disks": options.smallDisks.size > 0 };
-    this.#deck = new FaultDeck(this.#chance, (need) => has[need], options.chosen);
-    this.#cluster = new Cluster({
-      flavor: options.flavor,
-      size: options.servers,
-      observers: options.observers,
-      dir: options.dir,
-      binary: options.binary,
-      flags: options.workers > 1 ? ["--workers", String(options.workers)] : [],
-      network: options.network,
-      cfg: {
-        tickTime: String(options.tickMs),
-        initLimit: String(initLimit),
-        syncLimit: String(syncLimit),
-        // Logs roll and snapshots are taken all the time, so that a lagging server needs more than the txns in memory.
-        snapCount: String(this.#chance.whole(500, 4499)),
-      },
-      onDeath: (id, how) => this.#deaths.push(`server ${id} ${how}`),
-      onWipe: () => this.#logs.look(),
+  /** Prepares the servers, and starts none of them. */
+  static async create(options: ChaosOptions): Promise<ChaosRun> {
+    const { flavor, servers, observers, workers, dir, binary } = options;
+    const chance = new Chance(options.seed);
+    const deaths: string[] = [];
+    const ensemble = await createEnsemble(alike(flavor, servers, observers), {
+      ...{ dir, binary, hasProxies: true, heapMb: 256, base: sampleCfg(options.tickMs) },
+      flags: workers > 1 ? ["--workers", String(workers)] : [],
+      // Logs roll and snapshots are taken all the time, so that a lagging server needs more than the txns in memory.
+      cfg: { snapCount: String(chance.whole(500, 4499)) },
+      onDeath: (what) => deaths.push(what),
     });
-    this.#logs = new LogKeeper(this.#cluster.ids.map((id) => this.#cluster.logPlace(id)));
+    return new ChaosRun(options, chance, ensemble, deaths);
+  }
+
+  private constructor(options: ChaosOptions, chance: Chance, ensemble: Ensemble, deaths: string[]) {
+    this.#options = options;
+    this.#chance = chance;
+    this.#ensemble = ensemble;
+    this.#deaths = deaths;
+    const { chosen, smallDisks } = options;
+    this.#deck = new FaultDeck(
+      chance,
+      (fault) => chosen(fault) && (!fault.needsSmallDisk || smallDisks.size > 0),
+    );
+    this.#logs = new LogKeeper(ensemble.members.map(logPlaceOf));
     const { flavor, tickMs } = options;
-    this.#judge = new Judge({ tickMs, staleMs: flavor === "apache" ? tickMs * (syncLimit + 2) : null });
+    this.#judge = new Judge({ tickMs, staleMs: flavor === "zoon" ? null : tickMs * (syncLimit + 2) });
     this.#report = {
       seed: options.seed,
       flavor: options.flavor,
       servers: options.servers,
       observers: options.observers,
-      network: options.network.kind,
       faultMinutes: 0,
       rounds: 0,
       passed: 0,
@@ -148,9 +147,8 @@ export class ChaosRun {
     const { durationMs, roundMs } = this.#options;
     this.#logs.start();
     try {
-      for (const id of this.#cluster.ids) this.#cluster.start(id);
       if (!await this.#heal(this.#healBoundMs())) return this.#end();
-      await loadBallast(this.#servers(), this.#healBoundMs());
+      await loadBallast(this.#ensemble.connectString, this.#healBoundMs());
       const rounds = Math.ceil(durationMs / roundMs);
       for (let round = 0; round < rounds; round++) {
         if (!await this.#playRound(durationMs / rounds)) break;
@@ -159,7 +157,7 @@ export class ChaosRun {
       this.#fail("progress", error instanceof Error ? error.message : String(error));
     } finally {
       this.#logs.stop();
-      await this.#cluster.close();
+      await this.#ensemble.destroy();
     }
     return this.#end();
   }
@@ -168,7 +166,7 @@ export class ChaosRun {
     const round = ++this.#round;
     const recording = new Recording();
     const epochBefore = await this.#epoch();
-    const layout = await layOut(this.#servers(), `round-${round}`, this.#healBoundMs());
+    const layout = await layOut(this.#ensemble.connectString, `round-${round}`, this.#healBoundMs());
     const clients = Array.from({ length: this.#options.clients }, (_, index) =>
       new LoadClient({
         name: `r${round}c${index}`,
@@ -205,7 +203,7 @@ export class ChaosRun {
     }
     await Promise.all(clients.map((client) => client.close()));
     if (healed && verdict.length === 0) {
-      await clear(this.#servers(), layout, this.#healBoundMs());
+      await clear(this.#ensemble.connectString, layout, this.#healBoundMs());
       this.#purge();
     }
     this.#report.rounds++;
@@ -220,7 +218,7 @@ export class ChaosRun {
 
   /** Faults one after another until the time is up. */
   async #causeFaults(recording: Recording, endMs: number): Promise<void> {
-    const { network, tickMs, smallDisks } = this.#options;
+    const { servers, observers, tickMs, smallDisks } = this.#options;
     const left = () => endMs - performance.now();
     const sleep = (ms: number) => Bun.sleep(Math.max(0, Math.min(ms, left())));
     await sleep(500);
@@ -230,8 +228,8 @@ export class ChaosRun {
       this.#gaps.begin(fault.name, performance.now());
       const said: string[] = [];
       const world: FaultWorld = {
-        cluster: this.#cluster,
-        network,
+        ensemble: this.#ensemble,
+        voters: servers - observers,
         chance: this.#chance,
         smallDisks,
         syncMs: tickMs * syncLimit,
@@ -240,6 +238,10 @@ export class ChaosRun {
           return left() <= 0;
         },
         disturb: (name) => recording.disturb(name),
+        wipe: (member) => {
+          this.#logs.look();
+          member.wipe();
+        },
         say: (text) => said.push(text),
       };
       await fault.run(world);
@@ -259,22 +261,19 @@ export class ChaosRun {
 
   /** Undoes everything and waits until every server serves. */
   async #heal(boundMs: number): Promise<boolean> {
-    const { network, smallDisks } = this.#options;
+    const { network, members } = this.#ensemble;
     const beganMs = performance.now();
-    await network.setBlocked(new Set());
+    network.setBlocked(new Set());
     network.setDelay(new Set(), 0);
-    for (const disk of smallDisks.values()) disk.free();
-    for (const id of this.#cluster.ids) {
-      if (this.#cluster.isPaused(id)) this.#cluster.resume(id);
-      this.#cluster.start(id);
+    for (const disk of this.#options.smallDisks.values()) disk.free();
+    for (const member of members) {
+      member.resume();
+      member.start();
     }
-    const missing = await this.#cluster.settled(boundMs);
+    const problem = await this.#ensemble.settled(boundMs).then(() => null, (error: Error) => error.message);
     for (const death of this.#deaths.splice(0)) this.#fail("servers run until they are stopped", death);
-    if (missing.length > 0) {
-      this.#fail(
-        "progress",
-        `server ${missing.join(", ")} serves no clients ${boundMs} ms after all was healed`,
-      );
+    if (problem !== null) {
+      this.#fail("progress", `after all was healed: ${problem}`);
       return false;
     }
     this.#report.passed++;
@@ -288,7 +287,9 @@ export class ChaosRun {
     let violations: readonly Violation[];
     try {
       await Promise.all(
-        this.#cluster.ids.map((id) => insist(boundMs, `a write through server ${id}`, () => this.#touch(id))),
+        this.#ensemble.ids.map((id) =>
+          insist(boundMs, `a write through server ${id}`, () => this.#touch(id))
+        ),
       );
       const trees = await dumpQuiet({
         addresses: this.#addresses(),
@@ -319,15 +320,14 @@ export class ChaosRun {
 
   /** Old snapshots and logs were judged. In a long run they would fill the disk. */
   #purge(): void {
-    for (const id of this.#cluster.ids) {
-      const { logs } = this.#cluster.logPlace(id);
+    for (const { versionDir: logs } of this.#ensemble.members) {
       const old = findPurgeable(nodeDisk, { snapshots: logs, logs }, { keep: 3, nowMs: Infinity });
       for (const path of old) removeOldFile(nodeDisk, path);
     }
   }
 
   async #touch(id: number): Promise<void> {
-    await using zk = await connect(this.#options.network.clientAddress(id), {
+    await using zk = await connect(this.#ensemble.member(id).address, {
       connectTimeoutMs: healSlackMs,
     });
     await zk.setData("/ballast", `touched through ${id}`);
@@ -336,17 +336,13 @@ export class ChaosRun {
   /** The epoch of the newest txn; each election that led to a leader raised it. */
   async #epoch(): Promise<number> {
     return await insist(this.#healBoundMs(), "a write for its epoch", async () => {
-      await using zk = await connect(this.#servers(), { connectTimeoutMs: 20_000 });
+      await using zk = await connect(this.#ensemble.connectString, { connectTimeoutMs: 20_000 });
       return Math.floor((await zk.setData("/", null)).mzxid / 0x1_0000_0000);
     });
   }
 
   #addresses(): string[] {
-    return this.#cluster.ids.map((id) => this.#options.network.clientAddress(id));
-  }
-
-  #servers(): string {
-    return this.#addresses().join(",");
+    return this.#ensemble.members.map(({ address }) => address);
   }
 
   #sessionTimeoutMs(): number {

@@ -8,8 +8,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ConnectionLossError, openClient, type ZooKeeper } from "../../mod.ts";
 import { Chance } from "../kit/chance.ts";
-import { Cluster } from "./cluster.ts";
-import type { LoopbackNetwork } from "./loopback_network.ts";
+import { alike, createEnsemble, sampleCfg } from "../kit/ensemble.ts";
 
 /** Options of a run. */
 export interface DamageOptions {
@@ -17,7 +16,6 @@ export interface DamageOptions {
   readonly durationMs: number;
   readonly tickMs: number;
   readonly binary: string;
-  readonly network: LoopbackNetwork;
   readonly dir: string;
   readonly say: (line: string) => void;
 }
@@ -36,8 +34,6 @@ export interface DamageReport {
   troubles: string[];
 }
 
-/** The server with the bad disk. */
-const victim = 3;
 const writers = 24;
 /** Writes in flight of each writer, each to a znode of its own. */
 const lanes = 8;
@@ -83,7 +79,7 @@ function damage(directory: string, chance: Chance): string {
 
 /** Runs it. @throws {Error} The ensemble does not come up. */
 export async function damageAgainAndAgain(options: DamageOptions): Promise<DamageReport> {
-  const { seed, durationMs, tickMs, network, say } = options;
+  const { seed, durationMs, tickMs, say } = options;
   const chance = new Chance(seed);
   const report: DamageReport = {
     writes: 0,
@@ -93,31 +89,28 @@ export async function damageAgainAndAgain(options: DamageOptions): Promise<Damag
     worstRepairMs: 0,
     troubles: [],
   };
-  const cluster = new Cluster({
+  const ensemble = await createEnsemble(alike("zoon"), {
     ...options,
-    flavor: "zoon",
-    size: 3,
+    base: sampleCfg(tickMs),
     cfg: {
-      tickTime: String(tickMs),
-      initLimit: "10",
-      syncLimit: "5",
       // Logs roll all the time, so that there are old ones to damage.
       snapCount: "5000",
       "autopurge.snapRetainCount": "3",
       "autopurge.purgeInterval": "1",
     },
-    onDeath: (id, how) => report.troubles.push(`server ${id} ${how}`),
+    onDeath: (what) => report.troubles.push(what),
   });
-  const all = cluster.ids.map((id) => network.clientAddress(id)).join(",");
+  const victim = ensemble.member(3);
   const sessions: Session[] = [];
   let isOver = false;
   try {
-    for (const id of cluster.ids) cluster.start(id);
-    await settle(cluster);
+    await ensemble.start();
     const lanesOf: Lane[] = [];
     const loads: Promise<void>[] = [];
     for (let writer = 0; writer < writers; writer++) {
-      const session = new Session(() => openClient(all, { sessionTimeoutMs: tickMs * 20 }));
+      const session = new Session(() =>
+        openClient(ensemble.connectString, { sessionTimeoutMs: tickMs * 20 })
+      );
       sessions.push(session);
       await session.zk.connected(servesWithinMs);
       for (let index = 0; index < lanes; index++) {
@@ -129,22 +122,19 @@ export async function damageAgainAndAgain(options: DamageOptions): Promise<Damag
     }
     const endMs = performance.now() + durationMs;
     while (performance.now() < endMs && report.troubles.length === 0) {
-      await cluster.kill(victim);
-      const what = damage(cluster.logPlace(victim).logs, chance);
+      await victim.kill();
+      const what = damage(victim.versionDir, chance);
       report.damages[what] = (report.damages[what] ?? 0) + 1;
-      const logBefore = cluster.log(victim).length;
       const startMs = performance.now();
-      cluster.start(victim);
-      await settle(cluster);
+      await ensemble.start();
       const repairMs = performance.now() - startMs;
-      const log = cluster.log(victim).slice(logBefore);
       // A server that only lags may be sent a snapshot, too.
-      const isRepaired = what === "lost disk" || /has healed itself/.test(log);
+      const isRepaired = what === "lost disk" || /has healed itself/.test(victim.log());
       if (isRepaired) {
         report.repairs++;
         report.worstRepairMs = Math.max(report.worstRepairMs, repairMs);
       }
-      const count = await check(network.clientAddress(victim), lanesOf, report);
+      const count = await check(victim.address, lanesOf, report);
       say(
         `${what}: ${isRepaired ? "repaired" : "whole"} after ${
           Math.round(repairMs)
@@ -154,22 +144,15 @@ export async function damageAgainAndAgain(options: DamageOptions): Promise<Damag
     }
     isOver = true;
     await Promise.all(loads);
-    for (const id of cluster.ids) await check(network.clientAddress(id), lanesOf, report);
+    for (const { address } of ensemble.members) await check(address, lanesOf, report);
     report.writes = lanesOf.reduce((sum, lane) => sum + lane.acknowledged, 0);
     report.unknown = lanesOf.reduce((sum, lane) => sum + lane.unknown, 0);
   } finally {
     isOver = true;
     await Promise.all(sessions.map(({ zk }) => zk.close().catch(() => {})));
-    await cluster.close();
+    await ensemble.destroy();
   }
   return report;
-}
-
-async function settle(cluster: Cluster): Promise<void> {
-  const missing = await cluster.settled(servesWithinMs);
-  if (missing.length > 0) {
-    throw new Error(`Server ${missing.join(", ")} does not serve within ${servesWithinMs} ms`);
-  }
 }
 
 /** A client that opens another session after its last one has ended. */

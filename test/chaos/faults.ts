@@ -1,14 +1,15 @@
 /** Faults of a running ensemble. Each fault ends by itself. If the round ends first, the caller repairs the network and restarts the servers. */
 import type { Chance } from "../kit/chance.ts";
-import { both, type ChaosNetwork, clients, type Link, link } from "./chaos_network.ts";
-import type { Cluster } from "./cluster.ts";
+import { both, clients, type Link, link } from "../../testing/links.ts";
+import type { Ensemble, Member } from "../kit/ensemble.ts";
 import type { Disturbance } from "./recording.ts";
 import type { SmallDisk } from "./small_disk.ts";
 
 /** What a fault uses. */
 export interface FaultWorld {
-  readonly cluster: Cluster;
-  readonly network: ChaosNetwork;
+  readonly ensemble: Ensemble;
+  /** The first servers are voters, and the rest observers. */
+  readonly voters: number;
   readonly chance: Chance;
   /** Disks that can be filled, by server. */
   readonly smallDisks: ReadonlyMap<number, SmallDisk>;
@@ -20,6 +21,8 @@ export interface FaultWorld {
   readonly over: boolean;
   /** Records a period in which an old leader may not know of a new one. */
   disturb(name: string): Disturbance;
+  /** Gives a server that is down an empty disk. */
+  wipe(member: Member): void;
   /** Prints what happens. */
   say(text: string): void;
 }
@@ -29,57 +32,57 @@ export interface Fault {
   readonly name: string;
   /** Weight for drawing it. */
   readonly weight: number;
-  /** What the run must have for it. Default: nothing. */
-  readonly needs?: "delays" | "small disks";
+  /** True if it needs a disk that can be filled. */
+  readonly needsSmallDisk: boolean;
   run(world: FaultWorld): Promise<void>;
 }
 
 /** The leader, or any server while there is none. */
 async function leaderOf(world: FaultWorld): Promise<number> {
-  return await world.cluster.leader() ?? world.chance.pick(world.cluster.ids);
+  return (await world.ensemble.leader())?.id ?? world.chance.pick(world.ensemble.ids);
 }
 
 async function followerOf(world: FaultWorld): Promise<number> {
-  const leader = await world.cluster.leader();
-  return world.chance.pick(world.cluster.ids.filter((id) => id !== leader));
+  const leader = (await world.ensemble.leader())?.id;
+  return world.chance.pick(world.ensemble.ids.filter((id) => id !== leader));
 }
 
 /** Blocks links for a time. */
 async function cut(world: FaultWorld, name: string, links: readonly Link[], ms: number): Promise<void> {
   const disturbance = world.disturb(name);
-  await world.network.setBlocked(new Set(links));
+  world.ensemble.network.setBlocked(new Set(links));
   world.say(`${links.join(" ")} for ${ms} ms`);
   await world.sleep(ms);
-  await world.network.setBlocked(new Set());
+  world.ensemble.network.setBlocked(new Set());
   disturbance.endedMs = performance.now();
 }
 
 async function killFor(world: FaultWorld, ids: readonly number[], ms: number): Promise<void> {
   world.say(`server ${ids.join(", ")} for ${ms} ms`);
-  await Promise.all(ids.map((id) => world.cluster.kill(id)));
+  await Promise.all(ids.map((id) => world.ensemble.member(id).kill()));
   await world.sleep(ms);
-  for (const id of ids) world.cluster.start(id);
+  for (const id of ids) world.ensemble.member(id).start();
 }
 
 async function stopFor(world: FaultWorld, id: number, ms: number): Promise<void> {
   world.say(`server ${id} for ${ms} ms`);
-  await world.cluster.stop(id);
+  await world.ensemble.member(id).stop();
   await world.sleep(ms);
-  world.cluster.start(id);
+  world.ensemble.member(id).start();
 }
 
 async function pauseFor(world: FaultWorld, id: number, ms: number): Promise<void> {
   const disturbance = world.disturb(`pause ${id}`);
   world.say(`server ${id} for ${ms} ms`);
-  world.cluster.pause(id);
+  world.ensemble.member(id).pause();
   await world.sleep(ms);
-  world.cluster.resume(id);
+  world.ensemble.member(id).resume();
   disturbance.endedMs = performance.now();
 }
 
 /** Links between a server and all other servers. */
 function peerLinks(world: FaultWorld, id: number): Link[] {
-  return world.cluster.ids.filter((other) => other !== id).flatMap((other) => both(id, other));
+  return world.ensemble.ids.filter((other) => other !== id).flatMap((other) => both(id, other));
 }
 
 /** Duration of a cut: some are shorter than the servers' time limits, some longer. */
@@ -89,8 +92,8 @@ function cutMs(world: FaultWorld): number {
     : world.chance.whole(world.syncMs, world.syncMs * 3);
 }
 
-function fault(name: string, weight: number, run: Fault["run"], needs?: Fault["needs"]): Fault {
-  return { name, weight, run, needs };
+function fault(name: string, weight: number, run: Fault["run"], needsSmallDisk = false): Fault {
+  return { name, weight, run, needsSmallDisk };
 }
 
 /** All faults. */
@@ -103,12 +106,12 @@ export const faults: readonly Fault[] = [
   }),
   fault("kill majority", 2, async (world) => {
     const leader = await leaderOf(world);
-    const others = world.cluster.voters.filter((id) => id !== leader);
-    const victims = [leader, ...others.slice(0, world.cluster.quorum - 1)];
+    const others = world.ensemble.ids.slice(0, world.voters).filter((id) => id !== leader);
+    const victims = [leader, ...others.slice(0, world.voters >> 1)];
     await killFor(world, victims, world.chance.whole(0, 1500));
   }),
   fault("kill all", 2, async (world) => {
-    await killFor(world, world.cluster.ids, world.chance.whole(0, 500));
+    await killFor(world, world.ensemble.ids, world.chance.whole(0, 500));
   }),
   fault("kill leader twice", 3, async (world) => {
     const first = await leaderOf(world);
@@ -129,10 +132,10 @@ export const faults: readonly Fault[] = [
     await stopFor(world, await followerOf(world), world.chance.whole(0, 2000));
   }),
   fault("rolling restart", 1, async (world) => {
-    for (const id of world.cluster.ids) {
+    for (const id of world.ensemble.ids) {
       if (world.over) return;
       await stopFor(world, id, world.chance.whole(0, 300));
-      await world.cluster.settled(10_000);
+      await settles(world, 10_000);
     }
   }),
   fault("pause leader", 4, async (world) => {
@@ -145,14 +148,14 @@ export const faults: readonly Fault[] = [
     const old = await leaderOf(world);
     const disturbance = world.disturb("pause");
     world.say(`server ${old} until there is another`);
-    world.cluster.pause(old);
+    world.ensemble.member(old).pause();
     for (let waited = 0; waited < world.syncMs * 3 && !world.over; waited += 50) {
-      if (await world.cluster.leader() !== undefined) break;
+      if (await world.ensemble.leader() !== undefined) break;
       await world.sleep(50);
     }
     await world.sleep(world.chance.whole(0, 300));
-    const next = await world.cluster.leader();
-    world.cluster.resume(old);
+    const next = (await world.ensemble.leader())?.id;
+    world.ensemble.member(old).resume();
     disturbance.endedMs = performance.now();
     if (next !== undefined) await killFor(world, [next], world.chance.whole(0, 1500));
   }),
@@ -168,26 +171,26 @@ export const faults: readonly Fault[] = [
   }),
   fault("cut one pair", 3, async (world) => {
     const leader = await leaderOf(world);
-    const other = world.chance.pick(world.cluster.ids.filter((id) => id !== leader));
+    const other = world.chance.pick(world.ensemble.ids.filter((id) => id !== leader));
     await cut(world, "cut", both(leader, other), cutMs(world));
   }),
   fault("leader cannot be heard", 3, async (world) => {
     const leader = await leaderOf(world);
-    const others = world.cluster.ids.filter((id) => id !== leader);
+    const others = world.ensemble.ids.filter((id) => id !== leader);
     await cut(world, "one way", others.map((other) => link(leader, other)), cutMs(world));
   }),
   fault("leader hears nobody", 3, async (world) => {
     const leader = await leaderOf(world);
-    const others = world.cluster.ids.filter((id) => id !== leader);
+    const others = world.ensemble.ids.filter((id) => id !== leader);
     await cut(world, "one way", others.map((other) => link(other, leader)), cutMs(world));
   }),
   fault("one way between two", 2, async (world) => {
-    const from = world.chance.pick(world.cluster.ids);
-    const to = world.chance.pick(world.cluster.ids.filter((id) => id !== from));
+    const from = world.chance.pick(world.ensemble.ids);
+    const to = world.chance.pick(world.ensemble.ids.filter((id) => id !== from));
     await cut(world, "one way", [link(from, to)], cutMs(world));
   }),
   fault("split", 2, async (world) => {
-    const shuffled = world.chance.shuffled(world.cluster.ids);
+    const shuffled = world.chance.shuffled(world.ensemble.ids);
     const side = new Set(shuffled.slice(0, world.chance.whole(1, shuffled.length - 1)));
     const links = shuffled.flatMap((a) =>
       shuffled.filter((b) => side.has(a) !== side.has(b)).map((b) => link(a, b))
@@ -195,76 +198,68 @@ export const faults: readonly Fault[] = [
     await cut(world, "split", links, cutMs(world));
   }),
   fault("all apart", 1, async (world) => {
-    const { ids } = world.cluster;
+    const { ids } = world.ensemble;
     const links = ids.flatMap((a) => ids.filter((b) => b !== a).map((b) => link(a, b)));
     await cut(world, "split", links, cutMs(world));
   }),
   fault("cut off clients", 2, async (world) => {
-    const server = world.chance.pick(world.cluster.ids);
+    const server = world.chance.pick(world.ensemble.ids);
     await cut(world, "clients cut", both(server, clients), cutMs(world));
   }),
   fault("isolate leader, kill a follower", 2, async (world) => {
     const leader = await leaderOf(world);
     const disturbance = world.disturb("isolation");
-    await world.network.setBlocked(new Set(peerLinks(world, leader)));
+    world.ensemble.network.setBlocked(new Set(peerLinks(world, leader)));
     await world.sleep(world.chance.whole(0, world.syncMs * 2));
     await killFor(world, [await followerOf(world)], world.chance.whole(0, 1000));
     await world.sleep(world.chance.whole(0, world.syncMs));
-    await world.network.setBlocked(new Set());
+    world.ensemble.network.setBlocked(new Set());
     disturbance.endedMs = performance.now();
   }),
   fault("slow links", 2, async (world) => {
-    const { ids } = world.cluster;
+    const { ids } = world.ensemble;
     const links = ids.flatMap((a) => ids.filter((b) => b !== a).map((b) => link(a, b)))
       .filter(() => world.chance.happens(0.5));
     const delayMs = world.chance.whole(5, 100);
     world.say(`${links.join(" ")} by ${delayMs} ms`);
-    world.network.setDelay(new Set(links), delayMs);
+    world.ensemble.network.setDelay(new Set(links), delayMs);
     await world.sleep(world.chance.whole(500, 4000));
-    world.network.setDelay(new Set(), 0);
-  }, "delays"),
+    world.ensemble.network.setDelay(new Set(), 0);
+  }),
   fault("break connections", 2, async (world) => {
-    const { ids } = world.cluster;
+    const { ids } = world.ensemble;
     for (let count = world.chance.whole(1, 3); count > 0 && !world.over; count--) {
       const a = world.chance.pick([clients, ...ids]);
       const b = world.chance.pick(ids.filter((id) => id !== a));
       world.say(`between ${a} and ${b}`);
-      world.network.reset(a, b);
+      world.ensemble.network.reset(a, b);
       await world.sleep(world.chance.whole(0, 500));
     }
-  }, "delays"),
+  }),
   fault("full disk", 3, async (world) => {
     const [id, disk] = world.chance.pick([...world.smallDisks]);
     const ms = world.chance.whole(100, 4000);
-    world.say(`server ${id}, ${await world.cluster.mode(id)}, for ${ms} ms`);
+    world.say(`server ${id}, ${await world.ensemble.member(id).mode()}, for ${ms} ms`);
     disk.fill();
     await world.sleep(ms);
     disk.free();
-  }, "small disks"),
+  }, true),
   fault("new disk", 2, async (world) => {
     // A server without its data may only return while a quorum has all of it.
-    const id = world.chance.pick(world.cluster.ids);
-    if ((await world.cluster.settled(10_000)).length > 0) return;
-    world.say(`server ${id}`);
-    await world.cluster.kill(id);
-    const wiped = await othersServe(world, id);
-    if (wiped) world.cluster.wipe(id);
-    world.cluster.start(id);
-    if (wiped) await world.cluster.settled(30_000);
+    const member = world.chance.pick(world.ensemble.members);
+    if (!await settles(world, 10_000, world.ensemble.members)) return;
+    world.say(`server ${member.id}`);
+    await member.kill();
+    const wiped = await settles(world, 10_000, world.ensemble.members.filter((other) => other !== member));
+    if (wiped) world.wipe(member);
+    member.start();
+    if (wiped) await settles(world, 30_000);
   }),
 ];
 
-async function othersServe(world: FaultWorld, missing: number): Promise<boolean> {
-  for (let attempt = 0; attempt < 200; attempt++) {
-    const modes = await world.cluster.modes();
-    modes.delete(missing);
-    const serving = [...modes.values()];
-    if (serving.includes("leader") && !serving.some((mode) => mode === "silent" || mode === "idle")) {
-      return true;
-    }
-    await Bun.sleep(50);
-  }
-  return false;
+/** @returns False if the servers do not serve in time. The end of the round finds out whether that lasts. */
+function settles({ ensemble }: FaultWorld, timeoutMs: number, among?: readonly Member[]): Promise<boolean> {
+  return ensemble.settled(timeoutMs, among).then(() => true, () => false);
 }
 
 /** Draws faults: first each kind once, then by their weights. The seed decides the order. */
@@ -274,17 +269,12 @@ export class FaultDeck {
   #deck: Fault[];
 
   /**
-   * @param has Whether a run has what a fault needs.
    * @param chosen Which kinds may be drawn.
    * @throws {Error} No kind is left.
    */
-  constructor(
-    chance: Chance,
-    has: (need: NonNullable<Fault["needs"]>) => boolean,
-    chosen: (fault: Fault) => boolean,
-  ) {
+  constructor(chance: Chance, chosen: (fault: Fault) => boolean) {
     this.#chance = chance;
-    this.#all = faults.filter((fault) => (fault.needs === undefined || has(fault.needs)) && chosen(fault));
+    this.#all = faults.filter(chosen);
     if (this.#all.length === 0) throw new Error("No fault is left to draw");
     this.#deck = chance.shuffled(this.#all);
   }

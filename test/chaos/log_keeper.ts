@@ -12,6 +12,7 @@ import { nodeDisk } from "../../src/io/node_disk.ts";
 import { counterOf } from "../../src/protocol/zxid.ts";
 import { type DatedFile, listDated } from "../../src/storage/file_names.ts";
 import { LogFileReader } from "../../src/storage/log/log_file_reader.ts";
+import type { Member } from "../kit/ensemble.ts";
 import { type TakenTxns, TxnLogs } from "./txn_logs.ts";
 
 /** Where a server has its logs, and where they are kept: on the same file system, which a hard link cannot leave. */
@@ -19,6 +20,11 @@ export interface LogPlace {
   readonly server: number;
   readonly logs: string;
   readonly kept: string;
+}
+
+/** @returns The place of a member's logs. */
+export function logPlaceOf({ id, home, versionDir }: Member): LogPlace {
+  return { server: id, logs: versionDir, kept: join(home, "kept-logs") };
 }
 
 interface KeptLog {

@@ -1,8 +1,8 @@
 /** Puts more load on an ensemble than it can handle. It must keep its leader. */
 import { connect } from "../../mod.ts";
 import { load } from "../../bench/load.ts";
-import { Cluster, type Flavor, type Mode } from "./cluster.ts";
-import type { LoopbackNetwork } from "./loopback_network.ts";
+import type { Flavor } from "../interop/target.ts";
+import { alike, createEnsemble, type Ensemble, sampleCfg } from "../kit/ensemble.ts";
 
 /** Options of a run. */
 export interface SaturationOptions {
@@ -11,7 +11,6 @@ export interface SaturationOptions {
   readonly durationMs: number;
   readonly tickMs: number;
   readonly binary: string;
-  readonly network: LoopbackNetwork;
   readonly dir: string;
   readonly say: (line: string) => void;
 }
@@ -44,7 +43,7 @@ const readers = ["--mix", "get", "--connections", "4", "--in-flight", "8"];
  * @throws {Error} The ensemble does not come up.
  */
 export async function saturate(options: SaturationOptions): Promise<SaturationReport> {
-  const { flavor, servers, durationMs, tickMs, network, say } = options;
+  const { flavor, servers, durationMs, tickMs, say } = options;
   const report: SaturationReport = {
     flavor,
     minutes: durationMs / 60_000,
@@ -56,78 +55,74 @@ export async function saturate(options: SaturationOptions): Promise<SaturationRe
     worstWriteMs: 0,
     troubles: [],
   };
-  const cluster = new Cluster({
+  await using ensemble = await createEnsemble(alike(flavor, servers), {
     ...options,
-    size: servers,
-    cfg: { tickTime: String(tickMs), initLimit: "10", syncLimit: "5" },
-    onDeath: (id, how) => report.troubles.push(`server ${id} ${how}`),
+    base: sampleCfg(tickMs),
+    heapMb: 256,
+    onDeath: (what) => report.troubles.push(what),
   });
-  try {
-    for (const id of cluster.ids) cluster.start(id);
-    const missing = await cluster.settled(60_000);
-    if (missing.length > 0) throw new Error(`Server ${missing.join(", ")} does not serve within 60 s`);
-    const address = network.clientAddress(1);
-    const epochBefore = await epochOf(address);
-    const modesBefore = await cluster.modes();
-    const rates: number[] = [];
-    const slices = Math.max(1, Math.ceil(durationMs / sliceMsMax));
-    for (let slice = 1; slice <= slices; slice++) {
-      const duration = ["--duration", `${Math.round(durationMs / slices)}ms`];
-      const loads = cluster.ids.flatMap((id) =>
-        [writers, readers].map(async (flags) => {
-          const target = { servers: [network.statusTarget(id)], pids: [] };
-          try {
-            return { flags, figures: await load(options.binary, target, [...flags, ...duration]) };
-          } catch (error) {
-            throw new Error(`load on server ${id}: ${(error as Error).message}`);
-          }
-        })
-      );
-      const done = Promise.allSettled(loads);
-      let running = true;
-      void done.then(() => running = false);
-      while (running) {
-        await Promise.race([done, Bun.sleep(1000)]);
-        report.modeChanges += changed(modesBefore, await cluster.modes());
-      }
-      let writesPerSecond = 0;
-      for (const one of await done) {
-        if (one.status === "rejected") {
-          report.troubles.push(String(one.reason.message));
-          continue;
+  await ensemble.start();
+  const { address } = ensemble.member(1);
+  const epochBefore = await epochOf(address);
+  const modesBefore = await Promise.all(ensemble.members.map((member) => member.mode()));
+  const rates: number[] = [];
+  const slices = Math.max(1, Math.ceil(durationMs / sliceMsMax));
+  for (let slice = 1; slice <= slices; slice++) {
+    const duration = ["--duration", `${Math.round(durationMs / slices)}ms`];
+    const loads = ensemble.members.flatMap(({ id, host, port }) =>
+      [writers, readers].map(async (flags) => {
+        const target = { servers: [{ host, port }], pids: [] };
+        try {
+          return { flags, figures: await load(options.binary, target, [...flags, ...duration]) };
+        } catch (error) {
+          throw new Error(`load on server ${id}: ${(error as Error).message}`);
         }
-        const { flags, figures: { count, opsPerSecond, maxMs } } = one.value;
-        if (flags === readers) report.reads += count;
-        else {
-          report.writes += count;
-          writesPerSecond += opsPerSecond;
-          report.worstWriteMs = Math.max(report.worstWriteMs, maxMs);
-        }
-      }
-      rates.push(writesPerSecond);
-      report.elections = await epochOf(address) - epochBefore;
-      say(
-        `${slice}/${slices}: ${Math.round(writesPerSecond)} writes/s, worst ${
-          Math.round(report.worstWriteMs)
-        } ms, ` +
-          `elections ${report.elections}, troubles ${report.troubles.length}`,
-      );
+      })
+    );
+    const done = Promise.allSettled(loads);
+    let running = true;
+    void done.then(() => running = false);
+    while (running) {
+      await Promise.race([done, Bun.sleep(1000)]);
+      report.modeChanges += await changed(ensemble, modesBefore);
     }
-    rates.sort((a, b) => a - b);
-    report.writesPerSecond = {
-      median: Math.round(rates[rates.length >> 1]),
-      min: Math.round(rates[0]),
-      max: Math.round(rates.at(-1)!),
-    };
-  } finally {
-    await cluster.close();
+    let writesPerSecond = 0;
+    for (const one of await done) {
+      if (one.status === "rejected") {
+        report.troubles.push(String(one.reason.message));
+        continue;
+      }
+      const { flags, figures: { count, opsPerSecond, maxMs } } = one.value;
+      if (flags === readers) report.reads += count;
+      else {
+        report.writes += count;
+        writesPerSecond += opsPerSecond;
+        report.worstWriteMs = Math.max(report.worstWriteMs, maxMs);
+      }
+    }
+    rates.push(writesPerSecond);
+    report.elections = await epochOf(address) - epochBefore;
+    say(
+      `${slice}/${slices}: ${Math.round(writesPerSecond)} writes/s, worst ${
+        Math.round(report.worstWriteMs)
+      } ms, ` +
+        `elections ${report.elections}, troubles ${report.troubles.length}`,
+    );
   }
+  rates.sort((a, b) => a - b);
+  report.writesPerSecond = {
+    median: Math.round(rates[rates.length >> 1]),
+    min: Math.round(rates[0]),
+    max: Math.round(rates.at(-1)!),
+  };
   return report;
 }
 
 /** Under load a reply may be late. Only a different one counts. */
-function changed(before: ReadonlyMap<number, Mode>, now: ReadonlyMap<number, Mode>): number {
-  return [...now].filter(([id, mode]) => mode !== "silent" && mode !== before.get(id)).length;
+async function changed({ members }: Ensemble, modesBefore: readonly unknown[]): Promise<number> {
+  const answers = await Promise.all(members.map((member) => member.word("srvr", 500)));
+  return answers.filter((text, index) => text !== "" && !text.includes(`Mode: ${modesBefore[index]}\n`))
+    .length;
 }
 
 async function epochOf(address: string): Promise<number> {

@@ -1,10 +1,26 @@
-/** A small disk that can be filled: a tmpfs in this process's own mount namespace (see NamespaceNetwork). */
-import { spawnSync } from "node:child_process";
+/** A small disk that can be filled: a tmpfs in this process's own mount namespace. */
+import { spawn, spawnSync } from "node:child_process";
 import { closeSync, cpSync, existsSync, mkdirSync, openSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
 /** Size of the disk: room for a dozen snapshots and preallocated logs. */
 const sizeMb = 512;
+const insideVariable = "ZOON_CHAOS_NAMESPACE";
+
+/**
+ * Runs this program again in a mount namespace of its own, so that its disks end with it, and exits with its code. Returns
+ * at once inside the namespace, and where none is permitted.
+ */
+export async function enterMountNamespace(): Promise<void> {
+  const flags = process.getuid?.() === 0 ? ["--mount"] : ["--mount", "--map-root-user"];
+  if (process.env[insideVariable] === "1" || spawnSync("unshare", [...flags, "true"]).status !== 0) return;
+  const child = spawn("unshare", [...flags, process.execPath, ...process.argv.slice(1)], {
+    stdio: "inherit",
+    env: { ...process.env, [insideVariable]: "1" },
+  });
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, () => child.kill(signal));
+  process.exit(await new Promise<number>((done) => child.on("exit", (code) => done(code ?? 130))));
+}
 
 /** See the head of this file. */
 export class SmallDisk {
@@ -14,8 +30,9 @@ export class SmallDisk {
     this.#dir = dir;
   }
 
-  /** Mounts one at `dir`; null if that is not permitted. */
+  /** Mounts one at `dir`; null outside the namespace, or if that is not permitted. */
   static mount(dir: string): SmallDisk | null {
+    if (process.env[insideVariable] !== "1") return null;
     mkdirSync(dir, { recursive: true });
     const words = ["-t", "tmpfs", "-o", `size=${sizeMb}m`, "tmpfs", dir];
     return spawnSync("mount", words, { stdio: "ignore" }).status === 0 ? new SmallDisk(dir) : null;

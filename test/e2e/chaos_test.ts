@@ -24,8 +24,8 @@ interface Ended {
   readonly progress: string;
 }
 
-async function chaos(network: string, ...more: string[]): Promise<Ended> {
-  const args = ["--network", network, "--minutes", minutes, "--faults", kinds.join(","), "--json", ...more];
+async function chaos(...more: string[]): Promise<Ended> {
+  const args = ["--minutes", minutes, "--faults", kinds.join(","), "--json", ...more];
   const child = spawn(process.execPath, [join(script), ...args], { stdio: ["ignore", "pipe", "pipe"] });
   process.once("exit", () => child.kill("SIGTERM"));
   let stdout = "";
@@ -48,12 +48,12 @@ function expectGood({ code, report, progress }: Ended): void {
 }
 
 describe.skipIf(process.platform === "win32")("an ensemble of real processes keeps its promises", () => {
-  test("while they are killed and paused, and packets between them are lost", async () => {
-    expectGood(await chaos("auto"));
+  test("while they are killed and paused, and the links between them are cut", async () => {
+    expectGood(await chaos());
   });
 
-  test.skipIf(process.platform !== "linux")("with workers, behind proxies", async () => {
-    expectGood(await chaos("proxy", "--workers", "2"));
+  test.skipIf(process.platform !== "linux")("with workers", async () => {
+    expectGood(await chaos("--workers", "2"));
   });
 });
 

@@ -5,7 +5,7 @@ import { errorCode } from "../wire/codes.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { connectFrame } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
-import { binary, type TestEnsemble } from "./ensemble.ts";
+import type { Ensemble } from "../kit/ensemble.ts";
 import { LoneSurvivor } from "./lone_survivor.ts";
 import { until } from "../wire/until.ts";
 
@@ -13,7 +13,7 @@ const notReadOnly = -119;
 
 describe.skipIf(process.platform === "win32")("a server that has lost its quorum", () => {
   let survivor: LoneSurvivor;
-  let ensemble: TestEnsemble;
+  let ensemble: Ensemble;
 
   beforeAll(async () => {
     survivor = await LoneSurvivor.start();
@@ -21,29 +21,29 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
   }, 60_000);
 
   afterAll(async () => {
-    await survivor?.close();
+    await ensemble?.destroy();
   });
 
   function run(...words: string[]): { code: number; out: string } {
-    const ended = Bun.spawnSync([binary, "shell", "-s", ensemble.address(survivor.id), ...words]);
+    const ended = Bun.spawnSync([survivor.member.binary, "shell", "-s", survivor.member.address, ...words]);
     return { code: ended.exitCode, out: `${ended.stdout}${ended.stderr}` };
   }
 
   test(
     "serves reads, logs nothing, and serves all clients again once there is a leader",
     async () => {
-      const target = ensemble.target(survivor.id);
+      const target = survivor.member;
       const writer = await WireSession.open(target, { timeoutMs: 60_000 });
       await writer.create("/ro", { data: "kept" });
       await writer.create("/ro/e", { flags: 1 });
       await survivor.partition();
       await writer.ended();
-      const before = ensemble.files(survivor.id);
+      const before = survivor.files();
 
-      const srvr = await ensemble.ask(survivor.id, "srvr");
+      const srvr = await survivor.member.word("srvr");
       expect(srvr).toContain("\nMode: read-only\n");
       expect(srvr).toContain("READ-ONLY mode; serving only read-only clients\n");
-      expect(await ensemble.figure(survivor.id, "ephemerals_count")).toBe(1);
+      expect(await survivor.member.metric("ephemerals_count")).toBe("1");
 
       const reader = await WireSession.open(target, { readOnly: true });
       expect(reader.answer.readOnly).toBe(true);
@@ -66,7 +66,7 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
       }
       const brief = await WireSession.open(target, { readOnly: true });
       expect((await brief.closeSession()).err).toBe(0);
-      expect(ensemble.files(survivor.id)).toEqual(before);
+      expect(survivor.files()).toEqual(before);
 
       await survivor.heal();
       await reader.ended();
@@ -86,7 +86,7 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
     "serves a client that accepts read-only servers, until that finds a server with a quorum",
     async () => {
       await survivor.partition();
-      const zk = openClient(ensemble.addresses, { readOnlyAllowed: true, sessionTimeoutMs: 20_000 });
+      const zk = openClient(ensemble.connectString, { readOnlyAllowed: true, sessionTimeoutMs: 20_000 });
       try {
         await until("a read-only session", () => zk.state === "connectedReadOnly" || undefined);
         const { sessionId } = zk;

@@ -1,20 +1,20 @@
 /** Bad days with real servers and commands: nothing committed is given up unless a person says so, and the printed advice works. */
 import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
 import { execSync } from "node:child_process";
-import { readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { until } from "../wire/until.ts";
-import { TestEnsemble } from "./ensemble.ts";
+import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { freshPath, runZoon } from "./process.ts";
 
 setDefaultTimeout(90_000);
 
-let ensemble: TestEnsemble;
-afterEach(() => ensemble.close());
+let ensemble: Ensemble;
+afterEach(() => ensemble.destroy());
 
-const zooCfg = (id: number) => join(ensemble.home(id), "zoo.cfg");
-const fileOf = (id: number, name: string) => join(ensemble.home(id), "data", "version-2", name);
+const zooCfg = (id: number) => ensemble.member(id).zooCfg;
+const fileOf = (id: number, name: string) => join(ensemble.member(id).versionDir, name);
 
 async function zoon(...words: string[]): Promise<{ code: number | null; out: string }> {
   const run = runZoon(words);
@@ -23,42 +23,27 @@ async function zoon(...words: string[]): Promise<{ code: number | null; out: str
 
 /** Starts three servers that have the znode /a. */
 async function begin(): Promise<void> {
-  ensemble = await TestEnsemble.start();
+  ensemble = await createEnsemble(alike("zoon"));
+  await ensemble.start();
   await create(1, "/a");
 }
 
 async function create(id: number, path: string): Promise<void> {
-  const zk = await connect(ensemble.address(id));
+  const zk = await connect(ensemble.member(id).address);
   await zk.create(path);
   await zk.close();
 }
 
 async function down(...ids: number[]): Promise<void> {
-  await Promise.all(ids.map((id) => ensemble.cluster.stop(id)));
+  await Promise.all(ids.map((id) => ensemble.member(id).stop()));
 }
 
 function start(...ids: number[]): void {
-  for (const id of ids) ensemble.cluster.start(id);
-}
-
-async function serving(): Promise<void> {
-  const { cluster } = ensemble;
-  await until("all servers that run to serve", async () => {
-    const modes = await Promise.all(
-      cluster.ids.filter((id) => cluster.isUp(id)).map((id) => cluster.mode(id)),
-    );
-    return modes.every((mode) => mode === "leader" || mode === "follower") && modes.includes("leader") ||
-      undefined;
-  });
-}
-
-async function up(...ids: number[]): Promise<void> {
-  start(...ids);
-  await serving();
+  for (const id of ids) ensemble.member(id).start();
 }
 
 async function expectZnodes(id: number, ...names: string[]): Promise<void> {
-  const zk = await connect(ensemble.address(id));
+  const zk = await connect(ensemble.member(id).address);
   await zk.sync("/");
   expect((await zk.getChildren("/")).children.sort()).toEqual([...names, "zookeeper"]);
   await zk.close();
@@ -73,9 +58,9 @@ function hurt(id: number): void {
 /** @returns The line of `zoon status` about a server, once it has this text. */
 function advice(id: number, text: string): Promise<string> {
   return until(`advice with "${text}"`, async () => {
-    const { out } = await zoon("status", "-s", ensemble.addresses);
+    const { out } = await zoon("status", "-s", ensemble.connectString);
     return out.split("\n").find((line) =>
-      line.startsWith(`${ensemble.address(id)}: `) && line.includes(text)
+      line.startsWith(`${ensemble.member(id).address}: `) && line.includes(text)
     );
   });
 }
@@ -85,21 +70,21 @@ test("one backup in two epochs is one history, and a forgotten server says what 
   const backup = `${freshPath()}.gz`;
   expect((await zoon("backup", "save", zooCfg(1), backup)).code).toBe(0);
   await down(1, 2, 3);
-  await up(1, 2, 3);
+  await ensemble.start(1, 2, 3);
   await create(1, "/later");
   await expectZnodes(1, "a", "later");
   await down(3);
-  await serving();
+  await ensemble.settled();
   await down(1, 2);
-  ensemble.cluster.wipe(2);
+  ensemble.member(2).wipe();
   const restored = await zoon("backup", "restore", "--move-old", backup, zooCfg(1));
   expect(restored.out).toMatch(/Given up: the txns after 0x1\w{8} up to 0x\w{9}/);
   expect((await zoon("backup", "restore", backup, zooCfg(2))).out).not.toContain("Given up");
-  await up(1, 2);
+  await ensemble.start(1, 2);
   await create(2, "/b");
-  await up(3);
+  await ensemble.start(3);
   for (const id of [1, 2, 3]) await expectZnodes(id, "a", "b");
-  expect(ensemble.cluster.log(3)).toMatch(
+  expect(ensemble.member(3).log()).toMatch(
     /are given up, as an operator has decided.*0x1\w{8}.*version-2\.replaced-/,
   );
 });
@@ -108,7 +93,7 @@ test("a repair that nobody needed gives way to the whole servers", async () => {
   await begin();
   await down(1);
   hurt(1);
-  const data = join(ensemble.home(1), "data");
+  const data = ensemble.member(1).dataDir;
   expect((await zoon("txn-log", "--recover", "--yes", fileOf(1, "log.100000001"))).out).not.toContain(
     "backup repair",
   );
@@ -118,23 +103,23 @@ test("a repair that nobody needed gives way to the whole servers", async () => {
     out: expect.stringContaining("Next: start all servers"),
   });
   await create(2, "/b");
-  await up(1);
-  await down(await ensemble.leader());
-  await serving();
-  for (const id of [1, 2, 3].filter((each) => ensemble.cluster.isUp(each))) await expectZnodes(id, "a", "b");
+  await ensemble.start(1);
+  await (await ensemble.settled()).stop();
+  await ensemble.settled();
+  for (const { id } of ensemble.running) await expectZnodes(id, "a", "b");
 });
 
 test("initialize never gives up what can be read, and the advice leads to a repair", async () => {
   await begin();
   await down(1, 2, 3);
-  ensemble.cluster.wipe(1);
+  ensemble.member(1).wipe();
   hurt(2);
-  for (const id of [1, 2]) writeFileSync(join(ensemble.home(id), "data", "initialize"), "");
+  for (const id of [1, 2]) writeFileSync(join(ensemble.member(id).dataDir, "initialize"), "");
   start(1, 2);
   const [, words] = /`zoon (backup repair .*)`/.exec(await advice(2, "backup repair"))!;
   await down(1, 2);
   expect((await zoon(...words.split(" "))).code).toBe(0);
-  await up(1, 2);
+  await ensemble.start(1, 2);
   await expectZnodes(1, "a");
 });
 
@@ -144,35 +129,37 @@ test("a server that had more waits for a person, and says what that gives up", a
   await create(2, "/b");
   await expectZnodes(3, "a", "b");
   await down(2, 3);
-  ensemble.cluster.wipe(2);
-  for (const name of ensemble.files(3).keys()) if (name.startsWith("log.")) rmSync(fileOf(3, name));
+  ensemble.member(2).wipe();
+  for (const name of readdirSync(ensemble.member(3).versionDir)) {
+    if (name.startsWith("log.")) rmSync(fileOf(3, name));
+  }
   start(1, 2, 3);
   for (const id of [2, 3]) execSync(/`(touch .*)`/.exec(await advice(id, "all voters are there"))![1]);
-  expect(await zoon("doctor", "-s", ensemble.addresses)).toMatchObject({
+  expect(await zoon("doctor", "-s", ensemble.connectString)).toMatchObject({
     code: 2,
     out: expect.stringContaining("initialize"),
   });
   await down(2, 3);
-  await up(2, 3);
+  await ensemble.start(2, 3);
   await expectZnodes(3, "a");
-  expect(ensemble.cluster.log(3)).toContain("are given up");
+  expect(ensemble.member(3).log()).toContain("are given up");
 });
 
 test("a mirror keeps its copy if the ensemble begins anew, and can be promoted", async () => {
   await begin();
   const copy = freshPath();
-  const mirror = runZoon(["mirror", ensemble.addresses, copy]);
+  const mirror = runZoon(["mirror", ensemble.connectString, copy]);
   await mirror.line(/^Following/);
   await down(1, 2, 3);
-  for (const id of [1, 2, 3]) ensemble.cluster.wipe(id);
-  await up(1, 2, 3);
+  for (const id of [1, 2, 3]) ensemble.member(id).wipe();
+  await ensemble.start(1, 2, 3);
   await until(
     "the mirror to refuse",
     () => mirror.stderr().includes("the copy stays as it is") || undefined,
     60_000,
   );
   expect((await mirror.stop()).code).toBe(0);
-  expect(await zoon("mirror", ensemble.addresses, copy)).toMatchObject({
+  expect(await zoon("mirror", ensemble.connectString, copy)).toMatchObject({
     code: 1,
     out: expect.stringContaining("another ensemble"),
   });
@@ -185,18 +172,18 @@ test("a mirror keeps its copy if the ensemble begins anew, and can be promoted",
 test("the others stop serving when they meet the server that went on alone, with the best data that was named", async () => {
   await begin();
   await down(1, 2, 3);
-  ensemble.cluster.wipe(1);
+  ensemble.member(1).wipe();
   start(1);
   await advice(1, "an empty disk");
   await down(1);
-  const { out } = await zoon("recover-quorum", "--yes", zooCfg(1), join(ensemble.home(2), "data"));
-  expect(out).toContain(`The best data is in ${join(ensemble.home(2), "data")}`);
-  await up(2, 3);
+  const { out } = await zoon("recover-quorum", "--yes", zooCfg(1), ensemble.member(2).dataDir);
+  expect(out).toContain(`The best data is in ${ensemble.member(2).dataDir}`);
+  await ensemble.start(2, 3);
   await create(2, "/b");
   start(1);
   await advice(2, "lacks this server");
   await expectZnodes(1, "a");
-  expect(await zoon("status", "-s", ensemble.addresses)).toMatchObject({
-    out: expect.stringContaining(`${ensemble.address(1)} leads`),
+  expect(await zoon("status", "-s", ensemble.connectString)).toMatchObject({
+    out: expect.stringContaining(`${ensemble.member(1).address} leads`),
   });
 });

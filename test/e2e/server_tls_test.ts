@@ -1,53 +1,52 @@
 /** An ensemble whose servers begin to speak TLS to each other, as docs/guide/security.md tells it, while a client writes. */
 import { expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
 import { connect, ConnectionLossError } from "../../mod.ts";
-import { TestEnsemble } from "./ensemble.ts";
+import { alike, createEnsemble } from "../kit/ensemble.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 
 test("three rolling restarts turn TLS on, and no write is lost", async () => {
-  const ensemble = await TestEnsemble.start({
+  await using ensemble = await createEnsemble(alike("zoon"), {
     cfg: {
       "ssl.quorum.keyStore.location": store("plain.pem"),
       "ssl.quorum.trustStore.location": store("ca.pem"),
     },
   });
-  try {
-    await using client = await connect(ensemble.addresses);
-    await client.create("/writes");
-    const written: string[] = [];
-    let isOver = false;
-    const writer = (async () => {
-      for (let number = 1; !isOver; number++) {
-        try {
-          await client.create(`/writes/${number}`);
-          written.push(String(number));
-        } catch (error) {
-          // Whether it was written is not known.
-          if (!(error instanceof ConnectionLossError)) throw error;
-        }
+  await ensemble.start();
+  await using client = await connect(ensemble.connectString);
+  await client.create("/writes");
+  const written: string[] = [];
+  let isOver = false;
+  const writer = (async () => {
+    for (let number = 1; !isOver; number++) {
+      try {
+        await client.create(`/writes/${number}`);
+        written.push(String(number));
+      } catch (error) {
+        // Whether it was written is not known.
+        if (!(error instanceof ConnectionLossError)) throw error;
       }
-    })();
-    const { ids } = ensemble.cluster;
-    const restart = async (id: number, cfg: Record<string, string>) => {
-      await ensemble.cluster.stop(id);
-      ensemble.configure(id, cfg);
-      ensemble.cluster.start(id);
-      await ensemble.serving();
-    };
-    for (const id of ids) await restart(id, { portUnification: "true" });
-    for (const id of ids) await restart(id, { sslQuorum: "true" });
-    // The last step is the same for all: nobody connects without TLS any more.
-    await restart(await ensemble.leader(), { portUnification: "false" });
-    isOver = true;
-    await writer;
-    expect(written.length).toBeGreaterThan(100);
-    const found = new Set((await client.getChildren("/writes")).children);
-    expect(written.filter((name) => !found.has(name))).toEqual([]);
-    for (const id of ids) {
-      expect(ensemble.cluster.log(id)).not.toMatch(/TLS connection of another server refused|speaks TLS/);
     }
-  } finally {
-    await ensemble.close();
+  })();
+  const { ids } = ensemble;
+  const restart = async (id: number, cfg: Record<string, string>) => {
+    await ensemble.member(id).stop();
+    ensemble.member(id).configure(cfg);
+    await ensemble.start(id);
+  };
+  for (const id of ids) await restart(id, { portUnification: "true" });
+  for (const id of ids) await restart(id, { sslQuorum: "true" });
+  // The last step is the same for all: nobody connects without TLS any more.
+  await restart((await ensemble.settled()).id, { portUnification: "false" });
+  isOver = true;
+  await writer;
+  expect(written.length).toBeGreaterThan(100);
+  const found = new Set((await client.getChildren("/writes")).children);
+  expect(written.filter((name) => !found.has(name))).toEqual([]);
+  for (const id of ids) {
+    expect(readFileSync(ensemble.member(id).logFile, "utf8")).not.toMatch(
+      /TLS connection of another server refused|speaks TLS/,
+    );
   }
 }, 60_000);

@@ -8,7 +8,7 @@ import { createFlags } from "../wire/codes.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
 import { until } from "../wire/until.ts";
-import { TestEnsemble } from "./ensemble.ts";
+import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { freshPath, readyPattern, type ReadyServer, runZoon, startServer } from "./process.ts";
 
 const processesMax = 64n;
@@ -186,28 +186,27 @@ describe.skipIf(process.platform !== "linux")("a server of two processes", () =>
 });
 
 describe.skipIf(process.platform !== "linux")("three servers of two processes", () => {
-  let ensemble: TestEnsemble;
+  let ensemble: Ensemble;
   beforeAll(async () => {
-    ensemble = await TestEnsemble.start({ flags: ["--workers", "2"] });
+    ensemble = await createEnsemble(alike("zoon"), { flags: ["--workers", "2"] });
+    await ensemble.start();
   }, 60_000);
-  afterAll(() => ensemble?.close());
+  afterAll(() => ensemble?.destroy());
 
   test("when the leader is killed, its clients continue on other servers and its workers end", async () => {
-    const leader = await ensemble.leader();
-    const workers = childrenOf(ensemble.cluster.pid(leader)!);
+    const leader = await ensemble.settled();
+    const workers = childrenOf(leader.pid!);
     expect(workers).toHaveLength(1);
-    const [, session] = await sessionsOfAll(ensemble.target(leader), 2);
+    const [, session] = await sessionsOfAll(leader, 2);
     await session.create("/survivor", ephemeral);
-    await ensemble.cluster.kill(leader);
-    const other = ensemble.cluster.ids.find((id) => id !== leader)!;
-    const again = await moved(session, 0n)(ensemble.target(other));
+    await leader.kill();
+    const again = await moved(session, 0n)(ensemble.running[0]);
     await again.sync("/");
     expect((await again.exists("/survivor")).name).toBe("OK");
     await until("its workers to end", () => workers.some(isRunning) ? undefined : true);
-    ensemble.cluster.start(leader);
-    await ensemble.serving();
+    await ensemble.start();
     await until("a worker of it", async () => {
-      const sessions = await sessionsOfAll(ensemble.target(leader), 2);
+      const sessions = await sessionsOfAll(leader, 2);
       for (const each of sessions) await each.close();
       return true;
     });

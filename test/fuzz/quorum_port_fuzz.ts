@@ -11,11 +11,12 @@
  * At the end all replies to clients are checked, all trees are equal, and connections, memory, open files, sessions
  * and learners are back at their old numbers.
  */
-import { Cluster } from "../chaos/cluster.ts";
-import { LoopbackNetwork } from "../chaos/loopback_network.ts";
+import { readFileSync } from "node:fs";
+import { logPlaceOf } from "../chaos/log_keeper.ts";
 import { loadBallast } from "../chaos/round_layout.ts";
 import { Random } from "../differential/random.ts";
 import { fourLetterWord } from "../interop/apache_server.ts";
+import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
 import { fuzzRoot } from "./client_cases.ts";
@@ -91,13 +92,15 @@ const stages: readonly Stage[] = [
 
 /** Runs all stages. */
 export async function fuzzPeerPorts(options: PeerFuzzOptions): Promise<PeerFuzzOutcome> {
-  const network = await LoopbackNetwork.open(size);
-  const run = new PeerFuzz(options, network);
-  try {
-    await run.play();
-  } finally {
-    await run.close();
-  }
+  await using ensemble = await createEnsemble(alike("zoon", size), {
+    ...options,
+    base: { tickTime: String(tickMs), initLimit: String(initLimit), syncLimit: String(syncLimit) },
+    // Forwarded requests may create znodes that nobody may read.
+    cfg: { reconfigEnabled: "true", skipACL: "yes" },
+    onDeath: (what) => run.fault(what),
+  });
+  const run: PeerFuzz = new PeerFuzz(options, ensemble);
+  await run.play();
   return run.outcome;
 }
 
@@ -111,58 +114,37 @@ class PeerFuzz {
     rssMb: new Map(),
   };
   readonly #options: PeerFuzzOptions;
-  readonly #network: LoopbackNetwork;
-  readonly #cluster: Cluster;
+  readonly #ensemble: Ensemble;
   readonly #servers: readonly PeerTarget[];
   readonly #load: EnsembleLoad;
   #leader: PeerTarget | undefined;
   #zxid = 0n;
   #isOver = false;
 
-  constructor(options: PeerFuzzOptions, network: LoopbackNetwork) {
+  constructor(options: PeerFuzzOptions, ensemble: Ensemble) {
     this.#options = options;
-    this.#network = network;
-    this.#cluster = new Cluster({
-      flavor: "zoon",
-      size,
-      dir: options.dir,
-      binary: options.binary,
-      network,
-      cfg: {
-        tickTime: String(tickMs),
-        initLimit: String(initLimit),
-        syncLimit: String(syncLimit),
-        reconfigEnabled: "true",
-        // Forwarded requests may create znodes that nobody may read.
-        skipACL: "yes",
-      },
-      onDeath: (id, how) => this.#fault(`server ${id} ${how}`),
-    });
-    const cfg = network.configOf(1);
-    this.#servers = this.#cluster.ids.map((id) => {
-      const [host, quorum, election] = cfg[`server.${id}`].split(":");
-      return { id, quorum: { host, port: Number(quorum) }, election: { host, port: Number(election) } };
-    });
+    this.#ensemble = ensemble;
+    this.#servers = ensemble.members.map(({ id, host, ports }) => (
+      { id, quorum: { host, port: ports.quorum }, election: { host, port: ports.election } }
+    ));
     this.#load = new EnsembleLoad({
-      addresses: this.#cluster.ids.map((id) => network.clientAddress(id)),
-      logs: this.#cluster.ids.map((id) => this.#cluster.logPlace(id)),
+      addresses: ensemble.members.map(({ address }) => address),
+      logs: ensemble.members.map(logPlaceOf),
       tickMs,
       seed: options.seed,
     });
   }
 
   async play(): Promise<void> {
-    const { ids } = this.#cluster;
-    for (const id of ids) this.#cluster.start(id);
-    const missing = await this.#cluster.settled(settleLimitMs);
-    if (missing.length > 0) return this.#fault(`server ${missing.join(", ")} does not come up`);
+    const { ids } = this.#ensemble;
+    await this.#ensemble.start();
     await this.#prepare();
     await this.#load.start();
     // By now everything that is loaded on first use is in memory.
     await Bun.sleep(1_000);
     await this.#look();
     const before = await this.#gauges();
-    const filesBefore = ids.map((id) => openFiles(this.#cluster.pid(id)));
+    const filesBefore = ids.map((id) => openFiles(this.#ensemble.member(id).pid));
     for (const id of ids) this.outcome.rssMb.set(id, [this.#rss(id), this.#rss(id), 0]);
 
     for (const [index, stage] of stages.entries()) {
@@ -170,19 +152,14 @@ class PeerFuzz {
       await this.#play(index, stage);
     }
     this.outcome.writesAcknowledged = this.#load.acknowledged;
-    for (const broken of await this.#load.judge()) this.#fault(broken);
+    for (const broken of await this.#load.judge()) this.fault(broken);
     await this.#settle(before, filesBefore);
-  }
-
-  async close(): Promise<void> {
-    await this.#cluster.close();
   }
 
   /** Creates the znodes that the cases use, and a tree larger than a socket's buffers. */
   async #prepare(): Promise<void> {
-    const addresses = this.#cluster.ids.map((id) => this.#network.clientAddress(id)).join(",");
-    await loadBallast(addresses, settleLimitMs);
-    const session = await WireSession.open(this.#network.statusTarget(this.#cluster.ids[0]));
+    await loadBallast(this.#ensemble.connectString, settleLimitMs);
+    const session = await WireSession.open(this.#ensemble.member(1));
     await session.create(fuzzRoot);
     for (let index = 0; index < 6; index++) {
       await session.create(`/ballast/large-${index}`, { data: new Uint8Array(900_000).fill(0x7a) });
@@ -206,10 +183,10 @@ class PeerFuzz {
     await Promise.all(chores);
     if (stage.mayElect) {
       const beganMs = performance.now();
-      const missing = await this.#cluster.settled(recoveryMsMax);
-      if (missing.length > 0) {
-        this.#fault(`${stage.name}: server ${missing.join(", ")} does not serve ${recoveryMsMax} ms later`);
-      } else tell(`all serve ${Math.round(performance.now() - beganMs)} ms behind the last case`);
+      await this.#ensemble.settled(recoveryMsMax, this.#ensemble.members).then(
+        () => tell(`all serve ${Math.round(performance.now() - beganMs)} ms behind the last case`),
+        (error: Error) => this.fault(`${stage.name}: ${error.message}`),
+      );
       await this.#writeResumes(stage.name);
       disturbance!.endedMs = performance.now();
     }
@@ -218,9 +195,9 @@ class PeerFuzz {
     const elections = this.#lookings() - lookingsBefore;
     if (stage.impersonates) this.outcome.elections += elections;
     if (stage.mayElect) return;
-    if (elections > 0) this.#fault(`${stage.name} made servers look for a leader, ${elections} times`);
+    if (elections > 0) this.fault(`${stage.name} made servers look for a leader, ${elections} times`);
     if (gapMs > hiccupMsMax) {
-      this.#fault(`${stage.name} stopped all writes for ${Math.round(gapMs)} ms`);
+      this.fault(`${stage.name} stopped all writes for ${Math.round(gapMs)} ms`);
     }
   }
 
@@ -246,7 +223,7 @@ class PeerFuzz {
       } catch (error) {
         if (error instanceof Absent) await Bun.sleep(20);
         else {
-          this.#fault(
+          this.fault(
             `${name} (${stage.name}, worker ${worker}, round ${round}): ${(error as Error).message}`,
           );
         }
@@ -261,20 +238,20 @@ class PeerFuzz {
       for (const [id, figures] of this.outcome.rssMb) figures[1] = Math.max(figures[1], this.#rss(id));
       await Bun.sleep(500);
       const count = [...this.outcome.counts.values()].reduce((a, b) => a + b, 0);
-      const files = this.#cluster.ids.map((id) => openFiles(this.#cluster.pid(id)));
+      const files = this.#ensemble.ids.map((id) => openFiles(this.#ensemble.member(id).pid));
       this.#options.tell(
         `${count} cases, leader ${this.#leader?.id ?? "none"}, MiB ${
-          this.#cluster.ids.map((id) => this.#rss(id)).join(" ")
+          this.#ensemble.ids.map((id) => this.#rss(id)).join(" ")
         }, files ${files.join(" ")}`,
       );
     }
   }
 
   async #look(): Promise<void> {
-    const leader = await this.#cluster.leader();
-    this.#leader = this.#servers.find(({ id }) => id === leader);
+    const leader = await this.#ensemble.leader();
+    this.#leader = this.#servers.find(({ id }) => id === leader?.id);
     if (leader === undefined) return;
-    const zxid = await newestZxid(this.#network.statusTarget(leader)).catch(() => undefined);
+    const zxid = await newestZxid(leader).catch(() => undefined);
     this.#zxid = zxid ?? this.#zxid;
   }
 
@@ -282,7 +259,7 @@ class PeerFuzz {
   async #killLeader(untilMs: number, { impersonates }: Stage): Promise<void> {
     while (this.#leader === undefined) await this.#look();
     const leader = this.#leader;
-    await this.#cluster.kill(leader.id);
+    await this.#ensemble.member(leader.id).kill();
     const killedMs = performance.now();
     // False voters can prevent an election as long as they are there.
     if (!impersonates) {
@@ -292,7 +269,7 @@ class PeerFuzz {
       );
     }
     while (performance.now() < untilMs - 1_000) await Bun.sleep(50);
-    this.#cluster.start(leader.id);
+    this.#ensemble.member(leader.id).start();
   }
 
   /** Waits for the next acknowledged write. */
@@ -300,7 +277,7 @@ class PeerFuzz {
     const sinceMs = performance.now();
     while ((this.#load.gaps.lastMs ?? 0) < sinceMs) {
       if (performance.now() - sinceMs > recoveryMsMax) {
-        return this.#fault(`no write is acknowledged within ${recoveryMsMax} ms of ${behind}`);
+        return this.fault(`no write is acknowledged within ${recoveryMsMax} ms of ${behind}`);
       }
       await Bun.sleep(10);
     }
@@ -308,13 +285,13 @@ class PeerFuzz {
 
   /** Waits until all resources are released, and reports those that are not. */
   async #settle(before: Map<string, number>, filesBefore: readonly number[]): Promise<void> {
-    const { ids } = this.#cluster;
+    const { ids } = this.#ensemble;
     const deadlineMs = performance.now() + settleLimitMs;
     for (;;) {
       const left = await this.#unsettled(before, filesBefore);
       if (left.length === 0) break;
       if (performance.now() > deadlineMs) {
-        for (const one of left) this.#fault(`not as it was: ${one}`);
+        for (const one of left) this.fault(`not as it was: ${one}`);
         break;
       }
       await Bun.sleep(500);
@@ -324,7 +301,7 @@ class PeerFuzz {
       if (figures === undefined) continue;
       figures[2] = this.#rss(id);
       const [start, most] = figures;
-      if (most > start + peakMbMax) this.#fault(`server ${id} had up to ${most} MiB and ${start} before`);
+      if (most > start + peakMbMax) this.fault(`server ${id} had up to ${most} MiB and ${start} before`);
     }
   }
 
@@ -345,8 +322,8 @@ class PeerFuzz {
       left.push(`${now.get("synced_followers")} followers are in step`);
     }
     if ((now.get("epoch") ?? 0) > epochsMax) left.push(`the epoch is ${now.get("epoch")}`);
-    for (const [index, id] of this.#cluster.ids.entries()) {
-      const files = openFiles(this.#cluster.pid(id));
+    for (const [index, id] of this.#ensemble.ids.entries()) {
+      const files = openFiles(this.#ensemble.member(id).pid);
       if (files > filesBefore[index] + 8) {
         left.push(`server ${id} has ${files} open files and had ${filesBefore[index]}`);
       }
@@ -360,8 +337,8 @@ class PeerFuzz {
   /** Gauges that must return to their old values: of each server, and of the leader only. */
   async #gauges(): Promise<Map<string, number>> {
     const found = new Map<string, number>();
-    for (const id of this.#cluster.ids) {
-      const values = await mntr(this.#network.statusTarget(id));
+    for (const id of this.#ensemble.ids) {
+      const values = await mntr(this.#ensemble.member(id));
       for (
         const key of [
           "num_alive_connections",
@@ -392,16 +369,16 @@ class PeerFuzz {
 
   /** @returns How often servers started to look for a leader, in total. */
   #lookings(): number {
-    return this.#cluster.ids
-      .map((id) => this.#cluster.log(id).split("Now looking for a leader").length - 1)
+    return this.#ensemble.members
+      .map(({ logFile }) => readFileSync(logFile, "utf8").split("Now looking for a leader").length - 1)
       .reduce((a, b) => a + b, 0);
   }
 
   #rss(id: number): number {
-    return rssMb(this.#cluster.pid(id));
+    return rssMb(this.#ensemble.member(id).pid);
   }
 
-  #fault(text: string): void {
+  fault(text: string): void {
     this.#options.tell(`FAULT ${text}`);
     this.outcome.faults.push(text);
     if (this.outcome.faults.length >= 10) this.#isOver = true;

@@ -30,10 +30,6 @@ export interface ServerOptions {
   dataDir?: string;
   /** Port on 127.0.0.1; by default a free one. */
   clientPort?: number;
-  /** Written to dataDir/myid, for servers of an ensemble. */
-  myid?: number;
-  /** Starts with the zoo.cfg in `dataDir`: a server rewrites it after a reconfiguration. */
-  keepCfg?: boolean;
   /** Environment over the current one. */
   env?: Record<string, string>;
   /** How long to wait until the server answers `srvr`, in ms; 60000 by default. 0 does not wait. */
@@ -44,7 +40,7 @@ export interface ServerOptions {
 export interface ApacheOptions extends ServerOptions {
   version: ApacheVersion;
   /** `-D` system properties, such as `jute.maxbuffer`. */
-  jvmProps?: Record<string, string>;
+  jvmProps?: Record<string, string | undefined>;
   /** `-Xmx` in MiB; 256 by default. */
   heapMb?: number;
   /** Use only the fast JIT compiler: the server starts sooner and needs less CPU time for compiling. */
@@ -102,12 +98,17 @@ const defaultCfg: Record<string, string> = {
 };
 
 /**
- * Starts a standalone Apache ZooKeeper (or one ensemble member, when `cfg` has `server.N` lines).
+ * Starts a standalone Apache ZooKeeper.
  *
  * @throws {Error} When Apache cannot be installed, or does not answer in time; the message holds its log.
  */
 export function startApache(options: ApacheOptions): Promise<RunningServer> {
-  const install = ensureApache(options.version);
+  return launch(options, `apache-${options.version}`, (cfgFile) => apacheCommand(options, cfgFile));
+}
+
+/** @returns The command line of Apache's server. Installs it if need be. */
+export function apacheCommand(options: ApacheOptions, cfgFile: string): string[] {
+  const { classpath } = ensureApache(options.version);
   const properties = Object.entries({
     "java.net.preferIPv4Stack": "true",
     // Else its digests of paths, and what its clients send, depend on the locale (DigestCalculator).
@@ -123,17 +124,15 @@ export function startApache(options: ApacheOptions): Promise<RunningServer> {
     `-XX:TieredStopAtLevel=${options.quickJvm === true ? 1 : 4}`,
     "-Xshare:auto",
   ];
-  return launch(options, `apache-${options.version}`, (cfgFile) => ({
-    command: "java",
-    args: [
-      ...jvm,
-      ...properties,
-      "-cp",
-      install.classpath,
-      "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-      cfgFile,
-    ],
-  }));
+  return [
+    "java",
+    ...jvm,
+    ...properties,
+    "-cp",
+    classpath,
+    "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+    cfgFile,
+  ];
 }
 
 /**
@@ -146,10 +145,7 @@ export function startZoon(options: ZoonOptions = {}): Promise<RunningServer> {
   if (!existsSync(binary)) {
     return Promise.reject(new Error(`There is no executable at ${binary}; run "npm run build" first`));
   }
-  return launch(options, "zoon", (cfgFile) => ({
-    command: binary,
-    args: ["server", cfgFile, ...(options.flags ?? [])],
-  }));
+  return launch(options, "zoon", (cfgFile) => [binary, "server", cfgFile, ...options.flags ?? []]);
 }
 
 /** The text of a zoo.cfg; keys with an empty value are left out. */
@@ -158,7 +154,7 @@ export function zooCfg(entries: Record<string, string>): string {
     .map(([key, value]) => `${key}=${value}\n`).join("");
 }
 
-type Command = (cfgFile: string) => { command: string; args: string[] };
+type Command = (cfgFile: string) => string[];
 
 async function launch(options: ServerOptions, flavor: string, command: Command): Promise<RunningServer> {
   const owned = options.dataDir === undefined;
@@ -167,12 +163,11 @@ async function launch(options: ServerOptions, flavor: string, command: Command):
   const port = options.clientPort ?? await freePort();
   const cfg: Record<string, string> = { ...defaultCfg, dataDir, clientPort: String(port), ...options.cfg };
   const cfgFile = join(dataDir, "zoo.cfg");
-  if (options.keepCfg !== true) writeFileSync(cfgFile, zooCfg(cfg));
-  if (options.myid !== undefined) writeFileSync(join(dataDir, "myid"), `${options.myid}\n`);
+  writeFileSync(cfgFile, zooCfg(cfg));
 
   const logFile = join(dataDir, "server.out");
   const logFd = openSync(logFile, "a");
-  const { command: executable, args } = command(cfgFile);
+  const [executable, ...args] = command(cfgFile);
   const child = spawn(executable, args, {
     cwd: dataDir,
     stdio: ["ignore", logFd, logFd],

@@ -1,7 +1,7 @@
 /** Compares the trees of an ensemble with the replies that its clients got, while no request is in flight. */
 import { unlessLost } from "../wire/connection.ts";
 import { differences, dumpsOf } from "./ensemble_checks.ts";
-import type { MixedEnsemble } from "./mixed_ensemble.ts";
+import type { Ensemble } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import { brokenPromises, type StockLoad } from "./stock_load.ts";
 import type { TreeDump } from "./tree_dump.ts";
@@ -11,7 +11,7 @@ import type { TreeDump } from "./tree_dump.ts";
  *
  * @returns What is wrong, in words.
  */
-export async function checkReplies(ensemble: MixedEnsemble, load: StockLoad): Promise<string[]> {
+export async function checkReplies(ensemble: Ensemble, load: StockLoad): Promise<string[]> {
   await load.pause();
   const dumps = await until("the trees to be read", () => readTrees(ensemble));
   const [[, tree]] = dumps;
@@ -21,7 +21,7 @@ export async function checkReplies(ensemble: MixedEnsemble, load: StockLoad): Pr
 }
 
 /** @returns undefined when an election closed a session meanwhile. */
-async function readTrees(ensemble: MixedEnsemble): Promise<Map<number, TreeDump> | undefined> {
+async function readTrees(ensemble: Ensemble): Promise<Map<number, TreeDump> | undefined> {
   await ensemble.settled();
   return unlessLost(dumpsOf(ensemble));
 }

@@ -4,20 +4,18 @@ import { WireSession } from "../wire/session.ts";
 import { until } from "../wire/until.ts";
 import { ClickHouseServer, EmbeddedClickHouse } from "./clickhouse.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
-import { type Member, MixedEnsemble } from "./mixed_ensemble.ts";
+import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { brokenPromises, StockLoad } from "./stock_load.ts";
 import { target } from "./target.ts";
 import { dumpTree } from "./tree_dump.ts";
 
-let ensemble: MixedEnsemble;
+let ensemble: Ensemble;
 let leader: Member;
 
 beforeAll(async () => {
   ensureEmbeddedClickHouse();
   ensureClickHouseServer();
-  ensemble = await MixedEnsemble.create([1, 2, 3].map((id) => ({ id, flavor: target })), {
-    cfg: { "4lw.commands.whitelist": "*" },
-  });
+  ensemble = await createEnsemble(alike(target));
   leader = await ensemble.start();
 }, 600_000);
 

@@ -3,11 +3,13 @@
  * leader, reads after a sync, and the ways in which a learner is synchronized.
  */
 import { expect } from "bun:test";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { createFlags, opcode, watchMode } from "../wire/codes.ts";
 import { bodies } from "../wire/frames.ts";
 import { answersAfterReturn } from "../wire/own_answers.ts";
 import { WireSession } from "../wire/session.ts";
-import { type Member, type MixedEnsemble } from "./mixed_ensemble.ts";
+import type { Ensemble, Member } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import { dumpTree, type TreeDump } from "./tree_dump.ts";
 import { runWorkload } from "./tree_workload.ts";
@@ -19,7 +21,7 @@ function freshPath(word: string): string {
 }
 
 /** The tree of each running member after a sync. */
-export async function dumpsOf(ensemble: MixedEnsemble): Promise<Map<number, TreeDump>> {
+export async function dumpsOf(ensemble: Ensemble): Promise<Map<number, TreeDump>> {
   const dumps = new Map<number, TreeDump>();
   for (const member of ensemble.running) {
     const session = await WireSession.open(member);
@@ -54,7 +56,7 @@ export function differences(dumps: Map<number, TreeDump>): string[] {
  * @returns The tree.
  */
 export async function expectSameTrees(
-  ensemble: MixedEnsemble,
+  ensemble: Ensemble,
   what: { digests: boolean } = { digests: true },
 ): Promise<TreeDump> {
   const dumps = [...await dumpsOf(ensemble)];
@@ -121,7 +123,7 @@ export async function expectSessionMoves(members: Member[]): Promise<void> {
  * A session moves to this member from another one with a write in flight, and its client starts its xids at 1 again. Each request must get
  * its own reply. Apache's server returns the reply to the write in flight, so only Zoon's members are checked.
  */
-export async function expectOwnAnswers(ensemble: MixedEnsemble, id: number): Promise<void> {
+export async function expectOwnAnswers(ensemble: Ensemble, id: number): Promise<void> {
   const round = ensemble.members.map((from) => [from, ensemble.member(id)] as const);
   const places = Array.from({ length: 20 }, () => round).flat();
   const { BADVERSION: refused = 0, CLOSED: lost = 0, ...wrong } = await answersAfterReturn(
@@ -305,7 +307,7 @@ function lastWord(log: string, words: Record<SyncKind, RegExp>): SyncKind {
 }
 
 /** Starts a member that was down. It must be synchronized in this way. */
-export async function expectJoin(ensemble: MixedEnsemble, id: number, kind: SyncKind): Promise<void> {
+export async function expectJoin(ensemble: Ensemble, id: number, kind: SyncKind): Promise<void> {
   const learner = ensemble.member(id);
   const leader = await ensemble.start(id);
   expect(leader.id).not.toBe(id);
@@ -314,7 +316,7 @@ export async function expectJoin(ensemble: MixedEnsemble, id: number, kind: Sync
 }
 
 /** Waits until all running members have applied the same zxid. */
-export async function caughtUp(ensemble: MixedEnsemble): Promise<void> {
+export async function caughtUp(ensemble: Ensemble): Promise<void> {
   await until("all members to have caught up", async () => {
     const zxids = await Promise.all(
       ensemble.running.map(async (member) => /^Zxid: (\w+)$/m.exec(await member.word("srvr"))?.[1]),
@@ -328,22 +330,44 @@ export async function caughtUp(ensemble: MixedEnsemble): Promise<void> {
  *
  * @returns The paths that it tried to create. They must never appear.
  */
-export async function leaveUncommitted(ensemble: MixedEnsemble): Promise<string[]> {
+export async function leaveUncommitted(ensemble: Ensemble): Promise<string[]> {
   const leader = await ensemble.settled();
   const session = await WireSession.open(leader);
   const others = ensemble.running.filter((member) => member !== leader);
   const paths = Array.from({ length: 5 }, () => freshPath("never"));
   await caughtUp(ensemble);
-  for (const member of others) await member.pause();
+  for (const member of others) await freeze(member);
   const answers = Promise.all(paths.map((path) => session.create(path)));
   await until(
     `member ${leader.label} to log what it proposed`,
-    () => leader.hasLogged(paths[4]) || undefined,
+    () => hasLogged(leader, paths[4]) || undefined,
   );
   await leader.kill();
   for (const answer of await answers) expect(answer.name).toBe("CLOSED");
   for (const member of others) await member.kill();
   return paths;
+}
+
+/** Pauses a member, and waits until none of its threads runs. */
+async function freeze(member: Member): Promise<void> {
+  member.pause();
+  // Only Linux shows whether the threads have stopped.
+  if (process.platform !== "linux") return await Bun.sleep(100);
+  const tasks = `/proc/${member.pid}/task`;
+  await until(`member ${member.label} to stand still`, () => {
+    try {
+      const states = readdirSync(tasks).map((task) => readFileSync(join(tasks, task, "stat"), "utf8"));
+      return states.every((line) => /^\d+ \(.*\) [TtZX] /s.test(line)) || undefined;
+    } catch {
+      return undefined; // A thread ended while it was looked at.
+    }
+  });
+}
+
+/** True if a text stands in a member's txn logs. */
+function hasLogged({ versionDir }: Member, text: string): boolean {
+  return readdirSync(versionDir).filter((name) => name.startsWith("log."))
+    .some((name) => readFileSync(join(versionDir, name)).includes(text));
 }
 
 /** Writes some, so that a member that is down falls behind. */

@@ -8,7 +8,7 @@ import { unlessLost } from "../wire/connection.ts";
 import { subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
 import { caughtUp } from "./ensemble_checks.ts";
-import { type Member, type MixedEnsemble } from "./mixed_ensemble.ts";
+import type { Ensemble, Member } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 
 /** Lines of zoo.cfg. */
@@ -47,7 +47,7 @@ async function isAlive(member: Member, session: WireSession): Promise<boolean> {
 }
 
 /** Local sessions on every member. */
-export async function expectLocalSessions(ensemble: MixedEnsemble, shortSessionMs: number): Promise<void> {
+export async function expectLocalSessions(ensemble: Ensemble, shortSessionMs: number): Promise<void> {
   const { members } = ensemble;
   const setUp = await WireSession.open(members[0]);
   expect((await setUp.create("/local")).name).toBe("OK");
@@ -114,7 +114,7 @@ export async function expectLocalSessions(ensemble: MixedEnsemble, shortSessionM
 }
 
 /** Local sessions that may not become global: they can write, but not create ephemerals. */
-export async function expectLocalSessionsOwnNothing(ensemble: MixedEnsemble): Promise<void> {
+export async function expectLocalSessionsOwnNothing(ensemble: Ensemble): Promise<void> {
   for (const member of ensemble.members) {
     const session = await WireSession.open(member);
     expect((await session.create("/one", ephemeral)).err).toBe(ephemeralOnLocalSession);

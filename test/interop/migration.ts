@@ -5,7 +5,8 @@
 import { lastSync, type SyncKind } from "./ensemble_checks.ts";
 import { checkReplies } from "./check_replies.ts";
 import { freePort } from "../../testing/free_port.ts";
-import { type Member, MixedEnsemble, type Mode } from "./mixed_ensemble.ts";
+import type { Mode } from "../../testing/local_server.ts";
+import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { securedEnsemble } from "./secured_ensemble.ts";
 import { figuresOf, type LoadFigures, type StockClient, StockLoad } from "./stock_load.ts";
 import type { Flavor } from "./target.ts";
@@ -54,12 +55,8 @@ const progressWrites = 60;
 export async function migrate(plan: MigrationPlan, say: (line: string) => void): Promise<MigrationReport> {
   const secured = plan.secured === true ? securedEnsemble() : undefined;
   const ports = secured && await Promise.all([freePort(), freePort(), freePort()]);
-  const members = [1, 2, 3].map((id) => ({
-    id,
-    flavor: plan.from,
-    cfg: ports && { secureClientPort: String(ports[id - 1]) },
-  }));
-  await using ensemble = await MixedEnsemble.create(members, secured);
+  await using ensemble = await createEnsemble(alike(plan.from), secured);
+  ports?.forEach((port, index) => ensemble.members[index].configure({ secureClientPort: String(port) }));
   const leader = await ensemble.start();
   say(`three ${plan.from} servers serve at ${ensemble.connectString}; ${leader.id} leads`);
   const hosts = ports?.map((port) => `127.0.0.1:${port}`).join(",") ?? ensemble.connectString;
@@ -86,7 +83,7 @@ export async function migrate(plan: MigrationPlan, say: (line: string) => void):
 
 /** Replaces every member, one at a time. Each must have caught up before the next one is stopped. */
 async function replaceAll(
-  ensemble: MixedEnsemble,
+  ensemble: Ensemble,
   load: StockLoad,
   how: { to: Flavor; fresh: boolean },
   say: (line: string) => void,
@@ -108,7 +105,7 @@ async function replaceAll(
 }
 
 async function replace(
-  ensemble: MixedEnsemble,
+  ensemble: Ensemble,
   member: Member,
   role: Mode,
   how: { to: Flavor; fresh: boolean },
@@ -116,10 +113,11 @@ async function replace(
   const from = member.flavor;
   const start = performance.now();
   await member.stop();
-  member.become(how.to, { fresh: how.fresh });
+  member.flavor = how.to;
+  if (how.fresh) member.wipe();
   // A member with an empty directory must not vote before the others have a leader among them.
   await ensemble.settled();
-  await member.start();
+  member.start();
   const became = await member.serves();
   const downMs = Math.round(performance.now() - start);
   const leader = await ensemble.settled();

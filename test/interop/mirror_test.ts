@@ -9,7 +9,7 @@ import { until } from "../wire/until.ts";
 import { fourLetterWord, zooCfg } from "./apache_server.ts";
 import { writeSome } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
-import { MixedEnsemble } from "./mixed_ensemble.ts";
+import { alike, createEnsemble } from "../kit/ensemble.ts";
 import { securedEnsemble } from "./secured_ensemble.ts";
 import { type Flavor, startFlavor } from "./target.ts";
 import { dumpTree, superCfg } from "./tree_dump.ts";
@@ -72,14 +72,11 @@ async function expectSameDigest(source: Target, copy: Target, after = "0"): Prom
 
 async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void> {
   const secured = isSecured ? securedEnsemble() : undefined;
-  const cfg = secured && { ...secured.cfg, secureClientPortAddress: "" };
-  await using ensemble = await MixedEnsemble.create([1, 2, 3].map((id) => ({ id, flavor })), {
-    ...secured,
-    cfg,
-  });
+  const cfg = secured && { ...secured.cfg, secureClientPortAddress: undefined };
+  await using ensemble = await createEnsemble(alike(flavor), { cfg });
   const directory = freshPath();
   const keys = freshPath();
-  writeFileSync(keys, zooCfg({ ...secured?.cfg, ...secured?.properties }));
+  writeFileSync(keys, zooCfg({ ...secured?.cfg }));
   const copy = { host: "127.0.0.1", port: await freePort() };
   const mirror = (): Run =>
     runZoon(["mirror", "--client-port", `${copy.port}`, "--config", keys, ensemble.connectString, directory]);

@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import { environment, suiteCfg, suiteJvmProps } from "../conformance/settings.ts";
 import { runProgram } from "./client_programs.ts";
 import { isLong } from "./long.ts";
-import { MixedEnsemble } from "./mixed_ensemble.ts";
+import { createEnsemble, type Ensemble, startLedByLast } from "../kit/ensemble.ts";
 import { type Flavor, target } from "./target.ts";
 
 /** Tests that hold for a standalone server only: of its mode, its configuration and its own sessions. */
@@ -30,7 +30,7 @@ function leftOut(leader: Flavor): string[] {
   ];
 }
 
-let ensemble: MixedEnsemble | undefined;
+let ensemble: Ensemble | undefined;
 afterEach(async () => {
   await ensemble?.destroy();
   ensemble = undefined;
@@ -43,14 +43,10 @@ const pairs = apaches.flatMap((
 
 for (const { judged, leader } of pairs) {
   test.skipIf(!isLong)(`${judged} conforms as a follower of ${leader}, in the long form`, async () => {
-    ensemble = await MixedEnsemble.create([
-      { id: 1, flavor: judged },
-      { id: 2, flavor: judged },
-      { id: 3, flavor: leader },
-    ], { cfg: { ...suiteCfg, syncLimit: "15" }, properties: suiteJvmProps });
-    await ensemble.member(3).start();
-    await ensemble.member(3).logs(/LOOKING|looking for a leader/);
-    expect((await ensemble.start()).id).toBe(3);
+    ensemble = await createEnsemble([judged, judged, leader], {
+      cfg: { ...suiteCfg, ...suiteJvmProps, syncLimit: "15" },
+    });
+    await startLedByLast(ensemble);
     const member = ensemble.member(1);
     const output = await runProgram(
       { command: process.execPath, args: ["test", resolve(import.meta.dir, "../conformance")] },

@@ -26,8 +26,14 @@ import {
   expectLocalSessionsOwnNothing,
   localSessionsCfg,
 } from "./local_session_checks.ts";
-import { type EnsembleOptions, type MemberSpec, MixedEnsemble } from "./mixed_ensemble.ts";
-import { until } from "../wire/until.ts";
+import {
+  createEnsemble,
+  type Ensemble,
+  type EnsembleOptions,
+  isLooking,
+  type MemberSpec,
+  startLedByLast,
+} from "../kit/ensemble.ts";
 import { brokenPromises, figuresOf, StockLoad } from "./stock_load.ts";
 import { type Flavor, startFlavor, target } from "./target.ts";
 import { dumpTree, superCfg, type TreeDump } from "./tree_dump.ts";
@@ -36,14 +42,11 @@ import { workloadCfg } from "./tree_workload.ts";
 /** Twice `tickTime`: the shortest session there is. */
 const shortSessionMs = 1000;
 
-/** What a server logs when it looks for a leader. */
-const isLooking = /LOOKING|looking for a leader/;
-
 /** Registers the tests of ensembles with one release of Apache ZooKeeper. */
 export function testMixedEnsembles(peer: Flavor): void {
-  let ensemble: MixedEnsemble | undefined;
-  const create = async (specs: MemberSpec[], options: EnsembleOptions = {}): Promise<MixedEnsemble> => {
-    ensemble = await MixedEnsemble.create(specs, options);
+  let ensemble: Ensemble | undefined;
+  const create = async (specs: MemberSpec[], options: EnsembleOptions = {}): Promise<Ensemble> => {
+    ensemble = await createEnsemble(specs, options);
     return ensemble;
   };
   afterEach(async () => {
@@ -64,11 +67,7 @@ export function testMixedEnsembles(peer: Flavor): void {
   ensembleTest(
     `one ${target} follows ${peer}, by SNAP and by DIFF, and serves every request`,
     async () => {
-      const servers = await create([
-        { id: 1, flavor: target },
-        { id: 2, flavor: peer },
-        { id: 3, flavor: peer },
-      ]);
+      const servers = await create([target, peer, peer]);
       await servers.start(2, 3);
       await writeSome(servers.member(2), 600);
       await expectJoin(servers, 1, "SNAP");
@@ -87,12 +86,8 @@ export function testMixedEnsembles(peer: Flavor): void {
   );
 
   ensembleTest(`${target} leads two ${peer}, which catch up by DIFF and SNAP`, async () => {
-    const servers = await create([
-      { id: 1, flavor: peer },
-      { id: 2, flavor: peer },
-      { id: 3, flavor: target },
-    ]);
-    await startLedBy(servers, 3);
+    const servers = await create([peer, peer, target]);
+    await startLedByLast(servers);
     await expectEverything(servers);
     if (target === "zoon") await expectOwnAnswers(servers, 3);
 
@@ -103,7 +98,7 @@ export function testMixedEnsembles(peer: Flavor): void {
     await writeSome(servers.member(1), 20);
     await expectJoin(servers, 2, "DIFF");
     await servers.member(1).stop();
-    servers.member(1).startAfresh();
+    servers.member(1).wipe();
     await writeSome(servers.member(3), 600, 2000);
     await expectJoin(servers, 1, "SNAP");
     await writeSome(servers.member(1), 20);
@@ -114,12 +109,8 @@ export function testMixedEnsembles(peer: Flavor): void {
   ensembleTest(
     `txns that only ${target} or ${peer} logged as leader are removed by the next leader, by TRUNC`,
     async () => {
-      const servers = await create([
-        { id: 1, flavor: peer },
-        { id: 2, flavor: peer },
-        { id: 3, flavor: target },
-      ]);
-      await startLedBy(servers, 3);
+      const servers = await create([peer, peer, target]);
+      await startLedByLast(servers);
       await writeSome(servers.member(1), 20);
       const never = await leaveUncommitted(servers);
       expect((await servers.start(1, 2)).id).toBe(2);
@@ -160,12 +151,8 @@ export function testMixedEnsembles(peer: Flavor): void {
     ensembleTest(
       `older txns that ${learner} missed come from the log of ${leader}, by DIFF`,
       async () => {
-        const servers = await create([
-          { id: 1, flavor: learner },
-          { id: 2, flavor: peer },
-          { id: 3, flavor: leader },
-        ], { cfg: { snapCount: "400" } });
-        await startLedBy(servers, 3);
+        const servers = await create([learner, peer, leader], { cfg: { snapCount: "400" } });
+        await startLedByLast(servers);
         // A snapshot that makes up for the logs behind it: they may be a third of its size.
         await writeSome(servers.member(3), 300, 10_000);
         await writeSome(servers.member(3), 500);
@@ -181,12 +168,8 @@ export function testMixedEnsembles(peer: Flavor): void {
   ensembleTest(
     `two ${target} and one ${peer}: each is killed under load, and either leads the other`,
     async () => {
-      const servers = await create([
-        { id: 1, flavor: target },
-        { id: 2, flavor: target },
-        { id: 3, flavor: peer },
-      ]);
-      await startLedBy(servers, 3);
+      const servers = await create([target, target, peer]);
+      await startLedByLast(servers);
       using load = await StockLoad.start(servers.connectString);
       const leaders: Flavor[] = [];
       for (const id of [3, 1, 2, 3]) {
@@ -215,12 +198,8 @@ export function testMixedEnsembles(peer: Flavor): void {
       `local sessions with ${leader} as leader need no txn, and become global with their first ephemeral`,
       async () => {
         const other = leader === target ? peer : target;
-        const servers = await create([
-          { id: 1, flavor: other },
-          { id: 2, flavor: leader },
-          { id: 3, flavor: leader },
-        ], { cfg: localSessionsCfg });
-        await startLedBy(servers, 3);
+        const servers = await create([other, leader, leader], { cfg: localSessionsCfg });
+        await startLedByLast(servers);
         await expectLocalSessions(servers, shortSessionMs);
         await expectSameTrees(servers);
       },
@@ -229,11 +208,10 @@ export function testMixedEnsembles(peer: Flavor): void {
     ensembleTest(
       `local sessions with ${leader} as leader own no ephemerals if they may not become global`,
       async () => {
-        const servers = await create([
-          { id: 1, flavor: leader === target ? peer : target },
-          { id: 2, flavor: leader },
-        ], { cfg: { localSessionsEnabled: "true" } });
-        await startLedBy(servers, 2);
+        const servers = await create([leader === target ? peer : target, leader], {
+          cfg: { localSessionsEnabled: "true" },
+        });
+        await startLedByLast(servers);
         await expectLocalSessionsOwnNothing(servers);
       },
     );
@@ -241,11 +219,7 @@ export function testMixedEnsembles(peer: Flavor): void {
 
   for (const [voter, observer] of [[peer, target], [target, peer]]) {
     ensembleTest(`${observer} observes two ${voter}`, async () => {
-      const servers = await create([
-        { id: 1, flavor: voter },
-        { id: 2, flavor: voter },
-        { id: 3, flavor: observer, observer: true },
-      ]);
+      const servers = await create([voter, voter, { flavor: observer, isObserver: true }]);
       await servers.start();
       expect(await servers.member(3).mode()).toBe("observer");
       await expectEverything(servers);
@@ -253,7 +227,7 @@ export function testMixedEnsembles(peer: Flavor): void {
       await writeSome(servers.member(2), 20);
       await expectJoin(servers, 3, "DIFF");
       await servers.member(3).stop();
-      servers.member(3).startAfresh();
+      servers.member(3).wipe();
       await writeSome(servers.member(2), 600, 2000);
       await expectJoin(servers, 3, "SNAP");
       await writeSome(servers.member(3), 20);
@@ -261,27 +235,17 @@ export function testMixedEnsembles(peer: Flavor): void {
       // An observer does not count for the quorum.
       const leader = await servers.settled();
       await leader.stop();
-      const [left] = servers.running.filter((member) => !member.isObserver);
+      const left = servers.member(3 - leader.id);
       await left.logs(isLooking);
-      await until(
-        "the last voter to stop serving",
-        async () => (await left.mode()) === undefined || undefined,
-      );
+      await left.ceases();
       await servers.start();
       await expectSameTrees(servers);
     });
   }
 }
 
-/** Starts an ensemble without data, the member with the highest id first, so that it is the one that leads. */
-async function startLedBy(ensemble: MixedEnsemble, id: number): Promise<void> {
-  await ensemble.member(id).start();
-  await ensemble.member(id).logs(isLooking);
-  expect((await ensemble.start()).id).toBe(id);
-}
-
 /** Every request through every member, and sessions, watches and reads across them. */
-async function expectEverything(ensemble: MixedEnsemble): Promise<void> {
+async function expectEverything(ensemble: Ensemble): Promise<void> {
   const { members } = ensemble;
   for (const member of members) await expectWorkload(member);
   await expectSessionMoves(members);
@@ -294,12 +258,12 @@ async function expectEverything(ensemble: MixedEnsemble): Promise<void> {
 }
 
 /** As expectSameTrees(), for Apache miscounts digests with a snapshot that was taken while others wrote. */
-function expectSameTreesAfterLoad(ensemble: MixedEnsemble): Promise<TreeDump> {
+function expectSameTreesAfterLoad(ensemble: Ensemble): Promise<TreeDump> {
   return expectSameTrees(ensemble, { digests: false });
 }
 
 /** Stops everyone and demands that each one's data directory is the same tree to every implementation. */
-async function expectReadableByAll(ensemble: MixedEnsemble, tree: TreeDump, peer: Flavor): Promise<void> {
+async function expectReadableByAll(ensemble: Ensemble, tree: TreeDump, peer: Flavor): Promise<void> {
   const scratch = mkdtempSync(join(tmpdir(), "zoon-readable-"));
   try {
     for (const member of ensemble.members) await member.stop();

@@ -1,14 +1,14 @@
 /** Hierarchical quorums (`group.N`, `weight.N`) in an ensemble of Apache's two releases and the server under test. */
 import { expect, test } from "bun:test";
 import { expectSameTrees, expectSessionMoves, writeSome } from "./ensemble_checks.ts";
-import { MixedEnsemble } from "./mixed_ensemble.ts";
+import { createEnsemble } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import { type Flavor, target } from "./target.ts";
 
 const flavors: Flavor[] = [target, "apache-3.9.5", "apache-3.8", target, "apache-3.9.5", target];
 
 test("a majority of the weight in a majority of the groups is a quorum, with mixed servers", async () => {
-  await using servers = await MixedEnsemble.create(flavors.map((flavor, i) => ({ id: i + 1, flavor })), {
+  await using servers = await createEnsemble(flavors, {
     // Both groups are needed; in the first 3 alone is not enough, in the second 6 has no say.
     cfg: {
       "group.1": "1:2:3",

@@ -4,7 +4,7 @@ import { keeperOpcode, opcode } from "../wire/codes.ts";
 import { bodies, openAcl } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
 import { expectSameTrees } from "./ensemble_checks.ts";
-import { type Member, MixedEnsemble } from "./mixed_ensemble.ts";
+import { createEnsemble, type Member, startLedByLast } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 const { checkNotExists, createIfNotExists, removeRecursive, tryRemove } = keeperOpcode;
@@ -40,11 +40,8 @@ async function writeAt(member: Member, root: string): Promise<unknown> {
 
 test("writes of ClickHouse Keeper have the same results under a leader that does not know them", async () => {
   const flavors = [target, target, "apache-3.9.5"] as const;
-  await using servers = await MixedEnsemble.create(flavors.map((flavor, i) => ({ id: i + 1, flavor })));
-  const apache = servers.member(3);
-  await apache.start();
-  await apache.logs(/LOOKING|looking for a leader/);
-  expect((await servers.start()).id).toBe(3);
+  await using servers = await createEnsemble(flavors);
+  const apache = await startLedByLast(servers);
   const expected = { errors: [0, 0, 0, 0, 0, -111, 0, 0, -110, 0], children: ["a"] };
   expect(await writeAt(servers.member(1), "/under-apache")).toEqual(expected);
   await expectSameTrees(servers);

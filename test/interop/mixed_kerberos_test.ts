@@ -5,7 +5,7 @@ import { expect, test } from "bun:test";
 import { freshPath } from "../e2e/process.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { startKdc } from "./kerberos_kdc.ts";
-import { MixedEnsemble } from "./mixed_ensemble.ts";
+import { createEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 test("each server logs in to the others, and a principal that is no server is refused", async () => {
@@ -20,21 +20,15 @@ test("each server logs in to the others, and a principal that is no server is re
     writeFileSync(file, login("QuorumServer", "zkquorum/127.0.0.1") + login("QuorumLearner", learner));
     return file;
   };
-  const properties = {
+  const cfg = {
     "java.security.auth.login.config": jaasFile("zkquorum/127.0.0.1"),
     "java.security.krb5.conf": kdc.configFile,
-  };
-  const cfg = {
     "quorum.auth.enableSasl": "true",
     "quorum.auth.learnerRequireSasl": "true",
     "quorum.auth.serverRequireSasl": "true",
     "quorum.auth.kerberos.servicePrincipal": "zkquorum/_HOST",
   };
-  await using servers = await MixedEnsemble.create([
-    { id: 1, flavor: target },
-    { id: 2, flavor: "apache-3.9.5" },
-    { id: 3, flavor: target },
-  ], { cfg, properties });
+  await using servers = await createEnsemble([target, "apache-3.9.5", target], { cfg });
   try {
     await servers.start();
     for (const id of [3, 2]) {
@@ -45,8 +39,8 @@ test("each server logs in to the others, and a principal that is no server is re
     await expectSameTrees(servers);
 
     await servers.member(1).stop();
-    properties["java.security.auth.login.config"] = jaasFile("ada");
-    await servers.member(1).start();
+    servers.configure({ "java.security.auth.login.config": jaasFile("ada") });
+    servers.member(1).start();
     await servers.member(3).logs(/principal ada@ZOON.TEST has no host of a server.N line/);
     expect(await servers.member(1).mode()).toBeUndefined();
   } catch (error) {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { freshPath } from "../e2e/process.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
-import { MixedEnsemble } from "./mixed_ensemble.ts";
+import { createEnsemble } from "../kit/ensemble.ts";
 import { type Flavor, target } from "./target.ts";
 
 const directory = freshPath();
@@ -25,18 +25,15 @@ function jaasFile(password: string): string {
 const flavors: Flavor[] = [target, "apache-3.9.5", target];
 
 test(`turned on step by step: ${flavors.join(", ")}`, async () => {
-  const properties = {
+  const cfg = {
     "java.security.auth.login.config": jaasFile("right"),
     "zookeeper.fips-mode": "false",
   };
-  await using servers = await MixedEnsemble.create(flavors.map((flavor, i) => ({ id: i + 1, flavor })), {
-    cfg: {},
-    properties,
-  });
+  await using servers = await createEnsemble(flavors, { cfg });
   try {
     await servers.start();
     for (const step of ["enableSasl", "learnerRequireSasl", "serverRequireSasl"]) {
-      servers.cfg[`quorum.auth.${step}`] = "true";
+      servers.configure({ [`quorum.auth.${step}`]: "true" });
       const leaders = new Set<Flavor>();
       for (const { id } of servers.members) {
         await servers.member(id).stop();
@@ -53,15 +50,15 @@ test(`turned on step by step: ${flavors.join(", ")}`, async () => {
     // Both others keep out a server with another password, and go on.
     for (const { id } of servers.members) {
       await servers.member(id).stop();
-      properties["java.security.auth.login.config"] = jaasFile("wrong");
-      await servers.member(id).start();
+      servers.configure({ "java.security.auth.login.config": jaasFile("wrong") });
+      servers.member(id).start();
       const others = servers.members.filter((member) => member.id !== id);
       await Promise.all(
         others.map((member) => member.logs(/user qp: wrong password|Failed to authenticate using SASL/)),
       );
       expect(await servers.member(id).mode()).toBeUndefined();
       await servers.member(id).kill();
-      properties["java.security.auth.login.config"] = jaasFile("right");
+      servers.configure({ "java.security.auth.login.config": jaasFile("right") });
       await writeSome(await servers.settled(), 5);
       await servers.start(id);
     }

@@ -1,13 +1,14 @@
 /** Zoon and Apache ZooKeeper in one ensemble, while its servers change to TLS between each other (`sslQuorum`), and afterwards. */
 import { expect, test } from "bun:test";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
-import { MixedEnsemble } from "./mixed_ensemble.ts";
+import { createEnsemble } from "../kit/ensemble.ts";
 import { target } from "./target.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 
 test("servers with TLS, without, and with both understand each other", async () => {
-  const properties: Record<string, string> = {
+  const cfg = {
+    portUnification: "true",
     "zookeeper.ssl.quorum.keyStore.location": store("keytool.p12"),
     "zookeeper.ssl.quorum.keyStore.password": "changeit",
     "zookeeper.ssl.quorum.trustStore.location": store("trust.p12"),
@@ -15,16 +16,14 @@ test("servers with TLS, without, and with both understand each other", async () 
     // Else Apache's servers check no names.
     "zookeeper.fips-mode": "false",
   };
-  await using servers = await MixedEnsemble.create([
-    { id: 1, flavor: target },
-    { id: 2, flavor: "apache-3.9.5" },
-    { id: 3, flavor: target },
-    { id: 4, flavor: "apache-3.9.5", observer: true },
-  ], { cfg: { portUnification: "true" }, properties });
+  await using servers = await createEnsemble([target, "apache-3.9.5", target, {
+    flavor: "apache-3.9.5",
+    isObserver: true,
+  }], { cfg });
   try {
     // 1 and 2 connect without TLS, 3 and 4 with it.
-    await Promise.all([servers.member(1).start(), servers.member(2).start()]);
-    servers.cfg.sslQuorum = "true";
+    await servers.start(1, 2);
+    servers.configure({ sslQuorum: "true" });
     await servers.start();
     for (const member of servers.members) await writeSome(member, 5);
     for (const id of [1, 2, 3]) {
@@ -32,13 +31,13 @@ test("servers with TLS, without, and with both understand each other", async () 
       await writeSome(await servers.settled(), 5);
       await servers.start(id);
       // Nobody but 2 connects without TLS any more, and that one is next.
-      servers.cfg.portUnification = "false";
+      servers.configure({ portUnification: "false" });
     }
     await expectSameTrees(servers);
 
     await servers.member(1).stop();
-    properties["zookeeper.ssl.quorum.keyStore.location"] = store("foreign.pem");
-    await servers.member(1).start();
+    servers.configure({ "zookeeper.ssl.quorum.keyStore.location": store("foreign.pem") });
+    servers.member(1).start();
     await servers.member(3).logs(/the certificate of CN=Foreign, signed by CN=Foreign, is not valid here/);
     expect(await servers.member(1).mode()).toBeUndefined();
   } catch (error) {

@@ -4,7 +4,7 @@
 import { afterEach, expect, test } from "bun:test";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
-import { type Member, MixedEnsemble, type Mode } from "./mixed_ensemble.ts";
+import { createEnsemble, type Ensemble, isLooking, type Member, startLedByLast } from "../kit/ensemble.ts";
 import { type Flavor, target } from "./target.ts";
 
 const apache: Flavor = "apache-3.9.5";
@@ -27,7 +27,7 @@ const words = [
   "gtmk",
 ];
 
-let ensemble: MixedEnsemble | undefined;
+let ensemble: Ensemble | undefined;
 afterEach(async () => {
   await ensemble?.destroy();
   ensemble = undefined;
@@ -45,11 +45,9 @@ function shapeOf(answer: string): string[] {
 
 /** The same few requests at every member, then what each says of itself. */
 async function answersOf(flavors: Flavor[]): Promise<{ member: Member; answers: Record<string, string> }[]> {
-  ensemble = await MixedEnsemble.create(flavors.map((flavor, i) => ({ id: i + 1, flavor })));
+  ensemble = await createEnsemble(flavors);
   const { members } = ensemble;
-  await members[2].start();
-  await members[2].logs(/LOOKING|looking for a leader/);
-  expect((await ensemble.start()).id).toBe(3);
+  await startLedByLast(ensemble);
   for (const member of members) {
     const session = await WireSession.open(member);
     await session.create(`/of-${member.id}`);
@@ -75,9 +73,8 @@ function keysOf(mntr: string): string[] {
 }
 
 /** Keys of `mntr` about the ensemble, which monitoring relies on. */
-const ensembleKeys: Record<Mode, string[]> = {
+const ensembleKeys: Record<"follower" | "leader", string[]> = {
   follower: ["zk_server_state", "zk_peer_state", "zk_quorum_size", "zk_global_sessions", "zk_local_sessions"],
-  observer: ["zk_server_state", "zk_peer_state", "zk_quorum_size", "zk_global_sessions", "zk_local_sessions"],
   leader: [
     "zk_server_state",
     "zk_peer_state",
@@ -162,11 +159,11 @@ test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
 
 test(`a server without a leader answers as ${apache} does`, async () => {
   const flavors: Flavor[] = [target, apache, "apache-3.8", apache, apache, apache, apache];
-  ensemble = await MixedEnsemble.create(flavors.map((flavor, i) => ({ id: i + 1, flavor })));
+  ensemble = await createEnsemble(flavors);
   const [ours, ...others] = ensemble.members.slice(0, 3);
   for (const member of [ours, ...others]) {
-    await member.start();
-    await member.logs(/LOOKING|looking for a leader/);
+    member.start();
+    await member.logs(isLooking);
   }
   for (const word of [...words, "mntr", "crst", "srst"]) {
     // Zoon adds for whom a server without data waits, and the newest txn, for `zoon recover-quorum`.

@@ -3,7 +3,7 @@
  */
 import { type Random, randomBelow, seededRandom } from "../../src/base/random.ts";
 import { checkReplies } from "./check_replies.ts";
-import { MixedEnsemble } from "./mixed_ensemble.ts";
+import { createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { figuresOf, type LoadFigures, StockLoad } from "./stock_load.ts";
 import type { Flavor } from "./target.ts";
 
@@ -35,7 +35,7 @@ const slowStepMs = 8_000;
 const pauseMsMax = 5_000;
 
 type Step = (
-  ensemble: MixedEnsemble,
+  ensemble: Ensemble,
   random: Random,
   flavors: readonly Flavor[],
 ) => [string, () => Promise<void>];
@@ -46,21 +46,21 @@ const steps: readonly Step[] = [
     const member = oneOf(ensemble.members, random);
     return [`kill ${member.label}`, async () => {
       await member.kill();
-      await member.start();
+      member.start();
     }];
   },
   (ensemble, random) => {
     const member = oneOf(ensemble.members, random);
     return [`stop ${member.label}`, async () => {
       await member.stop();
-      await member.start();
+      member.start();
     }];
   },
   (ensemble, random) => {
     const member = oneOf(ensemble.members, random);
     const ms = 200 + randomBelow(random, pauseMsMax);
     return [`pause ${member.label} for ${ms} ms`, async () => {
-      await member.pause();
+      member.pause();
       await Bun.sleep(ms);
       member.resume();
     }];
@@ -74,9 +74,12 @@ const steps: readonly Step[] = [
       `${how} ${member.label}, continue as ${flavor}${fresh ? " on an empty directory" : ""}`,
       async () => {
         await member[how]();
-        member.become(flavor, { fresh });
-        if (fresh) await ensemble.settled();
-        await member.start();
+        member.flavor = flavor;
+        if (fresh) {
+          member.wipe();
+          await ensemble.settled();
+        }
+        member.start();
       },
     ];
   },
@@ -86,16 +89,16 @@ const steps: readonly Step[] = [
     const flavor = oneOf(flavors, random);
     return [`kill all but ${spared.label}, one continues as ${flavor}`, async () => {
       await Promise.all(others.map((member) => member.kill()));
-      others[0].become(flavor);
-      for (const member of others) await member.start();
+      others[0].flavor = flavor;
+      for (const member of others) member.start();
     }];
   },
   (ensemble, random, flavors) => {
     const next = ensemble.members.map(() => oneOf(flavors, random));
     return [`kill all, continue as ${next.join(", ")}`, async () => {
       await Promise.all(ensemble.members.map((member) => member.kill()));
-      for (const [i, member] of ensemble.members.entries()) member.become(next[i]);
-      for (const member of ensemble.members) await member.start();
+      for (const [i, member] of ensemble.members.entries()) member.flavor = next[i];
+      for (const member of ensemble.members) member.start();
     }];
   },
 ];
@@ -107,8 +110,8 @@ function oneOf<T>(all: readonly T[], random: Random): T {
 /** Runs the steps. @throws {Error} The ensemble or the load does not recover. The message has the members' logs. */
 export async function runRandomFaults(options: RandomFaultsOptions): Promise<RandomFaultsReport> {
   const random = seededRandom(options.seed);
-  const specs = [1, 2, 3].map((id) => ({ id, flavor: oneOf(options.flavors, random) }));
-  await using ensemble = await MixedEnsemble.create(specs);
+  const specs = [1, 2, 3].map(() => oneOf(options.flavors, random));
+  await using ensemble = await createEnsemble(specs);
   try {
     await ensemble.start();
     options.say(`seed ${options.seed}: ${ensemble.members.map((member) => member.label).join(", ")}`);

@@ -13,13 +13,13 @@ let survivor: LoneSurvivor;
 
 beforeAll(async () => {
   survivor = await LoneSurvivor.start();
-  const session = await WireSession.open(survivor.ensemble.target(survivor.id));
+  const session = await WireSession.open(survivor.member);
   await session.create("/ro", { data: "first" });
   await session.close();
 }, 90_000);
 
 afterAll(async () => {
-  await survivor?.close();
+  await survivor?.ensemble.destroy();
 });
 
 /** Runs a client that is told what to do line by line, and is waited for by what it prints. */
@@ -50,7 +50,7 @@ function converse(program: Program, args: string[]) {
 test("Apache's shell with -r", async () => {
   await survivor.partition();
   const shell = apacheProgram("3.9.5", "org.apache.zookeeper.ZooKeeperMain");
-  const zkCli = converse(shell, ["-r", "-server", survivor.ensemble.addresses]);
+  const zkCli = converse(shell, ["-r", "-server", survivor.ensemble.connectString]);
   try {
     await zkCli.heard(/state:ConnectedReadOnly/);
     zkCli.say("get /ro", "set /ro second", "get -w /ro");
@@ -91,7 +91,7 @@ client.stop()
 test("kazoo with read_only", async () => {
   await survivor.partition();
   const python: Program = { command: ensureKazoo(), args: ["-c", kazooProgram] };
-  const kazoo = converse(python, [survivor.ensemble.address(survivor.id)]);
+  const kazoo = converse(python, [survivor.member.address]);
   try {
     await kazoo.heard(/state CONNECTED_RO/);
     await kazoo.heard(/data second/);

@@ -2,56 +2,70 @@
  * Changes an ensemble while it runs: adds and removes observers and voters, removes the leader, changes ports, and restarts from the dynamic
  * files. The same tests run for Zoon, for Apache and for both together.
  */
-import { afterEach, expect, test } from "bun:test";
-import { BadVersionError, ConnectionLossError, type ReconfigRequest, type ZooKeeper } from "../../mod.ts";
+import { expect, test } from "bun:test";
+import {
+  BadVersionError,
+  connect,
+  ConnectionLossError,
+  type ReconfigRequest,
+  type ZooKeeper,
+} from "../../mod.ts";
+import { freePorts } from "../../testing/local_ensemble.ts";
+import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import {
-  freshPorts,
-  ReconfigEnsemble,
-  type ReconfigServer,
+  configAt,
+  filesOf,
+  knows,
+  lineOf,
+  listOf,
+  reconfigCfg,
   sorted,
+  startJoining,
+  superClient,
   textOf,
   versionOf,
-} from "./reconfig_ensemble.ts";
+} from "./reconfig_checks.ts";
 import type { Flavor } from "./target.ts";
 
 /** Registers the tests of an ensemble of three whose servers are of these kinds, in the order of their ids. */
 export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]): void {
-  let ensemble: ReconfigEnsemble | undefined;
-  afterEach(async () => {
-    await ensemble?.destroy();
-    ensemble = undefined;
-  });
+  const clients: ZooKeeper[] = [];
+  const clientOf = async (...members: Member[]) => {
+    const client = await superClient(members);
+    clients.push(client);
+    return client;
+  };
   /** A test whose failure shows what the servers logged. */
-  const reconfigTest = (
-    title: string,
-    body: (ensemble: ReconfigEnsemble) => Promise<void>,
-    cfg: Record<string, string> = {},
-  ) =>
+  const reconfigTest = (title: string, body: (ensemble: Ensemble) => Promise<void>) =>
     test(title, async () => {
+      await using ensemble = await createEnsemble(flavors, { cfg: reconfigCfg });
+      ensemble.configure(listOf(ensemble.members));
+      await ensemble.start();
       try {
-        ensemble = await ReconfigEnsemble.start(flavors, cfg);
         await body(ensemble);
       } catch (error) {
-        console.error(ensemble?.describe());
+        console.error(await ensemble.describe());
         throw error;
+      } finally {
+        await Promise.all(clients.splice(0).map((client) => client.close().catch(() => {})));
       }
     });
 
   reconfigTest(
     "the first leader gives the membership a version and moves it out of zoo.cfg",
     async (servers) => {
-      const lines = Object.entries(servers.lines(servers.servers)).map(([key, value]) => `${key}=${value}`);
-      const config = await servers.server(1).config();
+      const lines = Object.entries(listOf(servers.members)).map(([key, value]) => `${key}=${value}`);
+      const config = await configAt(servers.member(1));
       expect(versionOf(config)).toMatch(/^[1-9a-f][0-9a-f]*00000000$/);
       expect(sorted(config)).toBe(sorted([...lines, `version=${versionOf(config)}`].join("\n")));
-      for (const server of servers.servers) {
-        await server.knows(config);
+      for (const server of servers.members) {
+        await knows(server, config);
         await until(
           "the files to be written",
-          () => ("zoo.cfg.dynamic.next" in server.files() ? undefined : true),
+          () => ("zoo.cfg.dynamic.next" in filesOf(server) ? undefined : true),
         );
-        const files = server.files();
+        const files = filesOf(server);
         const dynamic = `zoo.cfg.dynamic.${versionOf(config)}`;
         expect(Object.keys(files).sort()).toEqual(["zoo.cfg", "zoo.cfg.bak", dynamic]);
         expect(files[dynamic].trimEnd()).toBe(lines.sort().join("\n"));
@@ -65,92 +79,87 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
   );
 
   reconfigTest("an observer joins, becomes a voter, an observer again, and leaves", async (servers) => {
-    const fourth = await servers.add(4, flavors[0]);
-    const client = await servers.client(...servers.servers.slice(0, 3));
+    const client = await clientOf(...servers.members);
     await client.create("/before", "x");
-    await servers.startJoining(fourth, "observer");
+    const fourth = await startJoining(servers, flavors[0], "observer");
 
-    const joined = textOf(await client.reconfig({ joining: `server.4=${fourth.line("observer")}` }));
-    expect(joined).toContain(`server.4=${fourth.line("observer")}`);
-    for (const server of servers.servers) await server.knows(joined);
+    const joined = textOf(await client.reconfig({ joining: `server.4=${lineOf(fourth, "observer")}` }));
+    expect(joined).toContain(`server.4=${lineOf(fourth, "observer")}`);
+    for (const server of servers.members) await knows(server, joined);
     expect(await fourth.mode()).toBe("observer");
-    const own = await servers.client(fourth);
+    const own = await clientOf(fourth);
     expect(textOf(await own.getData("/before"))).toBe("x");
     await own.create("/by-observer", "y");
 
     for (const [role, mode] of [["participant", "follower"], ["observer", "observer"]] as const) {
-      const changed = textOf(await client.reconfig({ joining: `server.4=${fourth.line(role)}` }));
+      const changed = textOf(await client.reconfig({ joining: `server.4=${lineOf(fourth, role)}` }));
       await fourth.serves(mode);
-      for (const server of servers.servers) await server.knows(changed);
+      for (const server of servers.members) await knows(server, changed);
       expect(textOf(await own.getData("/by-observer"))).toBe("y");
       await own.setData("/by-observer", "y");
     }
 
     const left = textOf(await client.reconfig({ leaving: "4" }));
     expect(left).not.toContain("server.4=");
-    for (const server of servers.servers.slice(0, 3)) await server.knows(left);
+    for (const server of servers.members.slice(0, 3)) await knows(server, left);
     await client.setData("/before", "z");
   });
 
   reconfigTest("a voter joins at once, and counts", async (servers) => {
-    const fourth = await servers.add(4, flavors[1]);
-    await servers.startJoining(fourth, "participant");
-    const client = await servers.client();
-    const joined = textOf(await client.reconfig({ joining: `server.4=${fourth.line()}` }));
-    for (const server of servers.servers) await server.knows(joined);
+    const fourth = await startJoining(servers, flavors[1], "participant");
+    const client = await clientOf(...servers.members);
+    const joined = textOf(await client.reconfig({ joining: `server.4=${lineOf(fourth)}` }));
+    for (const server of servers.members) await knows(server, joined);
     const leader = await servers.settled();
-    const [victim, other] = servers.servers.filter((server) => server !== leader && server !== fourth);
-    const onLeader = await servers.client(leader);
+    const [victim, other] = servers.members.filter((server) => server !== leader && server !== fourth);
+    const onLeader = await clientOf(leader);
     await victim.kill();
     await onLeader.create("/three-of-four", "x");
     await other.kill();
     const outcome = onLeader.create("/two-of-four", "x").then(() => "acknowledged", () => "lost");
     await leader.ceases();
     expect(await outcome).toBe("lost");
-    await other.start({ serves: false });
-    await servers.settled();
+    await servers.start(other.id);
     expect(textOf(await retryWhileLost(() => client.getData("/three-of-four")))).toBe("x");
   });
 
   reconfigTest("a removed server keeps following, under the next leader, too", async (servers) => {
-    const fourth = await servers.add(4, flavors[0]);
-    await servers.startJoining(fourth, "participant");
-    const client = await servers.client();
-    await client.reconfig({ joining: `server.4=${fourth.line()}` });
+    const fourth = await startJoining(servers, flavors[0], "participant");
+    const client = await clientOf(...servers.members);
+    await client.reconfig({ joining: `server.4=${lineOf(fourth)}` });
     const leader = await servers.settled();
-    const removed = servers.servers.find((server) => server !== leader)!;
+    const removed = servers.members.find((server) => server !== leader)!;
     const config = textOf(await client.reconfig({ leaving: String(removed.id) }));
-    await removed.knows(config);
+    await knows(removed, config);
     await leader.kill();
     await servers.settled();
     await retryWhileLost(() => client.setData("/", "after the leader"));
-    const own = await servers.client(removed);
+    const own = await clientOf(removed);
     await retryWhileLost(() => own.sync("/").then(() => true));
     expect(textOf(await retryWhileLost(() => own.getData("/")))).toBe("after the leader");
     await retryWhileLost(() => own.setData("/", "by the removed one"));
   });
 
   reconfigTest("a removed leader hands over, and no acknowledged write is lost", async (servers) => {
-    const fourth = await servers.add(4, flavors[2]);
-    await servers.startJoining(fourth, "participant");
-    const client = await servers.client();
-    await client.reconfig({ joining: `server.4=${fourth.line()}` });
+    const fourth = await startJoining(servers, flavors[2], "participant");
+    const client = await clientOf(...servers.members);
+    await client.reconfig({ joining: `server.4=${lineOf(fourth)}` });
     await client.create("/written", "");
     const leader = await servers.settled();
-    const rest = servers.servers.filter((server) => server !== leader);
+    const rest = servers.members.filter((server) => server !== leader);
 
-    const load = await writing(servers, rest);
+    const load = writing(await Promise.all(rest.map((server) => clientOf(server))));
     const removed = await change(client, { leaving: String(leader.id) });
     expect(removed).not.toContain(`server.${leader.id}=`);
-    const next = await servers.settled(rest);
+    const next = await servers.settled(undefined, rest);
     expect(next).not.toBe(leader);
-    for (const server of rest) await server.knows(removed);
+    for (const server of rest) await knows(server, removed);
     const acknowledged = await load.end();
     expect(acknowledged.size).toBeGreaterThan(0);
 
     // Not every server of Apache's: one that has to come twice may show less than it holds, among its own kind, too.
     for (const judge of rest.filter((server) => server === next || server.flavor === "zoon")) {
-      const own = await servers.client(judge);
+      const own = await clientOf(judge);
       await retryWhileLost(() => own.sync("/").then(() => true));
       const there = new Set((await retryWhileLost(() => own.getChildren("/written"))).children);
       expect([...acknowledged].filter((name) => !there.has(name))).toEqual([]);
@@ -160,39 +169,37 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
 
   reconfigTest("a server's client port moves, and its quorum and election ports too", async (servers) => {
     const leader = await servers.settled();
-    const moving = servers.servers.find((server) => server !== leader)!;
-    const others = servers.servers.filter((server) => server !== moving);
-    const client = await servers.client(...others);
+    const moving = servers.members.find((server) => server !== leader)!;
+    const others = servers.members.filter((server) => server !== moving);
+    const client = await clientOf(...others);
     const before = { ...moving.ports };
-    moving.ports = { ...before, client: (await freshPorts()).client };
-    let config = textOf(await client.reconfig({ joining: `server.${moving.id}=${moving.line()}` }));
-    await moving.knows(config);
+    moving.ports = { ...before, client: (await freePorts()).client };
+    let config = textOf(await client.reconfig({ joining: `server.${moving.id}=${lineOf(moving)}` }));
+    await knows(moving, config);
 
-    moving.ports = { ...await freshPorts(), client: moving.ports.client };
-    config = textOf(await client.reconfig({ joining: `server.${moving.id}=${moving.line()}` }));
-    await moving.knows(config);
-    for (const server of others) await server.knows(config);
+    moving.ports = { ...await freePorts(), client: moving.ports.client };
+    config = textOf(await client.reconfig({ joining: `server.${moving.id}=${lineOf(moving)}` }));
+    await knows(moving, config);
+    for (const server of others) await knows(server, config);
     // The others can do without each other only if they reach it.
     const follower = others.find((server) => server !== leader)!;
     await follower.kill();
     await servers.settled();
-    await retryWhileLost(async () => (await servers.client(moving)).setData("/", "moved"));
+    await retryWhileLost(async () => (await clientOf(moving)).setData("/", "moved"));
   });
 
   reconfigTest("all servers restart with the last committed configuration", async (servers) => {
-    const client = await servers.client();
-    const observer = await servers.add(4, flavors[0]);
-    await servers.startJoining(observer, "observer");
-    await client.reconfig({ joining: `server.4=${observer.line("observer")}` });
+    const client = await clientOf(...servers.members);
+    const observer = await startJoining(servers, flavors[0], "observer");
+    await client.reconfig({ joining: `server.4=${lineOf(observer, "observer")}` });
     const config = textOf(await client.reconfig({}));
-    for (const server of servers.servers) await server.knows(config);
+    for (const server of servers.members) await knows(server, config);
     await client.create("/kept", "x");
-    await Promise.all(servers.servers.map((server) => server.kill()));
-    await Promise.all(servers.servers.map((server) => server.start({ serves: false })));
-    await servers.settled();
-    for (const server of servers.servers) {
-      await server.knows(config);
-      expect(server.files()["zoo.cfg.bak"]).toContain("server.1=");
+    await Promise.all(servers.members.map((server) => server.kill()));
+    await servers.start();
+    for (const server of servers.members) {
+      await knows(server, config);
+      expect(filesOf(server)["zoo.cfg.bak"]).toContain("server.1=");
     }
     expect(textOf(await retryWhileLost(() => client.getData("/kept")))).toBe("x");
     const again = textOf(await client.reconfig({ leaving: "4" }));
@@ -201,33 +208,31 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
 
   reconfigTest("a server that was down learns the new configuration", async (servers) => {
     const leader = await servers.settled();
-    const away = servers.servers.find((server) => server !== leader)!;
+    const away = servers.members.find((server) => server !== leader)!;
     await away.kill();
-    const fourth = await servers.add(4, flavors[0]);
-    servers.servers.sort((left, right) => left.id - right.id);
-    await servers.startJoining(fourth, "participant");
-    const client = await servers.client(...servers.servers.filter((server) => server !== away));
-    const config = textOf(await client.reconfig({ joining: `server.4=${fourth.line()}` }));
-    await away.start();
-    await away.knows(config);
+    const fourth = await startJoining(servers, flavors[0], "participant");
+    const client = await clientOf(...servers.members.filter((server) => server !== away));
+    const config = textOf(await client.reconfig({ joining: `server.4=${lineOf(fourth)}` }));
+    away.start();
+    await knows(away, config);
   });
 
   reconfigTest("a whole new membership may put servers into groups", async (servers) => {
-    const client = await servers.client();
-    const members = Object.entries(servers.lines(servers.servers)).map(([key, value]) => `${key}=${value}`);
+    const client = await clientOf(...servers.members);
+    const members = Object.entries(listOf(servers.members)).map(([key, value]) => `${key}=${value}`);
     // Server 1 outweighs the others.
     const newMembers = [...members, "group.1=1:2:3", "weight.1=3"];
     const config = textOf(await client.reconfig({ newMembers }));
     expect(config).toContain("\ngroup.1=1:2:3\n");
-    for (const server of servers.servers) await server.knows(config);
-    await Promise.all([servers.server(2).kill(), servers.server(3).kill()]);
-    await servers.server(1).serves("leader");
-    const alone = await servers.client(servers.server(1));
+    for (const server of servers.members) await knows(server, config);
+    await Promise.all([servers.member(2).kill(), servers.member(3).kill()]);
+    await servers.member(1).serves("leader");
+    const alone = await clientOf(servers.member(1));
     await retryWhileLost(() => alone.setData("/", "alone"));
   });
 
   reconfigTest("an impossible change is refused and changes nothing", async (servers) => {
-    const client = await servers.client();
+    const client = await clientOf(...servers.members);
     const config = textOf(await client.getConfig());
     const refused = async (request: ReconfigRequest): Promise<number> => {
       try {
@@ -251,11 +256,10 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
   });
 
   reconfigTest("only a client that may write /zookeeper/config can change the ensemble", async (servers) => {
-    const { connect } = await import("../../mod.ts");
-    const nobody = await connect(servers.servers.map(({ address }) => address).join(","));
+    const nobody = await connect(servers.connectString);
     try {
       await expect(nobody.reconfig({})).rejects.toMatchObject({ code: -102 });
-      const client = await servers.client();
+      const client = await clientOf(...servers.members);
       await client.setAcl("/zookeeper/config", [{ scheme: "world", id: "anyone", perms: 3 }]);
       await nobody.sync("/");
       expect(versionOf(textOf(await nobody.reconfig({})))).not.toBe("none");
@@ -265,9 +269,9 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
   });
 
   reconfigTest("a watch on the configuration fires for every client", async (servers) => {
-    const client = await servers.client();
-    const heard = servers.servers.map(async (server) => {
-      const watching = await servers.client(server);
+    const client = await clientOf(...servers.members);
+    const heard = servers.members.map(async (server) => {
+      const watching = await clientOf(server);
       const { promise, resolve } = Promise.withResolvers<string>();
       await watching.getConfig({ watch: ({ type, path }) => resolve(`${type} ${path}`) });
       return { promise };
@@ -275,7 +279,7 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
     const watches = await Promise.all(heard);
     await client.reconfig({});
     expect(await Promise.all(watches.map(({ promise }) => promise))).toEqual(
-      servers.servers.map(() => "NodeDataChanged /zookeeper/config"),
+      servers.members.map(() => "NodeDataChanged /zookeeper/config"),
     );
   });
 }
@@ -312,11 +316,10 @@ async function change(client: ZooKeeper, request: ReconfigRequest): Promise<stri
   });
 }
 
-/** Writers on some servers. @returns What ends them and tells which znodes were acknowledged. */
-async function writing(ensemble: ReconfigEnsemble, servers: readonly ReconfigServer[]) {
+/** Lets each client write. @returns What ends them and tells which znodes were acknowledged. */
+function writing(clients: readonly ZooKeeper[]) {
   const acknowledged = new Set<string>();
   let over = false;
-  const clients = await Promise.all(servers.map((server) => ensemble.client(server)));
   const writers = clients.map(async (client, writer) => {
     for (let count = 0; !over; count++) {
       const name = `${writer}-${count}`;

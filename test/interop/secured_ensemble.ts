@@ -5,7 +5,6 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { clientCertificate, store } from "./login_servers.ts";
-import type { EnsembleOptions } from "./mixed_ensemble.ts";
 
 const digest = "org.apache.zookeeper.server.auth.DigestLoginModule required";
 
@@ -16,7 +15,7 @@ const stores = (prefix: string) => ({
 });
 
 /** What servers and clients need. Servers also have an ordinary client port, for the questions of tests. */
-export function securedEnsemble(): Required<EnsembleOptions> & { readonly clientFlags: readonly string[] } {
+export function securedEnsemble(): { cfg: Record<string, string>; clientFlags: readonly string[] } {
   const directory = mkdtempSync(join(tmpdir(), "zoon-secured-"));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
   const jaas = join(directory, "jaas.conf");
@@ -38,8 +37,9 @@ QuorumLearner { ${digest} username="server" password="server secret"; };
       "quorum.auth.enableSasl": "true",
       "quorum.auth.learnerRequireSasl": "true",
       "quorum.auth.serverRequireSasl": "true",
+      "java.security.auth.login.config": jaas,
+      "zookeeper.fips-mode": "false",
     },
-    properties: { "java.security.auth.login.config": jaas, "zookeeper.fips-mode": "false" },
     clientFlags: [
       // Only the load itself may access the znodes that it creates.
       "-Dload.ownsAll=true",

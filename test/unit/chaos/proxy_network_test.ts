@@ -1,9 +1,10 @@
 /** The proxies of the chaos runs: what is blocked is silent, what heals arrives, and nobody gets past them. */
 import { afterEach, describe, expect, test } from "bun:test";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { both, link } from "../../chaos/chaos_network.ts";
+import { both, link } from "../../../testing/links.ts";
 import { HandshakeRewriter } from "../../../testing/handshake_rewriter.ts";
-import { ProxyNetwork } from "../../chaos/proxy_network.ts";
+import { freePorts } from "../../../testing/local_ensemble.ts";
+import { ProxyNetwork } from "../../../testing/proxy_network.ts";
 
 const cleanUp: (() => unknown)[] = [];
 afterEach(async () => {
@@ -46,19 +47,16 @@ class End {
 
 /** A listener where a server of the network should be, and a connection to it through the proxy. */
 async function dial(network: ProxyNetwork, from: number, to: number): Promise<[End, End]> {
-  const place = (id: number, config: Record<string, string>) => config[`server.${id}`].split(":");
-  const own = place(to, network.configOf(to));
-  const seen = place(to, network.configOf(from));
   const accepted = Promise.withResolvers<Socket>();
   const server: Server = createServer((socket) => accepted.resolve(socket));
   cleanUp.push(() => server.close());
-  await new Promise<void>((done) => server.listen(Number(own[1]), "127.0.0.1", done));
-  const dialler = new End(connect({ host: seen[0], port: Number(seen[1]) }));
+  await new Promise<void>((done) => server.listen(network.portsSeenBy(to, to).quorum, "127.0.0.1", done));
+  const dialler = new End(connect({ host: "127.0.0.1", port: network.portsSeenBy(from, to).quorum }));
   return [dialler, new End(await accepted.promise)];
 }
 
 async function openNetwork(size: number): Promise<ProxyNetwork> {
-  const network = await ProxyNetwork.open(size);
+  const network = await ProxyNetwork.open(await Promise.all(Array.from({ length: size }, freePorts)));
   cleanUp.push(() => network.close());
   return network;
 }
@@ -77,14 +75,14 @@ describe("a network of proxies", () => {
   test("a blocked direction is silent, the other goes on, and what was held arrives when it heals", async () => {
     const network = await openNetwork(2);
     const [one, two] = await dial(network, 1, 2);
-    await network.setBlocked(new Set([link(1, 2)]));
+    network.setBlocked(new Set([link(1, 2)]));
     one.socket.write("held");
     for (let round = 1; round <= 20; round++) {
       two.socket.write(".");
       await one.hears(".".repeat(round));
     }
     expect(two.heard).toBe("");
-    await network.setBlocked(new Set());
+    network.setBlocked(new Set());
     await two.hears("held");
   });
 
@@ -92,25 +90,25 @@ describe("a network of proxies", () => {
     const network = await openNetwork(3);
     const [one, two] = await dial(network, 1, 2);
     const [three, four] = await dial(network, 1, 3);
-    await network.setBlocked(new Set(both(1, 2)));
+    network.setBlocked(new Set(both(1, 2)));
     one.socket.destroy();
     // News of the same kind on an open link is the clock.
     three.socket.destroy();
     await four.until(() => four.closed);
     expect(two.closed).toBe(false);
-    await network.setBlocked(new Set());
+    network.setBlocked(new Set());
     await two.until(() => two.closed);
   });
 
   test("a connection made through a block hears nothing until it heals", async () => {
     const network = await openNetwork(2);
-    await network.setBlocked(new Set([link(2, 1)]));
+    network.setBlocked(new Set([link(2, 1)]));
     const [one, two] = await dial(network, 1, 2);
     two.socket.write("hello");
     one.socket.write("heard");
     await two.hears("heard");
     expect(one.heard).toBe("");
-    await network.setBlocked(new Set());
+    network.setBlocked(new Set());
     await one.hears("hello");
   });
 

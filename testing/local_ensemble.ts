@@ -1,0 +1,181 @@
+/**
+ * Real servers on loopback, each a process with an ordinary zoo.cfg. `zoon/testing`, the project's own tests, chaos runs and
+ * benchmarks all use this class.
+ *
+ * With proxies, all traffic passes a {@linkcode ProxyNetwork}, which can cut it. Without them, nothing disturbs a measurement.
+ */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { freePort } from "./free_port.ts";
+import type { Cfg, LocalServer, ServerPlace } from "./local_server.ts";
+import { ProxyNetwork, type ServerPorts } from "./proxy_network.ts";
+
+/** What differs between the servers of an ensemble. */
+export interface ServerPlan<S> {
+  readonly isObserver?: boolean;
+  make(place: ServerPlace): S;
+}
+
+/** What the servers have in common. */
+export interface LocalEnsembleOptions {
+  readonly cfg?: Cfg;
+  /** Directory for their files, which the caller removes. Default: a temporary one that ends with the ensemble. */
+  readonly dir?: string;
+  readonly hasProxies?: boolean;
+}
+
+const host = "127.0.0.1";
+const pollMs = 20;
+
+/** @returns Free ports for a server. */
+export async function freePorts(): Promise<ServerPorts> {
+  return { client: await freePort(), quorum: await freePort(), election: await freePort() };
+}
+
+/** See the head of this file. */
+export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
+  /** In the order of their ids, which start at 1. */
+  readonly members: S[] = [];
+  readonly #options: LocalEnsembleOptions;
+  readonly #dir: string;
+  #network: ProxyNetwork | undefined;
+
+  private constructor(options: LocalEnsembleOptions) {
+    this.#options = options;
+    this.#dir = options.dir ?? mkdtempSync(join(tmpdir(), "zoon-ensemble-"));
+    process.once("exit", this.#abandon);
+  }
+
+  /** Writes the servers' files, and starts none of them. A single server is standalone. */
+  static async create<S extends LocalServer>(
+    plans: readonly ServerPlan<S>[],
+    options: LocalEnsembleOptions,
+  ): Promise<LocalEnsemble<S>> {
+    const ensemble = new LocalEnsemble<S>(options);
+    const ports = await Promise.all(plans.map(freePorts));
+    const network = ensemble.#network = options.hasProxies ? await ProxyNetwork.open(ports) : undefined;
+    for (const [own, plan] of plans.entries()) {
+      const lines = plans.map(({ isObserver }, other) => {
+        const { quorum, election } = network?.portsSeenBy(own + 1, other + 1) ?? ports[other];
+        return [`server.${other + 1}`, `${host}:${quorum}:${election}${isObserver ? ":observer" : ""}`];
+      });
+      ensemble.add(plan, ports[own], plans.length > 1 ? Object.fromEntries(lines) : {});
+    }
+    return ensemble;
+  }
+
+  /** Writes the files of one more server. The others do not list it. @param list Its `server.N` lines. */
+  add(plan: ServerPlan<S>, ports: ServerPorts, list: Cfg): S {
+    const id = this.members.length + 1;
+    const server = plan.make({
+      id,
+      home: join(this.#dir, String(id)),
+      ports,
+      proxy: this.#network?.clientAddress(id),
+      cfg: {
+        maxClientCnxns: "0",
+        "4lw.commands.whitelist": "*",
+        ...plan.isObserver && { peerType: "observer" },
+        clientPortAddress: host,
+        clientPort: String(ports.client),
+        ...this.#options.cfg,
+        ...list,
+      },
+    });
+    this.members.push(server);
+    return server;
+  }
+
+  get network(): ProxyNetwork {
+    if (this.#network === undefined) throw new Error("This ensemble has no proxies");
+    return this.#network;
+  }
+
+  member(id: number): S {
+    const found = this.members[id - 1];
+    if (found === undefined) throw new Error(`there is no server ${id}`);
+    return found;
+  }
+
+  get ids(): number[] {
+    return this.members.map(({ id }) => id);
+  }
+
+  get running(): S[] {
+    return this.members.filter(({ isRunning }) => isRunning);
+  }
+
+  get connectString(): string {
+    return this.members.map(({ address }) => address).join(",");
+  }
+
+  /** Changes keys of every zoo.cfg, for the next start of each server. */
+  configure(cfg: Cfg): void {
+    for (const member of this.members) member.configure(cfg);
+  }
+
+  /** Starts these servers, or all that do not run, and waits as {@linkcode settled} does. @returns The leader. */
+  start(...ids: number[]): Promise<S> {
+    for (const id of ids.length > 0 ? ids : this.ids) this.member(id).start();
+    return this.settled();
+  }
+
+  /** @returns A server that says that it leads; undefined if none does now. */
+  async leader(among: readonly S[] = this.members): Promise<S | undefined> {
+    const modes = await Promise.all(among.map((member) => member.mode()));
+    return among[modes.findIndex((mode) => mode === "leader" || mode === "standalone")];
+  }
+
+  /**
+   * Waits until the servers serve under one leader.
+   *
+   * @returns The leader.
+   * @throws {Error} One of them has ended, or the time is over. The message has the ends of all logs.
+   */
+  async settled(timeoutMs = 60_000, among: readonly S[] = this.running): Promise<S> {
+    const endMs = performance.now() + timeoutMs;
+    for (;;) {
+      const modes = await Promise.all(among.map((member) => member.mode()));
+      const leaders = among.filter((_, index) => modes[index] === "leader");
+      const isServed = modes.every((mode) => mode !== undefined && mode !== "read-only");
+      if (isServed && leaders.length === 1) return leaders[0];
+      const ended = among.find(({ isRunning }) => !isRunning);
+      if (ended !== undefined || performance.now() > endMs) {
+        const problem = ended === undefined
+          ? `The servers do not serve under one leader within ${timeoutMs} ms`
+          : `Server ${ended.label} has ended`;
+        throw new Error(`${problem}\n${await this.describe()}`);
+      }
+      await new Promise((done) => setTimeout(done, pollMs));
+    }
+  }
+
+  /** @returns The servers with their modes and the ends of their logs. */
+  async describe(logTail = 3000): Promise<string> {
+    const parts = await Promise.all(this.members.map(async (member) => {
+      const mode = member.isRunning ? await member.mode() ?? "not serving" : "not running";
+      return `── server ${member.label}: ${mode}\n${member.log().slice(-logTail)}`;
+    }));
+    return parts.join("\n");
+  }
+
+  /** Kills all servers, and removes a temporary directory. */
+  async destroy(): Promise<void> {
+    await Promise.all(this.members.map((member) => member.end()));
+    this.#network?.close();
+    process.off("exit", this.#abandon);
+    this.#abandon();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.destroy();
+  }
+
+  readonly #abandon = (): void => {
+    for (const member of this.members) void member.end();
+    // A server that was just killed may still create a file.
+    if (this.#options.dir === undefined) rmSync(this.#dir, { recursive: true, force: true, maxRetries: 3 });
+  };
+}
