@@ -122,7 +122,7 @@ export class ClickHouseServer extends ClickHouse {
     writeFileSync(
       at("config.xml"),
       `<yandex>${zookeeperSection(connectString)}
-        <logger><level>information</level><log>${at("log")}</log></logger>
+        <logger><level>debug</level><log>${at("log")}</log></logger>
         <listen_host>127.0.0.1</listen_host><interserver_http_host>127.0.0.1</interserver_http_host>
         <http_port>${httpPort}</http_port><tcp_port>${tcpPort}</tcp_port>
         <interserver_http_port>${replicationPort}</interserver_http_port>
@@ -145,5 +145,10 @@ export class ClickHouseServer extends ClickHouse {
       env: { ...process.env, LD_LIBRARY_PATH: libraries.join(":") },
     });
     await until("ClickHouse to answer", () => this.query("SELECT 1").catch(() => undefined));
+    // It answers before its DDL worker has a session. A query `ON CLUSTER` in between crashes it.
+    await until(
+      "ClickHouse's DDL worker",
+      () => this.log().includes("DDLWorker: Processing tasks") || undefined,
+    );
   }
 }
