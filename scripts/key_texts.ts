@@ -119,6 +119,11 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
       "`1000`",
       "a leader without followers steps down after this time if a voter still looks for one; -1 waits for `initLimit`",
     ],
+    silentLeaderMs: [
+      "`500`",
+      "followers give up a leader that has been silent for this long; 0 waits for `syncLimit`. Only Zoon has this key",
+    ],
+    preferredLeaders: ["", "ids of the servers that should lead if they can. Only Zoon has this key"],
     leaderConnectDelayDuringRetryMs: ["`100`", "wait before connecting to the leader again"],
     cnxTimeout: ["`5000`", "time to connect to an election port"],
     quorumCnxnTimeoutMs: ["`syncLimit` ticks", "time for another server to introduce itself there"],

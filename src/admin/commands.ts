@@ -3,7 +3,7 @@ import { conf, configuration } from "./words/conf.ts";
 import { connectionFields, cons } from "./words/cons.ts";
 import { dump, dumpFields } from "./words/dump.ts";
 import { lastSnapshot, leader, votingView, zabState } from "./words/ensemble.ts";
-import { apiv, ftfl, lgif } from "./words/keeper.ts";
+import { apiv, ftfl, lgif, rqld, ydld } from "./words/keeper.ts";
 import { mntr, monitor } from "./words/mntr.ts";
 import { digests, dirs, envi, hash, isro, setTraceMask, traceMaskFrom } from "./words/small.ts";
 import { serverStats, srvr, stat } from "./words/stat.ts";
@@ -122,4 +122,6 @@ export const adminCommands = [
   { word: "apiv", text: apiv },
   { word: "ftfl", text: ftfl },
   { word: "lgif", text: lgif },
+  { word: "rqld", text: rqld },
+  { word: "ydld", text: ydld },
 ] as const satisfies readonly AdminCommand[];

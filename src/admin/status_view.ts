@@ -257,4 +257,12 @@ export interface LogRange {
 export interface AdminActions {
   /** Resets the statistics of all connections (`crst`). */
   resetConnectionStats(): void;
+  /** Undefined unless the server is a member of an ensemble. */
+  readonly leadership?: LeadershipActions;
+}
+
+/** Each returns why it is not possible, or null if it has begun. */
+export interface LeadershipActions {
+  yieldLeadership(): string | null;
+  askForLeadership(): string | null;
 }

@@ -47,6 +47,10 @@ export type TraceEvent =
   }
   /** The server is read-only, as there is no leader. Until its next state it serves reads from its tree, at this zxid. */
   | { readonly kind: "readOnly"; readonly zxid: number }
+  /** The role has ended, and this session's connection is held. `heardMs`: when the leader was last heard, monotonic. */
+  | { readonly kind: "hold"; readonly session: bigint; readonly timeoutMs: number; readonly heardMs: number }
+  /** That connection is served again, or the server has given up waiting. */
+  | { readonly kind: "holdEnd"; readonly session: bigint; readonly isKept: boolean }
   /** A packet between servers; `packet` is its name in ZooKeeper. */
   | {
     readonly kind: "send" | "receive";

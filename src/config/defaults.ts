@@ -48,6 +48,7 @@ export const defaults = {
   leaderRedialMs: 100,
   /** Apache waits for `initLimit` unless configured. */
   epochWaitMs: 1000,
+  silentLeaderMs: 500,
   digestAlgorithm: "SHA1",
   concurrentSnapshotSyncs: 10,
   concurrentDiffSyncs: 100,

@@ -4,6 +4,9 @@ import { defaults } from "./defaults.ts";
 import type { EnsembleConfig, EnsembleMember, Membership } from "./server_config.ts";
 import { buildQuorumTls, type QuorumTlsConfig } from "./tls_config.ts";
 
+/** Below this, ms, a pause of the garbage collector would depose a leader. */
+const silentLeaderMsMin = 50;
+
 /** Builds the settings of a member of an ensemble. @returns undefined for a standalone server. */
 export function buildEnsemble(
   parts: ConfigParts,
@@ -49,6 +52,20 @@ export function buildEnsemble(
   if ((values.syncLimit ?? 0) === 0) problems.push(missing(parts, "syncLimit", "5"));
   checkServerId(parts, membership, problems);
 
+  const { preferredLeaders = [], silentLeaderMs = 0 } = values;
+  if (silentLeaderMs > 0 && silentLeaderMs < silentLeaderMsMin) {
+    problems.push({
+      ...entryOf(parts, "silentLeaderMs"),
+      rule: `must be 0, or at least ${silentLeaderMsMin}`,
+    });
+  }
+  const unknown = preferredLeaders.filter((id) =>
+    !membership.servers.some((one) => one.id === id && !one.observer)
+  );
+  if (unknown.length > 0) {
+    notices.push(notice("preferredLeaders names servers that do not vote", { servers: unknown.join(", ") }));
+  }
+
   const initLimitTicks = values.initLimit ?? 0;
   const syncLimitTicks = values.syncLimit ?? 0;
   return {
@@ -67,6 +84,8 @@ export function buildEnsemble(
     listenOnAllAddresses: values.quorumListenOnAllIPs ?? false,
     observerSync: values.syncEnabled ?? true,
     leaderServes: values.leaderServes ?? true,
+    silentLeaderMs: values.silentLeaderMs ?? defaults.silentLeaderMs,
+    preferredLeaders,
     tls: securedBetweenServers(parts, problems),
     sasl: parts.readQuorumSasl(),
     electionConnectMs: values.cnxTimeout ?? defaults.electionConnectMs,

@@ -12,6 +12,7 @@ import {
   oneOf,
   path,
   port,
+  serverIds,
   someOf,
   text,
   type ValueOf,
@@ -92,6 +93,8 @@ export const knownKeys = {
   // Not Apache's, either.
   availabilityZone: named("a zone, such as eu-central-1a"),
   "keeper.disabledFeatures": someOf(keeperFeatureNames),
+  preferredLeaders: serverIds,
+  silentLeaderMs: whole({ min: 0, unit: ms }),
   // ----
   "4lw.commands.whitelist": text,
   snapCount: decoded(),

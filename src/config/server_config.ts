@@ -216,6 +216,10 @@ export interface EnsembleConfig {
   readonly observerSync: boolean;
   /** The leader serves clients, too (`leaderServes`). */
   readonly leaderServes: boolean;
+  /** Servers give up a peer that has been silent for this long, ms; 0 leaves that to `syncLimit` (`silentLeaderMs`). */
+  readonly silentLeaderMs: number;
+  /** A leader that is not among these hands its leadership over to one that is (`preferredLeaders`). */
+  readonly preferredLeaders: readonly number[];
   /** Time to open an election connection, ms (`cnxTimeout`). */
   readonly electionConnectMs: number;
   /** Shortest and longest interval of notifications in an election, ms (`fastleader.*NotificationInterval`). */

@@ -113,6 +113,15 @@ export function list(what: string): ValueType<string[]> {
   };
 }
 
+export const serverIds: ValueType<number[]> = {
+  schema: () =>
+    z.pipe(
+      z.string().check(z.regex(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/)),
+      z.transform((text) => commaList(text).map(Number)),
+    ),
+  expected: "ids of servers with commas between them, such as 1,2",
+};
+
 /** Any of some words, in upper or lower case, with commas between them. */
 export function someOf<Word extends string>(words: readonly Word[]): ValueType<Word[]> {
   return {

@@ -250,6 +250,11 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
+  /** The leader has fallen silent: nobody waits for its vote. */
+  onSilent(sid: ServerId): void {
+    this.#links.silent = sid;
+  }
+
   onTimer(nowMs: number): void {
     if (this.#initial === undefined) return;
     if (this.#observes && nowMs >= this.#takesPartMs) {
@@ -271,6 +276,7 @@ export class Election {
   /** A server sent its vote. It may be unknown here, or have no vote that counts. */
   onNotification(from: ServerId, notification: Notification, nowMs: number): void {
     if (from === this.#membership.self) return;
+    if (from === this.#links.silent) this.#links.silent = undefined;
     const { configText } = notification;
     if (this.#state === "LOOKING" && configText !== null && configText !== this.#membership.configText) {
       if (this.#effects.configSeen(from, configText)) return;

@@ -43,6 +43,8 @@ export class LeaderProtocol {
   /** The newest zxid on this server's own disk at the last PING, and when it was first seen there. */
   #ownZxid: Zxid = -1;
   #ownZxidMs = 0;
+  /** When each follower was last heard that has left since. Bound: the voters. */
+  readonly #leftMs = new Map<ServerId, number>();
   #isOver = false;
 
   constructor(options: LeaderProtocolOptions, effects: LeaderProtocolEffects) {
@@ -88,6 +90,23 @@ export class LeaderProtocol {
     return this.#learners.all();
   }
 
+  /** @returns When a quorum was last heard. */
+  quorumHeardMs(nowMs: number): number {
+    const voters = this.#learners.all().filter((one) => one.phase === "broadcast" && this.#votes(one));
+    const times = [...this.#leftMs, ...voters.map(({ serverId, heardMs }) => [serverId, heardMs] as const)];
+    const heard = new Set<ServerId>();
+    for (
+      const [server, ms] of [
+        [this.#options.self, nowMs],
+        ...times.sort(([, one], [, other]) => other - one),
+      ]
+    ) {
+      if (this.#isQuorum(heard.add(server))) return Math.min(ms, nowMs);
+    }
+    // A membership was proposed whose voters have not come yet.
+    return Math.min(nowMs, times.at(-1)?.[1] ?? nowMs);
+  }
+
   /** Begins. An ensemble of one member is its own quorum. */
   start(nowMs: number): void {
     this.#maybeChooseEpoch(nowMs);
@@ -113,7 +132,7 @@ export class LeaderProtocol {
   }
 
   onClosed(learner: LearnerProgress): void {
-    if (this.#learners.remove(learner)) this.#onTurnFree(learner);
+    if (this.#remove(learner)) this.#onTurnFree(learner);
   }
 
   /** Something arrived from a learner. */
@@ -275,7 +294,7 @@ export class LeaderProtocol {
     for (const learner of this.#learners.all()) this.#checkSilence(learner, nowMs);
     if (nowMs >= this.#pingMs) this.#pingAll(nowMs, ownZxid);
     if (nowMs < this.#dueMs) return;
-    if (this.#phase === "broadcast") this.#checkQuorum(nowMs);
+    if (this.#phase === "broadcast") this.checkQuorum(nowMs);
     else this.#giveUp();
   }
 
@@ -306,11 +325,21 @@ export class LeaderProtocol {
     }
   }
 
-  #checkQuorum(nowMs: number): void {
+  /**
+   * Steps down unless a quorum still follows. Called each tick, and with each beat.
+   *
+   * Followers that lose this leader elect another one quickly, which then lets sessions expire. So a leader that is cut off must stop
+   * answering its clients' pings soon, too. It waits twice as long as its followers have promised, so that it is not the first to give up.
+   */
+  checkQuorum(nowMs: number): void {
+    if (this.#isOver || this.#phase !== "broadcast") return;
     this.#dueMs = nowMs + this.#options.tickMs;
     // Learners that are being synchronized count: under another leader they would have to start over.
     const present = idsOf(
-      this.#learners.all().filter((one) => !one.isIntroducing && one.deadlineMs >= nowMs && !one.isObserver),
+      this.#learners.all().filter((one) =>
+        !one.isIntroducing && !one.isObserver &&
+        nowMs <= Math.min(one.deadlineMs, one.heardMs + 2 * one.promisedMs)
+      ),
     );
     if (this.#isQuorum(present)) return;
     const left = [this.#options.self, ...present].join(", ");
@@ -399,6 +428,7 @@ export class LeaderProtocol {
     this.onHeard(learner, nowMs);
     learner.phase = "broadcast";
     this.#effects.sendUpToDate(learner);
+    this.#check.onFollower(learner);
   }
 
   /** Without `nowMs` a non-member waits for the next {@link onTimer}. */
@@ -442,9 +472,17 @@ export class LeaderProtocol {
   }
 
   #drop(learner: LearnerProgress, reason: string): void {
-    if (!this.#learners.remove(learner)) return;
+    if (!this.#remove(learner)) return;
     this.#effects.drop(learner, reason);
     this.#onTurnFree(learner);
+  }
+
+  /** @returns False if it was removed before. */
+  #remove(learner: LearnerProgress): boolean {
+    if (learner.phase === "broadcast" && this.#votes(learner)) {
+      this.#leftMs.set(learner.serverId, learner.heardMs);
+    }
+    return this.#learners.remove(learner);
   }
 
   #stepDown(reason: string): void {

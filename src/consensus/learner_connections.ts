@@ -56,9 +56,10 @@ export class LearnerConnections {
     return nonMembers.length >= limits.nonMemberLearnersMax;
   }
 
-  /** True if it is up to date and was heard within a tick. It gets a PING every half tick. */
+  /** True if it is up to date and was heard within a tick, or as it has promised. It gets a PING every half tick. */
   isAlive(learner: LearnerProgress, nowMs: number): boolean {
-    return learner.phase === "broadcast" && nowMs - learner.heardMs <= this.#options.tickMs;
+    return learner.phase === "broadcast" &&
+      nowMs - learner.heardMs <= Math.min(this.#options.tickMs, learner.promisedMs);
   }
 
   /** True if this server follows already, over a connection that is alive as far as is known. */

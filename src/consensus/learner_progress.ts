@@ -39,6 +39,8 @@ export class LearnerProgress {
   zxid: Zxid = 0;
   /** When its last packet arrived, monotonic ms. */
   heardMs: number;
+  /** The longest silence that its last BEAT promised, ms; Infinity for none. */
+  promisedMs = Infinity;
   /** Until when it counts for the leader's quorum, monotonic ms (Leader.lead, tickOfNextAckDeadline). */
   deadlineMs: number;
   /** PINGs since it is up to date. It answers each one, in order. */

@@ -46,6 +46,11 @@ export class QuorumCheck {
     return round;
   }
 
+  /** A follower has become up to date. The round that is running may need it. */
+  onFollower(follower: LearnerProgress): void {
+    if (this.#isRunning) this.#host.ping(follower);
+  }
+
   /** A follower answered a PING. */
   onAnswer(): void {
     if (!this.#isRunning) return;

@@ -16,6 +16,8 @@ const firstDialMs = 50;
 export class VoterLinks {
   /** Missing: no attempt to connect has ended yet. Bound: connected servers and voters. */
   readonly #links = new Map<ServerId, "up" | "down">();
+  /** A leader that fell silent, until it is heard again. Connections to a frozen process stay up. */
+  silent: ServerId | undefined;
 
   isUp(server: ServerId): boolean {
     return this.#links.get(server) === "up";
@@ -48,6 +50,7 @@ export class VoterLinks {
     if (this.#links.get(leader) === "down") return finalizeMs;
     let waitMs = 0;
     for (const voter of others) {
+      if (voter === this.silent) continue;
       const link = this.#links.get(voter);
       if (link === undefined) waitMs = firstDialMs;
       else if (link === "up" && !hasVoted(voter)) return finalizeMs;

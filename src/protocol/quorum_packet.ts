@@ -41,8 +41,13 @@ export const PacketType = {
   leaderInfo: 17,
   ackEpoch: 18,
   informAndActivate: 19,
-  /** Zoon's own, to learners with {@link LearnerFeature.backlog}. Zxid 1: a follower lacks too much, so bulk writes wait; 0: they go on. */
+  // Only Zoon has the following, and sends them only to a server that knows them. They have a number in place of the zxid.
+  /** 1: a follower lacks too much, so bulk writes wait. 0: they go on. */
   backlog: 900,
+  /** The longest silence that the sender promises, ms: see consensus/heartbeat.ts. */
+  beat: 901,
+  /** From the leader: the server that leads next. From a follower: its own id, as it asks for the leadership. */
+  handOver: 902,
 } as const;
 
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
@@ -303,8 +308,19 @@ export function writeEntryPacket(
   out.int(-1);
 }
 
-/** What a learner can do, as bits. Apache's learners and Zoon's earlier releases tell none. */
-export const LearnerFeature = { backlog: 1 } as const;
+/** What a learner tells of itself, as bits. Apache's learners and Zoon's earlier releases tell none. */
+export const LearnerFeature = {
+  /** It knows BACKLOG. */
+  backlog: 1,
+  /** Its clients wait for it, and a snapshot would disconnect them. */
+  holdsClients: 2,
+  /** It knows BEAT, and leaves a leader that breaks its promise. */
+  beats: 4,
+  /** It knows HANDOVER. */
+  handsOver: 8,
+  /** Its `preferredLeaders` names itself. */
+  isPreferred: 16,
+} as const;
 
 /** How a learner introduces itself (LearnerInfo). */
 export interface LearnerInfo {
@@ -347,14 +363,19 @@ export interface LeaderInfo {
   readonly fieldBytesMax: number;
   /** It takes the writes of ClickHouse Keeper (protocol/keeper_requests.ts) from its learners. Older releases of Zoon do not. */
   readonly takesKeeperWrites: boolean;
+  /** It marks each move of a session in the history (session_move.ts), and knows HANDOVER. Older releases do neither. */
+  readonly marksMoves?: boolean;
   /** Its data. Older releases do not tell. */
   readonly data?: DataSummary;
 }
 
 /** @returns The data of LEADERINFO. */
-export function encodeLeaderInfo({ fieldBytesMax, takesKeeperWrites, data }: LeaderInfo): Uint8Array {
+export function encodeLeaderInfo(
+  { fieldBytesMax, takesKeeperWrites, marksMoves, data }: LeaderInfo,
+): Uint8Array {
   const out = new JuteWriter(1024);
-  for (const value of [learnerProtocolVersion, fieldBytesMax, takesKeeperWrites ? 1 : 0]) out.int(value);
+  const flags = (takesKeeperWrites ? 1 : 0) | (marksMoves ? 2 : 0);
+  for (const value of [learnerProtocolVersion, fieldBytesMax, flags]) out.int(value);
   if (data !== undefined) writeDataSummary(out, data);
   return out.view();
 }
@@ -365,7 +386,8 @@ export function decodeLeaderInfo(packet: QuorumPacket): LeaderInfo | null {
   if (dataLength < 8) return null;
   const data = packet.data();
   data.skip(4);
-  const info = { fieldBytesMax: data.int(), takesKeeperWrites: dataLength >= 12 && data.int() !== 0 };
+  const [fieldBytesMax, flags] = [data.int(), dataLength >= 12 ? data.int() : 0];
+  const info = { fieldBytesMax, takesKeeperWrites: (flags & 1) !== 0, marksMoves: (flags & 2) !== 0 };
   const summary = readDataSummary(data);
   return summary === undefined ? info : { ...info, data: summary };
 }

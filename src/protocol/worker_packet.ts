@@ -10,6 +10,7 @@ import type { Zxid } from "./zxid.ts";
  *   CONFIG    text string, version 8, mtime 8              main to worker: data of /zookeeper/config, which has no txn
  *   TAKEN     session 8                                    main to worker: the client has moved to another process
  *   REFUSED   session 8, cxid 4, error 4                   main to worker: the request failed, there is no txn
+ *   HOLD      silent ms 4                                  main to worker: hold the clients through an election, and connect again
  *   ASK       number 4, bytes                              either way: a query
  *   ANSWER    number 4, last 1, bytes                      either way: a part of the answer
  *
@@ -27,6 +28,7 @@ export const WorkerPacketType = {
   refused: 1004,
   ask: 1005,
   answer: 1006,
+  hold: 1007,
 } as const;
 
 export type WorkerPacketType = (typeof WorkerPacketType)[keyof typeof WorkerPacketType];

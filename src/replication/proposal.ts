@@ -5,6 +5,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { ClientRequest } from "../serving/client_request.ts";
 import type { Connection } from "../serving/connection.ts";
+import type { SessionClaimant } from "../serving/session_claimant.ts";
 import type { Session } from "../session/session_tracker.ts";
 
 /** A txn between its proposal and its place in the tree, and the client that waits for it. */
@@ -14,11 +15,12 @@ export class Proposal implements LoggedEntry {
   readonly bytes: Uint8Array;
   readonly start: number;
   readonly end: number;
-  readonly connection: Connection | null;
+  /** Who waits for it in this process. */
+  readonly client: SessionClaimant | null;
   /** The client's request; null for a connect request. */
   readonly request: ClientRequest | null;
   readonly op: WriteOp | null;
-  /** The session that this txn opens or closes, else null. */
+  /** The session that this txn opens, moves or closes, else null. */
   readonly session: Session | null;
   /** The membership that this txn puts in force, else null. */
   readonly membership: Membership | null;
@@ -28,7 +30,7 @@ export class Proposal implements LoggedEntry {
 
   constructor(
     preparation: Preparation,
-    connection: Connection | null,
+    client: SessionClaimant | null,
     request: ClientRequest | null,
     op: WriteOp | null,
     session: Session | null,
@@ -39,13 +41,18 @@ export class Proposal implements LoggedEntry {
     this.bytes = preparation.entry.bytes;
     this.start = preparation.entry.start;
     this.end = preparation.entry.end;
-    this.connection = connection;
+    this.client = client;
     this.request = request;
     this.op = op;
     this.session = session;
     this.membership = preparation.newMembership;
     this.proposedMs = proposedMs;
     this.from = from;
+  }
+
+  /** The client of {@link request}. */
+  get connection(): Connection {
+    return this.client as Connection;
   }
 
   /** The entry without the client, to be kept after the reply. */

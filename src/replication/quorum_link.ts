@@ -79,8 +79,6 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   peerFieldBytesMax: number;
   /** The other side is a leader that takes the writes of ClickHouse Keeper. */
   peerTakesKeeperWrites = false;
-  /** The other side is a learner that knows BACKLOG. */
-  peerTakesBacklog = false;
   readonly #host: QuorumLinkHost;
   readonly #trace: Trace | undefined;
   readonly #splitter: PacketSplitter;

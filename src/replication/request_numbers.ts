@@ -32,7 +32,8 @@ export class RequestNumbers {
   }
 
   next(): number {
-    this.#count = (this.#count + 1) & counterMask;
+    // The highest count is left out: with it, all bits could be set, as in `moveMarkCxid`.
+    this.#count = (this.#count + 1) % counterMask;
     return this.#prefix | this.#count;
   }
 }

@@ -36,6 +36,10 @@ export class EnsembleMember extends EnsembleServer {
       serverId: self,
       ensembleStatus: () => this.#status(),
       ensembleConfig: () => this.#configStatus(),
+      leadership: {
+        yieldLeadership: () => this.phases.handOver.begin(undefined, "an operator asks for it (ydld)"),
+        askForLeadership: () => this.phases.askForLeadership(),
+      },
     });
     const { core } = this;
     this.#ensemble = ensemble;
@@ -88,6 +92,10 @@ export class EnsembleMember extends EnsembleServer {
     // If zoo.cfg names a dynamic file, it was copied before a reconfiguration rewrote it.
     if (this.#members.isChangeable && this.#ensemble.dynamicFile === undefined) this.#members.backUp();
     await this.#ports.listenForServers();
+  }
+
+  protected override finishWrites(done: () => void): void {
+    this.phases.handOver.finishWrites(done);
   }
 
   protected override closeForServers(): void {

@@ -25,7 +25,7 @@ export abstract class EnsembleServer implements RunningServer, DatabaseUser {
   protected abstract readonly recovered: Recovered;
   readonly #serving = Promise.withResolvers<ServerMode>();
   readonly #failed = Promise.withResolvers<Error>();
-  #isStopped = false;
+  #stopped: Promise<void> | null = null;
 
   constructor(options: Omit<ServerCoreOptions, "databaseUser" | "onDigestMismatch" | "onFatal">) {
     this.core = new ServerCore({
@@ -74,12 +74,19 @@ export abstract class EnsembleServer implements RunningServer, DatabaseUser {
   }
 
   stop(): Promise<void> {
-    if (this.#isStopped) return Promise.resolve();
-    this.#isStopped = true;
-    this.closeForServers();
-    this.phases.stop("the server stops");
-    this.core.stop();
-    return Promise.resolve();
+    return this.#stopped ??= new Promise((resolve) =>
+      this.finishWrites(() => {
+        this.closeForServers();
+        this.phases.stop("the server stops");
+        this.core.stop();
+        resolve();
+      })
+    );
+  }
+
+  /** Calls `done` when the server may stop. */
+  protected finishWrites(done: () => void): void {
+    done();
   }
 
   /** Opens the ports for other servers, if there are any. */

@@ -7,7 +7,7 @@ import type { Logger } from "../base/log.ts";
 import type { CertificateTimes, Network } from "../base/network.ts";
 import type { Random } from "../base/random.ts";
 import type { Trace } from "../base/trace.ts";
-import type { CommittedLog } from "../consensus/committed_log.ts";
+import type { Database } from "../storage/database.ts";
 import type { KerberosSection } from "../config/jaas.ts";
 import type { KerberosConfig } from "../config/server_config.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
@@ -40,7 +40,7 @@ export interface WorkerSupport {
   connect(server: {
     readonly hub: ClientHub;
     readonly tree: DataTree;
-    readonly committedLog: CommittedLog;
+    readonly database: Pick<Database, "committedLog" | "openHistory">;
     readonly clock: Clock;
     readonly logger: Logger;
     readonly tickMs: number;

@@ -203,6 +203,10 @@ export class MemberElection {
     this.#askAtMs = Infinity;
   }
 
+  onLeaderSilent(leader: ServerId): void {
+    this.#election.onSilent(leader);
+  }
+
   onMembershipChanged(): void {
     this.#election.setMembership(this.#members.forElection(), this.#clock.monotonicMs());
   }

@@ -1,6 +1,7 @@
 import type { Network } from "../base/network.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
 import { untrustedZxid } from "../consensus/vote.ts";
+import { LearnerFeature } from "../protocol/quorum_packet.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { FollowerPeer, type FollowerPeerHost } from "../replication/learner/follower_peer.ts";
 import { LeaderPeer, type LeaderPeerHost } from "../replication/leader/leader_peer.ts";
@@ -61,13 +62,15 @@ export class MemberPeers {
     isReplaced: boolean,
     { hasVouched, isAside, demand }: Pick<MemberElection, "hasVouched" | "isAside" | "demand">,
   ): FollowerPeer {
-    const { core, ensemble, members, network } = this.#parts;
+    const { self, core, ensemble, members, network } = this.#parts;
     return new FollowerPeer({
       ...this.#common(),
       leader,
       isObserver,
       isLogged: !isObserver || ensemble.observerSync,
       data: demand,
+      features: LearnerFeature.handsOver | (ensemble.silentLeaderMs > 0 ? LearnerFeature.beats : 0) |
+        (ensemble.preferredLeaders.includes(self) ? LearnerFeature.isPreferred : 0),
       wantsSnapshot: isReplaced || isAside || core.tree.lastProcessedZxid === untrustedZxid,
       hasVouched: hasVouched && !isReplaced,
       addresses: members.find(leader)?.addresses ?? [],

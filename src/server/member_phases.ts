@@ -4,6 +4,7 @@ import type { Timer } from "../base/clock.ts";
 import type { LogFields } from "../base/log.ts";
 import type { DiskError } from "../base/disk.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
+import { Heartbeat, noPromise } from "../consensus/heartbeat.ts";
 import type { LeaveCause } from "../consensus/learner_protocol.ts";
 import type { Vote } from "../consensus/vote.ts";
 import type { PeerState } from "../protocol/notification.ts";
@@ -21,6 +22,7 @@ import { QuorumPort } from "../replication/leader/quorum_port.ts";
 import { Availability } from "../serving/availability.ts";
 import { orphansOf } from "../storage/recovery/recovery.ts";
 import { DataReplacement } from "./data_replacement.ts";
+import { HandOver } from "./hand_over.ts";
 import { MemberElection, type MemberElectionHost } from "./member_election.ts";
 import type { MemberNetwork } from "./member_network.ts";
 import { MemberPeers } from "./member_peers.ts";
@@ -51,6 +53,8 @@ interface Participation {
   role: LeaderRole | LearnerRole | null;
   /** True from its end until the log has written everything and all of it is applied. */
   isEnding: boolean;
+  /** The disk has refused txns that other servers may have. Their fate is unknown here, so no client can be held. */
+  hasLostTxns: boolean;
 }
 
 /** A {@link Participation} covers discovery, synchronization and broadcast. */
@@ -75,11 +79,13 @@ interface NextPhase {
 export class MemberPhases
   implements MemberElectionHost, LeaderPeerHost, FollowerPeerHost, ReconfigurationHost {
   readonly quorumPort: QuorumPort;
+  readonly handOver: HandOver;
   readonly #parts: MemberPhasesParts;
   readonly #election: MemberElection;
   readonly #reconfiguration: Reconfiguration;
   readonly #peers: MemberPeers;
   readonly #backoff: ElectionBackoff;
+  readonly #heartbeat: Heartbeat;
   readonly #availability: Availability;
   readonly #readOnly: ReadOnlyFallback;
   readonly #waiting: Waiting;
@@ -99,6 +105,12 @@ export class MemberPhases
     const { clock, logger, random, trace } = core.world;
     const plain = network.withoutLogins;
     this.#backoff = new ElectionBackoff(random, ensemble.observerElectionMs + ensemble.observerReconnectMs);
+    this.#heartbeat = new Heartbeat(ensemble.silentLeaderMs, clock.monotonicMs(), this.#cpuMs);
+    core.tree.ephemerals.beforeRemoval = (count) => {
+      if (this.#heartbeat.expectRemoval(count)) this.#participation?.peer.beat(noPromise);
+    };
+    const isPreferred = ensemble.preferredLeaders.includes(self);
+    this.handOver = new HandOver({ clock, logger, host: this, isPreferred });
     this.#availability = new Availability(core.metrics, clock.monotonicMs());
     this.#readOnly = new ReadOnlyFallback(core);
     this.#waiting = new Waiting(core, (sinceMs) => this.#election.advise(sinceMs));
@@ -182,6 +194,8 @@ export class MemberPhases
   onRefused(firstZxid: Zxid, error: DiskError): void {
     this.onDiskFailed();
     const participation = this.#participation;
+    if (participation !== null) participation.hasLostTxns = true;
+    this.#parts.core.hub.held.closeAll("the disk does not take writes");
     if (participation?.isEnding === true) participation.role?.onRefused(firstZxid, error);
     else this.#parts.core.hub.onRefused(firstZxid, error);
     this.#maybeFinish();
@@ -256,7 +270,7 @@ export class MemberPhases
     this.#availability.onElected(clock.monotonicMs());
     const peer = state === "LEADING" ? this.#peers.makeLeader() : this.#makeFollower(vote.leader, state);
     this.#reconfiguration.onElected();
-    this.#phase = { peer, role: null, isEnding: false };
+    this.#phase = { peer, role: null, isEnding: false, hasLostTxns: false };
     if (peer instanceof LeaderPeer) { for (const link of this.quorumPort.takeEarly()) peer.accept(link); }
     else this.quorumPort.refuseEarly();
     peer.start();
@@ -287,6 +301,10 @@ export class MemberPhases
     return this.#participation?.peer instanceof FollowerPeer && this.#parts.members.isChanging;
   }
 
+  onLeaderSilent(leader: ServerId): void {
+    this.#election.onLeaderSilent(leader);
+  }
+
   isLinked(server: ServerId): boolean {
     return this.electionPort.linked.includes(server);
   }
@@ -306,6 +324,7 @@ export class MemberPhases
     this.#participation!.role = role;
     this.#election.setPeerEpoch(epoch);
     this.#reconfiguration.onEstablished();
+    this.handOver.onLeading();
     hub.clients.load();
     this.#serve(role, ensemble.leaderServes);
     world.logger.info("Now leading", { epoch, zxid: `0x${zxidToHex(tree.lastProcessedZxid)}` });
@@ -379,6 +398,27 @@ export class MemberPhases
     this.#next = { ...this.#next, designated };
   }
 
+  /** `rqld`. @returns Why the leadership cannot be asked for; null if that was done. */
+  askForLeadership(): string | null {
+    const peer = this.#participation?.peer;
+    if (!(peer instanceof FollowerPeer)) return null;
+    if (this.isObserving || !this.#parts.members.mayLead(this.#parts.self)) return "this server may not lead";
+    return peer.askForLeadership() ? null : "the leader does not run Zoon 0.2 or later";
+  }
+
+  onLeadershipAsked(follower: ServerId): void {
+    const reason = this.handOver.begin(follower, "it asks for it (rqld)");
+    if (reason === null) return;
+    this.#parts.core.world.logger.warn("A follower asks for the leadership in vain", {
+      server: follower,
+      reason,
+    });
+  }
+
+  onHandedOver(leader: ServerId): void {
+    this.designate({ leader, zxid: this.#parts.core.tree.lastProcessedZxid });
+  }
+
   // The end, and the way back to an election.
 
   onLeadershipEnded(reason: string): void {
@@ -415,7 +455,7 @@ export class MemberPhases
     participation.isEnding = true;
     this.#availability.onRoleEnded(clock.monotonicMs());
     database.endServing();
-    hub.becomeIdle();
+    hub.becomeIdle(participation.hasLostTxns ? null : participation.peer.holdsClientsFromMs);
     this.#waiting.onLooking();
     participation.peer.close(reason);
     this.#election.leave();
@@ -466,11 +506,19 @@ export class MemberPhases
     this.#setTimer();
   }
 
-  // The timer of the election and of the peer.
+  // The timer of the election, the peer and the heartbeat.
+
+  get #cpuMs(): number {
+    return this.#parts.core.world.process.cpuSeconds() * 1000;
+  }
 
   #setTimer(): void {
     const { clock } = this.#parts.core.world;
-    const dueMs = Math.min(this.#election.deadlineMs, this.#participation?.peer.deadlineMs ?? Infinity);
+    const dueMs = Math.min(
+      this.#election.deadlineMs,
+      this.#participation?.peer.deadlineMs ?? Infinity,
+      this.#heartbeat.dueMs,
+    );
     if (this.#phase === "stopped" || dueMs === Infinity) return;
     if (this.#timer !== null && this.#timerMs <= dueMs) return;
     this.#timer?.cancel();
@@ -487,9 +535,16 @@ export class MemberPhases
     if (nowMs > this.#timerMs) this.#participation?.peer.onStandstill(nowMs - this.#timerMs);
     if (this.#election.deadlineMs <= nowMs) this.#election.onTimer();
     const participation = this.#participation;
-    if (participation !== null && !participation.isEnding && participation.peer.deadlineMs <= nowMs) {
+    const peer = participation?.isEnding === false ? participation.peer : null;
+    hub.turn.readClock();
+    if (this.#heartbeat.dueMs <= nowMs) {
+      const promisedMs = this.#heartbeat.beat(nowMs, this.#cpuMs);
+      peer?.beat(promisedMs);
+    }
+    if (peer !== null && peer.deadlineMs <= nowMs) {
       hub.turn.begin();
-      participation.peer.onTimer(nowMs);
+      peer.onTimer(nowMs);
+      this.handOver.onTimer(nowMs);
     }
     this.#setTimer();
   }

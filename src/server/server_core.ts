@@ -1,5 +1,5 @@
 import { ServerMetrics } from "../metrics/server_metrics.ts";
-import type { EnsembleConfigStatus, EnsembleStatus } from "../admin/status_view.ts";
+import type { EnsembleConfigStatus, EnsembleStatus, LeadershipActions } from "../admin/status_view.ts";
 import type { Logger } from "../base/log.ts";
 import type { PortSharing } from "../base/network.ts";
 import type { ServerConfig } from "../config/server_config.ts";
@@ -43,6 +43,8 @@ export interface ServerCoreOptions {
   /** For four-letter words; undefined when standalone. */
   ensembleStatus(): EnsembleStatus | undefined;
   ensembleConfig(): EnsembleConfigStatus | undefined;
+  /** For `ydld` and `rqld`; undefined unless the server is a member of an ensemble. */
+  readonly leadership?: LeadershipActions;
   /** The tree's digest differs from that of a txn. Called after each check that finds a new difference. */
   onDigestMismatch?(): void;
   /** The process cannot go on. */
@@ -96,6 +98,7 @@ export class ServerCore {
       sessionIds: new SessionIds(options.serverId, clock.wallMs(), sessionIdShare),
       access: this.access,
       metrics: this.metrics,
+      trace,
       isNetworkFull: () => world.network.isFull === true,
       flushLog: () => this.database.onTurnEnd(),
       onFatal: options.onFatal,
@@ -123,11 +126,12 @@ export class ServerCore {
       boundPort: () => this.port,
       ensembleStatus: options.ensembleStatus,
       ensembleConfig: options.ensembleConfig,
+      leadership: options.leadership,
     });
     const workers = world.workers?.connect({
       hub: this.hub,
       tree: this.tree,
-      committedLog: this.database.committedLog,
+      database: this.database,
       clock,
       logger,
       tickMs: config.tickMs,

@@ -1,5 +1,5 @@
 import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
-import type { AdminActions } from "../admin/status_view.ts";
+import type { AdminActions, LeadershipActions } from "../admin/status_view.ts";
 import { tlsLines } from "../admin/words/tls_lines.ts";
 import { type Disk, unlessDiskError } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
@@ -16,10 +16,14 @@ interface ShownParts
   readonly world: ServerEnvironment;
   readonly dirs: DataDirs;
   readonly database: Database;
+  readonly leadership: LeadershipActions | undefined;
 }
 
 /** Lets a server tell its state by four-letter words and HTTP commands. */
-export function showStatus(hub: ClientHub, { config, world, dirs, database, ...parts }: ShownParts): void {
+export function showStatus(
+  hub: ClientHub,
+  { config, world, dirs, database, leadership, ...parts }: ShownParts,
+): void {
   const { disk, clock } = world;
   const status = new HubStatus({
     ...parts,
@@ -49,7 +53,7 @@ export function showStatus(hub: ClientHub, { config, world, dirs, database, ...p
     }),
   });
   const words = enabledFourLetterWords(config.fourLetterWhitelist, config.readOnlyMode);
-  hub.words.show(status, new FourLetterSettings(words, resetsOf(hub), tlsLines(config)));
+  hub.words.show(status, new FourLetterSettings(words, { ...resetsOf(hub), leadership }, tlsLines(config)));
 }
 
 function resetsOf(hub: ClientHub): AdminActions {

@@ -8,12 +8,15 @@ import type { ClientRequest } from "./client_request.ts";
 interface AuditedClient {
   readonly sessionId: SessionId;
   readonly remoteAddress: string;
+  readonly isHeld: boolean;
 }
 
 /** Logs every change that a client requests, with its outcome (`audit.enable`). */
 export class AuditLog {
   readonly #logger: Logger;
   readonly #access: Access;
+  /** Lines about the writes of held clients. They may never be committed. */
+  readonly #held = new WeakMap<AuditedClient, (() => void)[]>();
 
   constructor(logger: Logger, access: Access) {
     this.#logger = logger;
@@ -26,13 +29,22 @@ export class AuditLog {
       this.#access.provider(scheme ?? "")?.userOf(id ?? "") ?? scheme
     );
     const isDone = wasDone(request.code, error, reply);
-    for (const change of auditedChanges(request.code, request.body!, isDone, reply)) {
-      this.#logger.audit?.(isDone, {
+    for (const change of auditedChanges(request.code, request.keptBody, isDone, reply)) {
+      const who = {
         session: sessionIdToHex(client.sessionId),
         user: users.join(","),
         ip: client.remoteAddress,
-        ...change,
-      });
+      };
+      const log = () => this.#logger.audit?.(isDone, { ...who, ...change });
+      if (!client.isHeld) log();
+      else if (this.#held.has(client)) this.#held.get(client)!.push(log);
+      else this.#held.set(client, [log]);
     }
+  }
+
+  /** All that was applied for a held client is committed. */
+  onReleased(client: AuditedClient): void {
+    for (const log of this.#held.get(client) ?? []) log();
+    this.#held.delete(client);
   }
 }

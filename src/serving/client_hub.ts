@@ -4,9 +4,11 @@ import type { DiskError } from "../base/disk.ts";
 import { limits } from "../base/limits.ts";
 import type { Logger } from "../base/log.ts";
 import { ignoringEvents, type Socket, type SocketEvents } from "../base/network.ts";
+import type { Trace } from "../base/trace.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { ChunkIntake } from "../jute/frame.ts";
 import { JuteReader } from "../jute/reader.ts";
+import { RunCopies } from "../jute/run_copies.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
 import type { WriteOp } from "../pipeline/op.ts";
@@ -27,6 +29,7 @@ import type { ConnectionHost } from "./connection_host.ts";
 import { ConnectionTable } from "./connection_table.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
 import { FlowControl } from "./flow_control.ts";
+import { HeldClients } from "./held_clients.ts";
 import { needsGlobalSession } from "./local_sessions.ts";
 import { LongReadMemory } from "./long_read.ts";
 import { OutBuffers } from "./out_buffers.ts";
@@ -51,6 +54,7 @@ export interface ClientHubParts {
   readonly sessionIds: SessionIds;
   readonly access: Access;
   readonly metrics: ServerMetrics;
+  readonly trace?: Trace;
   /** @returns True if the process has no file descriptors for further connections. */
   isNetworkFull(): boolean;
   /** An event-loop turn ends: the log writes and fsyncs what it has. */
@@ -64,7 +68,8 @@ export interface ClientHubParts {
  * answered from the tree. Without a role the server serves no clients.
  *
  * {@link turn} puts the output of an event-loop turn together, {@link flow} decides which client is read, {@link admission}
- * refuses what is over a limit, {@link clients} has the sessions, {@link words} answers four-letter words. docs/internals/request-path.md draws the way of a request.
+ * refuses what is over a limit, {@link clients} has the sessions, {@link held} keeps clients through an election, {@link words} answers
+ * four-letter words. docs/internals/request-path.md draws the way of a request.
  */
 export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly tree: DataTree;
@@ -80,6 +85,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly flow: FlowControl;
   readonly admission: Admission;
   readonly clients: ClientSessions;
+  readonly held: HeldClients;
   readonly words: WordAnswers;
   readonly audit: AuditLog | null;
   readonly outBuffers: OutBuffers = new OutBuffers(limits.outBuffersFreeBytesMax);
@@ -89,6 +95,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   /** The other processes of this server (`--workers`). */
   workers: HubWorkers | undefined = undefined;
   batchWritesFrom = Infinity;
+  writeBodies: RunCopies | null = null;
   /** Is told the newest zxid that a client has seen, if the client is refused because there is no role. */
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #parts: ClientHubParts;
@@ -122,6 +129,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.connections = new ConnectionTable(config.limits);
     this.admission = new Admission({ ...parts, connections: this.connections });
     this.clients = new ClientSessions({ ...parts, turn: this.turn });
+    this.held = new HeldClients({ ...parts, clients: this.clients });
     this.audit = config.audit ? new AuditLog(parts.logger, parts.access) : null;
     this.flow = new FlowControl({
       clock,
@@ -159,20 +167,31 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.#role = this.clients.role = role;
     this.#servesClients = servesClients;
     this.flow.bulk.onBacklog(false);
+    if (this.audit !== null || role.mode !== "standalone") this.writeBodies ??= new RunCopies();
     this.turn.readClock();
     this.clients.local.onServing(this.isReadOnly, this.turn.nowMs);
+    if (servesClients && !this.isReadOnly) this.held.onServing(role);
+    else this.held.closeAll("the new role does not serve them");
     if (servesClients) this.workers?.onServing(role);
     this.#waiting.end();
   }
 
-  /** Disconnects all clients. Their pending requests get no reply; their sessions live on. */
-  becomeIdle(): void {
+  /**
+   * The role has ended, or an attempt to get one. Clients are disconnected or held; their sessions live on.
+   *
+   * @param heardMs When the role's leader, or its quorum, was last heard. Null if its clients cannot be held.
+   */
+  becomeIdle(heardMs: number | null = null): void {
     this.turn.send();
-    if (this.#role !== null) this.#waiting.begin(this.#parts.config.tickMs * electionWaitTicks);
+    if (this.#role !== null) {
+      this.#waiting.begin(this.#parts.config.tickMs * electionWaitTicks);
+      if (heardMs === null) this.held.closeAll("the last leader does not let servers keep their clients");
+      else this.held.hold(this.connections.all(), heardMs);
+    }
     this.#role = this.clients.role = null;
-    this.workers?.onIdle();
+    this.workers?.onIdle(heardMs);
     for (const connection of [...this.connections.all()]) {
-      if (!connection.isSessionless) connection.close();
+      if (!connection.isSessionless && !connection.isHeld) connection.close();
     }
   }
 
@@ -220,6 +239,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   /** Refuses new clients and disconnects the others. Their sessions live on. */
   stop(): void {
     this.admission.isStopping = true;
+    this.held.closeAll("the server stops");
     this.clients.stop();
     this.turn.stop();
     this.#watchSweep.stop();

@@ -1,20 +1,26 @@
 import type { AuthId } from "../protocol/acl.ts";
+import type { JuteReader } from "../jute/reader.ts";
+import type { RunCopies } from "../jute/run_copies.ts";
 import type { Op } from "../pipeline/op.ts";
+import { ErrorCode } from "../protocol/error_code.ts";
+import { OpCode } from "../protocol/op_code.ts";
 
 /** A pending request: a write whose txn is not applied yet, or any request that came after one on the same connection. */
 export class ClientRequest {
   readonly xid: number;
   readonly code: number;
-  /** Null for ping, auth and sasl, which the connection answers itself. */
-  readonly op: Op | null;
-  /** A read's body, kept until its turn, or the token that answers a SASL request; of a write only with `audit.enable`. */
-  readonly body: Uint8Array | null;
+  /** Null for what the connection answers itself: ping, auth, sasl, and a request that is refused. */
+  op: Op | null;
+  /** A read's body, kept until its turn, or the token that answers a SASL request. For a write see {@link keepBody}. */
+  body: Uint8Array | null;
+  #bodyStart = 0;
+  #bodyEnd = 0;
   /** The client's authenticated identities when the request came. */
   readonly authIds: readonly AuthId[];
   /** Monotonic ms. */
   readonly receivedMs: number;
   /** The error of a request that was refused while an earlier write was pending. */
-  readonly error: number;
+  error: number;
   /** Number of the request in its txn, if this server forwards it to the leader; see `RequestNumbers`. */
   forwardedAs = 0;
   /** A `sync` that the leader has not answered, or a read that is answered in portions. */
@@ -39,4 +45,28 @@ export class ClientRequest {
     this.receivedMs = receivedMs;
     this.error = error;
   }
+
+  /** Copies the body of a write, for the audit log or for the next leader. */
+  keepBody({ bytes, dataView, position, end }: JuteReader, copies: RunCopies): void {
+    copies.copy(bytes, dataView, position, end);
+    this.body = copies.bytes;
+    this.#bodyStart = copies.start;
+    this.#bodyEnd = copies.end;
+  }
+
+  /** What {@link keepBody} has copied. */
+  get keptBody(): Uint8Array {
+    return this.body!.subarray(this.#bodyStart, this.#bodyEnd);
+  }
+
+  /** A write that was pending gets this error when its turn comes. */
+  refuse(error: number): void {
+    this.op = this.body = null;
+    this.error = error;
+  }
+}
+
+/** @returns A `sync` of the root, which the server sends for itself. */
+export function ownSync(): ClientRequest {
+  return new ClientRequest(0, OpCode.sync, null, Uint8Array.of(0, 0, 0, 1, 0x2f), [], 0, ErrorCode.ok);
 }

@@ -79,6 +79,13 @@ export class ClientSessions {
     return this.global.find(idHigh, idLow) ?? this.local.find(idHigh, idLow);
   }
 
+  /** @returns A global session. One that a worker has kept through an election is in the tree only, and is listed from now on. */
+  recall(id: SessionId): Session | undefined {
+    const timeoutMs = this.#parts.tree.sessions.get(id);
+    return this.global.get(id) ??
+      (timeoutMs === undefined ? undefined : this.global.add(id, timeoutMs, this.#parts.turn.nowMs));
+  }
+
   /** Answers a connect request: opens a new session, or continues the client's own. */
   open(connection: Connection, request: ConnectRequest, role: Role): void {
     const { config, metrics, sessionIds, turn: { nowMs } } = this.#parts;
@@ -111,21 +118,37 @@ export class ClientSessions {
     this.#attach(claimant, this.global.add(id, timeoutMs, this.#parts.turn.nowMs));
   }
 
+  /** Gives a connection from before the present role its session again, or closes it if the history does not have that session. */
+  adopt(connection: Connection): void {
+    if (!connection.isConnected || connection.session!.isLocal) return;
+    const { id, timeoutMs } = connection.session!;
+    if (!this.#parts.tree.sessions.has(id)) return connection.close();
+    connection.session = this.global.add(id, timeoutMs, this.#parts.turn.nowMs);
+    connection.session.owner = connection;
+  }
+
   /** Closes the connection that had the session before this claimant. */
   detach(id: SessionId, claimant: SessionClaimant): void {
     const session = this.global.get(id);
-    if (session !== undefined) this.#detach(session, claimant);
+    if (session !== undefined) this.#detach(session, claimant.sessionOwner);
   }
 
-  #detach(session: Session, { sessionOwner }: SessionClaimant): void {
+  /** At the leader: the session belongs to `owner` from now on. If its client had a connection to this server, that is closed. */
+  move(session: Session, timeoutMs: number, owner: unknown): void {
+    this.global.setTimeout(session, timeoutMs, this.#parts.turn.nowMs);
+    this.#detach(session, owner);
+    session.owner = owner;
+  }
+
+  #detach(session: Session, nextOwner: unknown): void {
     const { owner } = session;
-    if (owner === sessionOwner || !isSessionOwner(owner)) return;
+    if (owner === nextOwner || !isSessionOwner(owner)) return;
     owner.onSessionTaken(session);
     session.owner = disconnected;
   }
 
   #attach(claimant: SessionClaimant, session: Session): void {
-    this.#detach(session, claimant);
+    this.#detach(session, claimant.sessionOwner);
     session.owner = claimant.sessionOwner;
     claimant.onSessionReady(session);
   }
@@ -231,19 +254,10 @@ export class ClientSessions {
     if (connection.session?.owner === connection) connection.session.owner = disconnected;
   }
 
-  /** The createSession txn is applied. */
-  onSessionCreated(session: Session, connection: Connection | null): void {
-    if (connection === null || connection.isClosed) {
-      if (session.owner === connection) session.owner = null;
-      return;
-    }
-    connection.onSessionReady(session);
-  }
-
   /** The disk did not take the createSession txn. */
-  onSessionRefused(session: Session, connection: Connection | null): void {
+  onSessionRefused(session: Session, client: SessionClaimant | null): void {
     this.global.remove(session.id);
-    connection?.close();
+    client?.close();
   }
 
   /** The closeSession txn is applied. */

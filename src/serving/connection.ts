@@ -76,6 +76,8 @@ export class Connection
   readonly openedMs: number;
   unsentBytes = 0;
   isClickHouse = false;
+  /** True while nothing is read or sent, because the server has no leader: see `HeldClients`. */
+  isHeld = false;
 
   #phase: Phase = "fresh";
   /** The first bytes, while they are fewer than four. */
@@ -167,6 +169,12 @@ export class Connection
 
   get isClosed(): boolean {
     return this.#phase === "closed";
+  }
+
+  /** False if the session is another's, or if requests may have been dropped because the leader was ending it. */
+  get mayBeHeld(): boolean {
+    if (this.isHeld || !this.isConnected || this.session!.owner !== this) return false;
+    return !this.session!.closing || this.requests.isClosingSession;
   }
 
   // Input: SocketEvents and FrameHandler.
@@ -395,6 +403,11 @@ export class Connection
 
   /** Sends the output of this event-loop turn. */
   flush(): void {
+    if (this.isHeld) {
+      this.#output.isQueued = false;
+      if (this.#output.length > limits.outboundBytesMax) this.close();
+      return;
+    }
     if (this.#phase !== "closed" && this.#output.length > 0) {
       const unsentBytes = this.socket.write(this.#output.view());
       if (unsentBytes !== this.unsentBytes) this.#setUnsent(unsentBytes);
@@ -421,7 +434,7 @@ export class Connection
   /** Answers nothing more and ends the connection. Replies that are written already are sent first. */
   close(): void {
     if (this.#phase === "closed") return;
-    if (this.#output.length > 0) this.socket.write(this.#output.view());
+    if (this.#output.length > 0 && !this.isHeld) this.socket.write(this.#output.view());
     this.#onClosed();
     this.socket.end();
   }
@@ -435,6 +448,7 @@ export class Connection
 
   #onClosed(): void {
     this.#phase = "closed";
+    this.isHeld = false;
     this.requests.clear();
     this.#bulkWrite = null;
     this.#dropLongRequest();
@@ -446,7 +460,24 @@ export class Connection
 
   // Back-pressure: when the client is read.
 
+  hold(): void {
+    this.isHeld = true;
+    if (!this.#paused) this.#stopReading();
+  }
+
+  /** Ends {@link hold}. @returns The number of writes that are sent again. */
+  release(): number {
+    const writes = this.requests.submitAgain();
+    this.host.audit?.onReleased(this);
+    if (this.#phase === "closed") return writes;
+    this.isHeld = false;
+    this.#output.queue();
+    this.host.flow.queueForTime(this);
+    return writes;
+  }
+
   continueReading(): void {
+    if (this.isHeld) return this.host.flow.leaveQueue(this);
     if (!this.#paused || this.#phase !== "connected") return;
     const { flow } = this.host;
     if (this.#bulkWrite !== null && !this.#takeBulkWrite(this.#bulkWrite)) return;
@@ -504,10 +535,14 @@ export class Connection
   /** Reads no more requests until {@link continueReading}. */
   #pause(): void {
     if (this.#paused) return;
+    this.#stopReading();
+    this.host.flow.queue(this);
+  }
+
+  #stopReading(): void {
     this.#paused = true;
     this.#splitter.stop();
     this.socket.pause();
-    this.host.flow.queue(this);
   }
 }
 

@@ -1,6 +1,7 @@
 import type { Access } from "../auth/access.ts";
 import type { ChunkIntake } from "../jute/frame.ts";
 import type { JuteReader } from "../jute/reader.ts";
+import type { RunCopies } from "../jute/run_copies.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
 import type { WriteOp } from "../pipeline/op.ts";
@@ -40,6 +41,8 @@ export interface ConnectionHost<Connection> {
   readonly isReadOnly: boolean;
   /** See `Role.asksForSync`. */
   readonly asksForSync: boolean;
+  /** Keeps the bodies of pending writes. Null for a standalone server without `audit.enable`, which never needs them again. */
+  readonly writeBodies: RunCopies | null;
   /** Null without `audit.enable`. */
   readonly audit: AuditLog | null;
   /** Opens or continues a session: calls `onSessionReady` or `onSessionInvalid`, or closes the connection. */

@@ -1,7 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
-import { JuteError, type JuteReader } from "../jute/reader.ts";
+import { JuteError, JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import { isReserved } from "../pipeline/keeper_znodes.ts";
 import type { ReadContext, ReadOp, WriteOp } from "../pipeline/op.ts";
@@ -11,7 +11,7 @@ import { multiRead } from "../pipeline/ops/multi_read.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode, Xid } from "../protocol/op_code.ts";
-import type { Zxid } from "../protocol/zxid.ts";
+import { epochOf, makeZxid, type Zxid } from "../protocol/zxid.ts";
 import type { Session } from "../session/session_tracker.ts";
 import { ClientLogin, type LoginConnection } from "./client_login.ts";
 import { ClientRequest } from "./client_request.ts";
@@ -27,7 +27,7 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
   readonly remoteAddress: string;
   /** False before the client has a session, and once the connection ends. */
   readonly isConnected: boolean;
-  readonly isClosed: boolean;
+  readonly isHeld: boolean;
   /** A request gets an error for its size, or for that of its reply. */
   onTooLarge(reason: string): void;
   /** No request is pending any more. */
@@ -81,10 +81,18 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     return this.#pending === null ? 0 : this.#pending.length;
   }
 
-  /** The write that is answered next; null if there is none, or a `sync` comes first. */
+  /** The write that is answered next; null if there is none. */
   get oldestWrite(): ClientRequest | null {
-    const oldest = this.#pending?.peek();
-    return oldest?.op?.kind === "write" ? oldest : null;
+    for (let index = 0; index < this.pendingCount; index++) {
+      const request = this.#pending!.at(index)!;
+      if (request.op?.kind === "write") return request;
+    }
+    return null;
+  }
+
+  /** True if the newest request is the client's closeSession, which has no reply yet. */
+  get isClosingSession(): boolean {
+    return this.pendingCount > 0 && this.#pending!.at(this.pendingCount - 1)!.code === OpCode.closeSession;
   }
 
   /** True if the client has to wait for replies before more requests are read. */
@@ -189,14 +197,13 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   onWriteDone(request: ClientRequest, zxid: Zxid, error: number, body: JuteWriter): void {
     const connection = this.#connection;
     // Before the next line: the change counts even if the client has disconnected.
-    if (request.body !== null) this.#host.audit?.onWriteDone(connection, request, error, body.view());
-    if (connection.isClosed) return;
+    this.#host.audit?.onWriteDone(connection, request, error, body.view());
+    // The connection ends. Replies must not skip a request.
+    if (!connection.isConnected) return;
     const oldest = this.#pending?.shift();
     assert(oldest === request, "a connection's writes are applied in the order they came");
     this.#host.flow.bulk.window.onAcked(request.bytes, this.#host.turn.nowMs);
     this.#stopWaiting(request);
-    // The connection ends. Replies must not skip a request.
-    if (!connection.isConnected) return;
     if (error === ErrorCode.sessionMoved) return connection.end();
     const at = this.#out.beginReply(request.xid, zxid, error);
     if (error === ErrorCode.ok) this.#out.writer.rawOf(body);
@@ -211,6 +218,44 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (!this.#connection.isConnected) return;
     request.isAwaited = false;
     if (this.#pending?.peek() === request) this.#answerPending();
+  }
+
+  /**
+   * The txn `zxid` of the oldest write is about to be applied. Syncs before that write are done, even if their leader was lost before it
+   * answered them: it had them before the write.
+   */
+  answerBefore(write: ClientRequest, zxid: Zxid): void {
+    if (this.#pending?.peek() === write || !this.#connection.isConnected) return;
+    // The client may have seen the zxid with which that epoch began.
+    const { tree } = this.#connection;
+    tree.lastProcessedZxid = Math.max(tree.lastProcessedZxid, makeZxid(epochOf(zxid), 0));
+    for (let index = 0; this.#pending!.at(index) !== write; index++) {
+      this.#pending!.at(index)!.isAwaited = false;
+    }
+    this.#answerPending();
+  }
+
+  /** Gives a new role all writes and syncs without a reply, in their order. @returns The number of writes. */
+  submitAgain(): number {
+    const connection = this.#connection;
+    const { authIds } = connection;
+    const requests = Array.from({ length: this.pendingCount }, (_, index) => this.#pending!.at(index)!);
+    let count = 0;
+    for (const request of requests) {
+      if (!connection.isConnected) return count;
+      if (request.code === OpCode.sync && request.isAwaited) this.#host.submitSync(connection, request);
+      if (request.op?.kind !== "write") continue;
+      count++;
+      // A later addauth must not count for this write.
+      connection.authIds = request.authIds;
+      const error = this.#submit(request.op, request, new JuteReader(request.keptBody));
+      connection.authIds = authIds;
+      if (error === ErrorCode.ok) continue;
+      this.#host.flow.bulk.window.onLost(request.bytes);
+      request.refuse(error);
+    }
+    this.#answerPending();
+    return count;
   }
 
   /** The connection is closed: pending requests get no reply. */
@@ -240,19 +285,27 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   }
 
   #onWrite(op: WriteOp, xid: number): void {
-    const { audit } = this.#host;
-    const { bytes, position, end } = this.#reader;
-    const request = this.#requestOf(op, xid, audit === null ? null : bytes.slice(position, end));
+    const { writeBodies } = this.#host;
+    const request = this.#requestOf(op, xid, null);
+    if (writeBodies !== null) request.keepBody(this.#reader, writeBodies);
+    const error = this.#submit(op, request, this.#reader);
+    if (error === ErrorCode.ok) this.#wait(request);
+    else this.#answer(xid, op.code, error);
+  }
+
+  /** @returns 0, or the error that refuses the write at once. */
+  #submit(op: WriteOp, request: ClientRequest, body: JuteReader): number {
     let error: number;
     try {
-      error = this.#host.submitWrite(this.#connection, op, request, this.#reader);
+      error = this.#host.submitWrite(this.#connection, op, request, body);
     } catch (thrown) {
       if (!(thrown instanceof JuteError)) throw thrown;
       error = ErrorCode.marshallingError;
     }
-    if (error === ErrorCode.ok) return this.#wait(request);
-    audit?.onWriteDone(this.#connection, request, error, new Uint8Array(0));
-    this.#answer(xid, op.code, error);
+    if (error !== ErrorCode.ok) {
+      this.#host.audit?.onWriteDone(this.#connection, request, error, new Uint8Array(0));
+    }
+    return error;
   }
 
   /** Asks the leader for its last commit. This and all later requests wait for that. */

@@ -24,8 +24,8 @@ export interface WorkersOfRole {
 export interface HubWorkers extends WorkersOfRole, WordRelay {
   /** The server serves clients in this role from now on. */
   onServing(role: Role): void;
-  /** The server serves no clients until the next {@link onServing}. */
-  onIdle(): void;
+  /** The server serves no clients until the next {@link onServing}. @param heardMs See `ClientHub.becomeIdle`. */
+  onIdle(heardMs: number | null): void;
   /** Calls back with what all processes of this server know that a four-letter word tells. */
   collectStatus(word: FourLetterWord, done: (view: StatusView) => void): void;
   /** The content of /zookeeper/config, which no txn carries. */

@@ -1,11 +1,13 @@
 import type { ClientSessions } from "./client_sessions.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
+import type { HeldClients } from "./held_clients.ts";
 import type { WorkersOfRole } from "./role.ts";
 
 /** What a role uses of its server. */
 export interface RoleHost {
   readonly turn: EventLoopTurn;
   readonly clients: ClientSessions;
+  readonly held: HeldClients;
   /** Undefined for a server of one process. */
   readonly workers: WorkersOfRole | undefined;
   /**

@@ -485,10 +485,11 @@ export class Database {
     }
   }
 
-  /** See {@link openHistory}. */
-  openHistory(zxid: Zxid): HistoryReader | null {
+  /** See {@link openHistory}. @param isPreferred The log is used even if a snapshot would be smaller. */
+  openHistory(zxid: Zxid, isPreferred = false): HistoryReader | null {
     const { config: { storage }, disk, dirs, logger } = this.#parts;
-    const { snapshotSizeFactor, logPreallocateBytes: preallocBytes } = storage;
+    const { logPreallocateBytes: preallocBytes } = storage;
+    const snapshotSizeFactor = storage.snapshotSizeFactor * (isPreferred ? Infinity : 1);
     return openHistory({ disk, dirs, logger, snapshotSizeFactor, preallocBytes }, zxid);
   }
 

@@ -4,6 +4,8 @@ const none: ReadonlySet<string> = new Set();
 
 /** The ephemeral znodes of each session, by path. */
 export class EphemeralIndex {
+  /** Is told the number of a session's ephemerals before they are all deleted at once. That may take long. */
+  beforeRemoval: ((count: number) => void) | undefined = undefined;
   readonly #bySession = new Map<SessionId, Set<string>>();
   #count = 0;
 
@@ -20,6 +22,11 @@ export class EphemeralIndex {
   /** @returns Paths of a session's ephemeral znodes. The set changes with the tree: copy it to keep it. */
   of(session: SessionId): ReadonlySet<string> {
     return this.#bySession.get(session) ?? none;
+  }
+
+  /** A session's end is about to be prepared or applied. */
+  announceRemoval(session: SessionId): void {
+    this.beforeRemoval?.(this.of(session).size);
   }
 
   /** @returns Sessions that own ephemeral znodes. */

@@ -337,6 +337,7 @@ export class TxnApplier {
     const reader = this.#reader;
     const session = this.#clientId;
     this.#sessions.delete(session);
+    this.#derived.ephemerals.announceRemoval(session);
     if (!this.#isBareCloseSession()) {
       const count = reader.vectorCount();
       for (let index = 0; index < count; index++) {

@@ -5,6 +5,7 @@ import { JuteWriter } from "../jute/writer.ts";
 import {
   decodeLearnerInfo,
   encodeLeaderInfo,
+  LearnerFeature,
   packetName,
   PacketType,
   type QuorumPacket,
@@ -101,26 +102,26 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
   close(): void {
     this.#closed = true;
     this.#listener?.close();
-    this.onIdle();
+    this.onIdle(null);
     for (const worker of [...this.#workers]) worker.link.close("the server stops");
   }
 
   /** The main process serves clients in this role from now on. */
   onServing(role: Role): void {
-    this.onIdle();
+    this.onIdle(null);
     if (!(role instanceof LeaderRole) && !(role instanceof LearnerRole)) return;
     this.#role = role;
     for (const worker of this.#workers) if (worker.phase === "waiting") this.#tellEpoch(worker);
   }
 
   /** The main process serves no clients now: neither do the workers, until the next {@link onServing}. */
-  onIdle(): void {
+  onIdle(heardMs: number | null): void {
     this.#role = null;
     this.#receivers = [];
     for (const worker of [...this.#workers]) {
-      if (worker.phase !== "hello" && worker.phase !== "waiting") {
-        worker.link.close("the main process has stopped serving");
-      }
+      if (worker.phase === "hello" || worker.phase === "waiting" || worker.phase === "leaving") continue;
+      if (heardMs === null) worker.link.close("the main process has stopped serving");
+      else worker.tellHold(this.#parts.clock.monotonicMs() - heardMs);
     }
   }
 
@@ -192,6 +193,8 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
         return this.#bringUp(worker);
       case "serving":
         return this.#onServingPacket(worker, packet);
+      case "leaving":
+        return;
     }
     worker.link.close(`it sent ${packetName(packet.type)} where another packet was due`);
   }
@@ -209,7 +212,9 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
     if (packet.type !== PacketType.observerInfo) {
       return worker.link.close(`its first packet is ${packetName(packet.type)}, not OBSERVERINFO`);
     }
-    worker.index = worker.link.peer = decodeLearnerInfo(packet).serverId;
+    const { serverId, features = 0 } = decodeLearnerInfo(packet);
+    worker.index = worker.link.peer = serverId;
+    worker.holdsClients = (features & LearnerFeature.holdsClients) !== 0;
     worker.phase = "waiting";
     if (this.#role !== null) this.#tellEpoch(worker);
   }
@@ -228,15 +233,15 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
 
   /** Sends the txns that the worker lacks, or a snapshot. */
   #synchronize(worker: WorkerLink, workerZxid: Zxid): void {
-    const { tree, committedLog, hub, logger } = this.#parts;
+    const { tree, database, hub, logger } = this.#parts;
     const { link } = worker;
     const newLeaderZxid = makeZxid(this.#epoch, 0);
     const queue = new JuteWriter(4096);
     const plan = planSync({
       learnerZxid: workerZxid,
       lastCommitted: tree.lastProcessedZxid,
-      committedLog,
-      openHistory: () => null,
+      committedLog: database.committedLog,
+      openHistory: (zxid) => worker.holdsClients ? database.openHistory(zxid, true) : null,
     }, queue);
     worker.phase = "syncing";
     if (plan.how === "DIFF") {

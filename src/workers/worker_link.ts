@@ -1,5 +1,5 @@
 import { JuteWriter } from "../jute/writer.ts";
-import { PacketType, type QuorumPacket } from "../protocol/quorum_packet.ts";
+import type { QuorumPacket } from "../protocol/quorum_packet.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import {
   encodeRefused,
@@ -35,10 +35,13 @@ export class WorkerLink implements QuorumLinkOwner, SessionOwner {
     /** It is being sent the txns or the snapshot that it lacks. */
     | "syncing"
     /** It is up to date and has clients. */
-    | "serving" = "hello";
+    | "serving"
+    /** It was told to hold its clients. Its packets are ignored until it disconnects. */
+    | "leaving" = "hello";
   /** All txns up to here were sent to it. */
   sentUpTo: Zxid = -1;
   heardMs: number;
+  holdsClients = false;
   readonly #host: WorkerLinkHost;
   readonly #out = new JuteWriter(256);
 
@@ -73,11 +76,12 @@ export class WorkerLink implements QuorumLinkOwner, SessionOwner {
     this.link.send(WorkerPacketType.refused, -1, out.view());
   }
 
-  tellRevalidated(id: SessionId, isValid: boolean): void {
+  /** The main process has no role. The worker holds its clients and connects again. @param silentMs Since the leader was heard. */
+  tellHold(silentMs: number): void {
     const out = this.#begin();
-    out.long(id);
-    out.bool(isValid);
-    this.link.send(PacketType.revalidate, -1, out.view());
+    out.int(Math.ceil(silentMs));
+    this.link.send(WorkerPacketType.hold, -1, out.view());
+    this.phase = "leaving";
   }
 
   /** Clients are to be served from now on. See WorkerHub.serveAt. */

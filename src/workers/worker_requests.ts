@@ -3,6 +3,7 @@ import { PacketType, type QuorumPacket } from "../protocol/quorum_packet.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import { type ForwardedRequest, forwardedRequest } from "../replication/leader/forwarded_request.ts";
 import type { LeaderRole } from "../replication/leader/leader_role.ts";
+import { sendRevalidated } from "../replication/leader/learner_requests.ts";
 import { LearnerRole } from "../replication/learner/learner_role.ts";
 import type { ClientHub } from "../serving/client_hub.ts";
 import { ClientRequest } from "../serving/client_request.ts";
@@ -39,12 +40,14 @@ export class WorkerRequests {
 
   /** Forwards a worker's request to the leader. That knows only this server, so the owners of sessions are checked here. */
   #relay(role: LearnerRole, worker: WorkerLink, packet: QuorumPacket, request: ForwardedRequest): void {
-    const { code, sessionId, session, body } = request;
-    if (code === OpCode.createSession) {
-      this.#hub.clients.global.add(sessionId, body.int(), this.#hub.turn.nowMs).owner = worker;
-    } else if (session?.owner !== worker || role.sessions.isAsked(sessionId)) {
-      return worker.tellTaken(sessionId);
-    }
+    const { code, sessionId, body } = request;
+    const { clients, turn } = this.#hub;
+    const session = code === OpCode.createSession
+      ? clients.global.add(sessionId, body.int(), turn.nowMs)
+      : request.session ?? clients.recall(sessionId);
+    // After an election a session has no owner until its client is heard.
+    if (session !== undefined) session.owner ??= worker;
+    if (session?.owner !== worker || role.sessions.isAsked(sessionId)) return worker.tellTaken(sessionId);
     role.relay(packet);
   }
 
@@ -80,11 +83,11 @@ class WorkerClaim implements SessionClaimant {
   }
 
   onSessionReady(): void {
-    this.sessionOwner.tellRevalidated(this.#id, true);
+    sendRevalidated(this.sessionOwner.link, this.#id, true);
   }
 
   onSessionInvalid(): void {
-    this.sessionOwner.tellRevalidated(this.#id, false);
+    sendRevalidated(this.sessionOwner.link, this.#id, false);
   }
 
   close(): void {

@@ -66,6 +66,8 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
   #main: ObservingMain | null = null;
   #role: LearnerRole | null = null;
   #isLeaving = false;
+  /** Set by HOLD: when the main process last heard its leader. */
+  #holdsFromMs: number | null = null;
   #stopped = false;
   #fail!: (error: Error) => void;
 
@@ -201,7 +203,9 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
     this.#isLeaving = false;
     this.#core.closePort();
     this.#world.trace?.({ kind: "state", state: "LOOKING" });
-    this.#core.hub.becomeIdle();
+    const heardMs = this.#holdsFromMs;
+    this.#holdsFromMs = null;
+    this.#core.hub.becomeIdle(heardMs);
     this.#main!.close(reason);
     this.#main!.finish();
     this.#main = null;
@@ -209,7 +213,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
     this.#words.clear();
     if (this.#stopped) return;
     this.#world.logger.debug("Disconnected from the main process", { reason });
-    this.#world.clock.setTimer(returnMs, () => this.start());
+    this.#world.clock.setTimer(heardMs === null ? returnMs : 0, () => this.start());
   }
 
   #onWorkerPacket(packet: QuorumPacket): void {
@@ -230,6 +234,9 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
         if (owner instanceof Connection) owner.close();
         return;
       }
+      case WorkerPacketType.hold:
+        this.#holdsFromMs = hub.turn.nowMs - reader.int();
+        return this.#main!.link!.close("the main process looks for a leader");
       case WorkerPacketType.refused:
         return this.#role?.onForwardRefused(decodeRefused(reader));
       case WorkerPacketType.ask: {

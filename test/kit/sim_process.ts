@@ -39,6 +39,11 @@ type Input = "io" | "timer";
 export class SimProcess implements Clock {
   readonly #parts: SimProcessParts;
   readonly #beganMs: number;
+  /** Time that {@link work} has taken. Other work takes none. */
+  cpuMs = 0;
+  /** For how long it has been paused or blocked so far. */
+  stalledMs = 0;
+  #pausedMs = 0;
   #isAlive = true;
   #isPaused = false;
   #busyUntilMs = 0;
@@ -111,11 +116,20 @@ export class SimProcess implements Clock {
 
   /** A blocking call took this time. */
   block(ms: number): void {
-    if (ms > 0) this.#busyUntilMs = this.nowMs + ms;
+    if (ms <= 0) return;
+    this.#busyUntilMs = this.nowMs + ms;
+    this.stalledMs += ms;
+  }
+
+  /** A computation takes this time. */
+  work(ms: number): void {
+    this.block(ms);
+    this.cpuMs += ms;
   }
 
   /** Pauses the process. */
   pause(): void {
+    if (!this.#isPaused) this.#pausedMs = this.#parts.scheduler.nowMs;
     this.#isPaused = true;
   }
 
@@ -123,6 +137,7 @@ export class SimProcess implements Clock {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
+    this.stalledMs += this.#parts.scheduler.nowMs - this.#pausedMs;
     if (this.#parts.chance.happens(0.5)) {
       const timers = this.#held.filter((entry) => entry.input === "timer");
       const others = this.#held.filter((entry) => entry.input !== "timer");

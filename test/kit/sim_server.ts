@@ -252,7 +252,7 @@ export class SimServer {
         environment: () => [],
         openFiles: () => this.disk.openFiles,
         openFilesMax: () => 1024,
-        cpuSeconds: () => 0,
+        cpuSeconds: () => process.cpuMs / 1000,
         residentBytes: () => 0,
       },
       lockHolder: { identity, isRunning: (other: string) => other === identity, placeOf: () => "here" },

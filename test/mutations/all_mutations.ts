@@ -1,6 +1,7 @@
 import { clickHouse } from "./clickhouse.ts";
 import { consensus } from "./consensus.ts";
 import { damage } from "./damage.ts";
+import { elections } from "./elections.ts";
 import { knownBugs } from "./known_bugs.ts";
 import type { Mutation } from "./mutation.ts";
 import { permissions } from "./permissions.ts";
@@ -15,6 +16,7 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   storage,
   damage,
   sessions,
+  elections,
   recipes,
   permissions,
   "ClickHouse": clickHouse,

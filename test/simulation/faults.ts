@@ -159,6 +159,19 @@ export class Faults {
         return this.#failDisk(server, "read", "EIO");
       case "hangSync":
         return this.#hangSync(server);
+      case "handOver":
+        return this.#ensemble.sendWord(server, server === leader ? "ydld" : "rqld");
+      case "busy":
+        return server.process?.work(this.#chance.exponential(this.#parameters.tickMs));
+      case "lateWrites": {
+        const delayMs = this.#chance.exponential(this.#parameters.faultMs);
+        return this.#chance.pick(this.#ensemble.clients).moveBeforeWrite(delayMs);
+      }
+      case "resetQuorumLink": {
+        const links = this.#ensemble.quorumLinks();
+        if (links.length > 0) this.#ensemble.network.reset(this.#chance.pick(links));
+        return;
+      }
     }
   }
 

@@ -32,6 +32,10 @@ export const faultKinds = [
   "damageDisk",
   "failRead",
   "hangSync",
+  "handOver",
+  "busy",
+  "lateWrites",
+  "resetQuorumLink",
 ] as const;
 
 /** One of {@link faultKinds}. */
@@ -46,6 +50,10 @@ const specialKinds: ReadonlySet<FaultKind> = new Set([
   "damageDisk",
   "failRead",
   "hangSync",
+  "handOver",
+  "busy",
+  "lateWrites",
+  "resetQuorumLink",
 ]);
 
 /** How often each kind happens in a run in which nothing fails. */
@@ -115,6 +123,10 @@ export interface Parameters {
   readonly hasHandshakes: boolean;
   /** The last observer is no member, and is a mirror (`zoon mirror`). */
   readonly hasMirror: boolean;
+  /** The key of that name; 0 for no beats. */
+  readonly silentLeaderMs: number;
+  /** The server that `preferredLeaders` names; 0 for none. */
+  readonly preferredLeader: number;
 }
 
 /** Changes to what the seed says. */
@@ -212,9 +224,19 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   // A reconfiguration could give the mirror a vote.
   const hasMirror = observers > 0 && faults.reconfig === 0 && serversWithWorkers < servers &&
     chance.happens(0.5);
+  // A healthy server must be able to keep its promise, and a few fsyncs may follow each other.
+  const silentLeaderMs = Math.ceil(chance.pick([0, 1, 1, 2]) * Math.max(tickMs, 12 * drawn.syncMs));
+  const preferredLeader = !isCalm && chance.happens(0.15) ? chance.whole(1, drawn.voters) : 0;
+  faults.handOver = chance.pick([0, 0, 15, 60]);
+  faults.busy = chance.pick([0, 0, 0, 30]);
+  faults.lateWrites = chance.pick([0, 30, 150]);
+  // An ordinary run holds few clients through an election. In these, many have writes in flight, and time to wait.
+  const holdsMuch = chance.happens(0.25);
+  if (holdsMuch) faults.resetQuorumLink = chance.pick([60, 300]);
   return {
     ...drawn,
-    sessionTicks: Math.max(drawn.sessionTicks, sessionTicksMin),
+    depth: holdsMuch ? 5 : drawn.depth,
+    sessionTicks: Math.max(holdsMuch ? 20 : drawn.sessionTicks, sessionTicksMin),
     faults: isCalm ? noFaults : faults,
     // A follower whose disk takes longer than syncLimit is dropped, as it must be.
     slowSyncChance: isCalm ? 0 : drawn.slowSyncChance,
@@ -229,6 +251,8 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
     loginSteps,
     hasHandshakes,
     hasMirror,
+    silentLeaderMs,
+    preferredLeader,
     ...changes,
   };
 }

@@ -1,5 +1,6 @@
 import { DiskError } from "../../src/base/disk.ts";
 import type { LogFields, LogLevel } from "../../src/base/log.ts";
+import { ignoringEvents } from "../../src/base/network.ts";
 import type { TraceEvent } from "../../src/base/trace.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { ConfigError } from "../../src/config/config_error.ts";
@@ -11,7 +12,7 @@ import type { ZnodeStore } from "../../src/tree/znode_store.ts";
 import { txnTypeOf } from "../../src/protocol/txn.ts";
 import { AgreedHistory } from "./checkers/agreed_history.ts";
 import { allCheckers } from "./checkers/all_checkers.ts";
-import type { Checker, ClientEvent, EndOfProcess } from "./checkers/checker.ts";
+import { type Checker, type ClientEvent, type EndOfProcess, serverOf } from "./checkers/checker.ts";
 import { decodeEntry } from "./checkers/znode_history.ts";
 import { SimClient } from "./clients/sim_client.ts";
 import { type SessionObserver, SimSession } from "./clients/sim_session.ts";
@@ -19,6 +20,7 @@ import type { Parameters } from "./parameters.ts";
 import { installConfig, memberLines, mirrorOf, ports, readConfig } from "./sim_config.ts";
 import { Chance } from "../kit/chance.ts";
 import { Scheduler } from "../kit/scheduler.ts";
+import type { Endpoint } from "../kit/sim_connection.ts";
 import { type SimHost, SimNetwork } from "../kit/sim_network.ts";
 import { SimProcess } from "../kit/sim_process.ts";
 import { machineOf, SimServer, type SimServerEvents } from "../kit/sim_server.ts";
@@ -73,6 +75,7 @@ export class SimEnsemble {
   #proposedMemberships: Membership[] = [];
   /** Text of the membership that the present event commits. */
   #committedMembership: string | null = null;
+  #operator: ReturnType<SimEnsemble["addForeignMachine"]> | undefined;
   #fingerprint = 17;
   #watchedSteps = 0;
   #watchedMs = 0;
@@ -100,6 +103,10 @@ export class SimEnsemble {
       },
       localSessions: parameters.localSessions,
       isCalm: parameters.isCalm,
+      times: (node) => {
+        const server = this.server(serverOf(node));
+        return (server.workers.find((worker) => worker.node === node) ?? server).process;
+      },
       stores: () => this.#stores(),
     }, (property, message) => this.report(property, message));
   }
@@ -220,6 +227,22 @@ export class SimEnsemble {
     const number = this.network.hosts.length;
     const host = this.network.addHost(`foreign${number}`, `10.0.2.${number}`);
     return { host, process: this.#makeProcess(`foreign ${number}`, 1) };
+  }
+
+  /** An operator sends a four-letter word. */
+  sendWord(server: SimServer, word: string): void {
+    const { host, process } = this.#operator ??= this.addForeignMachine();
+    this.network.for(process, host).dial(server.host.name, ports.client, 1000, (socket) => {
+      socket.write(new TextEncoder().encode(word));
+      return ignoringEvents;
+    }).catch(() => {});
+  }
+
+  /** @returns One end of each connection between servers on a quorum port. */
+  quorumLinks(servers: readonly SimServer[] = this.servers): Endpoint[] {
+    return servers.flatMap(({ host }) => [...host.endpoints]).filter(({ peer, remotePort }) =>
+      remotePort === ports.quorum && servers.some(({ host }) => host === peer?.host)
+    );
   }
 
   report(property: string, message: string): void {

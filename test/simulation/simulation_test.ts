@@ -68,6 +68,7 @@ describe("a violation", () => {
     const members = ensemble.servers.map(({ id }) => id);
     const disks = { hasDoubt: () => false, mayBeDamaged: () => false };
     const checked = {
+      times: () => null,
       members,
       voters: ensemble,
       disks,

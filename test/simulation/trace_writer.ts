@@ -98,6 +98,10 @@ function messageOf(event: TraceEvent): string {
       return `config ${event.version.toString(16)} ${event.text.replaceAll("\n", " ")}`;
     case "violation":
       return `violation by ${event.peer}: ${event.reason}`;
+    case "hold":
+      return `hold 0x${event.session.toString(16)}`;
+    case "holdEnd":
+      return `${event.isKept ? "keep" : "let go"} 0x${event.session.toString(16)}`;
     default:
       return `${event.kind} ${hex(event.zxid)}`;
   }

@@ -1,6 +1,7 @@
 /** Four-letter words of ClickHouse Keeper. ClickHouse's table system.zookeeper_info asks some of them. */
 import { keeperApiVersion } from "../../protocol/keeper_features.ts";
 import { epochOf, type Zxid } from "../../protocol/zxid.ts";
+import type { FourLetterSettings } from "../command.ts";
 import type { StatusView } from "../status_view.ts";
 
 /** @returns The reply to `apiv`: the data of /keeper/api_version. */
@@ -30,4 +31,23 @@ export function lgif(view: StatusView): string {
   }
   lines.push(["last_snapshot_idx", snapshotZxid]);
   return lines.map(([name, value]) => `${name}\t${value}\n`).join("");
+}
+
+const noMember = "this server is not a member of an ensemble";
+
+/** `ydld`: the leader hands its leadership over to a follower. */
+export function ydld(_view: StatusView, { actions: { leadership } }: FourLetterSettings): string {
+  return outcome("yield leadership request", leadership ? leadership.yieldLeadership() : noMember);
+}
+
+/** `rqld`: a follower asks for the leadership. */
+export function rqld(_view: StatusView, { actions: { leadership } }: FourLetterSettings): string {
+  return outcome("leadership request", leadership ? leadership.askForLeadership() : noMember);
+}
+
+/** Scripts written for Keeper look for the first words. */
+function outcome(request: string, obstacle: string | null): string {
+  return obstacle === null
+    ? `Sent ${request} to leader.\n`
+    : `Failed to send ${request} to leader: ${obstacle}.\n`;
 }

@@ -35,8 +35,9 @@ export async function startWithWorkers(
     processes.start();
     const stop = server.stop.bind(server);
     server.stop = async () => {
-      await processes.stop();
+      // A leader first answers what is open, also for the workers' clients.
       await stop();
+      await processes.stop();
       remove();
     };
     return server;

@@ -12,6 +12,7 @@ export const closeSession: WriteOp = {
   reply: "nothing",
   prepare(preparation) {
     const { path, pending, zxid, txn } = preparation;
+    preparation.tree.ephemerals.announceRemoval(preparation.sessionId);
     const paths = pending.ephemeralsOf(preparation.sessionId);
     for (const text of paths) {
       path.set(text);

@@ -6,6 +6,7 @@ import { limits } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Trace } from "../../base/trace.ts";
 import { CommitTracker } from "../../consensus/commit_tracker.ts";
+import { noPromise } from "../../consensus/heartbeat.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/leader_protocol.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
 import type { Vote } from "../../consensus/vote.ts";
@@ -46,6 +47,17 @@ export interface LeaderPeerHost {
   onLeadershipEnded(reason: string): void;
   /** The disk did not take an epoch or a txn. */
   onDiskFailed(): void;
+  /** A follower asks for the leadership. */
+  onLeadershipAsked?(follower: ServerId): void;
+}
+
+/** A follower that could lead. */
+export interface Successor {
+  readonly id: ServerId;
+  /** Its `preferredLeaders` names itself. */
+  readonly isPreferred: boolean;
+  /** Since when it is up to date, monotonic ms. */
+  readonly sinceMs: number;
 }
 
 export interface LeaderMembership extends BroadcastMembership {
@@ -144,6 +156,11 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return this.#protocol.phaseName;
   }
 
+  /** When a quorum was last heard. */
+  get holdsClientsFromMs(): number {
+    return this.#protocol.quorumHeardMs(this.#parts.host.turn.nowMs);
+  }
+
   /** For `mntr`. */
   get status(): LeaderStatus {
     const synced = [...this.#protocol.learners()].filter(({ phase }) => phase === "broadcast");
@@ -223,6 +240,77 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       if (serverId === server && !isObserver && phase === "broadcast") return true;
     }
     return false;
+  }
+
+  /** Sends a BEAT at once, and steps down if the followers' beats show that it has lost its quorum. */
+  beat(promisedMs: number): void {
+    if (this.#hasEnded) return;
+    // To give this leader up early is of no use if those who would do so must wait for another follower.
+    const beating = this.#voters(LearnerFeature.beats);
+    const promises = this.#isQuorum(beating) || this.#voters(null).length === beating.length;
+    for (const learner of this.#learners.values()) {
+      if (!learner.has(LearnerFeature.beats)) continue;
+      learner.link.send(PacketType.beat, promises ? promisedMs : noPromise, null);
+      learner.link.flush();
+    }
+    // A promise is withdrawn in the middle of other work.
+    if (promisedMs !== noPromise) this.#protocol.checkQuorum(this.#parts.host.turn.nowMs);
+  }
+
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
+  /** Followers to which the leadership can be handed over now, the best one first. */
+  get successors(): Successor[] {
+    const { self, mayLead } = this.#parts;
+    const voters = this.#voters(LearnerFeature.handsOver);
+    const isPossible = this.#role?.isProposing === true && !this.#hasEnded && this.#quorums.length === 1;
+    if (!isPossible || !this.#isQuorum(voters, self)) return [];
+    return voters.map((learner) => ({
+      id: learner.progress.serverId,
+      isPreferred: learner.has(LearnerFeature.isPreferred),
+      sinceMs: learner.upToDateMs,
+    })).filter(({ id }) => mayLead(id)).sort((one, other) =>
+      Number(other.isPreferred) - Number(one.isPreferred) || this.ackedBy(other.id) - this.ackedBy(one.id)
+    );
+  }
+
+  /** See {@link LeaderRole.isProposing}. */
+  stopProposing(): void {
+    if (this.#role !== null) this.#role.isProposing = false;
+  }
+
+  /** True if all proposals are applied, and that follower has them. */
+  isDrained(follower: ServerId | null): boolean {
+    const role = this.#role;
+    if (role === null) return true;
+    const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>
+      serverId === follower && Math.max(syncedUpTo, this.ackedBy(serverId)) >= role.lastProposed;
+    return role.outstandingCount === 0 && (follower === null || this.#voters(null).some(hasAll));
+  }
+
+  /** Tells one learner, or all, which server leads next. @returns Says whether they have left since. */
+  nameSuccessor(id: ServerId, to: ServerId | "all"): () => boolean {
+    const told = [...this.#learners.values()].filter((learner) =>
+      learner.has(LearnerFeature.handsOver) && (to === "all" || to === learner.progress.serverId)
+    );
+    for (const { link } of told) link.send(PacketType.handOver, id, null);
+    return () => told.every(({ link }) => link.isClosed);
+  }
+
+  /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */
+  #voters(feature: number | null): LearnerLink[] {
+    return [...this.#learners.values()].filter((learner) => {
+      const { phase, isObserver, serverId } = learner.progress;
+      return phase === "broadcast" && !isObserver && votesInAny(this.#quorums, serverId) &&
+        (feature === null || learner.has(feature));
+    });
+  }
+
+  #isQuorum(followers: readonly LearnerLink[], ...others: ServerId[]): boolean {
+    const servers = new Set([...followers.map(({ progress }) => progress.serverId), ...others]);
+    return this.#quorums.every((quorum) => quorum.contains(servers));
   }
 
   /** @returns The newest zxid that a server has acked; -1 for a server without a vote. */
@@ -316,6 +404,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     const info = encodeLeaderInfo({
       fieldBytesMax: link.fieldBytesMax,
       takesKeeperWrites: true,
+      marksMoves: true,
       data: this.#parts.database.summaryIn(epoch),
     });
     link.send(PacketType.leaderInfo, makeZxid(epoch, 0), info);
@@ -331,6 +420,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       configText: () => membership.configText(),
       onProgress: () => this.#protocol.onHeard(progress, host.turn.nowMs),
     });
+    learner.syncedUpTo = this.#role?.lastCommitted ?? makeZxid(this.epoch, 0);
     this.broadcast.add(learner);
   }
 
@@ -359,10 +449,11 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   }
 
   sendUpToDate(progress: LearnerProgress): void {
-    const link = this.#linkOf(progress);
-    if (link === undefined) return;
-    link.packetBytesMax = Infinity;
-    link.send(PacketType.upToDate, -1, null);
+    const learner = this.#learners.get(progress.link);
+    if (learner === undefined) return;
+    learner.upToDateMs = this.#parts.host.turn.nowMs;
+    learner.link.packetBytesMax = Infinity;
+    learner.link.send(PacketType.upToDate, -1, null);
   }
 
   ping(progress: LearnerProgress): void {
@@ -402,14 +493,15 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return this.#protocol.confirm();
   }
 
-  #onLearnerInfo({ link, progress }: LearnerLink, packet: QuorumPacket): void {
+  #onLearnerInfo(learner: LearnerLink, packet: QuorumPacket): void {
+    const { link, progress } = learner;
     if (!isLearnerInfo(packet)) {
       return link.close(`its first packet is ${packetName(packet.type)}, not FOLLOWERINFO or OBSERVERINFO`);
     }
     const isObserver = packet.type === PacketType.observerInfo;
     const { serverId, configVersion, fieldBytesMax, features = 0 } = decodeLearnerInfo(packet);
+    learner.features = features;
     link.peer = serverId;
-    link.peerTakesBacklog = (features & LearnerFeature.backlog) !== 0;
     if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;
     this.#parts.logger[this.#logLevelOf(serverId)]("Learner connected", {
       server: serverId,
@@ -455,8 +547,13 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       case PacketType.ping:
         onActiveSessions(packet, this.#parts.host);
         return this.#protocol.onPong(progress);
+      case PacketType.beat:
+        progress.promisedMs = packet.zxid > 0 ? packet.zxid : Infinity;
+        return;
+      case PacketType.handOver:
+        return this.#parts.peer.onLeadershipAsked?.(progress.serverId);
       case PacketType.revalidate:
-        return this.#requests.onRevalidate(learner, packet);
+        return this.#requests.onRevalidate(learner, packet, this.#role!);
       case PacketType.request:
         return this.#requests.onRequest(learner, packet, this.#role!);
       default:

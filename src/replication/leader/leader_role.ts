@@ -10,6 +10,7 @@ import { closeSession } from "../../pipeline/ops/close_session.ts";
 import { WriteReplyBuilder } from "../../pipeline/write_reply.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import type { SessionId } from "../../protocol/session_id.ts";
+import { moveMarkCxid } from "../../protocol/session_move.ts";
 import { counterOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { quorumOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -45,6 +46,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly mode: ServerMode;
   readonly asksForSync: boolean;
   readonly takesKeeperWrites = true;
+  /** False once this leader prepares to leave. Writes stay pending at their servers then, for the next leader. */
+  isProposing = true;
   readonly #parts: LeaderRoleParts;
   readonly #reply: WriteReplyBuilder;
   /** Proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
@@ -112,10 +115,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    */
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
     const { preparation, host, metrics } = this.#parts;
-    if (this.#isSteppingDown) return ErrorCode.connectionLoss;
+    // The write stays pending, for the next leader.
+    if (this.#isEnding()) return ErrorCode.ok;
     if (this.#isRollingBack) return ErrorCode.systemError;
     if (this.#proposals.length >= limits.proposalsOutstandingMax) return ErrorCode.throttledOp;
-    if (this.#isEpochUsedUp()) return ErrorCode.connectionLoss;
     const session = connection.session!;
     // A session has no owner until its client is heard after a change of the leader.
     session.owner ??= connection;
@@ -138,7 +141,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   submitForwarded(request: ForwardedRequest): void {
     const { preparation, host } = this.#parts;
     const { sessionId, session, cxid, op, body, from } = request;
-    if (this.#isSteppingDown || this.#isEpochUsedUp()) return;
+    if (this.#isEnding()) return;
     if (this.#isRollingBack) {
       this.#refused.add(request);
       return;
@@ -165,7 +168,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** Proposes the session of a learner's client. */
   createForwarded(sessionId: SessionId, timeoutMs: number, from: unknown): void {
     const { host, preparation } = this.#parts;
-    if (this.#isSteppingDown || this.#isEpochUsedUp()) return;
+    if (this.#isEnding()) return;
     if (this.#isRollingBack) {
       return host.workers?.onRefused(from, { sessionId, cxid: 0, error: ErrorCode.systemError });
     }
@@ -203,13 +206,35 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       const session = host.clients.global.get(id);
       if (session === undefined) host.clients.refuseSession(claimant, id, "expired or unknown");
       else if (session.closing) host.clients.refuseSession(claimant, id, "closing");
-      else host.clients.reattach(claimant, id, timeoutMs);
+      else if (learners === null) host.clients.reattach(claimant, id, timeoutMs);
+      else if (!this.moveSession(session, timeoutMs, claimant.sessionOwner, claimant)) claimant.close();
     };
     if (learners === null || host.clients.global.get(id)?.closing === false) return answer();
     const waits = learners.whenConfirmed(() => {
       if (!claimant.isClosed) answer();
     });
     if (!waits) claimant.close();
+  }
+
+  /**
+   * Gives a session a new owner, and proposes the mark of that move: see protocol/session_move.ts.
+   *
+   * @param claimant A client of this server. It may continue when the mark is applied.
+   * @returns False if this leader proposes nothing more.
+   */
+  moveSession(
+    session: Session,
+    timeoutMs: number,
+    owner: unknown,
+    claimant: SessionClaimant | null,
+  ): boolean {
+    const { preparation, host: { clients, turn } } = this.#parts;
+    if (this.#isEnding()) return false;
+    clients.move(session, timeoutMs, owner);
+    turn.continue();
+    preparation.prepareError(session.id, moveMarkCxid, ErrorCode.sessionMoved, turn.wallMs);
+    this.#propose(new Proposal(preparation, claimant, null, null, session, turn.nowMs));
+    return true;
   }
 
   /** Learners may have told their clients of txns that this server has yet to apply: a sync waits for them. */
@@ -332,20 +357,22 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#proposals.length > 0) database.snapshots.stop();
     const { tree, trace } = this.#parts;
     for (let next = this.#proposals.shift(); next !== undefined; next = this.#proposals.shift()) {
-      tree.apply(next.bytes, next.start, next.end, null, null);
+      if (next.request !== null) next.connection.requests.answerBefore(next.request, next.zxid);
+      this.#deliver(next);
       database.remember(next.entry);
     }
     trace?.({ kind: "load", zxid: tree.lastProcessedZxid, from: "disk", digest: tree.digest });
   }
 
   #mayPropose(): boolean {
-    return !this.#isSteppingDown && !this.#isRollingBack &&
-      this.#proposals.length < limits.proposalsOutstandingMax && !this.#isEpochUsedUp();
+    return !this.#isRollingBack && this.#proposals.length < limits.proposalsOutstandingMax &&
+      !this.#isEnding();
   }
 
-  /** Steps down before the counter of the epoch's zxids would overflow (ZOOKEEPER-1277). */
-  #isEpochUsedUp(): boolean {
+  /** True if this leader proposes nothing more. It steps down before the counter of its zxids would overflow (ZOOKEEPER-1277). */
+  #isEnding(): boolean {
     const { learners, commits, zxidCounterMax } = this.#parts;
+    if (this.#isSteppingDown || !this.isProposing) return true;
     if (learners === null || counterOf(commits.lastProposed) < zxidCounterMax) return false;
     learners.stepDown("the epoch has no zxids left");
     return true;
@@ -405,18 +432,26 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#proposals.length === 0) this.#onAllApplied();
   }
 
-  #apply({ zxid, bytes, start, end, connection, request, op, session, proposedMs }: Proposal): void {
-    const { tree, events, preparation, metrics, host, trace } = this.#parts;
+  #apply(proposal: Proposal): void {
+    const { tree, metrics, host, trace } = this.#parts;
+    const { zxid, bytes, start, end } = proposal;
+    metrics.appendToSyncedTime.record(host.turn.nowMs - proposal.proposedMs);
+    this.#deliver(proposal);
+    trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
+  }
+
+  /** The tree takes a txn, and its client is answered. */
+  #deliver(proposal: Proposal): void {
+    const { tree, events, preparation, host } = this.#parts;
+    const { zxid, bytes, start, end, request, op, session } = proposal;
     const reply = this.#reply;
     reply.begin(op?.reply ?? "nothing");
     tree.apply(bytes, start, end, request === null ? null : reply, events);
-    trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
     reply.end();
     host.workers?.onApplied(zxid, bytes, start, end);
     preparation.onApplied(zxid);
-    metrics.appendToSyncedTime.record(host.turn.nowMs - proposedMs);
-    if (session !== null && op === null) host.clients.onSessionCreated(session, connection);
-    if (request !== null) connection!.requests.onWriteDone(request, zxid, reply.error, reply.body);
+    if (session !== null && op === null) proposal.client?.onSessionReady(session);
+    if (request !== null) proposal.connection.requests.onWriteDone(request, zxid, reply.error, reply.body);
     if (session !== null && op !== null) host.clients.onSessionClosed(session);
   }
 

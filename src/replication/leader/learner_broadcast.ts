@@ -3,7 +3,7 @@ import type { Logger } from "../../base/log.ts";
 import { doublingMs } from "../../consensus/follower_backlog.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
-import { PacketType } from "../../protocol/quorum_packet.ts";
+import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { RoleHost } from "../../serving/role_host.ts";
 import type { Database } from "../../storage/database.ts";
@@ -98,10 +98,8 @@ export class LearnerBroadcast implements Broadcast {
     if (isFull === this.#isBacklogFull) return;
     this.#isBacklogFull = isFull;
     host.onBacklog(isFull);
-    for (const { link, progress } of this.#receivers) {
-      if (link.peerTakesBacklog && progress.phase === "broadcast") {
-        link.send(PacketType.backlog, isFull ? 1 : 0, null);
-      }
+    for (const learner of this.#receivers) {
+      if (learner.has(LearnerFeature.backlog)) learner.link.send(PacketType.backlog, isFull ? 1 : 0, null);
     }
   }
 

@@ -18,12 +18,28 @@ export class LearnerLink implements QuorumLinkOwner {
   readonly progress: LearnerProgress;
   /** The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one counts. */
   ackedUpTo: Zxid = -1;
+  /** Bits of `LearnerFeature`. */
+  features = 0;
+  /** What was committed when it was synchronized. Its ack of NEWLEADER stands for all of that. */
+  syncedUpTo: Zxid = -1;
+  /** When it was sent UPTODATE, monotonic ms. */
+  upToDateMs = Infinity;
   readonly #host: LearnerLinkHost;
 
   constructor(host: LearnerLinkHost, link: QuorumLink, progress: LearnerProgress) {
     this.#host = host;
     this.link = link;
     this.progress = progress;
+  }
+
+  /** Owns the sessions of the learner's clients. It outlasts this link, as the learner may come back with its clients. */
+  get sessionOwner(): unknown {
+    return this.progress.serverId >= 0 ? this.progress.serverId : this;
+  }
+
+  /** True if it is up to date and has this bit of `LearnerFeature`. */
+  has(feature: number): boolean {
+    return this.progress.phase === "broadcast" && (this.features & feature) !== 0;
   }
 
   onPacket(packet: QuorumPacket): void {

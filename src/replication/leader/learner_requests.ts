@@ -1,3 +1,4 @@
+import { Deque } from "../../base/deque.ts";
 import type { Logger } from "../../base/log.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { ServerMetrics } from "../../metrics/server_metrics.ts";
@@ -6,7 +7,6 @@ import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdToHex } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
-import { isSessionOwner } from "../../serving/session_claimant.ts";
 import { forwardedRequest } from "./forwarded_request.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { LeaderRoleHost, Learners } from "./leader_role_parts.ts";
@@ -26,6 +26,8 @@ export interface LearnerRequestsParts {
 export class LearnerRequests {
   readonly #parts: LearnerRequestsParts;
   readonly #limits = new NonMemberLimits();
+  /** Marks of moves that are not committed. The answer follows its commit at once, so that no later mark comes between. */
+  readonly #moves = new Deque<{ readonly zxid: Zxid; readonly link: QuorumLink; readonly id: SessionId }>();
   readonly #syncs = new PendingSyncs<{ readonly link: QuorumLink; readonly isMember: boolean }>(
     ({ link, isMember }) => {
       if (!isMember) this.#limits.onAnswered();
@@ -43,27 +45,27 @@ export class LearnerRequests {
 
   /** REQUEST: a client's write or sync. @throws {JuteError} */
   onRequest(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
-    const request = forwardedRequest(learner, packet, this.#parts.host.clients.global);
+    const request = forwardedRequest(learner.sessionOwner, packet, this.#parts.host.clients.global);
     const { code, sessionId, body } = request;
     if (code === OpCode.sync) return this.#onSync(learner, role);
-    if (code === OpCode.createSession) role.createForwarded(sessionId, body.int(), learner);
+    if (code === OpCode.createSession) role.createForwarded(sessionId, body.int(), request.from);
     else role.submitForwarded(request);
     if (learner.progress.isMember || role.lastProposed === role.lastCommitted) return;
     this.#limits.onProposed(learner.link, role.lastProposed, packet.dataLength);
   }
 
   /** REVALIDATE: a client wants to continue its session at this learner. See `LeaderRole.revalidate`. @throws {JuteError} */
-  onRevalidate(learner: LearnerLink, packet: QuorumPacket): void {
+  onRevalidate(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
     const { host, metrics, learners } = this.#parts;
     metrics.revalidations.add(1);
     const reader = packet.data();
     const id = reader.long();
     const timeoutMs = reader.int();
-    if (host.clients.global.get(id)?.closing === false) return this.#answerRevalidate(learner, id, timeoutMs);
+    if (host.clients.global.get(id)?.closing === false) return this.#revalidate(learner, id, timeoutMs, role);
     const isMember = learner.progress.isMember;
     const waits = learners.whenConfirmed(() => {
       if (!isMember) this.#limits.onAnswered();
-      this.#answerRevalidate(learner, id, timeoutMs);
+      this.#revalidate(learner, id, timeoutMs, role);
     });
     if (!waits) return learner.link.close("too many sessions wait to be looked up while no quorum is heard");
     if (!isMember) this.#limits.onAsked(learner.link);
@@ -83,6 +85,10 @@ export class LearnerRequests {
   /** Txn `zxid` was sent to the learners as committed. */
   onCommitted(zxid: Zxid): void {
     this.#limits.onCommitted(zxid);
+    if (this.#moves.peek()?.zxid === zxid) {
+      const { link, id } = this.#moves.shift()!;
+      sendRevalidated(link, id, true);
+    }
     this.#syncs.answer(zxid, zxid);
   }
 
@@ -103,27 +109,27 @@ export class LearnerRequests {
     this.#syncs.answer(lastCommitted, lastCommitted);
   }
 
-  #answerRevalidate(learner: LearnerLink, id: SessionId, timeoutMs: number): void {
+  #revalidate(learner: LearnerLink, id: SessionId, timeoutMs: number, role: LeaderRole): void {
     const { link, progress } = learner;
     if (link.isClosed) return;
-    const { clients: { global: sessions }, turn: { nowMs } } = this.#parts.host;
-    const session = sessions.get(id);
+    const session = this.#parts.host.clients.global.get(id);
     const isValid = session !== undefined && !session.closing;
-    if (isValid) {
-      sessions.setTimeout(session, timeoutMs, nowMs);
-      // If the client was connected to this server, that connection is closed.
-      const { owner } = session;
-      if (isSessionOwner(owner)) owner.onSessionTaken(session);
-      session.owner = learner;
-    }
     this.#parts.logger.debug("A client continues its session at another server", {
       session: sessionIdToHex(id),
       server: progress.serverId,
       valid: isValid,
     });
-    const answer = new JuteWriter(16);
-    answer.long(id);
-    answer.bool(isValid);
-    link.send(PacketType.revalidate, -1, answer.view());
+    if (!isValid) return sendRevalidated(link, id, false);
+    if (!role.moveSession(session, timeoutMs, learner.sessionOwner, null)) return;
+    this.#moves.push({ zxid: role.lastProposed, link, id });
+    if (!progress.isMember) this.#limits.onProposed(link, role.lastProposed, 0);
   }
+}
+
+/** Answers REVALIDATE. */
+export function sendRevalidated(link: QuorumLink, id: SessionId, isValid: boolean): void {
+  const answer = new JuteWriter(16);
+  answer.long(id);
+  answer.bool(isValid);
+  link.send(PacketType.revalidate, -1, answer.view());
 }

@@ -3,7 +3,7 @@ import type { Trace } from "../../base/trace.ts";
 import { planSync } from "../../consensus/sync_plan.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { ServerMetrics } from "../../metrics/server_metrics.ts";
-import { PacketType } from "../../protocol/quorum_packet.ts";
+import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { Database } from "../../storage/database.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
@@ -35,7 +35,7 @@ const znodeBytes = 76;
  * @param role Null while no quorum follows yet: then nothing is proposed.
  */
 export function sendMissingHistory(
-  { link, progress }: LearnerLink,
+  { link, progress, features }: LearnerLink,
   role: LeaderRole | null,
   parts: LearnerSyncParts,
 ): void {
@@ -47,7 +47,7 @@ export function sendMissingHistory(
     learnerZxid: progress.zxid,
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
-    openHistory: (zxid) => database.openHistory(zxid),
+    openHistory: (zxid) => database.openHistory(zxid, (features & LearnerFeature.holdsClients) !== 0),
   }, txns);
   const isSnapshot = plan.how === "SNAP";
   progress.isSentSnapshot = isSnapshot;

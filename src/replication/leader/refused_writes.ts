@@ -35,15 +35,15 @@ export class RefusedWrites {
     }
   }
 
-  #answerProposal({ session, op, connection, request, bytes, start, from }: Proposal): void {
+  #answerProposal({ session, op, client, connection, request, bytes, start, from }: Proposal): void {
     const { clients } = this.#host;
     if (from !== null) {
       // A txn begins with the session and the number of its request.
       this.#tellWorker({ from, sessionId: int64At(bytes, start), cxid: int32At(bytes, start + 8) });
     }
-    if (session !== null && op === null) return clients.onSessionRefused(session, connection);
+    if (session !== null && op === null) return clients.onSessionRefused(session, client);
     if (session !== null) clients.onSessionCloseRefused(session);
-    if (request === null || connection === null) return;
+    if (request === null) return;
     connection.requests.onWriteDone(
       request,
       this.#tree.lastProcessedZxid,

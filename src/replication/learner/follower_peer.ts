@@ -34,6 +34,7 @@ import type { RoleHost } from "../../serving/role_host.ts";
 import { LeaderConnector } from "./leader_connector.ts";
 import { LearnerRole } from "./learner_role.ts";
 import { SnapshotReceiver } from "./snapshot_receiver.ts";
+import { TxnDelivery } from "./txn_delivery.ts";
 
 /** What a {@link FollowerPeer} asks of the server around it. */
 export interface FollowerPeerHost {
@@ -43,6 +44,10 @@ export interface FollowerPeerHost {
   onUpToDate(role: LearnerRole, epoch: number): void;
   /** This server has left its leader. It cleans up at the end of the event-loop turn. */
   onFollowingEnded(reason: string, cause?: LeaveCause): void;
+  /** The leader has been silent for too long. {@link onFollowingEnded} follows. */
+  onLeaderSilent?(leader: ServerId): void;
+  /** The leader has handed its leadership over to this server or another one. */
+  onHandedOver?(successor: ServerId): void;
   /** The disk did not take an epoch, a txn, or the leader's snapshot. */
   onDiskFailed(wasSnapshot: boolean): void;
   /** @returns True if there is a connection to this server on the election port. */
@@ -70,6 +75,8 @@ export interface FollowerPeerParts {
   readonly isLogged: boolean;
   /** Asks for a snapshot instead of the txns that are missing here, because the data of this server cannot be used. */
   readonly wantsSnapshot: boolean;
+  /** Further bits of `LearnerFeature`. */
+  readonly features?: number;
   /** See LearnerProtocolOptions. */
   readonly hasVouched?: boolean;
   readonly data?: DataSummary;
@@ -105,6 +112,11 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   readonly #parts: FollowerPeerParts;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
+  /** For txns that come during synchronization. Held clients may wait for them. */
+  readonly #delivery: TxnDelivery;
+  #leaderMarksMoves = false;
+  /** What the leader's last BEAT promised, ms; null before the first. */
+  #promisedMs: number | null = null;
   #link: QuorumLink | null = null;
   #role: LearnerRole | null = null;
   /** The leader's tree on this server's disk; null if the leader sent none. */
@@ -122,6 +134,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#parts = parts;
     const { database, host, tickMs, connectLimitTicks } = parts;
     this.#heardMs = host.turn.nowMs;
+    this.#delivery = new TxnDelivery(database.tree, parts.events, host.clients, null);
     this.#connector = new LeaderConnector({
       ...parts,
       beganMs: host.turn.nowMs,
@@ -163,6 +176,11 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     return this.#leaderZxid;
   }
 
+  /** When the leader was last heard; null if clients cannot be held after it, because it does not mark moves of sessions. */
+  get holdsClientsFromMs(): number | null {
+    return this.#leaderMarksMoves ? this.#heardMs : null;
+  }
+
   /** Syncs of clients that are not answered, for `mntr`. */
   get pendingSyncs(): number {
     return this.#role?.pendingSyncs ?? 0;
@@ -180,14 +198,27 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Leaves a leader that has been silent for too long. */
   onTimer(nowMs: number): void {
-    if (!this.#hasEnded && nowMs >= this.deadlineMs) {
-      this.#end(`the leader was silent for ${this.#silenceMsMax} ms`);
-    }
+    if (this.#hasEnded || nowMs < this.deadlineMs) return;
+    this.#parts.peer.onLeaderSilent?.(this.#parts.leader);
+    this.#end(`the leader was silent for ${this.#silenceMsMax} ms`);
   }
 
   /** This process did not run for `ms`: the leader's packets wait in the socket, so it was not silent. */
   onStandstill(ms: number): void {
-    this.#heardMs += ms;
+    this.#heardMs = Math.min(this.#heardMs + ms, this.#parts.clock.monotonicMs());
+  }
+
+  /** Sends a BEAT at once, if the leader sends some. */
+  beat(promisedMs: number): void {
+    if (this.#promisedMs === null || this.#hasEnded) return;
+    this.#link!.send(PacketType.beat, promisedMs, null);
+    this.#link!.flush();
+  }
+
+  /** Asks the leader for its leadership. @returns False if it would not understand. */
+  askForLeadership(): boolean {
+    if (this.#leaderMarksMoves) this.#link!.send(PacketType.handOver, this.#parts.self, null);
+    return this.#leaderMarksMoves;
   }
 
   /** Disconnects from the leader. */
@@ -215,11 +246,20 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   onPacket(packet: QuorumPacket): void {
     if (this.#hasEnded) return;
     this.#heardMs = this.#parts.host.turn.nowMs;
+    if (packet.type === PacketType.beat && this.isUpToDate) {
+      this.#promisedMs = packet.zxid;
+      return;
+    }
+    if (packet.type === PacketType.handOver && this.isUpToDate) {
+      this.#parts.peer.onHandedOver?.(packet.zxid);
+      return this.#end(`the leadership is handed over to server ${packet.zxid}`);
+    }
     if (packet.type === PacketType.leaderInfo) {
       const link = this.#link!;
       const info = decodeLeaderInfo(packet);
       link.peerFieldBytesMax = info?.fieldBytesMax ?? link.peerFieldBytesMax;
       link.peerTakesKeeperWrites = info?.takesKeeperWrites === true;
+      this.#leaderMarksMoves = info?.marksMoves === true;
       this.#parts.peer.onLeaderInfo?.();
     }
     try {
@@ -241,20 +281,16 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   // LearnerProtocolEffects: what the quorum protocol demands.
 
   sendInfo(acceptedEpoch: number): void {
-    const { self, isObserver, configVersion } = this.#parts;
+    const { self, isObserver, configVersion, host } = this.#parts;
+    const features = LearnerFeature.backlog | (this.#parts.features ?? 0) |
+      (host.held.isHolding ? LearnerFeature.holdsClients : 0);
     const { fieldBytesMax } = this.#link!;
     this.#link!.write((out) =>
       writeLearnerInfo(
         out,
         isObserver ? PacketType.observerInfo : PacketType.followerInfo,
         makeZxid(acceptedEpoch, 0),
-        {
-          serverId: self,
-          protocolVersion: learnerProtocolVersion,
-          configVersion,
-          fieldBytesMax,
-          features: LearnerFeature.backlog,
-        },
+        { serverId: self, protocolVersion: learnerProtocolVersion, configVersion, fieldBytesMax, features },
       )
     );
   }
@@ -273,6 +309,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   truncate(zxid: Zxid): boolean {
+    this.#parts.host.held.closeAll("the leader has this server cut its log back");
     const isCut = this.#parts.database.truncate(zxid, this.#protocol.leader.data);
     if (isCut) this.#parts.membership.onTreeLoaded();
     this.#hear();
@@ -281,7 +318,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   startEmpty(): void {
     const { database: { tree }, membership, trace } = this.#parts;
-    this.#parts.database.beginReceiving();
+    this.#beginReceiving();
     tree.clear();
     tree.lastProcessedZxid = 0;
     trace?.({ kind: "load", zxid: 0, from: "leader", digest: tree.digest });
@@ -290,7 +327,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   receiveSnapshot(zxid: Zxid): void {
     const { database, trace, logger, leader, host } = this.#parts;
-    database.beginReceiving();
+    this.#beginReceiving();
     const received = this.#received = database.receiveTree(zxid);
     trace?.({ kind: "sync", how: "SNAP", zxid, peer: leader });
     this.#link!.expectTree(
@@ -388,7 +425,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   onRevalidated(sessionId: bigint, isValid: boolean): void {
-    this.#role!.sessions.onRevalidated(sessionId, isValid);
+    this.#role!.onRevalidated(sessionId, isValid);
   }
 
   onSynced(): void {
@@ -404,6 +441,11 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#end(reason, cause);
   }
 
+  #beginReceiving(): void {
+    this.#parts.host.held.closeAll("this server takes all data from the leader");
+    this.#parts.database.beginReceiving();
+  }
+
   /** The leader is not silent while it sends a snapshot, nor while this server is busy with its disk. */
   #hear(): void {
     const { turn } = this.#parts.host;
@@ -411,15 +453,17 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#heardMs = turn.nowMs;
   }
 
-  #apply({ zxid, bytes, start, end }: LoggedEntry): void {
+  #apply(entry: LoggedEntry): void {
+    const { zxid, bytes, start, end } = entry;
     const { database: { tree }, trace } = this.#parts;
-    tree.apply(bytes, start, end, null, null);
+    this.#delivery.apply(entry);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
   }
 
   get #silenceMsMax(): number {
     const { tickMs, initLimitTicks, syncLimitTicks } = this.#parts;
-    return tickMs * (this.#protocol.isSynced ? syncLimitTicks : initLimitTicks);
+    const limitMs = tickMs * (this.#protocol.isSynced ? syncLimitTicks : initLimitTicks);
+    return Math.min(limitMs, this.#promisedMs || Infinity);
   }
 
   #onConnected(socket: Socket): QuorumLink {

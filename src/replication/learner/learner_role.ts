@@ -4,19 +4,16 @@ import type { DiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import type { Trace } from "../../base/trace.ts";
 import { LastView } from "../../jute/byte_runs.ts";
-import { int32At, int64At } from "../../jute/int_at.ts";
 import type { JuteReader } from "../../jute/reader.ts";
 import { RunCopies } from "../../jute/run_copies.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
-import { WriteReplyBuilder } from "../../pipeline/write_reply.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { ofGlobalSession, PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdHalves } from "../../protocol/session_id.ts";
-import { txnTypeOf } from "../../protocol/txn.ts";
 import type { RefusedRequest } from "../../protocol/worker_packet.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { Session } from "../../session/session_tracker.ts";
@@ -24,13 +21,14 @@ import type { DataTree } from "../../tree/data_tree.ts";
 import type { TreeEvents } from "../../tree/tree_observer.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import type { ClientRequest } from "../../serving/client_request.ts";
-import { Connection } from "../../serving/connection.ts";
+import type { Connection } from "../../serving/connection.ts";
 import type { Database } from "../../storage/database.ts";
 import { ApplySlices } from "../apply_slices.ts";
 import { LearnerSessions } from "./learner_sessions.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 import type { RequestNumbers } from "../request_numbers.ts";
 import { TranslatedWrites } from "./translated_writes.ts";
+import { TxnDelivery } from "./txn_delivery.ts";
 import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
 import type { RoleHost } from "../../serving/role_host.ts";
@@ -79,7 +77,7 @@ const partAckMs = 50;
  * 2. {@link onProposal}: the leader made a txn of it, which goes to the log here.
  * 3. {@link onDurable}: the disk has the txn, and the leader gets the ack.
  * 4. {@link onCommit}: a quorum of disks has it.
- * 5. `#apply`: the tree shows it. The number in the txn tells which client is answered.
+ * 5. {@link TxnDelivery}: the tree shows it. The number in the txn tells which client is answered.
  *
  * Memory is never ahead of the disk: `applied <= min(committed, durable)`. An observer gets txns when they are committed
  * ({@link onInform}).
@@ -89,7 +87,7 @@ export class LearnerRole implements Role {
   readonly asksForSync = true;
   readonly sessions: LearnerSessions;
   readonly #parts: LearnerRoleParts;
-  readonly #reply: WriteReplyBuilder;
+  readonly #delivery: TxnDelivery;
   readonly #copies = new RunCopies();
   readonly #received = new LastView();
   /** Proposed and not applied. */
@@ -101,10 +99,8 @@ export class LearnerRole implements Role {
   #durable: Zxid;
   /** Syncs without an answer from the leader, oldest first. */
   readonly #syncsAsked = new Deque<[SyncClaimant, ClientRequest]>();
-  /** Syncs that the leader answered, and the zxid that must be applied before their clients are answered. */
-  readonly #syncsAnswered = new Deque<[SyncClaimant, ClientRequest, Zxid]>();
-  /** Clients whose createSession is not applied yet. */
-  readonly #creating = new Map<SessionId, Connection>();
+  /** The leader's answers to syncs and about sessions. Each is passed on right after its zxid is applied. */
+  readonly #answers = new Deque<{ readonly after: Zxid; pass(): void }>();
   readonly #out = new JuteWriter(256);
   #isApplying = false;
   readonly #applySlices: ApplySlices;
@@ -117,7 +113,6 @@ export class LearnerRole implements Role {
     this.#parts = parts;
     this.mode = parts.mode;
     this.sessions = new LearnerSessions(parts.host, parts.link);
-    this.#reply = new WriteReplyBuilder(parts.tree.store);
     this.#applySlices = new ApplySlices(parts.host);
     this.#translated = new TranslatedWrites({
       tree: parts.tree,
@@ -126,6 +121,7 @@ export class LearnerRole implements Role {
       forward: (...write) => this.#forward(...write),
       sync: (claimant, request) => this.sync(claimant, request),
     });
+    this.#delivery = new TxnDelivery(parts.tree, parts.events, parts.host.clients, this.#translated);
     this.#committed = parts.lastZxid;
     this.#durable = parts.lastZxid;
   }
@@ -136,7 +132,7 @@ export class LearnerRole implements Role {
 
   /** Syncs of clients that are not answered. */
   get pendingSyncs(): number {
-    return this.#syncsAsked.length + this.#syncsAnswered.length;
+    return this.#syncsAsked.length + this.#answers.length;
   }
 
   get takesKeeperWrites(): boolean {
@@ -172,8 +168,7 @@ export class LearnerRole implements Role {
     return ErrorCode.ok;
   }
 
-  createSession(session: Session, connection: Connection | null): boolean {
-    if (connection !== null) this.#creating.set(session.id, connection);
+  createSession(session: Session): boolean {
     const out = this.#beginRequest(session.idHigh, session.idLow, 0, OpCode.createSession);
     out.int(session.timeoutMs);
     this.#parts.link.send(PacketType.request, -1, out.view());
@@ -282,31 +277,25 @@ export class LearnerRole implements Role {
     this.onCommit(kept.zxid);
   }
 
-  /** The leader answers the oldest sync: its client is answered when all that is committed by now is applied. */
+  /** The leader answers the oldest sync. */
   onSynced(): void {
     const asked = this.#syncsAsked.shift();
-    if (asked === undefined) return;
-    this.#syncsAnswered.push([...asked, this.#committed]);
-    this.#finishSyncs();
+    if (asked !== undefined) this.#afterCommitted(() => asked[0].onSyncDone(asked[1]));
   }
 
-  /** The leader's disk did not take a request of this worker: no txn follows. */
-  onForwardRefused({ sessionId, cxid, error }: RefusedRequest): void {
-    const { host, tree } = this.#parts;
-    const session = host.clients.find(...sessionIdHalves(sessionId));
-    if (session === undefined) return;
-    const newClient = this.#creating.get(sessionId);
-    if (newClient !== undefined) {
-      this.#creating.delete(sessionId);
-      return host.clients.onSessionRefused(session, newClient);
-    }
-    const connection = session.owner instanceof Connection ? session.owner : null;
-    const request = this.#requestOf(connection, cxid);
-    if (request === null) return connection?.close();
-    session.closing = false;
-    this.#reply.begin("nothing");
-    this.#reply.end();
-    connection!.requests.onWriteDone(request, tree.lastProcessedZxid, error, this.#reply.body);
+  /** The leader says whether a client may continue its session. The mark of that move must not close the new connection. */
+  onRevalidated(id: SessionId, isValid: boolean): void {
+    this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid));
+  }
+
+  /** Runs `pass` when all that is committed by now is applied. */
+  #afterCommitted(pass: () => void): void {
+    this.#answers.push({ after: this.#committed, pass });
+    this.#passAnswers();
+  }
+
+  onForwardRefused(request: RefusedRequest): void {
+    this.#delivery.onRefused(request);
   }
 
   /**
@@ -320,7 +309,7 @@ export class LearnerRole implements Role {
     if (this.#entries.length > 0) log.snapshots.stop();
     for (let next = this.#entries.shift(); next !== undefined; next = this.#entries.shift()) {
       if (!this.#parts.isLogged && next.zxid > this.#committed) continue;
-      tree.apply(next.bytes, next.start, next.end, null, null);
+      this.#delivery.apply(next);
       log.remember(next);
     }
     trace?.({ kind: "load", zxid: tree.lastProcessedZxid, from: "disk", digest: tree.digest });
@@ -340,68 +329,32 @@ export class LearnerRole implements Role {
     for (let next = this.#entries.peek(); next !== undefined; next = this.#entries.peek()) {
       if (next.zxid > this.#committed || next.zxid > this.#durable) break;
       // A sync that its client sent before this write is answered before it.
-      this.#finishSyncs();
+      this.#passAnswers();
       this.#entries.shift();
       this.#apply(next);
       this.#applySlices.onApplied(next.end - next.start);
       if (this.#applySlices.isPaused) break;
     }
     this.#isApplying = false;
-    this.#finishSyncs();
+    this.#passAnswers();
   }
 
   #apply(entry: LoggedEntry): void {
-    const { tree, events, log, host } = this.#parts;
+    const { tree, log, host, trace } = this.#parts;
     const { bytes, start, end, zxid } = entry;
-    const session = host.clients.find(int32At(bytes, start), int32At(bytes, start + 4));
-    const connection = session?.owner instanceof Connection ? session.owner : null;
-    const request = this.#requestOf(connection, int32At(bytes, start + 8));
-    const type = txnTypeOf(bytes, start);
-    const reply = this.#reply;
-    const isTranslated = this.#translated.isTranslated(connection, request);
-    // If the leader refused a multi before it looked at its parts, the txn has no results.
-    const contents = isTranslated ? "results" : (request?.op as WriteOp | undefined)?.reply;
-    reply.begin(type === OpCode.error ? "nothing" : contents ?? "nothing");
-    tree.apply(bytes, start, end, request === null ? null : reply, events);
-    this.#traceApply(entry);
-    reply.end();
+    this.#delivery.apply(entry);
+    trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
     host.workers?.onApplied(zxid, bytes, start, end);
     log.remember(entry);
-    if (type === OpCode.createSession) this.#onCreated(int64At(bytes, start), session ?? null);
-    const ended = type === OpCode.closeSession ? session : undefined;
-    if (ended !== undefined) ended.closing = true;
-    if (isTranslated) this.#translated.onApplied(connection!, zxid, reply.error, reply.body);
-    else if (request !== null) connection!.requests.onWriteDone(request, zxid, reply.error, reply.body);
-    if (ended !== undefined) host.clients.onSessionClosed(ended);
   }
 
-  /** @returns The write that this connection waits for, if it was forwarded under that number. */
-  #requestOf(connection: Connection | null, cxid: number): ClientRequest | null {
-    const oldest = connection?.requests.oldestWrite ?? null;
-    return oldest !== null && oldest.forwardedAs === cxid ? oldest : null;
-  }
-
-  #onCreated(id: SessionId, session: Session | null): void {
-    const connection = this.#creating.get(id) ?? null;
-    this.#creating.delete(id);
-    if (session !== null && connection !== null) {
-      this.#parts.host.clients.onSessionCreated(session, connection);
+  #passAnswers(): void {
+    for (let next = this.#answers.peek(); next !== undefined; next = this.#answers.peek()) {
+      if (next.after >= this.#refusedFrom) return;
+      if (this.#entries.length > 0 && this.#entries.peek()!.zxid <= next.after) return;
+      this.#answers.shift();
+      next.pass();
     }
-  }
-
-  #finishSyncs(): void {
-    for (let next = this.#syncsAnswered.peek(); next !== undefined; next = this.#syncsAnswered.peek()) {
-      const [claimant, request, upTo] = next;
-      if (upTo >= this.#refusedFrom) return;
-      if (this.#entries.length > 0 && this.#entries.peek()!.zxid <= upTo) return;
-      this.#syncsAnswered.shift();
-      claimant.onSyncDone(request);
-    }
-  }
-
-  #traceApply({ zxid, bytes, start, end }: LoggedEntry): void {
-    const { trace, tree } = this.#parts;
-    trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
   }
 
   #beginRequest(idHigh: number, idLow: number, cxid: number, code: number): JuteWriter {

@@ -103,7 +103,7 @@ export function onActiveSessions(
   // Without sessions a PING has empty data. Null data ends the connection, as in Apache (LearnerHandler.run).
   if (packet.dataLength < 0) reader.skip(1);
   while (reader.remaining > 0) {
-    const session = clients.global.get(reader.long());
+    const session = clients.recall(reader.long());
     // The timeout, which the leader knows.
     reader.skip(4);
     if (session !== undefined) session.heardMs = turn.nowMs;

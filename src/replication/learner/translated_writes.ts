@@ -2,13 +2,12 @@ import { JuteError, JuteReader } from "../../jute/reader.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
 import { multi } from "../../pipeline/ops/multi.ts";
-import { sync } from "../../pipeline/ops/sync.ts";
 import { type Failure, keeperWritesIn, PlainMulti } from "../../pipeline/plain_multi.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { ClientRequest } from "../../serving/client_request.ts";
+import { type ClientRequest, ownSync } from "../../serving/client_request.ts";
 import type { Connection } from "../../serving/connection.ts";
 import type { EventLoopTurn } from "../../serving/event_loop_turn.ts";
 import type { SyncClaimant } from "../../serving/session_claimant.ts";
@@ -108,11 +107,11 @@ export class TranslatedWrites {
 
   #sync(connection: Connection, waiting: Waiting): void {
     waiting.rounds++;
-    const path = new JuteWriter(8);
-    path.string("/");
-    const request = new ClientRequest(0, sync.code, sync, path.copy(), connection.authIds, 0, ErrorCode.ok);
     const { sessionId, authIds } = connection;
-    this.#host.sync({ sessionId, authIds, onSyncDone: () => this.#translate(connection, waiting) }, request);
+    this.#host.sync(
+      { sessionId, authIds, onSyncDone: () => this.#translate(connection, waiting) },
+      ownSync(),
+    );
   }
 
   #translate(connection: Connection, waiting: Waiting): void {

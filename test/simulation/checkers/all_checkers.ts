@@ -16,6 +16,7 @@ import { EpochsBeginOnce } from "./epochs_begin_once.ts";
 import { EqualDigests } from "./equal_digests.ts";
 import { EqualTrees, type Znodes, znodesOf } from "./equal_trees.ts";
 import { GlobalPrimaryOrder } from "./global_primary_order.ts";
+import { ClientsAreKept, HoldsEndInTime, OnlyMovedAreRefused, type ProcessTimes } from "./held_clients.ts";
 import { Integrity } from "./integrity.ts";
 import { LeaderHasNewestData } from "./leader_has_newest_data.ts";
 import { Leadership1 } from "./leadership1.ts";
@@ -54,6 +55,7 @@ export interface CheckedEnsemble {
   readonly localSessions: boolean;
   /** True if no fault happens. */
   readonly isCalm: boolean;
+  readonly times: ProcessTimes;
   /** The znodes of every member that runs. */
   stores(): Iterable<readonly [server: number, store: ZnodeStore]>;
 }
@@ -124,6 +126,9 @@ export function allCheckers(
     make((fail) => new LeaderHasNewestData(fail)),
     make((fail) => new Integrity(fail)),
     make((fail) => new LocalPrimaryOrder(history, fail)),
+    make((fail) => new ClientsAreKept(ensemble.times, fail)),
+    make((fail) => new HoldsEndInTime(ensemble.times, fail)),
+    make((fail) => new OnlyMovedAreRefused(fail)),
   ];
   return [
     ...(isAlone ? [] : ofEpochs),

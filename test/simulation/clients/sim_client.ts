@@ -47,6 +47,7 @@ export class SimClient implements SessionObserver {
   #timer: Timer | null = null;
   #isWorking = true;
   #setup: Request[];
+  #lateWrites = 0;
   /** Virtual time of the last write that became a txn, also if the txn is an error. */
   lastWriteMs = -1;
 
@@ -70,6 +71,16 @@ export class SimClient implements SessionObserver {
   /** Drops the connection, as a server that stops does. */
   move(): void {
     this.#session?.dropConnection();
+  }
+
+  /** Moves to another connection, while the old one stays open and delivers a last write after `delayMs`. */
+  moveBeforeWrite(delayMs: number): void {
+    const data = `${this.name} is late ${++this.#lateWrites}`;
+    const { process } = this.#parts;
+    process.take("io", () => {
+      if (this.#session?.isEstablished !== true) return;
+      this.#session.moveBefore({ kind: "setData", path: "/r/1", data, version: -1 }, delayMs);
+    });
   }
 
   onRenewed(session: SimSession, before: bigint): void {

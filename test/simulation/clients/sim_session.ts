@@ -70,6 +70,8 @@ export class SimSession implements SessionEffects, FrameHandler {
   /** Number of the attempt to connect. Events of earlier attempts are ignored. */
   #attempt = 0;
   #splitter = new FrameSplitter(frameBytesMax);
+  /** Takes frames in place of the socket. */
+  #heldBack: Uint8Array[] | null = null;
   #isGreeted = false;
   #isBeingGreeted = false;
   #pending: Operation[] = [];
@@ -155,6 +157,17 @@ export class SimSession implements SessionEffects, FrameHandler {
     if (!this.isEstablished) return;
     this.#socket?.destroy();
     this.#onGone(this.#attempt, "dropped by the client");
+  }
+
+  /** Sends a request and gives the connection up. The old server does not learn of that, and gets the request after `delayMs`. */
+  moveBefore(request: Request, delayMs: number): void {
+    const socket = this.#socket!;
+    const late: Uint8Array[] = this.#heldBack = [];
+    this.submit(request);
+    this.#heldBack = null;
+    this.#onGone(this.#attempt, "given up by the client");
+    this.#process.setTimer(delayMs, () => socket.write(late[0]));
+    this.#process.setTimer(2 * delayMs + 1000, () => socket.destroy());
   }
 
   dial(server: ServerAddress, timeoutMs: number): void {
@@ -345,7 +358,8 @@ export class SimSession implements SessionEffects, FrameHandler {
     writer.int(0);
     write(writer);
     writer.intAt(0, writer.length - 4);
-    this.#socket?.write(writer.view());
+    if (this.#heldBack === null) this.#socket?.write(writer.view());
+    else this.#heldBack.push(writer.view());
     this.machine.onSent(this.#nowMs);
   }
 

@@ -37,14 +37,17 @@ import { fullDiskHeals } from "./full_disk_heals.ts";
 import { lateWriteOfAClosedSession } from "./late_write_of_a_closed_session.ts";
 import { reconnectKeepsNothingAside, slowCatchUp } from "./slow_catch_up.ts";
 import { newMajority } from "./new_majority.ts";
+import { handOvers } from "./hand_overs.ts";
 import { joinersNeeded } from "./joiners_needed.ts";
 import { observerHelps } from "./observer_helps.ts";
 import { powerFailsDuringChanges } from "./power_fails_during_changes.ts";
 import { newerThanItsLeader } from "./newer_than_its_leader.ts";
 import { quorumLostItsData } from "./quorum_lost_its_data.ts";
 import { returnedAfterRemoval } from "./returned_after_removal.ts";
+import { silentLeaders } from "./silent_leaders.ts";
 import { stalledDisk } from "./stalled_disk.ts";
 import { syncAtADeposedLeader } from "./sync_at_a_deposed_leader.ts";
+import { unnoticedElections } from "./unnoticed_elections.ts";
 import { upgradedThenReadOnly } from "./upgraded_then_read_only.ts";
 import { twoDamagedOfThree, weakServersWait } from "./weak_servers_wait.ts";
 import { weightlessAhead } from "./weightless_ahead.ts";
@@ -125,4 +128,7 @@ export const scenarios: readonly Scenario[] = [
   weightlessAhead,
   wildcardMembers,
   workersKeepThePort,
+  ...unnoticedElections,
+  ...silentLeaders,
+  ...handOvers,
 ];

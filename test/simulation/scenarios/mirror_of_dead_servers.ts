@@ -24,8 +24,6 @@ export const mirrorOfDeadServers: Scenario = {
     });
     const first = stage.leader;
     first.kill();
-    stage.until("the writer to lose its server", () => !writer.session.isEstablished);
-    stage.until("another leader", () => writer.session.isEstablished);
     writer.create("/b", "2");
     stage.until(
       "the mirror to have all",

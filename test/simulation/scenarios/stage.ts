@@ -70,6 +70,8 @@ export class Stage {
       readOnlyMode: false,
       workers: 0,
       hasMirror: false,
+      silentLeaderMs: defaults.silentLeaderMs,
+      preferredLeader: 0,
       serversWithWorkers: 0,
       batchWritesFrom: 0,
       zxidCounterMax: defaults.zxidCounterMax,
@@ -144,6 +146,12 @@ export class Stage {
     return this.#link(one, others, (from, to) => this.ensemble.network.heal(from, to));
   }
 
+  /** Resets the connection between a leader and its learner. */
+  resetLink(one: SimServer, other: SimServer): this {
+    for (const endpoint of this.ensemble.quorumLinks([one, other])) this.ensemble.network.reset(endpoint);
+    return this;
+  }
+
   /** Every server is up, every link works; all must come to serve and hold the same znodes. */
   settle(): this {
     this.ensemble.network.healAll();
@@ -156,7 +164,7 @@ export class Stage {
     this.until(
       "all servers to hold the same",
       () =>
-        servers.every(({ zxid, isServing }) =>
+        servers.flatMap((server) => [server, ...server.workers]).every(({ zxid, isServing }) =>
           isServing && (zxid === history.lastZxid || (counterOf(zxid) === 0 && zxid > history.lastZxid))
         ),
     );

@@ -87,6 +87,6 @@ function logAlone(stage: Stage): void {
   client.send({ kind: "create", path: "/lost", data: "", ephemeral: false, sequential: false });
   stage.until("the others to elect", () => {
     const leader = stage.ensemble.leader();
-    return leader !== undefined && leader !== old;
+    return leader !== undefined && leader !== old && !old.isServing;
   });
 }

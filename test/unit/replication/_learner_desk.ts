@@ -28,7 +28,8 @@ class NotedNumbers extends RequestNumbers {
 /** A follower or an observer with open sessions: 0x200…1 and so on. */
 export class LearnerDesk {
   readonly bench = secondServer();
-  readonly role: LearnerRole;
+  role!: LearnerRole;
+  readonly link: QuorumLink;
   readonly socket = new FakeSocket();
   readonly owner = new FakeOwner();
   /** Zxids in the order they went to the log, and to the memory of committed ones. */
@@ -36,15 +37,27 @@ export class LearnerDesk {
   readonly remembered: string[] = [];
   snapshotsStopped = 0;
   readonly #numbers = new NotedNumbers(2, 0, 0);
-  #zxid: Zxid = makeZxid(5, 0);
+  readonly #kind: { readonly mode: "follower" | "observer"; readonly isLogged: boolean };
+  #zxid: Zxid = 0;
 
   constructor(mode: "follower" | "observer" = "follower", isLogged = true) {
-    const link = new QuorumLink(this.bench.hub, this.socket, undefined);
-    link.setOwner(this.owner);
-    this.bench.tree.lastProcessedZxid = this.#zxid;
-    this.role = becomeLearner(this.bench, link, {
-      mode,
-      isLogged,
+    this.link = new QuorumLink(this.bench.hub, this.socket, undefined);
+    this.link.setOwner(this.owner);
+    this.#kind = { mode, isLogged };
+    this.follow(5);
+  }
+
+  /** The role ends, and the clients are held. */
+  loseLeader(): void {
+    this.bench.hub.becomeIdle(this.bench.clock.nowMs);
+    this.role.finish();
+  }
+
+  /** Begins a role under the leader of this epoch. */
+  follow(epoch: number): void {
+    this.bench.tree.lastProcessedZxid = this.#zxid = makeZxid(epoch, 0);
+    this.role = becomeLearner(this.bench, this.link, {
+      ...this.#kind,
       log: {
         append: (_bytes, _start, _end, zxid) => this.logged.push(show(zxid)),
         remember: ({ zxid }) => this.remembered.push(show(zxid)),

@@ -1,8 +1,12 @@
 /** How a follower gets its leader's state, and what it does if it cannot. */
 import { describe, expect, test } from "bun:test";
+import { JuteWriter } from "../../../src/jute/writer.ts";
+import { encodeLeaderInfo, PacketType, writePacket } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
+import type { FollowerPeer } from "../../../src/replication/learner/follower_peer.ts";
 import { dirs } from "../../kit/log_files.ts";
 import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
+import { packetsIn } from "../../kit/zab.ts";
 
 const others = [2, 3] as const;
 
@@ -59,6 +63,21 @@ describe("a follower", () => {
       "UPTODATE -1",
     ]);
     expect([third.has("/n5"), third.state]).toEqual([true, leader.state]);
+  });
+
+  test("may hold its clients only after a leader that marks moves of sessions", async () => {
+    const { group, follower } = await ensemble();
+    const peer = follower.peer as FollowerPeer;
+    expect(peer.holdsClientsFromMs).toBe(group.clock.nowMs);
+    const out = new JuteWriter();
+    writePacket(
+      out,
+      PacketType.leaderInfo,
+      0,
+      encodeLeaderInfo({ fieldBytesMax: 9, takesKeeperWrites: true }),
+    );
+    peer.onPacket(packetsIn(out.view())[0]);
+    expect(peer.holdsClientsFromMs).toBe(null);
   });
 
   test("with txns that were never committed cuts them off, on its disk, too (TRUNC)", async () => {

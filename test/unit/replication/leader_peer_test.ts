@@ -3,6 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { encodeAcl, openAcl } from "../../../src/protocol/acl.ts";
+import { isMoveMark } from "../../../src/protocol/session_move.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import {
   learnerProtocolVersion,
@@ -864,6 +865,7 @@ describe("a request of a learner", () => {
     await learner.send(request(id, 0, OpCode.createSession, (out) => out.int(4000)));
     learner.packets();
     await learner.send((out) => writePacket(out, PacketType.ping, zxid("10.0"), new Uint8Array(0)));
+    await learner.ack("10.2");
     const answer = learner.packets().find(({ type }) => type === PacketType.revalidate)!.data();
     expect([answer.long(), answer.bool()]).toEqual([id, true]);
     expect(leader.core.hub.clients.global.get(id)?.timeoutMs).toBe(5000);
@@ -880,7 +882,10 @@ describe("a request of a learner", () => {
     data.long(id);
     data.int(5000);
     await learner.send((out) => writePacket(out, PacketType.revalidate, -1, data.copy()));
-    const [valid] = learner.packets();
+    // The answer follows the commit of the move's mark.
+    const [mark, , valid] = learner.packets();
+    expect(isMoveMark(mark.bytes, mark.dataStart)).toBe(true);
+    await learner.ack("10.2");
     const reader = valid.data();
     expect([valid.type, reader.long(), reader.bool()]).toEqual([PacketType.revalidate, id, true]);
     expect(leader.core.hub.clients.global.get(id)?.timeoutMs).toBe(5000);

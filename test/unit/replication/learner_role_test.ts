@@ -4,6 +4,7 @@ import { decodeConnectResponse } from "../../../src/protocol/connect.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { PacketType, type QuorumPacket } from "../../../src/protocol/quorum_packet.ts";
+import { moveMarkCxid } from "../../../src/protocol/session_move.ts";
 import { create, setData } from "../../kit/txns.ts";
 import { show } from "../../kit/zab.ts";
 import { LearnerDesk } from "./_learner_desk.ts";
@@ -252,8 +253,19 @@ describe("a full disk", () => {
   });
 });
 
+test("the mark of a move closes the session's old connection, and not the one for which it was made", () => {
+  const desk = new LearnerDesk();
+  const [old, next] = [desk.client(session), desk.takeUp(session)];
+  const mark = desk.propose({ type: OpCode.error, code: ErrorCode.sessionMoved }, session, moveMarkCxid);
+  desk.role.onCommit(mark);
+  desk.role.onRevalidated(session, true);
+  desk.role.onDurable(mark);
+  desk.bench.endTurn();
+  expect([old.ended, next.ended, next.takeFrames().length]).toEqual([true, false, 1]);
+});
+
 describe("the end of a learner's role", () => {
-  test("applies all that is in the log, committed or not, without watch events or replies", () => {
+  test("applies all that is in the log, committed or not, and sends no reply", () => {
     const desk = new LearnerDesk();
     const client = desk.client(session);
     client.request(1, OpCode.create, createBody("/a"));
@@ -262,7 +274,7 @@ describe("the end of a learner's role", () => {
     desk.propose(create("/b"));
     desk.role.onDurable(first);
     desk.packets();
-    desk.role.finish();
+    desk.loseLeader();
     expect([desk.has("/a"), desk.has("/b"), show(desk.bench.tree.lastProcessedZxid)]).toEqual([
       true,
       true,

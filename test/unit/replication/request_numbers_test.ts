@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { moveMarkCxid } from "../../../src/protocol/session_move.ts";
 import { RequestNumbers } from "../../../src/replication/request_numbers.ts";
 
 test("no two processes forward under the same numbers, nor under one that a client counts with", () => {
@@ -13,7 +14,12 @@ test("no two processes forward under the same numbers, nor under one that a clie
 test("the counter wraps around within a process's own range", () => {
   const numbers = new RequestNumbers(1, 5, 0);
   const given = new Set(Array.from({ length: 2 ** 17 }, () => numbers.next()));
-  expect(given.size).toBe(2 ** 17);
+  expect(given.size).toBe(2 ** 17 - 1);
   expect(given.has(numbers.next())).toBe(true);
   expect(given.has(new RequestNumbers(1, 6, 0).next())).toBe(false);
+});
+
+test("no number is that of the mark of a move", () => {
+  const numbers = new RequestNumbers(255, 63, 0);
+  expect(Array.from({ length: 2 ** 17 }, () => numbers.next())).not.toContain(moveMarkCxid);
 });

@@ -186,20 +186,16 @@ describe("workers of members", () => {
     expect(silent.closed).toBe(true);
   });
 
-  test("disconnect their clients when their server loses its leader, and serve again under the next one", async () => {
+  test("keep their clients when their server loses its leader", async () => {
     const { leader, follower } = members;
     const client = await members.session(follower, "worker");
     await client.create("/before", 1);
     const old = members.servers.get(leader)!;
     members.servers.delete(leader);
     await old.stop();
-    await members.settle();
-    expect(client.closed).toBe(true);
-    await members.group.pass(5000);
-    const again = await members.connect(follower, "worker");
-    expect((await again.open({ as: client }))?.sessionId).toBe(client.session!.sessionId);
-    expect(await again.get("/before")).toBe("new");
-    expect((await again.create("/after")).error).toBe(0);
+    await members.group.pass(500);
+    expect(await client.get("/before")).toBe("new");
+    expect((await client.create("/after")).error).toBe(0);
   });
 
   test("show the membership in /zookeeper/config", async () => {

@@ -1,0 +1,64 @@
+/**
+ * Lets servers give up a peer that has fallen silent long before `syncLimit`.
+ *
+ * Problem: with a fixed short limit, a leader that is merely busy is deposed. If the work comes with the leadership, as the end of a session
+ * with 100,000 ephemerals does, so is each of its successors.
+ *
+ * Idea: each server says itself how long it will be silent at most. A leader and its learners send each other a BEAT five times within
+ * that limit, and each BEAT carries the promise.
+ *
+ * - Before work that is known to be long, a server withdraws its promise. Then `syncLimit` holds until its next BEAT.
+ * - After other long work it promises less for a while. Only CPU time counts as work: a process that was frozen is as quick as before.
+ */
+
+const beatsPerLimit = 5;
+/** Ephemerals that may be deleted between two beats. These take 20 ms on a busy machine. */
+const ephemeralsPerBeatMax = 2000;
+/** A server promises this multiple of its longest work, for this many ms after it. */
+const workFactor = 3;
+const workRememberedMs = 120_000;
+
+/** A BEAT with this limit promises nothing. */
+export const noPromise = 0;
+
+export class Heartbeat {
+  /** When to call {@link beat}, monotonic ms. */
+  dueMs: number;
+  readonly #limitMs: number;
+  /** The process's CPU time at the last beat, ms. */
+  #cpuMs: number;
+  #workMs = 0;
+  #workUntilMs = 0;
+  #ephemerals = 0;
+
+  /** @param limitMs `silentLeaderMs`; 0 for no beats. */
+  constructor(limitMs: number, nowMs: number, cpuMs: number) {
+    this.#limitMs = limitMs;
+    this.#cpuMs = cpuMs;
+    this.dueMs = limitMs === 0 ? Infinity : nowMs + limitMs / beatsPerLimit;
+  }
+
+  /** @returns The longest silence that this server promises now, ms. */
+  beat(nowMs: number, cpuMs: number): number {
+    const everyMs = this.#limitMs / beatsPerLimit;
+    const workMs = Math.min(nowMs - this.dueMs, cpuMs - this.#cpuMs - everyMs);
+    // Withdrawing the promise has covered work that was announced.
+    const wasAnnounced = this.#ephemerals >= ephemeralsPerBeatMax;
+    if (nowMs >= this.#workUntilMs) this.#workMs = 0;
+    if (workMs > this.#workMs && !wasAnnounced) {
+      this.#workMs = workMs;
+      this.#workUntilMs = nowMs + workRememberedMs;
+    }
+    this.#cpuMs = cpuMs;
+    this.#ephemerals = 0;
+    this.dueMs = nowMs + everyMs;
+    return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
+  }
+
+  /** This number of ephemerals is about to be deleted. @returns True if the promise has to be withdrawn first. */
+  expectRemoval(ephemerals: number): boolean {
+    const before = this.#ephemerals;
+    this.#ephemerals += ephemerals;
+    return before < ephemeralsPerBeatMax && this.#ephemerals >= ephemeralsPerBeatMax;
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Keeps a server's clients through a change of leader.
+ *
+ * Problem: without a leader nobody knows which of the last txns will stay, so Apache disconnects every client. Locks are given up, and
+ * writes in flight have an unknown fate.
+ *
+ * Idea: apply as always, send later.
+ *
+ * 1. The role ends. Its connections are held: nothing is read from them, and nothing is sent.
+ * 2. Txns are applied as always, committed or not. Their replies and watch events stay in the connections' buffers.
+ * 3. The server has a role again, and sends one `sync`. The same leader may still commit what it got over the old link; after the sync it
+ *    has done so.
+ * 4. Now all in the buffers is committed, and a write without a reply is in no history. The buffers are sent, and so are those writes.
+ *
+ * If the tree is cut back or replaced, or no leader comes in time, the connections are closed without their buffers.
+ */
+import { assert } from "../base/assert.ts";
+import type { Clock, Timer } from "../base/clock.ts";
+import type { Logger } from "../base/log.ts";
+import type { Trace } from "../base/trace.ts";
+import { epochOf } from "../protocol/zxid.ts";
+import { noSession } from "../protocol/session_id.ts";
+import type { DataTree } from "../tree/data_tree.ts";
+import { ownSync } from "./client_request.ts";
+import type { ClientSessions } from "./client_sessions.ts";
+import type { Connection } from "./connection.ts";
+import type { Role } from "./role.ts";
+
+/**
+ * A client is held for this part of its session timeout, counted from when the leader was last heard. It gets no answers to its pings
+ * meanwhile, so the holder of a lock learns of trouble before its session can expire.
+ */
+const timeoutPart = 0.3;
+/** And for this long at most, ms: it may do better at another server. */
+const holdMsMax = 2000;
+
+export interface HeldClientsParts {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly tree: DataTree;
+  readonly clients: ClientSessions;
+  readonly trace?: Trace;
+}
+
+export class HeldClients {
+  readonly #parts: HeldClientsParts;
+  /** Each held connection, and when it is closed, monotonic ms. */
+  readonly #held = new Map<Connection, number>();
+  /** Of the role that ended last. Its leader marked every move of a session. */
+  #epoch = 0;
+  /** The role whose `sync` is awaited. */
+  #syncing: Role | null = null;
+  #sinceMs = 0;
+  #timer: Timer | null = null;
+
+  constructor(parts: HeldClientsParts) {
+    this.#parts = parts;
+  }
+
+  get isHolding(): boolean {
+    return this.#held.size > 0;
+  }
+
+  /** Step 1. Their output so far must have been sent. @param heardMs When the leader, or a leader's quorum, was last heard. */
+  hold(connections: Iterable<Connection>, heardMs: number): void {
+    if (this.#held.size === 0) this.#sinceMs = heardMs;
+    this.#epoch = epochOf(this.#parts.tree.lastProcessedZxid);
+    this.#syncing = null;
+    for (const connection of connections) {
+      if (!connection.mayBeHeld) continue;
+      connection.hold();
+      const { id, timeoutMs } = connection.session!;
+      this.#held.set(connection, heardMs + Math.min(holdMsMax, timeoutMs * timeoutPart));
+      this.#parts.trace?.({ kind: "hold", session: id, timeoutMs, heardMs });
+    }
+    this.#closeOverdue();
+  }
+
+  /** Step 3. The lists of sessions are those of the new role. */
+  onServing(role: Role): void {
+    if (this.#held.size === 0) return;
+    const epoch = epochOf(this.#parts.tree.lastProcessedZxid);
+    // The leader of an epoch between the two may have moved sessions without a mark.
+    if (epoch !== this.#epoch && epoch !== this.#epoch + 1) return this.closeAll("an epoch was missed");
+    for (const connection of this.#held.keys()) this.#parts.clients.adopt(connection);
+    this.#syncing = role;
+    const onSyncDone = () => this.#syncing === role && this.#release();
+    role.sync({ sessionId: noSession, authIds: [], onSyncDone }, ownSync());
+  }
+
+  /** Closes all held connections. What their buffers have is not sent. */
+  closeAll(reason: string): void {
+    this.#close(this.#takeAll(), reason);
+  }
+
+  /** Step 4. */
+  #release(): void {
+    const connections = this.#stillOpen(this.#takeAll(), true);
+    let writesSentAgain = 0;
+    for (const connection of connections) {
+      assert(connection.isHeld, "a connection stays held until it is released or closed");
+      writesSentAgain += connection.release();
+    }
+    this.#parts.logger.info("Clients are served again on their connections", {
+      clients: connections.length,
+      writesSentAgain,
+      waitedMs: Math.round(this.#parts.clock.monotonicMs() - this.#sinceMs),
+    });
+  }
+
+  #stillOpen(connections: readonly Connection[], isKept: boolean): Connection[] {
+    for (const { sessionId } of connections) {
+      this.#parts.trace?.({ kind: "holdEnd", session: sessionId, isKept });
+    }
+    return connections.filter((connection) => !connection.isClosed);
+  }
+
+  #takeAll(): Connection[] {
+    const connections = [...this.#held.keys()];
+    this.#held.clear();
+    this.#syncing = null;
+    this.#timer?.cancel();
+    return connections;
+  }
+
+  #closeOverdue(): void {
+    const { clock } = this.#parts;
+    const nowMs = clock.monotonicMs();
+    const overdue: Connection[] = [];
+    let nextMs = Infinity;
+    for (const [connection, untilMs] of this.#held) {
+      if (untilMs > nowMs) nextMs = Math.min(nextMs, untilMs);
+      else if (this.#held.delete(connection)) overdue.push(connection);
+    }
+    this.#close(overdue, "no leader was found in time");
+    this.#timer?.cancel();
+    if (nextMs < Infinity) {
+      this.#timer = clock.setTimer(Math.ceil(nextMs - nowMs), () => this.#closeOverdue());
+    }
+  }
+
+  #close(connections: readonly Connection[], reason: string): void {
+    const open = this.#stillOpen(connections, false);
+    if (open.length === 0) return;
+    this.#parts.logger.info("Clients that waited for a leader are disconnected", {
+      clients: open.length,
+      reason,
+    });
+    for (const connection of open) connection.close();
+  }
+}
