@@ -126,10 +126,10 @@ export class Standing {
     if (isLooking && hasOwnVote && !ranksFirst(vote.peerEpoch, vote.zxid, data)) return false;
     if (answerOf(demandOf(data, stance), candidate) === "lacks") return true;
     // A server without data does not choose between two histories.
-    return isLooking && !hasOwnVote &&
-      this.#voters(membership, "whole").some(([heard, other]) =>
-        heard.leader !== vote.leader && !lacksData(heard) && answerOf(other, candidate) === "lacks"
-      );
+    const standsAgainst = ([heard, other]: [Notification, DataSummary]) =>
+      (other.state === "damaged" || (heard.leader !== vote.leader && !lacksData(heard))) &&
+      answerOf(other, candidate) === "lacks";
+    return isLooking && !hasOwnVote && this.#voters(membership, "whole", "damaged").some(standsAgainst);
   }
 
   /** Each quorum of a membership has a server of its latest epoch. So a later epoch under a list without this server is elsewhere. */
@@ -149,14 +149,14 @@ export class Standing {
     );
   }
 
-  /** The connected voters that have weight, and data in that state. */
+  /** The connected voters that have weight, and data in one of these states. */
   *#voters(
     { quorums, weightOf }: ElectionMembership,
-    state: DataState,
+    ...states: DataState[]
   ): Generator<[Notification, DataSummary]> {
     for (const [server, { vote, isLinked }] of this.heard) {
       const mayLead = votesInAny(quorums, server) && weightOf(server) > 0;
-      if (isLinked && mayLead && vote.data?.state === state) yield [vote, vote.data];
+      if (isLinked && mayLead && vote.data && states.includes(vote.data.state)) yield [vote, vote.data];
     }
   }
 }

@@ -12,6 +12,18 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     [["damage", 3], ["set back", 1], ["set back", 2]],
     null,
   ],
+  [
+    "an empty server does not prefer a restored one to a damaged one with later writes",
+    "run",
+    [["restore", 1], ["wipe", 2], ["damage", 3]],
+    null,
+  ],
+  [
+    "nor does a server that was set back",
+    "run",
+    [["restore", 1], ["set back", 2], ["damage", 3]],
+    null,
+  ],
 ];
 
 test.each(failed)("%s", (_what, first, steps, order) => {
