@@ -91,6 +91,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   const mark = markOf(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
   beginAnew(tree, epoch, wallMs, keepsSessions);
   const decision = { kind, from: upTo(newest.history, from).zxid, begins: tree.lastProcessedZxid };
+  assert(before.zxid < decision.begins, "a decision is newer than all that it covers");
   const entry: HistoryEntry = { epoch, mark, follows: before.zxid, decision };
   return withEntries(before.history, [entry]);
 }

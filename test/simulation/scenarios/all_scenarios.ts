@@ -11,6 +11,7 @@ import { leaderByAnotherName } from "./leader_by_another_name.ts";
 import { listsThatDiffer } from "./lists_that_differ.ts";
 import { lonelyLeader } from "./lonely_leader.ts";
 import { lostEndOfAnEpoch } from "./lost_end_of_an_epoch.ts";
+import { membersInTheData } from "./members_in_the_data.ts";
 import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
 import { mostDisksEmpty } from "./most_disks_empty.ts";
 import { zookeeper1277 } from "./zookeeper_1277.ts";
@@ -114,6 +115,7 @@ export const scenarios: readonly Scenario[] = [
   reconnectKeepsNothingAside,
   forgottenPromise,
   fullDiskHeals,
+  membersInTheData,
   observerHelps,
   powerFailsDuringChanges,
   newerThanItsLeader,

@@ -82,6 +82,16 @@ describe("a whole server", () => {
     expect(hearing(dataOf("1a3 2b1", { committed: zxidOf("1.3") }), [other]).stance).toBe("takes part");
   });
 
+  test("yields to a damaged voter with more of its history, unless a whole one has that, too", () => {
+    const [own, ahead] = [dataOf("1a3"), looking(3, damaged("1a3", "1a5"))];
+    expect([
+      hearing(own, [ahead]).stance,
+      hearing(own, [ahead], true).stance,
+      hearing(own, [ahead, looking(2, dataOf("1a5"))]).stance,
+      hearing(own, [looking(3, damaged("1x5"))]).stance,
+    ]).toEqual(["yields", "takes part", "takes part", "takes part"]);
+  });
+
   test("yields to a leader with the same backup in an earlier epoch, but not to a deposed one", () => {
     expect(
       hearing(dataOf("1003r0:restore:1.2"), [

@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { otherMember } from "../../../../cli/backup/other_member.ts";
@@ -43,6 +43,13 @@ describe("if the data of a member is damaged, a backup", () => {
     makeMember(dataDir, zooCfg);
     expect(adviceFor(dataDir, zooCfg)).toBe("Save the data of another member, such as server.2 on zk2");
     makeMember(other, zooCfg);
+    expect(adviceFor(dataDir, zooCfg)).toContain("the server.N lines of its zoo.cfg name them");
+  });
+
+  test("is advised all the same if the installed zoo.cfg has a mistake", () => {
+    const [dataDir, zooCfg] = ["lonely", "wrong.cfg"].map((name) => join(directory, name));
+    makeMember(dataDir, zooCfg);
+    appendFileSync(zooCfg, "tickTime=never\n");
     expect(adviceFor(dataDir, zooCfg)).toContain("the server.N lines of its zoo.cfg name them");
   });
 });
