@@ -12,8 +12,10 @@
  */
 
 const beatsPerLimit = 5;
-/** Ephemerals that may be deleted between two beats. These take 20 ms on a busy machine. */
-const ephemeralsPerBeatMax = 2000;
+/** Work that may be announced between two beats without a withdrawal, ms. */
+const announcedMsMax = 100;
+/** What each of these costs on a busy machine, ms. */
+export const workMsOf = { ephemeral: 0.04, watchEvent: 0.002 } as const;
 /** A server promises this multiple of its longest work, for this many ms after it. */
 const workFactor = 3;
 const workRememberedMs = 120_000;
@@ -29,7 +31,8 @@ export class Heartbeat {
   #cpuMs: number;
   #workMs = 0;
   #workUntilMs = 0;
-  #ephemerals = 0;
+  #announcedMs = 0;
+  #wasServing = false;
 
   /** @param limitMs `silentLeaderMs`; 0 for no beats. */
   constructor(limitMs: number, nowMs: number, cpuMs: number) {
@@ -38,27 +41,30 @@ export class Heartbeat {
     this.dueMs = limitMs === 0 ? Infinity : nowMs + limitMs / beatsPerLimit;
   }
 
-  /** @returns The longest silence that this server promises now, ms. */
-  beat(nowMs: number, cpuMs: number): number {
+  /**
+   * @param isServing False during an election or a synchronization. That work says nothing about a leader's.
+   * @returns The longest silence that this server promises now, ms.
+   */
+  beat(nowMs: number, cpuMs: number, isServing: boolean): number {
     const everyMs = this.#limitMs / beatsPerLimit;
     const workMs = Math.min(nowMs - this.dueMs, cpuMs - this.#cpuMs - everyMs);
-    // Withdrawing the promise has covered work that was announced.
-    const wasAnnounced = this.#ephemerals >= ephemeralsPerBeatMax;
+    const wasPromised = this.#wasServing && this.#announcedMs < announcedMsMax;
     if (nowMs >= this.#workUntilMs) this.#workMs = 0;
-    if (workMs > this.#workMs && !wasAnnounced) {
+    if (workMs > this.#workMs && wasPromised) {
       this.#workMs = workMs;
       this.#workUntilMs = nowMs + workRememberedMs;
     }
     this.#cpuMs = cpuMs;
-    this.#ephemerals = 0;
+    this.#announcedMs = 0;
+    this.#wasServing = isServing;
     this.dueMs = nowMs + everyMs;
     return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
   }
 
-  /** This number of ephemerals is about to be deleted. @returns True if the promise has to be withdrawn first. */
-  expectRemoval(ephemerals: number): boolean {
-    const before = this.#ephemerals;
-    this.#ephemerals += ephemerals;
-    return before < ephemeralsPerBeatMax && this.#ephemerals >= ephemeralsPerBeatMax;
+  /** Work of about this time follows, or is being done. @returns True if the promise has to be withdrawn now. */
+  announce(workMs: number): boolean {
+    const before = this.#announcedMs;
+    this.#announcedMs += workMs;
+    return before < announcedMsMax && this.#announcedMs >= announcedMsMax;
   }
 }

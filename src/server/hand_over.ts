@@ -11,7 +11,7 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import type { LeaderPeer } from "../replication/leader/leader_peer.ts";
+import type { LeaderFollowers } from "../replication/leader/leader_followers.ts";
 import type { ReconfigurationHost } from "./reconfiguration.ts";
 
 /** Longest wait of a server that stops, and of each step of a hand-over, ms. */
@@ -43,6 +43,11 @@ export class HandOver {
     this.#parts = parts;
   }
 
+  /** Null unless this server leads. */
+  get #followers(): LeaderFollowers | null {
+    return this.#parts.host.leader?.followers ?? null;
+  }
+
   /** This server has become the leader. */
   onLeading(): void {
     const hasLasted = this.#parts.clock.monotonicMs() - (this.#gaveWayMs ?? -Infinity) >= lastingMs;
@@ -53,7 +58,7 @@ export class HandOver {
   /** Gives way to a preferred follower. That one never does so, whatever the other servers' `zoo.cfg` says. */
   onTimer(nowMs: number): void {
     if (this.#parts.isPreferred) return;
-    const successor = this.#parts.host.leader?.successors.find(({ isPreferred, sinceMs }) =>
+    const successor = this.#followers?.successors.find(({ isPreferred, sinceMs }) =>
       isPreferred && nowMs - sinceMs >= this.#settleMs
     );
     if (successor === undefined) return;
@@ -64,54 +69,54 @@ export class HandOver {
   /** @param to Default: the best follower. @returns Why it is not possible; null if it has begun. */
   begin(to: ServerId | undefined, reason: string): string | null {
     const { host, logger } = this.#parts;
-    const { leader } = host;
-    if (leader === null) return "this server is not the leader";
-    const id = leader.successors.find(({ id }) => id === (to ?? id))?.id;
+    const followers = this.#followers;
+    if (followers === null) return "this server is not the leader";
+    const id = followers.successors.find(({ id }) => id === (to ?? id))?.id;
     if (id === undefined) {
       return "no follower can take over now. It must be up to date, and a quorum must run Zoon 0.2 or later";
     }
     logger.info("Handing the leadership over", { to: id, reason });
-    leader.stopProposing();
-    this.#when(leader, () => leader.isDrained(id), stepMsMax, (isDrained) => {
-      if (isDrained) this.#name(leader, id);
+    followers.stopProposing();
+    this.#when(followers, () => followers.isDrained(id), stepMsMax, (isDrained) => {
+      if (isDrained) this.#name(followers, id);
       else host.scheduleEnd(`server ${id} was to take over, and did not catch up in time`);
     });
     return null;
   }
 
   /** Steps 3 and 4. Learners close their connections themselves: a reset from here could overtake the packet. */
-  #name(leader: LeaderPeer, id: ServerId): void {
+  #name(followers: LeaderFollowers, id: ServerId): void {
     const { host } = this.#parts;
-    host.designate({ leader: id, zxid: leader.ackedBy(id) });
-    this.#when(leader, leader.nameSuccessor(id, id), stepMsMax, (hasLeft) => {
+    host.designate({ leader: id, zxid: host.leader!.ackedBy(id) });
+    this.#when(followers, followers.nameSuccessor(id, id), stepMsMax, (hasLeft) => {
       if (!hasLeft) {
         host.designate(undefined);
         return host.scheduleEnd(`server ${id} was to take over, and did not answer in time`);
       }
       const end = () => host.scheduleEnd(`the leadership is handed over to server ${id}`);
-      this.#when(leader, leader.nameSuccessor(id, "all"), othersMsMax, end);
+      this.#when(followers, followers.nameSuccessor(id, "all"), othersMsMax, end);
     });
   }
 
   /** The server is about to stop. Calls `done` when the writes that it has proposed as leader are answered. */
   finishWrites(done: () => void): void {
-    const { leader } = this.#parts.host;
-    if (leader === null) return done();
-    leader.stopProposing();
-    this.#when(null, () => leader.isDrained(null), stopWaitMsMax, done);
+    const followers = this.#followers;
+    if (followers === null) return done();
+    followers.stopProposing();
+    this.#when(null, () => followers.isDrained(null), stopWaitMsMax, done);
   }
 
   /** Calls `then` once `isDone` holds or the time is up; never if this leadership ends before. */
   #when(
-    leader: LeaderPeer | null,
+    followers: LeaderFollowers | null,
     isDone: () => boolean,
     limitMs: number,
     then: (isDone: boolean) => void,
   ): void {
-    const { clock, host } = this.#parts;
+    const { clock } = this.#parts;
     const untilMs = clock.monotonicMs() + limitMs;
     const look = () => {
-      if (leader !== null && (host.leader !== leader || leader.hasEnded)) return;
+      if (followers !== null && this.#followers !== followers) return;
       if (isDone() || clock.monotonicMs() >= untilMs) then(isDone());
       else clock.setTimer(1, look);
     };

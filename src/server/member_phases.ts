@@ -4,7 +4,7 @@ import type { Timer } from "../base/clock.ts";
 import type { LogFields } from "../base/log.ts";
 import type { DiskError } from "../base/disk.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
-import { Heartbeat, noPromise } from "../consensus/heartbeat.ts";
+import { Heartbeat, noPromise, workMsOf } from "../consensus/heartbeat.ts";
 import type { LeaveCause } from "../consensus/learner_protocol.ts";
 import type { Vote } from "../consensus/vote.ts";
 import type { PeerState } from "../protocol/notification.ts";
@@ -106,9 +106,8 @@ export class MemberPhases
     const plain = network.withoutLogins;
     this.#backoff = new ElectionBackoff(random, ensemble.observerElectionMs + ensemble.observerReconnectMs);
     this.#heartbeat = new Heartbeat(ensemble.silentLeaderMs, clock.monotonicMs(), this.#cpuMs);
-    core.tree.ephemerals.beforeRemoval = (count) => {
-      if (this.#heartbeat.expectRemoval(count)) this.#participation?.peer.beat(noPromise);
-    };
+    core.tree.ephemerals.beforeRemoval = (count) => this.announceWork(count * workMsOf.ephemeral);
+    core.hub.watches.onManyEvents = (count) => this.announceWork(count * workMsOf.watchEvent);
     const isPreferred = ensemble.preferredLeaders.includes(self);
     this.handOver = new HandOver({ clock, logger, host: this, isPreferred });
     this.#availability = new Availability(core.metrics, clock.monotonicMs());
@@ -508,6 +507,10 @@ export class MemberPhases
 
   // The timer of the election, the peer and the heartbeat.
 
+  announceWork(ms: number): void {
+    if (this.#heartbeat.announce(ms)) this.#participation?.peer.beat(noPromise);
+  }
+
   get #cpuMs(): number {
     return this.#parts.core.world.process.cpuSeconds() * 1000;
   }
@@ -538,7 +541,7 @@ export class MemberPhases
     const peer = participation?.isEnding === false ? participation.peer : null;
     hub.turn.readClock();
     if (this.#heartbeat.dueMs <= nowMs) {
-      const promisedMs = this.#heartbeat.beat(nowMs, this.#cpuMs);
+      const promisedMs = this.#heartbeat.beat(nowMs, this.#cpuMs, hub.role !== null);
       peer?.beat(promisedMs);
     }
     if (peer !== null && peer.deadlineMs <= nowMs) {

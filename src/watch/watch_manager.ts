@@ -30,6 +30,8 @@ type Watchers = WatcherPaths | Set<WatcherPaths>;
 
 /** A disconnected watcher with more paths than this is removed from the tables in steps. */
 const pathsAtOnceMax = 64;
+/** The step of {@link WatchManager.onManyEvents}. */
+const manyEvents = 4096;
 
 /**
  * Stores watches, and sends events when a txn changes what is watched (DataTree, WatchManager, WatcherMode of 3.9).
@@ -42,6 +44,8 @@ const pathsAtOnceMax = 64;
 export class WatchManager {
   /** Number of events sent since the start, by {@link EventType}. */
   readonly eventsSent: number[] = [0, 0, 0, 0, 0];
+  /** Is told of the events in steps, also in the middle of a txn: one txn may fire a million watches. */
+  onManyEvents: ((count: number) => void) | undefined = undefined;
   readonly #data = new Map<string, Watchers>();
   readonly #child = new Map<string, Watchers>();
   /** The recursive watches of the data table once more, so that a change need not look at other watches of its path's ancestors. */
@@ -255,7 +259,7 @@ export class WatchManager {
 
   #notify(paths: WatcherPaths, type: EventType, path: string, aclKey: number, zxid: Zxid): void {
     if (paths.lastChange === this.#change || paths.isRemoved) return;
-    this.eventsSent[type]++;
+    if (++this.eventsSent[type] % manyEvents === 0) this.onManyEvents?.(manyEvents);
     paths.lastChange = this.#change;
     paths.watcher.onWatch(type, path, aclKey, zxid);
   }

@@ -2,7 +2,6 @@ import type { Mutation } from "./mutation.ts";
 
 const held = "src/serving/held_clients.ts";
 const followerPeer = "src/replication/learner/follower_peer.ts";
-const leaderPeer = "src/replication/leader/leader_peer.ts";
 
 /** Clients that stay through a change of leader, hand-overs, and silent leaders. */
 export const elections: readonly Mutation[] = [
@@ -155,7 +154,7 @@ export const elections: readonly Mutation[] = [
   },
   {
     bug: "a leader promises although the followers that would leave it are no quorum",
-    file: leaderPeer,
+    file: "src/replication/leader/leader_followers.ts",
     from: "promises ? promisedMs : noPromise",
     to: "promisedMs",
     noticedBy: ["follower-without-beats"],
@@ -163,7 +162,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader that stops leaves its writes unanswered",
     file: "src/server/hand_over.ts",
-    from: "() => leader.isDrained(null)",
+    from: "() => followers.isDrained(null)",
     to: "() => true",
     noticedBy: ["stopping-leader"],
   },

@@ -16,7 +16,6 @@ import {
   decodeLearnerInfo,
   encodeLeaderInfo,
   isLearnerInfo,
-  LearnerFeature,
   packetName,
   PacketType,
   type QuorumPacket,
@@ -25,6 +24,7 @@ import { counterOf, epochOf, makeZxid, type Zxid, zxidToHex } from "../../protoc
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { Database } from "../../storage/database.ts";
 import type { TreeEvents } from "../../tree/tree_observer.ts";
+import { LeaderFollowers } from "./leader_followers.ts";
 import { LeaderRole } from "./leader_role.ts";
 import type { LeaderRoleHost, Learners } from "./leader_role_parts.ts";
 import { type BroadcastMembership, LearnerBroadcast } from "./learner_broadcast.ts";
@@ -47,17 +47,10 @@ export interface LeaderPeerHost {
   onLeadershipEnded(reason: string): void;
   /** The disk did not take an epoch or a txn. */
   onDiskFailed(): void;
+  /** Work of about this time, ms, follows in this event-loop turn. */
+  announceWork?(ms: number): void;
   /** A follower asks for the leadership. */
   onLeadershipAsked?(follower: ServerId): void;
-}
-
-/** A follower that could lead. */
-export interface Successor {
-  readonly id: ServerId;
-  /** Its `preferredLeaders` names itself. */
-  readonly isPreferred: boolean;
-  /** Since when it is up to date, monotonic ms. */
-  readonly sinceMs: number;
 }
 
 export interface LeaderMembership extends BroadcastMembership {
@@ -117,6 +110,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   readonly #beganMs: number;
   /** Null until a quorum follows. */
   #role: LeaderRole | null = null;
+  #followers: LeaderFollowers | null = null;
   /** The newest txn on this server's disk, and when that was last good enough. */
   #durable: Zxid = -1;
   #durableMs = 0;
@@ -244,73 +238,14 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   /** Sends a BEAT at once, and steps down if the followers' beats show that it has lost its quorum. */
   beat(promisedMs: number): void {
-    if (this.#hasEnded) return;
-    // To give this leader up early is of no use if those who would do so must wait for another follower.
-    const beating = this.#voters(LearnerFeature.beats);
-    const promises = this.#isQuorum(beating) || this.#voters(null).length === beating.length;
-    for (const learner of this.#learners.values()) {
-      if (!learner.has(LearnerFeature.beats)) continue;
-      learner.link.send(PacketType.beat, promises ? promisedMs : noPromise, null);
-      learner.link.flush();
-    }
+    this.followers?.beat(promisedMs);
     // A promise is withdrawn in the middle of other work.
     if (promisedMs !== noPromise) this.#protocol.checkQuorum(this.#parts.host.turn.nowMs);
   }
 
-  get hasEnded(): boolean {
-    return this.#hasEnded;
-  }
-
-  /** Followers to which the leadership can be handed over now, the best one first. */
-  get successors(): Successor[] {
-    const { self, mayLead } = this.#parts;
-    const voters = this.#voters(LearnerFeature.handsOver);
-    const isPossible = this.#role?.isProposing === true && !this.#hasEnded && this.#quorums.length === 1;
-    if (!isPossible || !this.#isQuorum(voters, self)) return [];
-    return voters.map((learner) => ({
-      id: learner.progress.serverId,
-      isPreferred: learner.has(LearnerFeature.isPreferred),
-      sinceMs: learner.upToDateMs,
-    })).filter(({ id }) => mayLead(id)).sort((one, other) =>
-      Number(other.isPreferred) - Number(one.isPreferred) || this.ackedBy(other.id) - this.ackedBy(one.id)
-    );
-  }
-
-  /** See {@link LeaderRole.isProposing}. */
-  stopProposing(): void {
-    if (this.#role !== null) this.#role.isProposing = false;
-  }
-
-  /** True if all proposals are applied, and that follower has them. */
-  isDrained(follower: ServerId | null): boolean {
-    const role = this.#role;
-    if (role === null) return true;
-    const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>
-      serverId === follower && Math.max(syncedUpTo, this.ackedBy(serverId)) >= role.lastProposed;
-    return role.outstandingCount === 0 && (follower === null || this.#voters(null).some(hasAll));
-  }
-
-  /** Tells one learner, or all, which server leads next. @returns Says whether they have left since. */
-  nameSuccessor(id: ServerId, to: ServerId | "all"): () => boolean {
-    const told = [...this.#learners.values()].filter((learner) =>
-      learner.has(LearnerFeature.handsOver) && (to === "all" || to === learner.progress.serverId)
-    );
-    for (const { link } of told) link.send(PacketType.handOver, id, null);
-    return () => told.every(({ link }) => link.isClosed);
-  }
-
-  /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */
-  #voters(feature: number | null): LearnerLink[] {
-    return [...this.#learners.values()].filter((learner) => {
-      const { phase, isObserver, serverId } = learner.progress;
-      return phase === "broadcast" && !isObserver && votesInAny(this.#quorums, serverId) &&
-        (feature === null || learner.has(feature));
-    });
-  }
-
-  #isQuorum(followers: readonly LearnerLink[], ...others: ServerId[]): boolean {
-    const servers = new Set([...followers.map(({ progress }) => progress.serverId), ...others]);
-    return this.#quorums.every((quorum) => quorum.contains(servers));
+  /** Null before a quorum follows, and once the leadership has ended. */
+  get followers(): LeaderFollowers | null {
+    return this.#hasEnded ? null : this.#followers;
   }
 
   /** @returns The newest zxid that a server has acked; -1 for a server without a vote. */
@@ -418,6 +353,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       ...this.#parts,
       newLeaderZxid: makeZxid(this.epoch, 0),
       configText: () => membership.configText(),
+      beforeReadingLog: () => this.#parts.peer.announceWork?.(Infinity),
       onProgress: () => this.#protocol.onHeard(progress, host.turn.nowMs),
     });
     learner.syncedUpTo = this.#role?.lastCommitted ?? makeZxid(this.epoch, 0);
@@ -443,6 +379,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       commits: new CommitTracker(this.#quorums[this.#quorums.length - 1], start),
       log: database,
       learners: this,
+    });
+    this.#followers = new LeaderFollowers({
+      ...this.#parts,
+      role: this.#role,
+      learners: () => this.#learners.values(),
+      quorums: () => this.#quorums,
     });
     trace?.({ kind: "established", epoch });
     peer.onEstablished(this.#role, epoch);

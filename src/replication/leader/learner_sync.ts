@@ -18,6 +18,8 @@ export interface LearnerSyncParts {
   readonly trace?: Trace;
   readonly newLeaderZxid: Zxid;
   configText(): string;
+  /** That may take long. */
+  beforeReadingLog(): void;
   /** Another piece of a snapshot, or of many txns, was sent. */
   onProgress(): void;
 }
@@ -47,7 +49,10 @@ export function sendMissingHistory(
     learnerZxid: progress.zxid,
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
-    openHistory: (zxid) => database.openHistory(zxid, (features & LearnerFeature.holdsClients) !== 0),
+    openHistory(zxid) {
+      parts.beforeReadingLog();
+      return database.openHistory(zxid, (features & LearnerFeature.holdsClients) !== 0);
+    },
   }, txns);
   const isSnapshot = plan.how === "SNAP";
   progress.isSentSnapshot = isSnapshot;

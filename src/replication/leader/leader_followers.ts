@@ -1,0 +1,93 @@
+import { noPromise } from "../../consensus/heartbeat.ts";
+import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
+import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
+import type { LeaderRole } from "./leader_role.ts";
+import type { LearnerLink } from "./learner_link.ts";
+
+/** A follower that could lead. */
+export interface Successor {
+  readonly id: ServerId;
+  /** Its `preferredLeaders` names itself. */
+  readonly isPreferred: boolean;
+  /** Since when it is up to date, monotonic ms. */
+  readonly sinceMs: number;
+}
+
+export interface LeaderFollowersParts {
+  readonly self: ServerId;
+  readonly role: LeaderRole;
+  learners(): Iterable<LearnerLink>;
+  quorums(): readonly Quorum[];
+  mayLead(id: ServerId): boolean;
+}
+
+/** What an established leader does with learners that know more than Apache's protocol: beats and hand-overs. */
+export class LeaderFollowers {
+  readonly #parts: LeaderFollowersParts;
+
+  constructor(parts: LeaderFollowersParts) {
+    this.#parts = parts;
+  }
+
+  /** Sends a BEAT at once. */
+  beat(promisedMs: number): void {
+    // To give this leader up early is of no use if those who would do so must wait for another follower.
+    const beating = this.#voters(LearnerFeature.beats);
+    const promises = this.#isQuorum(beating) || this.#voters(null).length === beating.length;
+    for (const learner of this.#parts.learners()) {
+      if (!learner.has(LearnerFeature.beats)) continue;
+      learner.link.send(PacketType.beat, promises ? promisedMs : noPromise, null);
+      learner.link.flush();
+    }
+  }
+
+  /** Followers to which the leadership can be handed over now, the best one first. */
+  get successors(): Successor[] {
+    const { self, role, quorums, mayLead } = this.#parts;
+    const voters = this.#voters(LearnerFeature.handsOver);
+    if (!role.isProposing || quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
+    return voters.map((learner) => ({
+      id: learner.progress.serverId,
+      isPreferred: learner.has(LearnerFeature.isPreferred),
+      sinceMs: learner.upToDateMs,
+    })).filter(({ id }) => mayLead(id)).sort((one, other) =>
+      Number(other.isPreferred) - Number(one.isPreferred) || role.ackedBy(other.id) - role.ackedBy(one.id)
+    );
+  }
+
+  /** See {@link LeaderRole.isProposing}. */
+  stopProposing(): void {
+    this.#parts.role.isProposing = false;
+  }
+
+  /** True if all proposals are applied, and that follower has them. */
+  isDrained(follower: ServerId | null): boolean {
+    const { role } = this.#parts;
+    const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>
+      serverId === follower && Math.max(syncedUpTo, role.ackedBy(serverId)) >= role.lastProposed;
+    return role.outstandingCount === 0 && (follower === null || this.#voters(null).some(hasAll));
+  }
+
+  /** Tells one learner, or all, which server leads next. @returns Says whether they have left since. */
+  nameSuccessor(id: ServerId, to: ServerId | "all"): () => boolean {
+    const told = [...this.#parts.learners()].filter((learner) =>
+      learner.has(LearnerFeature.handsOver) && (to === "all" || to === learner.progress.serverId)
+    );
+    for (const { link } of told) link.send(PacketType.handOver, id, null);
+    return () => told.every(({ link }) => link.isClosed);
+  }
+
+  /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */
+  #voters(feature: number | null): LearnerLink[] {
+    return [...this.#parts.learners()].filter((learner) => {
+      const { phase, isObserver, serverId } = learner.progress;
+      return phase === "broadcast" && !isObserver && votesInAny(this.#parts.quorums(), serverId) &&
+        (feature === null || learner.has(feature));
+    });
+  }
+
+  #isQuorum(followers: readonly LearnerLink[], ...others: ServerId[]): boolean {
+    const servers = new Set([...followers.map(({ progress }) => progress.serverId), ...others]);
+    return this.#parts.quorums().every((quorum) => quorum.contains(servers));
+  }
+}
