@@ -122,6 +122,7 @@ describe("a leader that breaks the protocol", () => {
       PacketType.revalidate,
       PacketType.sync,
       PacketType.upToDate,
+      PacketType.backlog,
     ],
   ];
 

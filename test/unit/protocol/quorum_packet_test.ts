@@ -216,6 +216,8 @@ describe("packets", () => {
       "ACKEPOCH",
       "INFORMANDACTIVATE",
       "BACKLOG",
+      "BEAT",
+      "HANDOVER",
     ]);
     expect(packetName(99)).toBe("packet type 99");
   });

@@ -17,6 +17,8 @@ test("a follower applies committed txns for 10 ms per event-loop turn, and answe
     follower.clock.nowMs += 3;
     apply(...entry);
   };
+  // All writes are to be committed together.
+  hub.flow.bulk.admits = () => true;
   const mustYield = hub.mustYield.bind(hub);
   let pauses = 0;
   hub.mustYield = (sinceMs) => {
