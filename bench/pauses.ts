@@ -6,17 +6,11 @@ import { createFlags, opcode } from "../test/wire/codes.ts";
 import { WireConnection } from "../test/wire/connection.ts";
 import { bodies, concat, connectFrame, openAcl, requestFrame, type SubOp } from "../test/wire/frames.ts";
 import { WireSession } from "../test/wire/session.ts";
+import { crowds, type Disturbance } from "./crowds.ts";
 import { startBench } from "./load.ts";
 import { tableText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
 import { memoryMb, startServer } from "./servers.ts";
-
-/** Something that other clients do. `prepare` sets it up and returns the part that is measured. */
-interface Disturbance {
-  readonly what: string;
-  readonly sizes: readonly number[];
-  prepare(server: Address, size: number): Promise<() => Promise<unknown>>;
-}
 
 /** Limit for every small read. */
 const waitMsMax = 100;
@@ -155,6 +149,7 @@ const disturbances: readonly Disturbance[] = [
       return () => fill(session, "/many", size, size, "x".repeat(1000));
     },
   },
+  ...crowds,
 ];
 
 /** Measures each disturbance on a new server. @returns The table in Markdown. */

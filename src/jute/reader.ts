@@ -147,9 +147,9 @@ export class JuteReader {
   }
 }
 
-/** Decodes UTF-8. Most texts are short and ASCII, for which a loop is faster than the runtime's decoder. */
+/** Decodes UTF-8. For a few ASCII characters a loop is faster than the runtime's decoder; for 25 it takes three times as long. */
 export function decodeText(bytes: Uint8Array, start: number, length: number): string {
-  if (length <= 64) {
+  if (length <= 6) {
     let text = "";
     const end = start + length;
     let at = start;

@@ -67,6 +67,7 @@ export class KeeperZnodes {
   }
 
   has(path: string): boolean {
+    if (!path.startsWith("/keeper")) return false;
     const bytes = textEncoder.encode(path);
     return this.dataAt(bytes, 0, bytes.length, false) !== null;
   }

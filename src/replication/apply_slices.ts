@@ -1,6 +1,6 @@
 import type { RoleHost } from "../serving/role_host.ts";
 
-/** Work done between two looks at the clock: bytes of txns, and {@link txnWork} for each. */
+/** Work done between two looks at the clock: bytes of txns, {@link txnWork} for each, and that again for each watch event. */
 const workPerClockRead = 64 * 1024;
 const txnWork = 256;
 
@@ -11,11 +11,12 @@ const txnWork = 256;
 export class ApplySlices {
   /** The other txns are applied from {@link begin} on. */
   isPaused = false;
-  readonly #host: Pick<RoleHost, "mustYield">;
+  readonly #host: Pick<RoleHost, "mustYield" | "watches">;
   #beganMs = 0;
   #work = 0;
+  #eventCount = 0;
 
-  constructor(host: Pick<RoleHost, "mustYield">) {
+  constructor(host: Pick<RoleHost, "mustYield" | "watches">) {
     this.#host = host;
   }
 
@@ -27,7 +28,9 @@ export class ApplySlices {
 
   /** A txn of this size was applied; {@link isPaused} says whether the next one may be. */
   onApplied(bytes: number): void {
-    this.#work += bytes + txnWork;
+    const { eventCount } = this.#host.watches;
+    this.#work += bytes + txnWork * (1 + eventCount - this.#eventCount);
+    this.#eventCount = eventCount;
     if (this.#work < workPerClockRead) return;
     this.#work = 0;
     this.isPaused = this.#host.mustYield(this.#beganMs);

@@ -31,6 +31,9 @@ import type { SessionClaimant, SessionOwner, SyncClaimant } from "./session_clai
 import { TimeSlice } from "./time_slice.ts";
 import { LongRequest } from "./long_read.ts";
 
+/** More input than this may be much work: setWatches takes 2 µs for each path. */
+const smallInputBytesMax = 1024;
+
 /** Phases of a connection. */
 type Phase =
   /** The first four bytes have not arrived. They tell a frame from a four-letter word. */
@@ -188,7 +191,8 @@ export class Connection
         const { turn } = this.host;
         // A long turn still serves small reads; the rest waits for the next one. (A chunk within a frame may be taken for either.)
         const mustWait = !this.#paused && turn.isLong &&
-          (this.#slice.asksForMuch || isWriteAt(bytes, 4));
+          (this.#slice.asksForMuch || bytes.length + this.#splitter.heldBytes > smallInputBytesMax ||
+            isWriteAt(bytes, 4));
         if (mustWait) this.#yield();
         else this.#slice.begin(turn.nowMs);
       }

@@ -28,6 +28,8 @@ export interface OutputHost {
 export class ConnectionOutput {
   /** True if the connection is flushed at the end of the event-loop turn. */
   isQueued = false;
+  /** True if the connection is flushed for its watch events, in this turn or a later one. */
+  #hasEvents = false;
   readonly #connection: Flushable;
   readonly #turn: EventLoopTurn;
   readonly #metrics: ServerMetrics;
@@ -72,7 +74,7 @@ export class ConnectionOutput {
 
   /** Returns the buffer. */
   clear(): void {
-    this.isQueued = false;
+    this.isQueued = this.#hasEvents = false;
     if (this.#buffer === null) return;
     this.#buffers.give(this.#buffer);
     this.#buffer = null;
@@ -135,7 +137,10 @@ export class ConnectionOutput {
     const before = out.length;
     encodeWatchEvent(out, type, path, zxid);
     this.#metrics.watchBytes.add(out.length - before);
-    this.#onMessage();
+    this.#count();
+    if (this.isQueued || this.#hasEvents) return;
+    this.#hasEvents = true;
+    this.#turn.onWatchEvent(this.#connection);
   }
 
   /** Keeps watch events back until {@link releaseEvents}. */
@@ -160,8 +165,12 @@ export class ConnectionOutput {
   }
 
   #onMessage(): void {
+    this.#count();
+    this.queue();
+  }
+
+  #count(): void {
     this.#stats.sent++;
     this.#metrics.packetsSent.add(1);
-    this.queue();
   }
 }

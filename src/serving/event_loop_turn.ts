@@ -1,8 +1,12 @@
 import type { Clock, Timer } from "../base/clock.ts";
+import { Deque } from "../base/deque.ts";
 
 /** A turn that is longer than this serves only reads, of clients that ask for little. */
 const longTurnMs = 20;
 const soonMs = 1;
+/** Watch events are sent for this time at a stretch, ms. The clock is read after this number of connections. */
+const eventsMs = 5;
+const sendsPerClockRead = 64;
 
 /** Has output to send: a client's connection, or a link to another server. */
 export interface Flushable {
@@ -22,6 +26,8 @@ export class EventLoopTurn {
   #beganMs = 0;
   #isRunning = false;
   #connections: Flushable[] = [];
+  /** Connections with watch events only. */
+  readonly #watchers = new Deque<Flushable>();
   #links: Flushable[] = [];
   #timer: Timer | null = null;
   readonly #end: () => void;
@@ -74,13 +80,22 @@ export class EventLoopTurn {
     this.continue();
   }
 
+  /** The connection has a watch event. It is sent in this turn, unless very many others have events, too. */
+  onWatchEvent(connection: Flushable): void {
+    this.#watchers.push(connection);
+    this.continue();
+  }
+
   /** The link to another server has output for the end of the turn. */
   onLinkOutput(link: Flushable): void {
     this.#links.push(link);
     this.continue();
   }
 
-  /** Sends all output. Links come first: events for 10,000 clients take 60 ms, and other servers should not wait for that. */
+  /**
+   * Sends the output to other servers, then replies, then watch events. Events for 20,000 clients take 200 ms, so they are spread over
+   * several turns. A client's reply takes its events along, which keeps their order.
+   */
   send(): void {
     const links = this.#links;
     if (links.length > 0) {
@@ -91,6 +106,18 @@ export class EventLoopTurn {
       const connections = this.#connections;
       this.#connections = [];
       for (let index = 0; index < connections.length; index++) connections[index].flush();
+    }
+    if (this.#watchers.length > 0) this.#sendEvents();
+  }
+
+  #sendEvents(): void {
+    const watchers = this.#watchers;
+    const beganMs = this.#clock.monotonicMs();
+    for (let count = 1; watchers.length > 0; count++) {
+      watchers.shift()!.flush();
+      if (count % sendsPerClockRead === 0 && this.#clock.monotonicMs() - beganMs >= eventsMs) {
+        return this.begin();
+      }
     }
   }
 

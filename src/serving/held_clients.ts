@@ -61,7 +61,7 @@ export class HeldClients {
     return this.#held.size > 0;
   }
 
-  /** Step 1. Their output so far must have been sent. @param heardMs When the leader, or a leader's quorum, was last heard. */
+  /** Step 1. Their replies so far must have been sent. @param heardMs When the leader, or a leader's quorum, was last heard. */
   hold(connections: Iterable<Connection>, heardMs: number): void {
     if (this.#held.size === 0) this.#sinceMs = heardMs;
     this.#epoch = epochOf(this.#parts.tree.lastProcessedZxid);

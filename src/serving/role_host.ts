@@ -1,3 +1,4 @@
+import type { WatchManager } from "../watch/watch_manager.ts";
 import type { ClientSessions } from "./client_sessions.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { HeldClients } from "./held_clients.ts";
@@ -8,6 +9,7 @@ export interface RoleHost {
   readonly turn: EventLoopTurn;
   readonly clients: ClientSessions;
   readonly held: HeldClients;
+  readonly watches: Pick<WatchManager, "eventCount">;
   /** Undefined for a server of one process. */
   readonly workers: WorkersOfRole | undefined;
   /**

@@ -28,8 +28,8 @@ const everyMode = inData | inChild;
 /** The watchers of one path. Most paths have one. */
 type Watchers = WatcherPaths | Set<WatcherPaths>;
 
-/** A disconnected watcher with more paths than this is removed from the tables in steps. */
-const pathsAtOnceMax = 64;
+/** A disconnected watcher with more paths than this is removed from the tables in steps. Thousands may disconnect at once. */
+const pathsAtOnceMax = 8;
 /** The step of {@link WatchManager.onManyEvents}. */
 const manyEvents = 4096;
 
@@ -44,6 +44,8 @@ const manyEvents = 4096;
 export class WatchManager {
   /** Number of events sent since the start, by {@link EventType}. */
   readonly eventsSent: number[] = [0, 0, 0, 0, 0];
+  /** Their sum. */
+  eventCount = 0;
   /** Is told of the events in steps, also in the middle of a txn: one txn may fire a million watches. */
   onManyEvents: ((count: number) => void) | undefined = undefined;
   readonly #data = new Map<string, Watchers>();
@@ -259,7 +261,8 @@ export class WatchManager {
 
   #notify(paths: WatcherPaths, type: EventType, path: string, aclKey: number, zxid: Zxid): void {
     if (paths.lastChange === this.#change || paths.isRemoved) return;
-    if (++this.eventsSent[type] % manyEvents === 0) this.onManyEvents?.(manyEvents);
+    this.eventsSent[type]++;
+    if (++this.eventCount % manyEvents === 0) this.onManyEvents?.(manyEvents);
     paths.lastChange = this.#change;
     paths.watcher.onWatch(type, path, aclKey, zxid);
   }
@@ -306,9 +309,8 @@ export class WatchManager {
   #unlink(paths: WatcherPaths, path: string, lost: number, left = 0): void {
     if ((lost & inData) !== 0 && (left & inData) === 0) unlink(this.#data, path, paths);
     if ((lost & inChild) !== 0 && (left & inChild) === 0) unlink(this.#child, path, paths);
-    if ((lost & dataRecursive) !== 0) {
-      unlink(this.#recursive, path, paths);
-      if (!this.#recursive.has(path)) count(this.#recursiveLengths, lengthAbove(path), -1);
+    if ((lost & dataRecursive) !== 0 && unlink(this.#recursive, path, paths)) {
+      count(this.#recursiveLengths, lengthAbove(path), -1);
     }
   }
 }
@@ -346,18 +348,17 @@ function watchersLeft(watchers: Set<WatcherPaths>, path: string, inTable: number
   return stays;
 }
 
+/** A client that comes back takes the place of its old connection, if the sweep has not come to that yet. */
 function link(table: Map<string, Watchers>, path: string, paths: WatcherPaths): void {
   const watchers = table.get(path);
-  if (watchers === undefined) table.set(path, paths);
-  else if (watchers instanceof Set) watchers.add(paths);
-  else table.set(path, new Set([watchers, paths]));
+  if (watchers instanceof Set) watchers.add(paths);
+  else table.set(path, watchers === undefined || watchers.isRemoved ? paths : new Set([watchers, paths]));
 }
 
-function unlink(table: Map<string, Watchers>, path: string, paths: WatcherPaths): void {
+/** @returns True if that was the last watcher of the path. */
+function unlink(table: Map<string, Watchers>, path: string, paths: WatcherPaths): boolean {
   const watchers = table.get(path);
-  assert(watchers !== undefined, "a watcher's watch is in its table");
-  if (watchers instanceof Set) {
-    watchers.delete(paths);
-    if (watchers.size === 0) table.delete(path);
-  } else table.delete(path);
+  const isThere = watchers instanceof Set ? watchers.delete(paths) : watchers === paths;
+  assert(isThere || paths.isRemoved, "a watcher's watch is in its table");
+  return isThere && (!(watchers instanceof Set) || watchers.size === 0) && table.delete(path);
 }

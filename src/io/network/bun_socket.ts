@@ -1,3 +1,4 @@
+import { Deque } from "../../base/deque.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import { normalAddress } from "./address.ts";
 
@@ -19,6 +20,22 @@ const lingerMs = 5000;
 const keepBytes = 64 * 1024;
 
 const nothing = new Uint8Array(0);
+
+/** Connections whose peer has sent its FIN, oldest first. */
+const peerEnded = new Deque<() => void>();
+/** To close a connection takes the kernel 10 µs, and 20,000 clients may leave at once. */
+const endsPerTurnMax = 500;
+
+/** Ends connections one whole event-loop turn from now. */
+function endSoon(): void {
+  setImmediate(() => {
+    const count = Math.min(peerEnded.length, endsPerTurnMax);
+    setImmediate(() => {
+      for (let left = count; left > 0; left--) peerEnded.shift()!();
+      if (peerEnded.length > 0) endSoon();
+    });
+  });
+}
 
 /**
  * A TCP or Unix connection. Bun's sockets do not keep the bytes that the kernel does not take yet, so this class does.
@@ -148,11 +165,10 @@ export class BunSocket implements Socket, RawEvents {
    */
   onRawEnd(): void {
     this.#peerEnded = true;
-    setImmediate(() =>
-      setImmediate(() => {
-        if (this.#events?.answersLater !== true) this.end();
-      })
-    );
+    peerEnded.push(() => {
+      if (this.#events?.answersLater !== true) this.end();
+    });
+    if (peerEnded.length === 1) endSoon();
   }
 
   /** Bun has closed the connection. */
