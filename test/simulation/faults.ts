@@ -35,6 +35,8 @@ export class Faults {
   readonly #crashesInSync = new Map<SimServer, number>();
   /** A former leader that is cut off until another one is elected. */
   #formerLeader: SimServer | null = null;
+  /** They arrive when the next leader is elected, which does not know who has their sessions. */
+  readonly #lateWrites: (() => void)[] = [];
   #isOver = false;
 
   /** @param tell Called with a text for each fault. */
@@ -163,10 +165,11 @@ export class Faults {
         return this.#ensemble.sendWord(server, server === leader ? "ydld" : "rqld");
       case "busy":
         return server.process?.work(this.#chance.exponential(this.#parameters.tickMs));
-      case "lateWrites": {
-        const delayMs = this.#chance.exponential(this.#parameters.faultMs);
-        return this.#chance.pick(this.#ensemble.clients).moveBeforeWrite(delayMs);
-      }
+      case "lateWrites":
+        return this.#chance.pick(this.#ensemble.clients).moveBeforeWrite((deliver) => {
+          if (this.#chance.happens(0.3)) this.#lasting(deliver);
+          else this.#lateWrites.push(deliver);
+        });
       case "resetQuorumLink": {
         const links = this.#ensemble.quorumLinks();
         if (links.length > 0) this.#ensemble.network.reset(this.#chance.pick(links));
@@ -242,6 +245,7 @@ export class Faults {
 
   /** The new leader needs the former one for a quorum, and so hears of newer data before its epoch begins. */
   #onElected(leader: SimServer): void {
+    for (const deliver of this.#lateWrites.splice(0)) deliver();
     const former = this.#formerLeader;
     if (former === null || former === leader) return;
     this.#reconnect(former);

@@ -73,13 +73,12 @@ export class SimClient implements SessionObserver {
     this.#session?.dropConnection();
   }
 
-  /** Moves to another connection, while the old one stays open and delivers a last write after `delayMs`. */
-  moveBeforeWrite(delayMs: number): void {
+  /** Moves to another connection, while a last write is held up on the old one. @param onMoved Gets what lets that write arrive. */
+  moveBeforeWrite(onMoved: (deliver: () => void) => void): void {
     const data = `${this.name} is late ${++this.#lateWrites}`;
-    const { process } = this.#parts;
-    process.take("io", () => {
+    this.#parts.process.take("io", () => {
       if (this.#session?.isEstablished !== true) return;
-      this.#session.moveBefore({ kind: "setData", path: "/r/1", data, version: -1 }, delayMs);
+      onMoved(this.#session.moveBefore({ kind: "setData", path: "/r/1", data, version: -1 }));
     });
   }
 

@@ -159,15 +159,22 @@ export class SimSession implements SessionEffects, FrameHandler {
     this.#onGone(this.#attempt, "dropped by the client");
   }
 
-  /** Sends a request and gives the connection up. The old server does not learn of that, and gets the request after `delayMs`. */
-  moveBefore(request: Request, delayMs: number): void {
+  /**
+   * Sends a request and gives the connection up. The old server does not learn of that.
+   *
+   * @returns Lets the request arrive. The old connection ends some time after that.
+   */
+  moveBefore(request: Request): () => void {
     const socket = this.#socket!;
     const late: Uint8Array[] = this.#heldBack = [];
     this.submit(request);
     this.#heldBack = null;
     this.#onGone(this.#attempt, "given up by the client");
-    this.#process.setTimer(delayMs, () => socket.write(late[0]));
-    this.#process.setTimer(2 * delayMs + 1000, () => socket.destroy());
+    return () =>
+      void this.#process.setTimer(0, () => {
+        socket.write(late[0]);
+        this.#process.setTimer(2000, () => socket.destroy());
+      });
   }
 
   dial(server: ServerAddress, timeoutMs: number): void {

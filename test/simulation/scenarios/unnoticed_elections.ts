@@ -94,16 +94,18 @@ const lateWriteAfterElection: Scenario = {
   summary: "A session has moved, and its old connection delivers a write to the next leader; it is not done",
   run(trace) {
     const stage = new Stage({ trace, ...usualTimes }).start();
-    const { leader, others: [old, next] } = stage;
+    const { leader, others: [next, old] } = stage;
     const reader = stage.client(next);
     reader.create("/a");
     const session = movingSession(stage, old, next);
-    session.moveBefore({ kind: "setData", path: "/a", data: "late", version: -1 }, 1000);
+    const deliver = session.moveBefore({ kind: "setData", path: "/a", data: "late", version: -1 });
     stage.until("the session to go on", () => session.isEstablished);
     stage.expect(session.server === next.id, "the session has not moved");
     expectDone(stage, [set(session, "newer")]);
     leader.kill();
-    stage.pass(1500).expect(reader.read("/a") === "newer", "the late write was done");
+    stage.pass(100);
+    deliver();
+    stage.pass(100).expect(reader.read("/a") === "newer", "the late write was done");
     expectDone(stage, [set(session)]);
     stage.settle();
   },
