@@ -3,7 +3,8 @@
  *
  * - It votes for no candidate, and follows no leader, that lacks a txn which it knows was committed.
  * - It **yields** if the order of votes puts it first, although another voter has committed txns that it lacks, and has all of its own.
- *   Then it is no candidate, and takes a snapshot. A leader steps down for that. If that voter is damaged, nobody may be able to lead.
+ *   Then it is no candidate, and takes a snapshot. A leader steps down for that.
+ * - It yields, too, if the best candidate lacks such txns of a voter, even of a damaged one. Then a person may have to decide.
  * - It **stays out** if others serve another history. Then it is no candidate either, and keeps its files.
  * - If the ensemble has **gone on elsewhere** without it, as after `zoon recover-quorum`, it helps no older data to a quorum.
  */
@@ -98,7 +99,7 @@ export class Standing {
     if (!isLeading && this.heard.values().some(excludes)) {
       return "stays out";
     }
-    if (!isLeading && this.#isBehindDamaged(self)) return "yields";
+    if (!isLeading && this.#wouldPassOver(self)) return "yields";
     for (const [vote, other] of this.#voters(membership, "whole")) {
       if (!isLeading && !ranksFirst(data.currentEpoch, data.zxid, other)) continue;
       const answer = answerOf(allCommitted(data), other);
@@ -140,12 +141,15 @@ export class Standing {
       (data !== undefined && there !== undefined && lacksDecision(data.history, there.history));
   }
 
-  /** True if a damaged voter had all txns of this server, and committed ones that no candidate has. */
-  #isBehindDamaged({ data, membership }: Self): boolean {
-    const whole = [data, ...this.#voters(membership, "whole").map(([, other]) => other)];
-    return this.#voters(membership, "damaged").some(([, damaged]) =>
-      answerOf(allCommitted(data), { ...damaged, zxid: damaged.hadAtLeast }) === "contains" &&
-      whole.every((other) => answerOf(damaged, other) === "lacks")
+  /** True if a voter had all txns of this server, and committed ones that the best candidate for this server lacks. */
+  #wouldPassOver({ data, membership }: Self): boolean {
+    let best = data;
+    for (const [, other] of this.#voters(membership, "whole")) {
+      if (!ranksFirst(best.currentEpoch, best.zxid, other) && answerOf(data, other) !== "lacks") best = other;
+    }
+    return this.#voters(membership, "whole", "damaged").some(([, other]) =>
+      answerOf(allCommitted(data), { ...other, zxid: other.hadAtLeast }) === "contains" &&
+      answerOf(other, best) === "lacks"
     );
   }
 

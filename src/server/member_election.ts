@@ -216,6 +216,7 @@ export class MemberElection {
       if (nowMs >= this.#askAtMs) this.#askAbsent(nowMs);
       this.#election.onTimer(nowMs);
       this.#followStance();
+      this.#countRefused();
     });
   }
 
@@ -238,15 +239,30 @@ export class MemberElection {
     }
     this.#standing.onVote(from, notification, this.#self());
     this.#followStance();
-    const earlier = [...this.#refused].filter(([server]) => server !== from);
-    for (const [server, vote] of [[from, notification] as const, ...earlier]) {
-      const self = this.#self();
-      const isRefused = this.#standing.refuses(vote, self);
-      if (isRefused) this.#refused.set(server, vote);
-      else this.#refused.delete(server);
-      const counted = isRefused && server !== from ? null : asCounted(vote, isRefused);
-      if (counted !== null) this.#election.onNotification(server, counted, self.nowMs);
-    }
+    this.#count(from, notification, true);
+    this.#countRefused(from);
+  }
+
+  /** Asks again about the refused votes of all other servers. */
+  #countRefused(but?: ServerId): void {
+    for (const [server, vote] of [...this.#refused]) if (server !== but) this.#count(server, vote, false);
+  }
+
+  #count(from: ServerId, vote: Notification, isNew: boolean): void {
+    const self = this.#self();
+    const isHearsay = this.#isHearsay(vote, self);
+    const isRefused = isHearsay || this.#standing.refuses(vote, self);
+    if (isRefused) this.#refused.set(from, vote);
+    else this.#refused.delete(from);
+    const counted = isHearsay || (isRefused && !isNew) ? null : asCounted(vote, isRefused);
+    if (counted !== null) this.#election.onNotification(from, counted, self.nowMs);
+  }
+
+  /** While it waits for all voters after its start, this server backs no candidate that has not told its history yet. */
+  #isHearsay({ state, leader }: Notification, { membership, nowMs }: Self): boolean {
+    return state === "LOOKING" && nowMs < (this.#startedMs ?? nowMs) + this.#startWaitMs &&
+      leader !== membership.self && this.#members.find(leader) !== undefined &&
+      !this.#standing.heard.has(leader);
   }
 
   /** Begins the election anew, or ends the leadership, if what others said has changed where this server stands. */

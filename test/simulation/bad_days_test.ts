@@ -24,6 +24,13 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     [["restore", 1], ["set back", 2], ["damage", 3]],
     null,
   ],
+  ["nor to a whole one", "run", [["restore", 2], ["stop", 1], ["set back", 3]], null],
+  [
+    "and that one passes on no vote for a server that it has not heard yet",
+    "run",
+    [["restore", 2], ["kill", 1], ["set back", 3]],
+    null,
+  ],
 ];
 
 test.each(failed)("%s", (_what, first, steps, order) => {
