@@ -2,6 +2,7 @@ import type { Network } from "../base/network.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
 import { untrustedZxid } from "../consensus/vote.ts";
 import { LearnerFeature } from "../protocol/quorum_packet.ts";
+import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { FollowerPeer, type FollowerPeerHost } from "../replication/learner/follower_peer.ts";
 import { LeaderPeer, type LeaderPeerHost } from "../replication/leader/leader_peer.ts";
@@ -34,7 +35,7 @@ export class MemberPeers {
   makeLeader(): LeaderPeer {
     const { core, ensemble, members, changes } = this.#parts;
     const leader: LeaderPeer = new LeaderPeer({
-      ...this.#common(),
+      ...peerParts(this.#parts),
       quorums: members.quorums,
       localSessions: ensemble.localSessions,
       epochWaitMs: ensemble.epochWaitMs,
@@ -62,9 +63,9 @@ export class MemberPeers {
     isReplaced: boolean,
     { hasVouched, isAside, demand }: Pick<MemberElection, "hasVouched" | "isAside" | "demand">,
   ): FollowerPeer {
-    const { self, core, ensemble, members, network } = this.#parts;
+    const { self, core, ensemble, members } = this.#parts;
     return new FollowerPeer({
-      ...this.#common(),
+      ...followerParts(this.#parts),
       leader,
       isObserver,
       isLogged: !isObserver || ensemble.observerSync,
@@ -76,29 +77,34 @@ export class MemberPeers {
       addresses: members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
       redialMs: ensemble.leaderRedialMs,
-      network,
-      requestNumbers: core.requestNumbers,
-      makePreparation: (zxid) => core.makePreparation(zxid),
     });
   }
+}
 
-  #common() {
-    const { self, core, ensemble, members, reconfiguration, host } = this.#parts;
-    return {
-      self,
-      database: core.database,
-      events: core.events,
-      tickMs: core.config.tickMs,
-      initLimitTicks: ensemble.initLimitTicks,
-      syncLimitTicks: ensemble.syncLimitTicks,
-      configVersion: members.committed.version,
-      clock: core.world.clock,
-      metrics: core.metrics,
-      logger: core.world.logger,
-      host: core.hub,
-      peer: host,
-      membership: reconfiguration,
-      trace: core.world.trace,
-    };
-  }
+type PeerParts<Host> = Omit<MemberPeersParts, "host"> & { readonly host: Host };
+
+/** @returns What each follower, observer and mirror needs of its server. */
+export function followerParts(parts: PeerParts<FollowerPeerHost>) {
+  const { core, network } = parts;
+  const makePreparation = (zxid: Zxid) => core.makePreparation(zxid);
+  return { ...peerParts(parts), network, requestNumbers: core.requestNumbers, makePreparation };
+}
+
+function peerParts<Host>({ self, core, ensemble, members, reconfiguration, host }: PeerParts<Host>) {
+  return {
+    self,
+    database: core.database,
+    events: core.events,
+    tickMs: core.config.tickMs,
+    initLimitTicks: ensemble.initLimitTicks,
+    syncLimitTicks: ensemble.syncLimitTicks,
+    configVersion: members.committed.version,
+    clock: core.world.clock,
+    metrics: core.metrics,
+    logger: core.world.logger,
+    host: core.hub,
+    peer: host,
+    membership: reconfiguration,
+    trace: core.world.trace,
+  };
 }

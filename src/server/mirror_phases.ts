@@ -2,8 +2,6 @@ import type { MirrorStatus } from "../admin/status_view.ts";
 import type { Timer } from "../base/clock.ts";
 import type { DiskError } from "../base/disk.ts";
 import { hostAndPort } from "../base/host.ts";
-import type { Network } from "../base/network.ts";
-import type { EnsembleConfig } from "../config/server_config.ts";
 import type { LeaveCause } from "../consensus/learner_protocol.ts";
 import { untrustedZxid } from "../consensus/vote.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -11,28 +9,12 @@ import { type EnsembleMember, votersOf } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { FollowerPeer, type FollowerPeerHost } from "../replication/learner/follower_peer.ts";
 import type { LearnerRole } from "../replication/learner/learner_role.ts";
-import type { MembershipKeeper } from "../replication/membership_keeper.ts";
 import { MirrorRole } from "../replication/learner/mirror_role.ts";
 import { DataReplacement } from "./data_replacement.ts";
-import type { MemberNetwork } from "./member_network.ts";
-import type { MembershipChanges } from "./membership_changes.ts";
+import { followerParts } from "./member_peers.ts";
+import type { MemberPhasesParts } from "./member_phases.ts";
 import { ReadOnlyFallback } from "./read_only_fallback.ts";
 import { type DesignatedLeader, Reconfiguration, type ReconfigurationHost } from "./reconfiguration.ts";
-import type { ServerCore } from "./server_core.ts";
-
-export interface MirrorPhasesParts {
-  /** Negative, as no member's id is. */
-  readonly self: ServerId;
-  readonly core: ServerCore;
-  readonly ensemble: EnsembleConfig;
-  readonly members: MembershipKeeper;
-  readonly changes: MembershipChanges;
-  readonly network: MemberNetwork;
-  /** Clients are served from now on. */
-  onServing(): void;
-  /** The data directory cannot be read: the server must stop. */
-  onFatal(error: Error): void;
-}
 
 /** Wait after no voter led, ms. */
 const nextRoundMs = 500;
@@ -59,8 +41,7 @@ const retryMsMax = 60_000;
 export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
   readonly isObserving = true;
   readonly leader = null;
-  readonly #parts: MirrorPhasesParts;
-  readonly #network: Network;
+  readonly #parts: MemberPhasesParts;
   readonly #reconfiguration: Reconfiguration;
   readonly #readOnly: ReadOnlyFallback;
   /** The voter that was asked last. */
@@ -89,10 +70,9 @@ export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
   #problem: string | undefined;
   #timer: Timer | null = null;
 
-  constructor(parts: MirrorPhasesParts) {
+  constructor(parts: MemberPhasesParts) {
     this.#parts = parts;
     const { self, core, members, changes, network } = parts;
-    this.#network = network.withLogins;
     this.#readOnly = new ReadOnlyFallback(core);
     this.#reconfiguration = new Reconfiguration(self, members, changes, network.withoutLogins, this);
   }
@@ -162,7 +142,7 @@ export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
   }
 
   #askNext(): void {
-    const { self, core, ensemble, members } = this.#parts;
+    const { core, members } = this.#parts;
     const voters = votersOf(members.committed);
     const at = voters.findIndex(({ id }) => id === this.#voter?.id);
     const voter = voters.find(({ id }) => id === this.#designated) ?? voters[(at + 1) % voters.length];
@@ -170,8 +150,9 @@ export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
     this.#voter = voter;
     // The time for reaching the voter counts from the time of this turn.
     core.hub.turn.begin();
+    const network = this.#parts.network.withLogins;
     this.#peer = new FollowerPeer({
-      self,
+      ...followerParts({ ...this.#parts, network, reconfiguration: this.#reconfiguration, host: this }),
       leader: voter.id,
       isObserver: true,
       isLogged: true,
@@ -180,23 +161,8 @@ export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
       addresses: voter.addresses,
       // A leader refuses learners with a newer configuration than its own.
       configVersion: 0,
-      tickMs: core.config.tickMs,
-      initLimitTicks: ensemble.initLimitTicks,
-      syncLimitTicks: ensemble.syncLimitTicks,
       connectLimitTicks,
       redialMs,
-      database: core.database,
-      events: core.events,
-      network: this.#network,
-      clock: core.world.clock,
-      requestNumbers: core.requestNumbers,
-      makePreparation: (zxid) => core.makePreparation(zxid),
-      metrics: core.metrics,
-      logger: core.world.logger,
-      host: core.hub,
-      peer: this,
-      membership: this.#reconfiguration,
-      trace: core.world.trace,
     });
     this.#peer.start();
     const limitMs = core.config.tickMs * answerLimitTicks;
@@ -231,7 +197,7 @@ export class MirrorPhases implements FollowerPeerHost, ReconfigurationHost {
     core.database.beginServing();
     core.hub.clients.clear();
     core.hub.becomeServing(new MirrorRole(core.hub, role));
-    onServing();
+    onServing("read-only");
     this.#watch(this.#peer!);
     core.world.logger.info("Now following", { leader: nameOf(this.#voter!), epoch });
   }

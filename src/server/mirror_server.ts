@@ -52,7 +52,7 @@ export class MirrorServer extends EnsembleServer {
       members,
       changes,
       network: new MemberNetwork(world, ensemble, () => members.hosts),
-      onServing: () => this.onServing("read-only"),
+      onServing: (mode) => this.onServing(mode),
       onFatal: (error) => this.onFatal(error),
     });
     this.recovered = core.load(() => changes.showInTree());
