@@ -1,4 +1,4 @@
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { hasLogin, logIn } from "./login.ts";
 
 /** Asks for user and password. */
@@ -9,7 +9,8 @@ export function LoginPage({ reason, onLogin }: {
 }) {
   const [wasTried] = useState(hasLogin());
   const field = useRef<HTMLInputElement>(null);
-  useEffect(() => field.current?.focus(), []);
+  // At once: a moment later, somebody may already be typing the password.
+  useLayoutEffect(() => field.current?.focus(), []);
   const send = (event: SubmitEvent) => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);

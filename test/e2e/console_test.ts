@@ -538,8 +538,18 @@ describe.skipIf(chromium === null)(inBrowser, () => {
       await browser.type(password);
       await browser.evaluate(`document.querySelector("form.login").requestSubmit()`);
     };
+    await browser.until(`document.querySelector("form.login")`);
+    // The form comes anew after a wrong login. It must not move the focus away from a person who is quick.
+    await browser.evaluate(`new MutationObserver((_, observer) => {
+      if (!document.querySelector("form.login .problem")) return;
+      observer.disconnect();
+      document.querySelector("input[type=password]").focus();
+      setTimeout(() => window.focused = document.activeElement.name, 200);
+    }).observe(document.body, { childList: true, subtree: true })`);
     await logIn("guess");
     await browser.untilText("This login is wrong");
+    await browser.until(`window.focused`);
+    expect(await browser.evaluate<string>("focused")).toBe("password");
     await logIn("secret");
     await browser.untilText("3 of 3 serve");
     await browser.until(`!document.querySelector("form.login, .problem")`);

@@ -1,6 +1,6 @@
 /** A change in two steps: what it should be, then what exactly will happen. Only the second step writes. */
 import type { ComponentChildren } from "preact";
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { post } from "../api.ts";
 import { goTo } from "../place.ts";
 import type { ReadyChange } from "./change.ts";
@@ -30,7 +30,7 @@ export function Steps({ form: owner = "", title, notice, ready, review, children
   // Before a field takes the focus.
   const [focusBefore] = useState(document.activeElement as HTMLElement | null);
   useEffect(() => () => focusBefore?.focus({ preventScroll: true }), []);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const wanted = isReview || isLeaving ? "button.main:enabled" : "input, textarea";
     (form.current?.querySelector<HTMLElement>(wanted) ?? form.current)?.focus();
     form.current?.scrollIntoView({ block: "nearest" });
