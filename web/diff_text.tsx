@@ -1,27 +1,38 @@
-import { type DiffLine, linePairs } from "./line_diff.ts";
+/** Comparisons of two texts. Each is made once and not at every redraw of the page: long texts take half a second. */
+import { useMemo } from "preact/hooks";
+import { changedLines, type DiffLine, linePairs } from "./line_diff.ts";
+
+interface Texts {
+  readonly texts: readonly [before: string, after: string];
+}
 
 /** Removed and added lines, with a sign beside the colour. */
-export function DiffText({ lines }: { readonly lines: readonly DiffLine[] }) {
-  return lines.length === 0 ? <NoData /> : (
-    <pre class="diff">
-      {lines.map((line, i) => <span key={i} class={classOf(line)}>{`${line.sign} ${line.text}`}</span>)}
-    </pre>
-  );
+export function DiffText({ texts }: Texts) {
+  return useMemo(() => {
+    const lines = changedLines(...texts);
+    return lines.length === 0 ? <NoData /> : column(lines);
+  }, texts);
 }
 
 /** Two versions side by side. */
-export function SideBySide({ lines }: { readonly lines: readonly DiffLine[] }) {
-  const pairs = linePairs(lines);
-  if (pairs.length === 0) return <NoData />;
-  const column = (side: "before" | "after") => (
+export function SideBySide({ texts }: Texts) {
+  return useMemo(() => {
+    const pairs = linePairs(changedLines(...texts));
+    return pairs.length === 0 ? <NoData /> : (
+      <div class="beside">
+        {column(pairs.map(({ before }) => before))}
+        {column(pairs.map(({ after }) => after))}
+      </div>
+    );
+  }, texts);
+}
+
+function column(lines: readonly (DiffLine | null)[]) {
+  return (
     <pre class="diff">
-      {pairs.map((pair, i) => {
-        const line = pair[side];
-        return <span key={i} class={classOf(line)}>{line === null ? " " : `${line.sign} ${line.text}`}</span>;
-      })}
+      {lines.map((line, i) => <span key={i} class={classOf(line)}>{line === null ? " " : `${line.sign} ${line.text}`}</span>)}
     </pre>
   );
-  return <div class="beside">{column("before")}{column("after")}</div>;
 }
 
 function NoData() {

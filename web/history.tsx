@@ -4,7 +4,6 @@ import type { HistoryEntry, HistoryReply } from "../cli/console/messages.ts";
 import { get } from "./api.ts";
 import { bytesOf, readData } from "./data_view.ts";
 import { SideBySide } from "./diff_text.tsx";
-import { changedLines } from "./line_diff.ts";
 import { Session } from "./session.tsx";
 import { ago, amount, dateTime } from "./text.ts";
 
@@ -112,7 +111,7 @@ function Entry({ entry: { session, kind, data }, before, onPutBack }: {
       </p>
       {data === null
         ? <p class="quiet">{hasData ? "You could not read this version." : "No data to show."}</p>
-        : texts !== null && <SideBySide lines={changedLines(...texts)} />}
+        : texts !== null && <SideBySide texts={texts} />}
       {data !== null && onPutBack !== null && (
         <button type="button" onClick={() => onPutBack(bytesOf(data))}>Put this version back …</button>
       )}

@@ -1,7 +1,6 @@
 /** The form for a znode's ACL. */
 import { useEffect, useState } from "preact/hooks";
 import { DiffText } from "../diff_text.tsx";
-import { changedLines } from "../line_diff.ts";
 import { type AclEntry, aclText, mergeAcl, permissions, readAclText, schemes } from "./acl_entries.ts";
 import type { FormProps } from "./change.ts";
 import { draftOf, forgetDrafts, isTyped, keepDraft, useDraft } from "./drafts.ts";
@@ -56,7 +55,7 @@ export function AclForm({ change: { path, before, version }, now, onDone, onRefu
       review={
         <>
           <p>Set this ACL, if nobody else has changed it meanwhile. Znodes below keep their own.</p>
-          <DiffText lines={changedLines(base.acl.join("\n"), acl.join("\n"))} />
+          <DiffText texts={[base.acl.join("\n"), acl.join("\n")]} />
           {losesAdmin && (
             <p>
               <b>Nobody could change the ACL afterwards</b>, except the super user.

@@ -2,7 +2,6 @@
 import { useEffect, useState } from "preact/hooks";
 import { base64Of, readData } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
-import { changedLines } from "../line_diff.ts";
 import { Path } from "../path.tsx";
 import { counted, size } from "../text.ts";
 import { childOf, type FormProps } from "./change.ts";
@@ -191,5 +190,5 @@ function DataDiff({ before, after }: { readonly before: Bytes; readonly after: B
       setTexts([before.length === 0 ? "" : textIn(old), after.length === 0 ? "" : textIn(now)]);
     });
   }, [before, after]);
-  return texts === null ? null : <DiffText lines={changedLines(...texts)} />;
+  return texts === null ? null : <DiffText texts={texts} />;
 }
