@@ -15,7 +15,7 @@ import { both, clients } from "./links.ts";
 import { LocalEnsemble } from "./local_ensemble.ts";
 import { LocalServer, type ServerPlace } from "./local_server.ts";
 
-/** Timing for one machine: followers leave a silent leader after 2 s. Nothing here has to survive a power cut. */
+/** Short timeouts, as all servers are on one machine. Nothing here has to survive a power cut. */
 const defaults: Readonly<Record<string, string>> = {
   tickTime: "250",
   initLimit: "40",

@@ -18,8 +18,7 @@ export function isOwnKey(key: string): boolean {
 }
 
 /**
- * Short timeouts, as all nodes are on one machine: followers give up a silent leader after 3 s. Session timeouts may still be
- * as long as in real ensembles.
+ * Short timeouts, as all nodes are on one machine. Session timeouts may still be as long as in real ensembles.
  */
 const localSettings: readonly Setting[] = [
   ["tickTime", "500"],

@@ -13,7 +13,7 @@ export interface FaultWorld {
   readonly chance: Chance;
   /** Disks that can be filled, by server. */
   readonly smallDisks: ReadonlyMap<number, SmallDisk>;
-  /** Time without packets after which servers disconnect from each other, ms: tickTime × syncLimit. */
+  /** Longest time without packets before servers disconnect from each other, ms: tickTime × syncLimit. */
   readonly syncMs: number;
   /** Waits, but not beyond the end of the round. */
   sleep(ms: number): Promise<void>;
@@ -130,6 +130,13 @@ export const faults: readonly Fault[] = [
   }),
   fault("stop follower", 1, async (world) => {
     await stopFor(world, await followerOf(world), world.chance.whole(0, 2000));
+  }),
+  fault("hand over", 2, async (world) => {
+    const [id, word] = world.chance.happens(0.5)
+      ? [await leaderOf(world), "ydld"]
+      : [await followerOf(world), "rqld"];
+    world.say(`${word} to server ${id}`);
+    await world.ensemble.member(id).word(word);
   }),
   fault("rolling restart", 1, async (world) => {
     for (const id of world.ensemble.ids) {

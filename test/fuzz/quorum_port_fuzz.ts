@@ -94,7 +94,12 @@ const stages: readonly Stage[] = [
 export async function fuzzPeerPorts(options: PeerFuzzOptions): Promise<PeerFuzzOutcome> {
   await using ensemble = await createEnsemble(alike("zoon", size), {
     ...options,
-    base: { tickTime: String(tickMs), initLimit: String(initLimit), syncLimit: String(syncLimit) },
+    base: {
+      tickTime: String(tickMs),
+      initLimit: String(initLimit),
+      syncLimit: String(syncLimit),
+      silentLeaderMs: "0",
+    },
     // Forwarded requests may create znodes that nobody may read.
     cfg: { reconfigEnabled: "true", skipACL: "yes" },
     onDeath: (what) => run.fault(what),

@@ -23,6 +23,10 @@ afterAll(async () => {
   await ensemble?.destroy();
 });
 
+function followers(): string {
+  return ensemble.members.filter((member) => member !== leader).map(({ address }) => address).join(",");
+}
+
 /** Kills the leader, and brings it back as a follower when `during` is over. */
 async function withoutLeader(during: () => Promise<void>): Promise<void> {
   await leader.kill();
@@ -132,9 +136,9 @@ test(
 );
 
 test(
-  "a replicated table of two ClickHouse servers takes rows at both while the leader is killed",
+  "a replicated table of two ClickHouse servers on followers stays writable when the leader is killed",
   async () => {
-    const [one, other] = await ClickHouseServer.start(2, ensemble.connectString);
+    const [one, other] = await ClickHouseServer.start(2, followers());
     await using _one = one;
     await using _other = other;
     await one.query(
@@ -143,11 +147,9 @@ test(
     );
     await one.query("INSERT INTO t (a) VALUES (1)");
     await withoutLeader(async () => {
-      // It needs a new session first, and refuses until then.
-      await until(
-        "a row at the other server",
-        () => other.query("INSERT INTO t (a) VALUES (2)").then(() => true, () => undefined),
-      );
+      const insert = () => other.query("INSERT INTO t (a) VALUES (2)");
+      // With Apache's servers it needs a new session first, and refuses until then.
+      await (target === "zoon" ? insert() : until("a new session", () => insert().catch(() => undefined)));
     });
     for (const server of [one, other]) {
       await until(
@@ -158,6 +160,7 @@ test(
     const replicas =
       "SELECT name FROM system.zookeeper WHERE path = '/clickhouse/tables/t/replicas' ORDER BY name";
     expect(await one.query(replicas)).toBe("0\n1\n");
+    if (target === "zoon") expect(one.log() + other.log()).not.toMatch(/session has expired|readonly/i);
   },
   180_000,
 );

@@ -1,12 +1,18 @@
 /** All clients by all methods: without TLS, by TLS with and without a certificate, with a password, by Kerberos. */
 import { readFileSync, writeFileSync } from "node:fs";
-import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { freshPath, runZoon } from "../e2e/process.ts";
 import { AuthFailedError, type ClientOptions, connect, Perms } from "../../mod.ts";
 import { ensureApache } from "./apache_install.ts";
-import { ensureKazoo, javaProgram, type Output, type Program, runProgram } from "./client_programs.ts";
+import {
+  ensureKazoo,
+  goProgram,
+  javaProgram,
+  type Output,
+  type Program,
+  runProgram,
+} from "./client_programs.ts";
 import {
   type LoginFiles,
   type LoginServers,
@@ -124,13 +130,11 @@ describe("at Zoon", () => {
   }, 60_000);
 
   test("the Go client, which has no SASL", async () => {
-    const binary = `${directory}/go-client`;
-    const build = spawnSync("go", ["build", "-o", binary, "."], { cwd: join(import.meta.dir, "go") });
-    // As in go_client_test.ts, neither Go nor its module proxy is asked of a machine.
-    if (build.status !== 0) return console.warn("the Go client cannot be built here");
+    const program = goProgram();
+    if (program === undefined) return;
     const args = [zoon.passwords, store("ca.pem"), store("client.pem")];
     const { plain, tls, certificate } = idsOf;
-    expectIds(await runProgram({ command: binary, args }), { plain, tls, certificate });
+    expectIds(await runProgram(program, args), { plain, tls, certificate });
   }, 240_000);
 });
 

@@ -15,6 +15,7 @@ export const testCfg = {
   tickTime: "500",
   initLimit: "20",
   syncLimit: "6",
+  silentLeaderMs: "2000",
   preAllocSize: "64",
   maxSessionTimeout: "3600000",
   extendedTypesEnabled: "true",

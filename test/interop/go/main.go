@@ -233,7 +233,11 @@ func try(one check, root string) {
 }
 
 func main() {
-	if len(os.Args) > 2 {
+	if len(os.Args) == 3 {
+		holdLock(os.Args[2])
+		return
+	}
+	if len(os.Args) > 3 {
 		logIn(os.Args[2], os.Args[3])
 		return
 	}
