@@ -122,10 +122,13 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
     return this.settled();
   }
 
-  /** @returns A server that says that it leads; undefined if none does now. */
+  /** @returns The leader; undefined if there is none now. One that was just deposed may not know it yet, and has an older zxid. */
   async leader(among: readonly S[] = this.members): Promise<S | undefined> {
-    const modes = await Promise.all(among.map((member) => member.mode()));
-    return among[modes.findIndex((mode) => mode === "leader" || mode === "standalone")];
+    const zxids = await Promise.all(among.map(async (member) => {
+      const answer = await member.word("srvr", 500);
+      return Number(/^Zxid: (\w+)\nMode: (?:leader|standalone)$/m.exec(answer)?.[1] ?? -1);
+    }));
+    return among[zxids.indexOf(Math.max(0, ...zxids))];
   }
 
   /**

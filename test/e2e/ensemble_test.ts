@@ -5,6 +5,7 @@ import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { zoonBinary } from "../interop/apache_server.ts";
+import { until } from "../wire/until.ts";
 import { freshPath, type Run, runZoon } from "./process.ts";
 import { RunningProcess } from "./shell_harness.ts";
 import { TerminalRun } from "./terminal.ts";
@@ -144,9 +145,8 @@ describe("three servers", () => {
     });
     const next = await otherLeader(ensemble);
     // It runs and takes connections, but serves no clients.
-    await ensemble.line(new RegExp(`^\\S+ node ${leader} looking$`));
-    expect((await ensemble.order("status")).out)
-      .toMatch(new RegExp(`^ +${leader}  looking .* cut off from the others$`, "m"));
+    const looks = new RegExp(`^ +${leader}  looking .* cut off from the others$`, "m");
+    await until("it to step down", async () => looks.test((await ensemble.order("status")).out) || undefined);
     expect((await ensemble.order("cut", String(leader))).code).toBe(1);
     expect((await ensemble.order("heal", String(leader))).code).toBe(0);
     await ensemble.line(new RegExp(`^\\S+ node ${leader} follower at zxid 0x[0-9a-f]+$`));
