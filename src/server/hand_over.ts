@@ -35,9 +35,10 @@ export interface HandOverParts {
 
 export class HandOver {
   readonly #parts: HandOverParts;
-  #settleMs = settleMs;
-  /** When this server last gave way to a preferred one; null once it has led again. */
-  #gaveWayMs: number | null = null;
+  /** For preferred servers that have lost the leadership soon after they got it from here. Bound: the voters. */
+  readonly #settleMs = new Map<ServerId, number>();
+  /** The last time that this server gave way to a preferred one; null once it has led again. */
+  #gaveWay: { readonly to: ServerId; readonly atMs: number } | null = null;
 
   constructor(parts: HandOverParts) {
     this.#parts = parts;
@@ -50,19 +51,21 @@ export class HandOver {
 
   /** This server has become the leader. */
   onLeading(): void {
-    const hasLasted = this.#parts.clock.monotonicMs() - (this.#gaveWayMs ?? -Infinity) >= lastingMs;
-    this.#settleMs = hasLasted ? settleMs : Math.min(settleMsMax, 2 * this.#settleMs);
-    this.#gaveWayMs = null;
+    if (this.#gaveWay === null) return;
+    const { to, atMs } = this.#gaveWay;
+    this.#gaveWay = null;
+    if (this.#parts.clock.monotonicMs() - atMs >= lastingMs) this.#settleMs.delete(to);
+    else this.#settleMs.set(to, Math.min(settleMsMax, 2 * (this.#settleMs.get(to) ?? settleMs)));
   }
 
   /** Gives way to a preferred follower. That one never does so, whatever the other servers' `zoo.cfg` says. */
   onTimer(nowMs: number): void {
     if (this.#parts.isPreferred) return;
-    const successor = this.#followers?.successors.find(({ isPreferred, sinceMs }) =>
-      isPreferred && nowMs - sinceMs >= this.#settleMs
+    const successor = this.#followers?.successors.find(({ id, isPreferred, sinceMs }) =>
+      isPreferred && nowMs - sinceMs >= (this.#settleMs.get(id) ?? settleMs)
     );
     if (successor === undefined) return;
-    this.#gaveWayMs = nowMs;
+    this.#gaveWay = { to: successor.id, atMs: nowMs };
     this.begin(successor.id, "preferredLeaders names it");
   }
 

@@ -8,8 +8,8 @@
  *
  * 1. The role ends. Its connections are held: nothing is read from them, and nothing is sent.
  * 2. Txns are applied as always, committed or not. Their replies and watch events stay in the connections' buffers.
- * 3. The server has a role again, and sends one `sync`. The same leader may still commit what it got over the old link; after the sync it
- *    has done so.
+ * 3. The server has a role again. If the leader is the same, it may still commit what it got over the old link; after one `sync` it has
+ *    done so.
  * 4. Now all in the buffers is committed, and a write without a reply is in no history. The buffers are sent, and so are those writes.
  *
  * If the tree is cut back or replaced, or no leader comes in time, the connections are closed without their buffers.
@@ -83,6 +83,7 @@ export class HeldClients {
     // The leader of an epoch between the two may have moved sessions without a mark.
     if (epoch !== this.#epoch && epoch !== this.#epoch + 1) return this.closeAll("an epoch was missed");
     for (const connection of this.#held.keys()) this.#parts.clients.adopt(connection);
+    if (epoch !== this.#epoch) return this.#release();
     this.#syncing = role;
     const onSyncDone = () => this.#syncing === role && this.#release();
     role.sync({ sessionId: noSession, authIds: [], onSyncDone }, ownSync());

@@ -169,7 +169,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "the leadership returns at once to a preferred server that keeps dying",
     file: "src/server/hand_over.ts",
-    from: "Math.min(settleMsMax, 2 * this.#settleMs)",
+    from: "Math.min(settleMsMax, 2 * (this.#settleMs.get(to) ?? settleMs))",
     to: "settleMs",
     noticedBy: ["preferred-leader"],
   },

@@ -55,7 +55,7 @@ export class LearnerDesk {
 
   /** Begins a role under the leader of this epoch. */
   follow(epoch: number): void {
-    this.bench.tree.lastProcessedZxid = this.#zxid = makeZxid(epoch, 0);
+    this.bench.tree.lastProcessedZxid = this.#zxid = Math.max(this.#zxid, makeZxid(epoch, 0));
     this.role = becomeLearner(this.bench, this.link, {
       ...this.#kind,
       log: {

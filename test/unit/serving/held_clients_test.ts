@@ -65,7 +65,7 @@ describe("a held client", () => {
     desk.loseLeader();
     // As leader, a server takes the rights from the connection.
     const schemes: unknown[] = [];
-    desk.follow(6);
+    desk.follow(5);
     desk.role.submit = ({ authIds }) => schemes.push(authIds.map(({ scheme }) => scheme)) && ErrorCode.ok;
     desk.role.onSynced();
     expect(schemes).toEqual([["ip"], ["ip", "digest"]]);
@@ -78,7 +78,7 @@ describe("a held client", () => {
     client.request(3, OpCode.exists, readBody("/a"));
     desk.loseLeader();
     desk.link.peerFieldBytesMax = 1000;
-    expect(rejoin(desk, 6).length).toBe(1);
+    expect(rejoin(desk, 5).length).toBe(1);
     const zxid = desk.propose(create("/a"), session, desk.forwardedAs.at(-1));
     desk.role.onDurable(zxid);
     desk.role.onCommit(zxid);
