@@ -30,6 +30,7 @@ import {
 } from "./recovery/repair.ts";
 import { ServerLog, type ServerLogParts, type ServerLogUser } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
+import { BackgroundSteps } from "./log/background_steps.ts";
 import { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
 import type { Verdict } from "./recovery/verdict.ts";
 
@@ -93,6 +94,7 @@ export class Database {
     const { storage } = config;
     this.tree = tree;
     const compression = compressions[storage.snapshotCompression];
+    const steps = new BackgroundSteps(parts.clock, () => this.#log.isBusy);
     this.snapshots = new SnapshotKeeper({
       ...parts,
       disk,
@@ -101,6 +103,7 @@ export class Database {
       compression,
       packer: parts.packerFor(compression),
       withLastZxid: storage.serializeLastProcessedZxid,
+      giveWay: (work) => steps.run(work),
     });
     // A standalone server has no learners.
     const countMax = config.ensemble === undefined ? 0 : storage.committedTxnsKept;
@@ -113,6 +116,7 @@ export class Database {
       onDurable: (zxid) => {
         user.onDurable(zxid);
         record.onProgress();
+        steps.onDurable();
       },
       onRefused: (zxid, error) => user.onRefused(zxid, error),
       onFatal: (error) => user.onFatal(error),

@@ -26,6 +26,8 @@ export interface SnapshotKeeperParts {
   readonly compression: Compression;
   readonly packer: SnapshotPacker | null;
   readonly withLastZxid: boolean;
+  /** See SnapshotWriterOptions. */
+  giveWay(work: () => void): void;
 }
 
 /** A complete snapshot, and when it was finished in ms since 1970. */

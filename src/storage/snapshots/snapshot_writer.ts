@@ -5,7 +5,10 @@ import { partsAfterTree, SnapshotBytes, type SnapshotSource } from "./snapshot_b
 import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 
 /** What a {@link SnapshotWriter} needs. */
-export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {}
+export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
+  /** Runs `work` when the txn log has had its turn. Default: at once. */
+  giveWay?(work: () => void): void;
+}
 
 /** The file is fsynced each time after this number of bytes. With more, the fsyncs of the txn log would take longer. */
 const fsyncEveryBytes = 1024 * 1024;
@@ -19,6 +22,7 @@ export class SnapshotWriter {
   readonly zxid: Zxid;
   readonly #source: SnapshotBytes;
   readonly #file: SnapshotFile;
+  readonly #giveWay: (work: () => void) => void;
   readonly #onEnd: (error: DiskError | null) => void;
   #unfsyncedBytes = 0;
   #ended = false;
@@ -26,6 +30,7 @@ export class SnapshotWriter {
   /** @param onEnd Called once: with null if the snapshot is durable, or with the error. */
   constructor(options: SnapshotWriterOptions, onEnd: (error: DiskError | null) => void) {
     this.#onEnd = onEnd;
+    this.#giveWay = options.giveWay ?? ((work) => work());
     this.#source = sourceOf(options);
     this.zxid = this.#source.zxid;
     this.#file = new SnapshotFile(options, this.zxid);
@@ -69,16 +74,17 @@ export class SnapshotWriter {
     return source.zxid;
   }
 
-  #writeChunk(): void {
+  readonly #writeChunk = (): void => {
+    if (this.#ended) return;
     const bytes = this.#source.next();
     this.#file.appendLater(bytes, (error) => {
       if (this.#ended) return;
       if (error !== null) return this.#fail(error);
       this.#unfsyncedBytes += bytes.length;
       if (this.#source.isDone || this.#unfsyncedBytes >= fsyncEveryBytes) this.#fsyncAndContinue();
-      else this.#writeChunk();
+      else this.#giveWay(this.#writeChunk);
     });
-  }
+  };
 
   #fsyncAndContinue(): void {
     this.#unfsyncedBytes = 0;
@@ -86,7 +92,7 @@ export class SnapshotWriter {
       if (this.#ended) return;
       if (error !== null) return this.#fail(error);
       if (this.#source.isDone) this.#finish();
-      else this.#writeChunk();
+      else this.#giveWay(this.#writeChunk);
     });
   }
 

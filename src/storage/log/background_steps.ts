@@ -1,0 +1,52 @@
+import type { Clock } from "../../base/clock.ts";
+
+/** Longest wait for an fsync, ms. A slower one waits for the disk, not for a core. */
+const waitMsMax = 2;
+/** Longest time for which steps follow each other without a gap, ms. */
+const burstMsMax = 5;
+
+/**
+ * Fits the steps of a snapshot between the fsyncs of the txn log.
+ *
+ * An fsync needs a core at its start and at its end. Steps without a gap keep it waiting for many ms, although each step is
+ * short. So a step waits until the sockets are read and the fsync in flight has ended. On a busy server that takes long, and
+ * the snapshot must end all the same: after each wait, steps run freely for half as long.
+ */
+export class BackgroundSteps {
+  readonly #clock: Clock;
+  readonly #isLogBusy: () => boolean;
+  #freeUntilMs = -Infinity;
+  /** Ends the present wait for an fsync. */
+  #endWait: (() => void) | null = null;
+
+  constructor(clock: Clock, isLogBusy: () => boolean) {
+    this.#clock = clock;
+    this.#isLogBusy = isLogBusy;
+  }
+
+  /** Runs `step` now or soon. */
+  run(step: () => void): void {
+    const clock = this.#clock;
+    const askedMs = clock.monotonicMs();
+    if (askedMs < this.#freeUntilMs) return step();
+    const begin = () => {
+      const nowMs = clock.monotonicMs();
+      this.#freeUntilMs = nowMs + Math.min((nowMs - askedMs) / 2, burstMsMax);
+      step();
+    };
+    clock.endOfTurn(() => {
+      if (!this.#isLogBusy()) return begin();
+      const end = this.#endWait = () => {
+        timer.cancel();
+        this.#endWait = null;
+        clock.endOfTurn(begin);
+      };
+      const timer = clock.setTimer(waitMsMax, end);
+    });
+  }
+
+  /** An fsync has ended, and its clients are answered. */
+  onDurable(): void {
+    this.#endWait?.();
+  }
+}
