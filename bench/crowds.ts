@@ -22,6 +22,8 @@ export interface Disturbance {
 
 /** Sessions of the largest crowd. A process may often have 20,000 descriptors and no more. */
 const sessionsMax = 19_000;
+/** Sessions of a crowd do not ping, so the server has to allow this timeout. */
+export const crowdTimeoutMs = 600_000;
 const watchesInAll = 1_000_000;
 /** Connections that are opened at once: a quarter of what the kernel lets wait. */
 const dialsAtOnce = 1000;
@@ -68,7 +70,7 @@ function forAll(crowd: readonly Member[], act: (member: Member, index: number) =
   );
 }
 
-async function openCrowd(server: Address, size: number, timeoutMs = 40_000): Promise<Member[]> {
+async function openCrowd(server: Address, size: number, timeoutMs = crowdTimeoutMs): Promise<Member[]> {
   const crowd = Array.from({ length: size }, () => new Member(timeoutMs));
   await forAll(crowd, (member) => member.connect(server));
   return crowd;

@@ -141,7 +141,7 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
   const { list, mixes = ["get", "set", "get=10,set=1"], setups = [{}] } = sweep;
   const flags = rig.quick
     ? `${sweep.flags.replace(/( \w+,\w+)\S*/, "$1")} --warmup 200ms --duration 500ms`
-    : `${sweep.flags} --warmup 2s --duration 4s`;
+    : `${sweep.flags} --warmup 1s --duration 3s`;
   const cells = (
     { all, generator, cpu }: ReportedResult,
   ) => [

@@ -6,7 +6,7 @@ import { createFlags, opcode } from "../test/wire/codes.ts";
 import { WireConnection } from "../test/wire/connection.ts";
 import { bodies, concat, connectFrame, openAcl, requestFrame, type SubOp } from "../test/wire/frames.ts";
 import { WireSession } from "../test/wire/session.ts";
-import { crowds, type Disturbance } from "./crowds.ts";
+import { crowds, crowdTimeoutMs, type Disturbance } from "./crowds.ts";
 import { startBench } from "./load.ts";
 import { tableText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
@@ -155,33 +155,42 @@ const disturbances: readonly Disturbance[] = [
 /** Measures each disturbance on a new server. @returns The table in Markdown. */
 export async function pausesText(rig: Rig): Promise<string> {
   const rows = [];
-  for (const { what, sizes, prepare } of disturbances) {
+  for (const disturbance of disturbances) {
+    const { what, sizes } = disturbance;
     for (const size of rig.quick ? sizes.slice(0, 1) : sizes) {
-      await using server = await startServer(rig, "zoon", { flags: [] });
-      const disturb = await prepare(server, size);
-      const reader = startBench(
-        rig.binary,
-        server,
-        "--mix exists --keys 1 --connections 1 --rate 500 --in-flight 1k --warmup 200ms --duration 1h --ticks",
-      );
-      await reader.line(/"tick"/);
-      await disturb();
-      await Bun.sleep(150);
-      reader.process.kill("SIGINT");
-      const waitedMs = (await reader.report()).results[0].all.maxMs!;
-      rig.say(`${size} ${what}: at most ${waitedMs} ms`);
-      rows.push([
-        what,
-        size.toLocaleString("en"),
-        waitedMs,
-        waitedMs <= waitMsMax ? "met" : "**MISSED**",
-        memoryMb(server.pid, "VmHWM"),
-      ]);
+      const cells = await measure(rig, disturbance, size).catch((
+        { message },
+      ) => [null, `left out: ${message.split("\n")[0]}`, null]);
+      rig.say(`${size} ${what}: ${cells[0]} ms, ${cells[1]}`);
+      rows.push([what, size.toLocaleString("en"), ...cells]);
     }
   }
   const about =
     `**Pauses.** The longest time that small reads of one client waited while others did this. The limit is ${waitMsMax} ms.`;
   return `${about}\n\n${tableText(["others", "number", "longest wait ms", "", "most memory MB"], rows)}`;
+}
+
+/** @returns The longest wait in ms, the verdict on it, and the server's most memory in MB. */
+async function measure(rig: Rig, { prepare }: Disturbance, size: number) {
+  await using server = await startServer(rig, "zoon", {
+    flags: [],
+    cfg: { maxSessionTimeout: String(crowdTimeoutMs) },
+  });
+  const disturb = await prepare(server, size);
+  const reader = startBench(
+    rig.binary,
+    server,
+    "--mix exists --keys 1 --connections 1 --rate 500 --in-flight 1k --warmup 200ms --duration 1h --ticks",
+  );
+  try {
+    await reader.line(/"tick"/);
+    await disturb();
+    await Bun.sleep(150);
+  } finally {
+    reader.process.kill("SIGINT");
+  }
+  const waitedMs = (await reader.report()).results[0].all.maxMs!;
+  return [waitedMs, waitedMs <= waitMsMax ? "met" : "**missed**", memoryMb(server.pid, "VmHWM")];
 }
 
 async function openWithEphemerals(server: Address, count: number, timeoutMs: number): Promise<WireSession[]> {
