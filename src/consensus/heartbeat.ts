@@ -41,14 +41,17 @@ export class Heartbeat {
     this.dueMs = limitMs === 0 ? Infinity : nowMs + limitMs / beatsPerLimit;
   }
 
-  /**
-   * @param isServing False during an election or a synchronization. That work says nothing about a leader's.
-   * @returns The longest silence that this server promises now, ms.
-   */
-  beat(nowMs: number, cpuMs: number, isServing: boolean): number {
+  /** The longest silence that this server promises now, ms. */
+  get promisedMs(): number {
+    if (this.#announcedMs >= announcedMsMax) return noPromise;
+    return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
+  }
+
+  /** @param isServing False during an election or a synchronization. That work says nothing about a leader's. */
+  beat(nowMs: number, cpuMs: number, isServing: boolean): void {
     const everyMs = this.#limitMs / beatsPerLimit;
     const workMs = Math.min(nowMs - this.dueMs, cpuMs - this.#cpuMs - everyMs);
-    const wasPromised = this.#wasServing && this.#announcedMs < announcedMsMax;
+    const wasPromised = this.#wasServing && this.promisedMs !== noPromise;
     if (nowMs >= this.#workUntilMs) this.#workMs = 0;
     if (workMs > this.#workMs && wasPromised) {
       this.#workMs = workMs;
@@ -58,7 +61,6 @@ export class Heartbeat {
     this.#announcedMs = 0;
     this.#wasServing = isServing;
     this.dueMs = nowMs + everyMs;
-    return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
   }
 
   /** Work of about this time follows, or is being done. @returns True if the promise has to be withdrawn now. */

@@ -4,7 +4,7 @@ import type { Timer } from "../base/clock.ts";
 import type { LogFields } from "../base/log.ts";
 import type { DiskError } from "../base/disk.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
-import { Heartbeat, noPromise, workMsOf } from "../consensus/heartbeat.ts";
+import { Heartbeat, workMsOf } from "../consensus/heartbeat.ts";
 import type { LeaveCause } from "../consensus/learner_protocol.ts";
 import type { Vote } from "../consensus/vote.ts";
 import type { PeerState } from "../protocol/notification.ts";
@@ -507,8 +507,12 @@ export class MemberPhases
 
   // The timer of the election, the peer and the heartbeat.
 
+  get promisedMs(): number {
+    return this.#heartbeat.promisedMs;
+  }
+
   announceWork(ms: number): void {
-    if (this.#heartbeat.announce(ms)) this.#participation?.peer.beat(noPromise);
+    if (this.#heartbeat.announce(ms)) this.#participation?.peer.beat();
   }
 
   get #cpuMs(): number {
@@ -541,8 +545,9 @@ export class MemberPhases
     const peer = participation?.isEnding === false ? participation.peer : null;
     hub.turn.readClock();
     if (this.#heartbeat.dueMs <= nowMs) {
-      const promisedMs = this.#heartbeat.beat(nowMs, this.#cpuMs, hub.role !== null);
-      peer?.beat(promisedMs);
+      this.#heartbeat.beat(nowMs, this.#cpuMs, hub.role !== null);
+      peer?.beat();
+      this.leader?.checkQuorum(nowMs);
     }
     if (peer !== null && peer.deadlineMs <= nowMs) {
       hub.turn.begin();

@@ -127,7 +127,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader keeps its promise while it ends a large session",
     file: "src/server/member_phases.ts",
-    from: "this.#participation?.peer.beat(noPromise);",
+    from: "this.#participation?.peer.beat();",
     to: "return;",
     noticedBy: ["large-session-ends"],
   },

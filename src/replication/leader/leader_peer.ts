@@ -47,6 +47,8 @@ export interface LeaderPeerHost {
   onLeadershipEnded(reason: string): void;
   /** The disk did not take an epoch or a txn. */
   onDiskFailed(): void;
+  /** What this server's beats promise. */
+  readonly promisedMs?: number;
   /** Work of about this time, ms, follows in this event-loop turn. */
   announceWork?(ms: number): void;
   /** A follower asks for the leadership. */
@@ -236,11 +238,14 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return false;
   }
 
-  /** Sends a BEAT at once, and steps down if the followers' beats show that it has lost its quorum. */
-  beat(promisedMs: number): void {
-    this.followers?.beat(promisedMs);
-    // A promise is withdrawn in the middle of other work.
-    if (promisedMs !== noPromise) this.#protocol.checkQuorum(this.#parts.host.turn.nowMs);
+  /** Sends a BEAT at once. */
+  beat(): void {
+    this.followers?.beat(this.#parts.peer.promisedMs ?? noPromise);
+  }
+
+  /** See {@link LeaderProtocol.checkQuorum}. */
+  checkQuorum(nowMs: number): void {
+    if (!this.#hasEnded) this.#protocol.checkQuorum(nowMs);
   }
 
   /** Null before a quorum follows, and once the leadership has ended. */
@@ -396,6 +401,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     learner.upToDateMs = this.#parts.host.turn.nowMs;
     learner.link.packetBytesMax = Infinity;
     learner.link.send(PacketType.upToDate, -1, null);
+    this.beat();
   }
 
   ping(progress: LearnerProgress): void {

@@ -21,6 +21,7 @@ import { CorruptLogError, RecoveryError } from "../../storage/errors.ts";
 import type { TreeEvents } from "../../tree/tree_observer.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
+import { noPromise } from "../../consensus/heartbeat.ts";
 import {
   LearnerProtocol,
   type LearnerProtocolEffects,
@@ -44,6 +45,8 @@ export interface FollowerPeerHost {
   onUpToDate(role: LearnerRole, epoch: number): void;
   /** This server has left its leader. It cleans up at the end of the event-loop turn. */
   onFollowingEnded(reason: string, cause?: LeaveCause): void;
+  /** What this server's beats promise. */
+  readonly promisedMs?: number;
   /** The leader has been silent for too long. {@link onFollowingEnded} follows. */
   onLeaderSilent?(leader: ServerId): void;
   /** The leader has handed its leadership over to this server or another one. */
@@ -209,9 +212,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   /** Sends a BEAT at once, if the leader sends some. */
-  beat(promisedMs: number): void {
+  beat(): void {
     if (this.#promisedMs === null || this.#hasEnded) return;
-    this.#link!.send(PacketType.beat, promisedMs, null);
+    this.#link!.send(PacketType.beat, this.#parts.peer.promisedMs ?? noPromise, null);
     this.#link!.flush();
   }
 
@@ -247,7 +250,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     if (this.#hasEnded) return;
     this.#heardMs = this.#parts.host.turn.nowMs;
     if (packet.type === PacketType.beat && this.isUpToDate) {
+      const isFirst = this.#promisedMs === null;
       this.#promisedMs = packet.zxid;
+      if (isFirst) this.beat();
       return;
     }
     if (packet.type === PacketType.handOver && this.isUpToDate) {

@@ -5,12 +5,13 @@ import { expectDone, set, usualTimes } from "./unnoticed_elections.ts";
 
 const frozenLeader: Scenario = {
   name: "frozen-leader",
-  summary: "One leader after the other is frozen; each time writes go on within 600 ms",
+  summary:
+    "One leader after the other is frozen as soon as all follow it; each time writes go on within 600 ms",
   run(trace) {
     const stage = new Stage({ trace, ...usualTimes }).start();
     stage.client(stage.leader).create("/a");
     for (let count = 0; count < 4; count++) {
-      const { leader, others } = stage.pass(300);
+      const { leader, others } = stage;
       const sessions = others.map((server) => stage.client(server).session);
       leader.process!.pause();
       expectDone(stage, sessions.map((session) => set(session)), 600);

@@ -21,6 +21,7 @@ export const syncAtADeposedLeader: Scenario = {
     stage.expect(leader.isServing && companion.isServing, "the old leadership has ended already");
     const syncs = cutOff.map((client) => client.send({ kind: "sync", path: "/a" }));
     stage.until("the old leadership to end", () => !leader.isServing && !companion.isServing);
+    stage.until("the clients to be let go", () => syncs.every(({ outcome }) => outcome !== "pending"));
     stage.expect(syncs.every(({ outcome }) => outcome === "lost"), "a sync was answered from the past");
     stage.settle();
     const synced = stage.client(leader);

@@ -151,7 +151,7 @@ const noLeaderInTime: Scenario = {
     "A server that is cut off, as leader or follower, lets its clients go within a third of their timeout",
   run(trace) {
     for (const isLeader of [true, false]) {
-      const stage = new Stage({ trace, ...usualTimes }).start().pass(200);
+      const stage = new Stage({ trace, ...usualTimes }).start();
       const server = isLeader ? stage.leader : stage.others[0];
       const { session } = stage.client(server, { ticks: 2 });
       stage.cut(server).pass(1000).expect(session.isEstablished, "the client is let go at once");
