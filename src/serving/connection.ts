@@ -31,8 +31,8 @@ import type { SessionClaimant, SessionOwner, SyncClaimant } from "./session_clai
 import { TimeSlice } from "./time_slice.ts";
 import { LongRequest } from "./long_read.ts";
 
-/** More input than this may be much work: setWatches takes 2 µs for each path. */
-const smallInputBytesMax = 1024;
+/** A larger request may be much work: setWatches takes 1 µs for each path. */
+const smallRequestBytesMax = 1024;
 
 /** Phases of a connection. */
 type Phase =
@@ -189,10 +189,10 @@ export class Connection
     else if (this.#phase !== "ending" && this.#phase !== "closed" && this.#phase !== "answering") {
       if (this.#phase === "connected") {
         const { turn } = this.host;
-        // A long turn still serves small reads; the rest waits for the next one. (A chunk within a frame may be taken for either.)
+        // A long turn still serves small reads; the rest waits for the next one.
         const mustWait = !this.#paused && turn.isLong &&
-          (this.#slice.asksForMuch || bytes.length + this.#splitter.heldBytes > smallInputBytesMax ||
-            isWriteAt(bytes, 4));
+          (this.#slice.asksForMuch || this.#splitter.heldBytes > smallRequestBytesMax ||
+            !beginsWithSmallRead(bytes));
         if (mustWait) this.#yield();
         else this.#slice.begin(turn.nowMs);
       }
@@ -548,6 +548,11 @@ export class Connection
     this.#splitter.stop();
     this.socket.pause();
   }
+}
+
+/** May be wrong for a chunk that begins within a frame. */
+function beginsWithSmallRead(chunk: Uint8Array): boolean {
+  return int32At(chunk, 0) <= smallRequestBytesMax && !isWriteAt(chunk, 4);
 }
 
 /** @returns True if the request at `start` is a write. */

@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
+import { frame } from "../../kit/frame.ts";
 import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
 
 /** Sessions that watch these paths, which do not exist yet. */
@@ -76,10 +77,19 @@ test("small txns that fire many watches are applied over several turns", () => {
 
 test("large requests of clients that asked for little before do not share one turn", () => {
   const bench = new HubBench(["maxClientCnxns=0"]);
-  const crowd = watchers(bench, 20, []);
+  const [small, ...crowd] = watchers(bench, 21, []);
+  const read = frame((payload) => {
+    payload.int(1);
+    payload.int(OpCode.exists);
+    readBody("/")(payload);
+  });
   slowDown(bench, bench.watches, "add", 0.01);
   const beganMs = bench.clock.nowMs;
   for (const client of crowd) setWatches(client, Array.from({ length: 1000 }, (_, index) => `/${index}`));
   expect(bench.clock.nowMs - beganMs).toBeLessThan(40);
+  // Small reads that piled up during the long turn are answered in it.
+  small.sendRaw(new Uint8Array(Array.from({ length: 100 }, () => [...read]).flat()));
+  bench.endTurn();
+  expect(small.take().length).toBe(100);
   expect(longestTurn(bench, () => bench.watches.watchCount === 20_000)).toBeLessThan(30);
 });
