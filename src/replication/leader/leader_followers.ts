@@ -2,6 +2,7 @@ import { noPromise } from "../../consensus/heartbeat.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { LeaderRole } from "./leader_role.ts";
+import type { LeaderRoleHost } from "./leader_role_parts.ts";
 import type { LearnerLink } from "./learner_link.ts";
 
 /** A follower that could lead. */
@@ -16,6 +17,7 @@ export interface Successor {
 export interface LeaderFollowersParts {
   readonly self: ServerId;
   readonly role: LeaderRole;
+  readonly host: Pick<LeaderRoleHost, "turn">;
   learners(): Iterable<LearnerLink>;
   quorums(): readonly Quorum[];
   mayLead(id: ServerId): boolean;
@@ -43,8 +45,10 @@ export class LeaderFollowers {
 
   /** Followers to which the leadership can be handed over now, the best one first. */
   get successors(): Successor[] {
-    const { self, role, quorums, mayLead } = this.#parts;
-    const voters = this.#voters(LearnerFeature.handsOver);
+    const { self, role, quorums, mayLead, host: { turn } } = this.#parts;
+    const voters = this.#voters(LearnerFeature.handsOver).filter(({ progress }) =>
+      turn.nowMs - progress.heardMs <= progress.promisedMs
+    );
     if (!role.isProposing || quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
     return voters.map((learner) => ({
       id: learner.progress.serverId,

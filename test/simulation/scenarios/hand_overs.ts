@@ -49,6 +49,21 @@ const leadershipByWord: Scenario = {
   },
 };
 
+const frozenSuccessor: Scenario = {
+  name: "frozen-successor",
+  summary: "ydld passes over a follower that has fallen silent",
+  run(trace) {
+    for (const at of [0, 1]) {
+      const stage = new Stage({ trace, ...usualTimes }).start().pass(10);
+      const { leader, others } = stage;
+      others[at].process!.pause();
+      stage.pass(600).ensemble.sendWord(leader, "ydld");
+      stage.pass(100).expect(stage.leader === others[1 - at], "the follower that runs does not lead")
+        .settle();
+    }
+  },
+};
+
 const preferredLeader: Scenario = {
   name: "preferred-leader",
   summary:
@@ -79,4 +94,9 @@ const preferredLeader: Scenario = {
   },
 };
 
-export const handOvers: readonly Scenario[] = [stoppingLeader, leadershipByWord, preferredLeader];
+export const handOvers: readonly Scenario[] = [
+  stoppingLeader,
+  leadershipByWord,
+  frozenSuccessor,
+  preferredLeader,
+];
