@@ -60,7 +60,8 @@ function overSlowLinks(name: string, summary: string, burst: Burst): Scenario {
       const bystanders = servers.map((server) => stage.client(server, { ticks: 8 }));
       const beganMs = ensemble.nowMs;
       const isDone = sendBurst(stage, servers[writerAt], writers, writeBytes);
-      for (let number = 0; !isDone(); number++) {
+      // Each round ends at the slow follower, which may still be behind when the writers have their replies.
+      for (let number = 0; number % 3 !== 0 || !isDone(); number++) {
         const sentMs = ensemble.nowMs;
         bystanders[number % 3].create(`/small-${number}`, "", true);
         const waitedMs = ensemble.nowMs - sentMs;
