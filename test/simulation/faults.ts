@@ -166,6 +166,8 @@ export class Faults {
       case "busy":
         return server.process?.work(this.#chance.exponential(this.#parameters.tickMs));
       case "lateWrites":
+        // The runs of recipes have other clients.
+        if (this.#ensemble.clients.length === 0) return;
         return this.#chance.pick(this.#ensemble.clients).moveBeforeWrite((deliver) => {
           if (this.#chance.happens(0.3)) this.#lasting(deliver);
           else this.#lateWrites.push(deliver);

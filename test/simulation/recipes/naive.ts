@@ -148,6 +148,6 @@ export const naivePlays: Readonly<
     breaks: "Exclusion",
     seed: 12,
   },
-  "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 1 },
-  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 1 },
+  "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 3 },
+  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 48 },
 };
