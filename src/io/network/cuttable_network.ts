@@ -138,7 +138,9 @@ class Link implements Socket, SocketEvents {
     if (this.#isCut === isCut) return;
     this.#isCut = isCut;
     if (isCut) return this.#socket.pause();
-    for (const bytes of this.#unsent.splice(0)) this.#socket.write(bytes);
+    const unsentBytes = this.#unsent.splice(0).map((bytes) => this.#socket.write(bytes)).at(-1);
+    // The owner was told that bytes wait, and may write nothing more until they are sent.
+    if (unsentBytes === 0) this.events?.onDrain();
     if (this.#leave !== null) this.#socket[this.#leave]();
     for (const bytes of this.#unread.splice(0)) this.events?.onData(bytes);
     if (this.#closed !== null) this.#close(this.#closed.error);

@@ -8,6 +8,7 @@ class Side implements SocketEvents {
   socket!: Socket;
   heard = "";
   isClosed = false;
+  drains = 0;
   readonly open = (socket: Socket): SocketEvents => {
     this.socket = socket;
     return this;
@@ -15,7 +16,9 @@ class Side implements SocketEvents {
   onData(bytes: Uint8Array): void {
     this.heard += new TextDecoder().decode(bytes);
   }
-  onDrain(): void {}
+  onDrain(): void {
+    this.drains++;
+  }
   onClose(): void {
     this.isClosed = true;
   }
@@ -52,6 +55,15 @@ describe("a server that is cut off", () => {
     own.say("d");
     await inner.settle();
     expect([own.heard, other.heard]).toEqual(["12", "abcd"]);
+  });
+
+  test("is told when the bytes that waited for the end of the cut are sent", async () => {
+    const { network, own } = await connected();
+    network.setCut(true);
+    own.say("a");
+    expect(own.drains).toBe(0);
+    network.setCut(false);
+    expect(own.drains).toBe(1);
   });
 
   test("closes connections, which the others notice when it heals", async () => {
