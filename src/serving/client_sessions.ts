@@ -81,9 +81,10 @@ export class ClientSessions {
 
   /** @returns A global session. One that a worker has kept through an election is in the tree only, and is listed from now on. */
   recall(id: SessionId): Session | undefined {
+    const known = this.global.get(id);
+    if (known !== undefined) return known;
     const timeoutMs = this.#parts.tree.sessions.get(id);
-    return this.global.get(id) ??
-      (timeoutMs === undefined ? undefined : this.global.add(id, timeoutMs, this.#parts.turn.nowMs));
+    return timeoutMs === undefined ? undefined : this.global.add(id, timeoutMs, this.#parts.turn.nowMs);
   }
 
   /** Answers a connect request: opens a new session, or continues the client's own. */
