@@ -1,7 +1,4 @@
 /** What four-letter words and HTTP commands need, and the row that each has in commands.ts. */
-import type { Zxid } from "../protocol/zxid.ts";
-import type { Membership } from "../quorum/membership.ts";
-import type { ServerId } from "../quorum/quorum.ts";
 import type { Json } from "./http/jackson.ts";
 import type { AdminActions, StatusView } from "./status_view.ts";
 
@@ -25,21 +22,8 @@ export class FourLetterSettings {
 export interface CommandContext {
   readonly view: StatusView;
   readonly settings: FourLetterSettings;
-  readonly details: AdminDetails;
   /** A parameter of the request's query, such as `traceMask`. */
   parameter(name: string): string | undefined;
-}
-
-/** What HTTP commands report beyond {@link StatusView}. */
-export interface AdminDetails {
-  /** Text of zoo.cfg, with its secrets masked. */
-  readonly initialConfiguration: string;
-  /** Settings as Java's system properties, with their secrets masked. */
-  readonly systemProperties: ReadonlyMap<string, string>;
-  /** The newest complete snapshot; undefined before the first. Wall time in ms. */
-  lastSnapshot(): { readonly zxid: Zxid; readonly timeMs: number } | undefined;
-  /** Members and leader of the ensemble; undefined for a standalone server. */
-  ensemble(): { readonly membership: Membership; readonly leader: ServerId | undefined } | undefined;
 }
 
 /** Fields of a reply, before `command` and `error`. If there is a field `error`, it comes first. */

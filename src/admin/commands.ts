@@ -1,5 +1,5 @@
 import type { AdminCommand } from "./command.ts";
-import { conf, configuration } from "./words/conf.ts";
+import { conf, configuration, initialConfiguration, systemProperties } from "./words/conf.ts";
 import { connectionFields, cons } from "./words/cons.ts";
 import { dump, dumpFields } from "./words/dump.ts";
 import { lastSnapshot, leader, votingView, zabState } from "./words/ensemble.ts";
@@ -53,11 +53,7 @@ export const adminCommands = [
     fields: ({ settings }) => ({ tracemask: settings.traceMask }),
   },
   { word: "hash", text: hash, name: "hash", fields: digests },
-  {
-    name: "initial_configuration",
-    aliases: ["icfg"],
-    fields: ({ details }) => ({ initial_configuration: details.initialConfiguration }),
-  },
+  { name: "initial_configuration", aliases: ["icfg"], fields: initialConfiguration },
   {
     word: "isro",
     text: isro,
@@ -106,12 +102,7 @@ export const adminCommands = [
     name: "stats",
     fields: ({ view }) => ({ ...serverStats(view), ...connectionFields(view, false) }),
   },
-  {
-    name: "system_properties",
-    aliases: ["sysp"],
-    answersUnserved: "http",
-    fields: ({ details }) => Object.fromEntries(details.systemProperties),
-  },
+  { name: "system_properties", aliases: ["sysp"], answersUnserved: "http", fields: systemProperties },
   { name: "voting_view", fields: votingView },
   { word: "wchs", text: wchs, name: "watch_summary", fields: watchSummary },
   { word: "wchc", text: wchc, name: "watches", fields: watches },

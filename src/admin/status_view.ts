@@ -1,7 +1,10 @@
 import type { DiskErrorCode } from "../base/disk.ts";
+import type { ServerConfig } from "../config/server_config.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
+import type { Membership } from "../quorum/membership.ts";
+import type { ServerId } from "../quorum/quorum.ts";
 
 /** The role of a server, as `srvr` names it. */
 export type ServerMode = "standalone" | "leader" | "follower" | "observer" | "read-only";
@@ -55,37 +58,6 @@ export interface WatchCounts {
   readonly watches: number;
 }
 
-/** The settings that `conf` prints. */
-export interface ConfigStatus {
-  /** -1 if there is none. */
-  readonly clientPort: number;
-  readonly secureClientPort: number;
-  /** Absolute path of the directory with the snapshots, including `version-2`. */
-  readonly snapshotDir: string;
-  /** Absolute path of the directory with the txn logs, including `version-2`. */
-  readonly logDir: string;
-  readonly tickMs: number;
-  readonly maxClientConnections: number;
-  readonly minSessionTimeoutMs: number;
-  readonly maxSessionTimeoutMs: number;
-  /** -1 for the system's default. */
-  readonly listenBacklog: number;
-  readonly serverId: number;
-  /** Present in an ensemble. */
-  readonly ensemble?: EnsembleConfigStatus;
-}
-
-/** What `conf` adds in an ensemble. */
-export interface EnsembleConfigStatus {
-  readonly initLimitTicks: number;
-  readonly syncLimitTicks: number;
-  readonly electionPort: number;
-  readonly quorumPort: number;
-  readonly observer: boolean;
-  /** The members as in `/zookeeper/config`: server lines, then `version=<hex>` without a newline at the end. */
-  readonly membership: string;
-}
-
 /** Limits and usage of a quota. A limit is the hard one if there is one, else the soft one; -1 for none. */
 export interface QuotaStatus {
   /** First part of the quota's path. */
@@ -106,11 +78,13 @@ export interface LeaderStatus {
   readonly uptimeMs: number;
 }
 
-/** What `mntr` adds in an ensemble. */
+/** What a member or a mirror tells of its ensemble. */
 export interface EnsembleStatus {
   /** Such as `following - broadcast`. */
   readonly peerState: string;
   readonly quorumSize: number;
+  /** Undefined for a mirror. `leaderId` is undefined during an election. */
+  readonly member?: { readonly membership: Membership; readonly leaderId: ServerId | undefined };
   /** Only while leading. */
   readonly leader?: LeaderStatus;
   /** Connections of other servers that were refused since the start, by cause; undefined without TLS and logins. */
@@ -183,22 +157,26 @@ export interface ProcessStatus {
   residentBytes(): number;
 }
 
-/**
- * The status of a server, for four-letter words and HTTP commands. It is read-only, and each call returns the current
- * state.
- */
+/** The status of a server at one moment, for four-letter words and HTTP commands. What takes long to read is a function. */
 export interface StatusView {
   /** False while the server serves no clients: during start, stop and elections. The reply to most words is then a message. */
   readonly serving: boolean;
   readonly mode: ServerMode;
   readonly metrics: ServerMetrics;
-  readonly config: ConfigStatus;
+  readonly config: ServerConfig;
+  /** The port that clients connect to; -1 if there is none. */
+  readonly clientPort: number;
+  /** Absolute paths of the directories with the snapshots and the txn logs, including `version-2`. */
+  readonly snapshotDir: string;
+  readonly logDir: string;
   readonly process: ProcessStatus;
   readonly ensemble: EnsembleStatus | undefined;
   /** Since the server started to serve. */
   readonly uptimeMs: number;
   /** The last zxid applied. */
   readonly lastZxid: Zxid;
+  /** The newest complete snapshot since the start; undefined before the first. Wall time in ms. */
+  readonly lastSnapshot: { readonly zxid: Zxid; readonly timeMs: number } | undefined;
   /** Pending requests of all connections. */
   readonly outstandingRequests: number;
 
@@ -235,22 +213,15 @@ export interface StatusView {
   dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]>;
   watchesByPath(kind: "data" | "child"): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]>;
   quotas(): Iterable<QuotaStatus>;
-  /** Tree digests at the zxids divisible by 128, oldest first; unsigned 64 bits. */
-  digestHistory(): Iterable<readonly [zxid: Zxid, digest: bigint]>;
+  /** Tree digests at the zxids divisible by 128, oldest first. */
+  digestHistory(): Iterable<{ readonly zxid: Zxid; readonly digest: bigint }>;
   snapshotDirBytes(): number;
   /** Bytes of all files in the directory with the txn logs. */
   logDirBytes(): number;
-  logRange(): LogRange;
+  /** The oldest txn on the disk; 0 for none. */
+  firstLoggedZxid(): Zxid;
   /** Features of ClickHouse Keeper, and if this server has them. */
   keeperFeatures(): readonly (readonly [name: string, isOn: boolean])[];
-}
-
-/** What `lgif` tells of the txn log. */
-export interface LogRange {
-  /** The oldest txn on the disk; 0 for none. */
-  readonly firstZxid: Zxid;
-  /** The newest snapshot; 0 for none. */
-  readonly snapshotZxid: Zxid;
 }
 
 /** What four-letter words can change. */
@@ -258,7 +229,7 @@ export interface AdminActions {
   /** Resets the statistics of all connections (`crst`). */
   resetConnectionStats(): void;
   /** Undefined unless the server is a member of an ensemble. */
-  readonly leadership?: LeadershipActions;
+  leadership?: LeadershipActions;
 }
 
 /** Each returns why it is not possible, or null if it has begun. */

@@ -84,7 +84,7 @@ async function httpOf(
 
 async function withHttp(server: RunningServer, http: HttpPorts | undefined): Promise<RunningServer> {
   if (http === undefined) return server;
-  const close = await http.open(server.admin);
+  const close = await http.open(server);
   const stop = server.stop.bind(server);
   server.stop = () => {
     close();

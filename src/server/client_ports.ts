@@ -16,24 +16,16 @@ export interface ClientPortsParts {
 
 /** The ports for clients: an ordinary port (`clientPort`), one that requires TLS (`secureClientPort`), or both. */
 export class ClientPorts {
+  /** Address of the ordinary port; without one, of the port that requires TLS. Undefined before {@link listen}. */
+  address: string | undefined;
+  /** Number of that port. */
+  port: number | undefined;
   readonly #parts: ClientPortsParts;
   #ordinary: Listener | null = null;
   #secure: Listener | null = null;
-  #address: string | undefined;
-  #port: number | undefined;
 
   constructor(parts: ClientPortsParts) {
     this.#parts = parts;
-  }
-
-  /** Address of the ordinary port; without one, of the port that requires TLS. Undefined before {@link listen}. */
-  get address(): string | undefined {
-    return this.#address;
-  }
-
-  /** Number of the port that {@link address} describes. */
-  get port(): number | undefined {
-    return this.#port;
   }
 
   /**
@@ -61,8 +53,8 @@ export class ClientPorts {
     const secure = this.#parts.tls?.port;
     this.#ordinary?.close();
     this.#ordinary = null;
-    this.#address = secure && shownAddress(secure.host);
-    this.#port = this.#secure?.port;
+    this.address = secure && shownAddress(secure.host);
+    this.port = this.#secure?.port;
   }
 
   /** @returns The port number, which the system chose if `client.port` is 0. */
@@ -80,10 +72,10 @@ export class ClientPorts {
       portSharing ?? (workers === undefined ? undefined : ofMain),
       tls?.onClientPort === true ? "optional" : undefined,
     );
-    this.#address = shownAddress(client.host);
-    this.#port = this.#ordinary.port;
-    if (before !== null && before.port !== this.#port) before.close();
-    return this.#port;
+    this.address = shownAddress(client.host);
+    this.port = this.#ordinary.port;
+    if (before !== null && before.port !== this.port) before.close();
+    return this.port;
   }
 
   async #listenSecurely(): Promise<void> {
@@ -92,9 +84,9 @@ export class ClientPorts {
     if (secure === undefined || this.#secure !== null) return;
     const sharing = portSharing ?? (workers === undefined ? undefined : "first");
     this.#secure = await network.listen(secure.host, secure.port, accept, sharing, "required");
-    if (this.#port !== undefined) return;
-    this.#address = shownAddress(secure.host);
-    this.#port = this.#secure.port;
+    if (this.port !== undefined) return;
+    this.address = shownAddress(secure.host);
+    this.port = this.#secure.port;
   }
 }
 

@@ -1,119 +1,90 @@
-import type { ServerMode } from "../admin/status_view.ts";
 import type { AdminServiceParts } from "../admin/http/admin_service.ts";
-import type { DiskError } from "../base/disk.ts";
-import type { Zxid } from "../protocol/zxid.ts";
-import type { DatabaseUser, Recovered } from "../storage/database.ts";
-import type { RunningServer } from "./environment.ts";
-import { ServerCore, type ServerCoreOptions } from "./server_core.ts";
+import type { ServerMode } from "../admin/status_view.ts";
+import { randomBelow } from "../base/random.ts";
+import type { EnsembleConfig, ServerConfig } from "../config/server_config.ts";
+import type { DataDirs } from "../storage/data_dirs.ts";
+import type { Recovered } from "../storage/database.ts";
+import { adminPartsOf } from "./admin_parts.ts";
+import type { RunningServer, ServerEnvironment } from "./environment.ts";
+import { MemberPhases } from "./member_phases.ts";
+import { MirrorPhases } from "./mirror_phases.ts";
+import type { Phases } from "./phases.ts";
+import { ServerCore } from "./server_core.ts";
 
-/** Looks for a leader, and leads or follows. */
-interface Phases {
-  start(): void;
-  stop(reason: string): void;
-  /** The log has new durable txns. */
-  onLogProgress(): void;
-  onRefused(firstZxid: Zxid, error: DiskError): void;
-  /** The data differ from those of the leader. */
-  replaceData(): boolean;
-}
+/** Top byte of the ids of read-only sessions on a mirror. Members usually have higher ones. */
+const mirrorSessionByte = 0;
+const mirrorIdsMax = 2 ** 31;
 
-/** What a member of an ensemble and a mirror of one have in common: how they start, serve and end. */
-export abstract class EnsembleServer implements RunningServer, DatabaseUser {
-  abstract readonly admin: AdminServiceParts;
-  protected readonly core: ServerCore;
-  protected abstract readonly phases: Phases;
-  protected abstract readonly recovered: Recovered;
+/**
+ * The start and the end of a member of an ensemble (QuorumPeer), or of a mirror: a server that is no member, and keeps a live copy of the
+ * data (`zoon mirror`). What they do in between is in {@link MemberPhases} and {@link MirrorPhases}.
+ */
+export class EnsembleServer implements RunningServer {
   readonly #serving = Promise.withResolvers<ServerMode>();
   readonly #failed = Promise.withResolvers<Error>();
+  readonly serving = this.#serving.promise;
+  readonly failed = this.#failed.promise;
+  readonly admin: AdminServiceParts;
+  readonly #core: ServerCore;
+  readonly #phases: Phases;
+  readonly #recovered: Recovered;
   #stopped: Promise<void> | null = null;
 
-  constructor(options: Omit<ServerCoreOptions, "databaseUser" | "onDigestMismatch" | "onFatal">) {
-    this.core = new ServerCore({
-      ...options,
-      databaseUser: () => this,
-      onDigestMismatch: () => this.phases.replaceData(),
-      onFatal: (error) => this.onFatal(error),
+  /** @throws {RecoveryError | CorruptLogError | DiskError} */
+  constructor(config: ServerConfig, ensemble: EnsembleConfig, world: ServerEnvironment, dirs: DataDirs) {
+    const { isMirror } = ensemble;
+    const onFatal = (error: Error) => this.#onFatal(error);
+    const core: ServerCore = this.#core = new ServerCore({
+      config,
+      world,
+      dirs,
+      serverId: isMirror ? mirrorSessionByte : config.serverId!,
+      databaseUser: {
+        onDurable: (zxid) => this.#phases.onDurable(zxid),
+        onRefused: (zxid, error) => this.#phases.onRefused(zxid, error),
+        onFatal,
+      },
+      ensembleStatus: () => this.#phases.status,
+      onDigestMismatch: () => this.#phases.replaceData(),
+      onFatal,
     });
-  }
-
-  get serving(): Promise<ServerMode> {
-    return this.#serving.promise;
-  }
-
-  get failed(): Promise<Error> {
-    return this.#failed.promise;
-  }
-
-  get zxid(): Zxid {
-    return this.recovered.lastZxid;
-  }
-
-  get mode(): ServerMode | "looking" {
-    return this.core.hub.role?.mode ?? "looking";
+    this.admin = adminPartsOf(core);
+    // No member has a negative id, and two mirrors hardly ever have the same.
+    const self = isMirror ? -1 - randomBelow(world.random, mirrorIdsMax) : config.serverId!;
+    const parts = { self, core, ensemble, onServing: this.#serving.resolve, onFatal };
+    this.#phases = isMirror ? new MirrorPhases(parts) : new MemberPhases(parts);
+    this.#recovered = this.#phases.load();
   }
 
   get address(): string | undefined {
-    return this.core.address;
+    return this.#core.ports.address;
   }
 
   get port(): number | undefined {
-    return this.core.port;
+    return this.#core.ports.port;
   }
 
-  /** Opens the ports and looks for a leader. @throws {ListenError} The server is stopped then. */
+  /** Opens the ports and looks for a leader. @throws {ListenError} */
   async listen(): Promise<void> {
-    try {
-      await this.listenForServers();
-      await this.core.listen(this.core.config.client);
-    } catch (error) {
-      await this.stop();
-      throw error;
-    }
-    this.core.startHousekeeping(this.recovered);
-    this.phases.start();
+    await this.#phases.ports?.listen();
+    await this.#core.ports.listen(this.#core.config.client);
+    this.#core.startHousekeeping(this.#recovered);
+    this.#phases.look();
   }
 
   stop(): Promise<void> {
     return this.#stopped ??= new Promise((resolve) =>
-      this.finishWrites(() => {
-        this.closeForServers();
-        this.phases.stop("the server stops");
-        this.core.stop();
+      this.#phases.finishWrites(() => {
+        this.#phases.stop("the server stops");
+        this.#core.stop();
         resolve();
       })
     );
   }
 
-  /** Calls `done` when the server may stop. */
-  protected finishWrites(done: () => void): void {
-    done();
-  }
-
-  /** Opens the ports for other servers, if there are any. */
-  protected async listenForServers(): Promise<void> {}
-
-  protected closeForServers(): void {}
-
-  /** Clients are served from now on. */
-  protected onServing(mode: ServerMode): void {
-    this.#serving.resolve(mode);
-  }
-
-  // DatabaseUser: what became of appended txns.
-
-  onDurable(lastZxid: Zxid): void {
-    this.core.hub.onDurable(lastZxid);
-    this.phases.onLogProgress();
-  }
-
-  onRefused(firstZxid: Zxid, error: DiskError): void {
-    this.phases.onRefused(firstZxid, error);
-  }
-
-  onFatal(error: Error): void {
-    this.closeForServers();
-    this.core.closePorts();
-    this.phases.stop("the server fails");
+  #onFatal(error: Error): void {
+    this.#core.closePorts();
+    this.#phases.stop("the server fails");
     this.#failed.resolve(error);
   }
 }

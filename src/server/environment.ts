@@ -12,7 +12,6 @@ import type { KerberosSection } from "../config/jaas.ts";
 import type { KerberosConfig } from "../config/server_config.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
 import type { GssClientContext, GssContext } from "../protocol/sasl/gssapi.ts";
-import type { Zxid } from "../protocol/zxid.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import type { ClientHub } from "../serving/client_hub.ts";
 import type { HubWorkers } from "../serving/role.ts";
@@ -89,15 +88,11 @@ export interface ServerEnvironment {
 }
 
 export interface RunningServer {
-  /** The server's present role. */
-  readonly mode: ServerMode | "looking";
   /** Address of the client port; undefined without one. */
   readonly address: string | undefined;
   readonly port: number | undefined;
   /** For the HTTP commands. */
   readonly admin: AdminServiceParts;
-  /** Newest zxid on disk at the start. */
-  readonly zxid: Zxid;
   /** Resolves when the server serves clients for the first time, with its role. */
   readonly serving: Promise<ServerMode>;
   /** Resolves if the server fails and the process must end. Never rejects. */

@@ -28,7 +28,7 @@ const lastingMs = 60_000;
 export interface HandOverParts {
   readonly clock: Clock;
   readonly logger: Logger;
-  readonly host: Pick<ReconfigurationHost, "leader" | "designate" | "scheduleEnd">;
+  readonly host: Pick<ReconfigurationHost, "leader" | "designated" | "scheduleEnd">;
   /** True if `preferredLeaders` names this server. */
   readonly isPreferred: boolean;
 }
@@ -90,10 +90,10 @@ export class HandOver {
   /** Steps 3 and 4. Learners close their connections themselves: a reset from here could overtake the packet. */
   #name(followers: LeaderFollowers, id: ServerId): void {
     const { host } = this.#parts;
-    host.designate({ leader: id, zxid: host.leader!.ackedBy(id) });
+    host.designated = { leader: id, zxid: host.leader!.ackedBy(id) };
     this.#when(followers, followers.nameSuccessor(id, id), stepMsMax, (hasLeft) => {
       if (!hasLeft) {
-        host.designate(undefined);
+        host.designated = undefined;
         return host.scheduleEnd(`server ${id} was to take over, and did not answer in time`);
       }
       const end = () => host.scheduleEnd(`the leadership is handed over to server ${id}`);

@@ -39,12 +39,10 @@ export interface MemberElectionHost {
   onElectionStep(): void;
   /** While this server leads, another one looks for a leader and proposes `vote`. */
   onPeerLooking(from: ServerId, vote: Vote): void;
-  /** The elected leader takes part in another election. */
-  onLeaderLeft(): void;
+  /** This server gives up its role: the elected leader will not lead, or must not. */
+  scheduleEnd(reason: string): void;
   /** @returns True if this server leads, and that voter follows it. */
   isFollowing(voter: ServerId): boolean;
-  /** This server must not lead, as another one has data that counts more. */
-  onDeposed(reason: string): void;
   /** Another server sent its membership, as text. @returns True if it is newer, and was taken over. */
   takeMembership(from: ServerId, text: string): boolean;
 }
@@ -271,7 +269,7 @@ export class MemberElection {
     const stance = this.#standing.stance(this.#self());
     if (this.#isLooking && stance !== this.#stance) this.#look();
     else if (!this.#isLooking && stance !== "takes part") {
-      this.#host.onDeposed(
+      this.#host.scheduleEnd(
         stance === "yields"
           ? "a voter has all txns of this server, and committed ones that this server lacks"
           : "an operator has let a member go on without this server",
@@ -346,7 +344,7 @@ export class MemberElection {
         return isNewer;
       },
       peerLooking: (from, vote) => this.#host.onPeerLooking(from, vote),
-      leaderLeft: () => this.#host.onLeaderLeft(),
+      leaderLeft: () => this.#host.scheduleEnd("the elected leader takes part in another election"),
     };
   }
 }

@@ -26,7 +26,7 @@ export class MemberPorts {
   }
 
   /** Opens the election port and the quorum port. @throws {ListenError} */
-  async listenForServers(): Promise<void> {
+  async listen(): Promise<void> {
     const { ensemble, members, election, quorum } = this.#parts;
     const own = members.ownLast;
     if (own === undefined || this.#isClosed) return;
@@ -52,7 +52,7 @@ export class MemberPorts {
 
   async #move(): Promise<void> {
     const { core, members } = this.#parts;
-    await this.listenForServers();
+    await this.listen();
     if (this.#isClosed) return;
     const { logger } = core.world;
     const secure = core.config.tls?.port;
@@ -68,7 +68,7 @@ export class MemberPorts {
     const before = this.#client;
     this.#client = client;
     if (client?.host === before?.host && client?.port === before?.port) return;
-    await core.listen(client);
+    await core.ports.listen(client);
     if (client === undefined) logger.info("The client port without TLS is closed", { port: before!.port });
     else logger.info("The client port has moved", { address: client.host, port: client.port });
   }

@@ -1,20 +1,25 @@
+import { diskErrorOf } from "../base/disk.ts";
 import type { Network } from "../base/network.ts";
+import type { EnsembleConfig } from "../config/server_config.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
-import type { Zxid } from "../protocol/zxid.ts";
+import type { ReconfigContext } from "../pipeline/preparation.ts";
+import { makeZxid, type Zxid } from "../protocol/zxid.ts";
 import {
   type EnsembleMember,
   isWildcard,
   mayBeSameQuorumAddresses,
+  type Membership,
   membershipText,
   sameQuorumAddresses,
   votersOf,
+  withVersion,
 } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { FollowerMembership } from "../replication/learner/follower_peer.ts";
 import type { LeaderMembership, LeaderPeer } from "../replication/leader/leader_peer.ts";
 import type { MembershipKeeper } from "../replication/membership_keeper.ts";
 import type { Proposal } from "../replication/proposal.ts";
-import type { MembershipChanges } from "./membership_changes.ts";
+import type { ServerCore } from "./server_core.ts";
 
 /** The leader that a reconfiguration designates. The members follow it without an election. */
 export interface DesignatedLeader {
@@ -32,38 +37,71 @@ export interface ReconfigurationHost {
   readonly isObserving: boolean;
   /** True in the broadcast phase. */
   readonly isServing: boolean;
-  designate(leader: DesignatedLeader | undefined): void;
+  /** Who leads after the end of the present role; undefined if an election decides. */
+  designated: DesignatedLeader | undefined;
+  /** Tells the tree, and a member's election, leader and ports. */
+  onMembershipChanged(): void;
   scheduleEnd(reason: string): void;
   onDiskFailed(): void;
 }
 
+export interface ReconfigurationParts {
+  readonly self: ServerId;
+  readonly core: ServerCore;
+  readonly ensemble: EnsembleConfig;
+  readonly members: MembershipKeeper;
+  readonly network: Network;
+}
+
 /**
- * Applies reconfigurations to a member that leads or follows. The member gives up its role in these cases:
+ * Applies changes of the membership. They come from the loaded data, from other servers as text, or from a txn. They go to the files
+ * beside zoo.cfg, to `/zookeeper/config` in the tree, and to the host. The server gives up its role in these cases:
  *
  * - A leader has no vote any more, or its quorum port has moved. It designates the next leader.
  * - A follower or observer gets another leader, or gets or loses its vote.
  */
 export class Reconfiguration implements LeaderMembership, FollowerMembership {
-  readonly #self: ServerId;
+  readonly #parts: ReconfigurationParts;
   readonly #members: MembershipKeeper;
-  readonly #changes: MembershipChanges;
-  readonly #network: Network;
   readonly #host: ReconfigurationHost;
   /** The configuration that came with NEWLEADER. UPTODATE commits it. */
   #leaderConfig: string | null = null;
 
-  constructor(
-    self: ServerId,
-    members: MembershipKeeper,
-    changes: MembershipChanges,
-    network: Network,
-    host: ReconfigurationHost,
-  ) {
-    this.#self = self;
-    this.#members = members;
-    this.#changes = changes;
-    this.#network = network;
+  constructor(parts: ReconfigurationParts, host: ReconfigurationHost) {
+    this.#parts = parts;
+    this.#members = parts.members;
     this.#host = host;
+  }
+
+  /** Takes the membership from the loaded tree, which may be newer than the one in the files. */
+  takeFromTree(): void {
+    const { self, core, ensemble: { dynamicFile, keptBeside } } = this.#parts;
+    const text = this.#members.isChangeable ? core.tree.configData() : "";
+    const membership = text === "" ? null : this.#members.read(text, self);
+    if (membership === null) return;
+    const isSetByOperator = dynamicFile === undefined && keptBeside !== undefined;
+    this.#write(() => this.#members.remember(membership, isSetByOperator));
+  }
+
+  /** Writes the membership to `/zookeeper/config`, without a txn. Needed after the tree was loaded. */
+  showInTree(): void {
+    const { tree, hub, world } = this.#parts.core;
+    const shown = this.#members.shown(hub.role !== null && !hub.isReadOnly);
+    const { version } = shown;
+    const text = membershipText(shown);
+    const timeMs = world.clock.wallMs();
+    tree.setConfigData(text, version, timeMs);
+    hub.workers?.setConfig({ text, version, timeMs });
+  }
+
+  /** Another server sent its configuration during an election. @returns True if it is newer, and was taken over. */
+  takeNewer(from: ServerId, text: string): boolean {
+    if (!this.#members.isChangeable) return false;
+    const membership = this.#members.read(text, from);
+    if (membership === null || membership.version <= this.#members.committed.version) return false;
+    this.#write(() => this.#members.commit(membership));
+    this.showInTree();
+    return true;
   }
 
   /** A leader was elected, which may be this server. */
@@ -72,6 +110,30 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   // As leader.
+
+  /** Gives the membership from zoo.cfg a version. The first leader of an ensemble that can be reconfigured does so. */
+  setFirstVersion(epoch: number): void {
+    if (!this.#members.isChangeable || this.#members.lastSeen.version !== 0) return;
+    this.#members.propose(withVersion(this.#members.committed, makeZxid(epoch, 0)));
+  }
+
+  /** @returns What a leader needs to check a reconfiguration; null if reconfigurations are disabled. */
+  contextFor(leader: LeaderPeer): ReconfigContext | null {
+    const { members, ensemble, core: { world: { logger } } } = this.#parts;
+    if (!members.isChangeable) return null;
+    return {
+      get committed() {
+        return members.committed;
+      },
+      get lastSeen() {
+        return members.lastSeen;
+      },
+      standaloneEnabled: ensemble.standaloneEnabled,
+      multiAddress: ensemble.multiAddress,
+      isSynced: (id) => leader.isSynced(id),
+      onRefused: ({ refused, reason }) => logger.warn("A reconfiguration was refused", { refused, reason }),
+    };
+  }
 
   /**
    * The configuration for learners:
@@ -85,35 +147,38 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   /** The leadership is established. That commits a membership that the last leader had only proposed. */
   onEstablished(): void {
-    if (this.#members.isChanging) this.#changes.commit();
+    if (this.#members.isChanging) this.#commit(this.#members.lastSeen);
   }
 
   /** Gives up the leadership if this server has no vote any more. @param zxid Txn that removed the vote. */
   handOverWithoutVote(zxid: Zxid): void {
-    if (!votersOf(this.#members.committed).some(({ id }) => id === this.#self)) this.#handOver(zxid);
+    if (!votersOf(this.#members.committed).some(({ id }) => id === this.#parts.self)) this.#handOver(zxid);
   }
 
   onReconfigProposed({ membership }: Proposal): void {
-    if (this.#changes.proposeOwn(membership!)) return;
+    // The proposal is sent already, so it counts even without its file.
+    const isDurable = this.#write(() => this.#members.propose(membership!));
+    this.#host.onMembershipChanged();
+    if (isDurable) return;
     this.#host.onDiskFailed();
     this.#host.scheduleEnd("the new membership cannot be written to disk");
   }
 
   onReconfigCommitted({ zxid }: Proposal): ServerId {
     const before = this.#members.own;
-    this.#changes.commit();
+    this.#commit(this.#members.lastSeen);
     const own = this.#members.own;
     if (own === undefined || own.observer || before === undefined) return this.#handOver(zxid);
-    if (sameQuorumAddresses(before, own)) return this.#self;
+    if (sameQuorumAddresses(before, own)) return this.#parts.self;
     if (!mayBeSameQuorumAddresses(before, own)) return this.#handOver(zxid);
     void this.#stepDownIfMoved(before, own);
-    return this.#self;
+    return this.#parts.self;
   }
 
   /** Gives up the leadership if the new host has another address. It may only be spelled differently, such as `localhost`. */
   async #stepDownIfMoved(before: EnsembleMember, own: EnsembleMember): Promise<void> {
     const resolved = async ({ addresses }: EnsembleMember) =>
-      (await Promise.all(addresses.map(({ host }) => this.#network.resolve?.(host) ?? [host]))).flat();
+      (await Promise.all(addresses.map(({ host }) => this.#parts.network.resolve?.(host) ?? [host]))).flat();
     const [old, next] = await Promise.all([resolved(before), resolved(own)]);
     if (old.some((address) => isWildcard(address) || next.includes(address)) || next.some(isWildcard)) return;
     if (this.#members.own !== own || this.#host.leader === null) return;
@@ -126,38 +191,47 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
    * @returns Its id; this server's own if there is none.
    */
   #handOver(zxid: Zxid): ServerId {
+    const { self } = this.#parts;
     const peer = this.#host.leader;
     // A server that is stopping still commits what becomes durable.
-    if (peer === null) return this.#self;
-    let designated = this.#self;
+    if (peer === null) return self;
+    let designated = self;
     for (const { id } of votersOf(this.#members.committed)) {
-      if (id === this.#self || !peer.isSynced(id)) continue;
-      if (designated === this.#self || peer.ackedBy(id) >= peer.ackedBy(designated)) designated = id;
+      if (id === self || !peer.isSynced(id)) continue;
+      if (designated === self || peer.ackedBy(id) >= peer.ackedBy(designated)) designated = id;
     }
-    this.#host.designate(designated === this.#self ? undefined : { leader: designated, zxid });
+    this.#host.designated = designated === self ? undefined : { leader: designated, zxid };
     this.#host.scheduleEnd(`the reconfiguration makes server ${designated} the leader`);
     return designated;
   }
 
   // As follower or observer.
 
+  /** @throws {DiskError} Then NEWLEADER must not be acknowledged. */
   onLeaderConfig(text: string): void {
     if (!this.#members.isChangeable) return;
     this.#leaderConfig = text;
-    this.#changes.adopt(text, this.#host.leaderId);
+    const membership = this.#members.read(text, this.#host.leaderId);
+    if (membership !== null) this.#members.adopt(membership);
+    this.#host.onMembershipChanged();
   }
 
   onUpToDate(): void {
-    if (this.#leaderConfig !== null) this.#changes.commitText(this.#leaderConfig, this.#host.leaderId);
+    if (this.#leaderConfig !== null) {
+      this.#commit(this.#members.read(this.#leaderConfig, this.#host.leaderId));
+    }
   }
 
   onTreeLoaded(): void {
-    this.#changes.showInTree();
+    this.showInTree();
   }
 
+  /** Commits need the quorum of a proposed membership, too. @throws {DiskError} Then its txn must not be acknowledged. */
   onProposal(entry: LoggedEntry): void {
     const membership = this.#members.proposedBy(entry, this.#host.leaderId);
-    if (membership !== null) this.#changes.propose(membership);
+    if (membership === null) return;
+    this.#members.propose(membership);
+    this.#host.onMembershipChanged();
   }
 
   onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void {
@@ -165,10 +239,28 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     // A non-member goes on in the role with which it began (QuorumPeer.updateLearnerType).
     const before = this.#members.own;
     const wasObserver = before?.observer ?? this.#host.isObserving;
-    this.#changes.commit();
+    this.#commit(this.#members.lastSeen);
     const isObserver = this.#members.own?.observer ?? (before === undefined && wasObserver);
     if (designatedLeader === this.#host.leaderId && isObserver === wasObserver) return;
-    if (designatedLeader >= 0) this.#host.designate({ leader: designatedLeader, zxid });
+    if (designatedLeader >= 0) this.#host.designated = { leader: designatedLeader, zxid };
     this.#host.scheduleEnd("a reconfiguration changed the leader, or whether this server votes");
+  }
+
+  #commit(membership: Membership | null): void {
+    if (membership !== null) this.#write(() => this.#members.commit(membership));
+    this.#host.onMembershipChanged();
+  }
+
+  /**
+   * Writes files, and logs a disk error. A committed membership is valid even without its file, as the next start finds it in
+   * the txn log.
+   *
+   * @returns False after a disk error.
+   */
+  #write(run: () => void): boolean {
+    const error = diskErrorOf(run);
+    const { logger } = this.#parts.core.world;
+    if (error) logger.error("The new membership cannot be written to disk", { error: error.message });
+    return error === null;
   }
 }

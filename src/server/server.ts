@@ -2,8 +2,7 @@ import type { ServerConfig } from "../config/server_config.ts";
 import { openDataDirs } from "../storage/data_dirs.ts";
 import { lockDataDirs } from "../storage/data_lock.ts";
 import { withOptionalDirectoryFsync } from "../storage/directory_fsync.ts";
-import { EnsembleMember } from "./ensemble_member.ts";
-import { MirrorServer } from "./mirror_server.ts";
+import { EnsembleServer } from "./ensemble_server.ts";
 import { StandaloneServer } from "./standalone.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
 
@@ -35,9 +34,7 @@ export async function startServer(
   try {
     const server = ensemble === undefined
       ? new StandaloneServer(config, world, dirs)
-      : ensemble.isMirror
-      ? new MirrorServer(config, ensemble, world, dirs)
-      : new EnsembleMember(config, ensemble, world, dirs);
+      : new EnsembleServer(config, ensemble, world, dirs);
     await listenUnlessStopped(server, world.stopAsked);
     const stop = server.stop.bind(server);
     server.stop = () => stop().finally(() => lock.release());
@@ -52,23 +49,22 @@ export async function startServer(
 /**
  * Opens the server's ports. That waits until its own host name can be resolved.
  *
- * @throws The reason of `stopAsked`, if it is aborted.
+ * @throws {ListenError} Or the reason of `stopAsked`, if it is aborted. The server is stopped then.
  */
 async function listenUnlessStopped(
-  server: StandaloneServer | EnsembleMember | MirrorServer,
+  server: StandaloneServer | EnsembleServer,
   stopAsked: AbortSignal | undefined,
 ): Promise<void> {
-  if (stopAsked === undefined) return await server.listen();
-  let stop!: () => void;
-  const stopped = new Promise<never>((_, reject) => stop = () => reject(stopAsked.reason));
-  stopAsked.addEventListener("abort", stop);
-  if (stopAsked.aborted) stop();
+  const stopped = Promise.withResolvers<never>();
+  const stop = () => stopped.reject(stopAsked!.reason);
+  stopAsked?.addEventListener("abort", stop);
+  if (stopAsked?.aborted) stop();
   try {
-    await Promise.race([server.listen(), stopped]);
+    await Promise.race([server.listen(), stopped.promise]);
   } catch (error) {
     await server.stop();
     throw error;
   } finally {
-    stopAsked.removeEventListener("abort", stop);
+    stopAsked?.removeEventListener("abort", stop);
   }
 }

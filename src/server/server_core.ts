@@ -1,5 +1,7 @@
 import { ServerMetrics } from "../metrics/server_metrics.ts";
-import type { EnsembleConfigStatus, EnsembleStatus, LeadershipActions } from "../admin/status_view.ts";
+import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
+import type { EnsembleStatus } from "../admin/status_view.ts";
+import { tlsLines } from "../admin/words/tls_lines.ts";
 import type { Logger } from "../base/log.ts";
 import type { PortSharing } from "../base/network.ts";
 import type { ServerConfig } from "../config/server_config.ts";
@@ -8,7 +10,6 @@ import { Preparation } from "../pipeline/preparation.ts";
 import { createsTtl } from "../pipeline/ttl_creation.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
 import { type Zxid, zxidOrNone } from "../protocol/zxid.ts";
-import type { ClientAddress } from "../quorum/membership.ts";
 import { SessionIds, type SessionIdShare } from "../session/session_ids.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import { DataTree } from "../tree/data_tree.ts";
@@ -17,7 +18,7 @@ import { Database, type DatabaseParts, type DatabaseUser, type Recovered } from 
 import { authProviders } from "./auth_providers.ts";
 import { ClientPorts } from "./client_ports.ts";
 import { serverChores } from "./server_chores.ts";
-import { showStatus } from "./show_status.ts";
+import { readStatus } from "./status.ts";
 import { type Chore, Housekeeping } from "./housekeeping.ts";
 import { ClientHub } from "../serving/client_hub.ts";
 import type { ServerEnvironment } from "./environment.ts";
@@ -38,13 +39,10 @@ export interface ServerCoreOptions {
   readonly portSharing?: PortSharing;
   /** Makes what keeps the state. Default: a {@link Database} on the environment's disk. */
   makeDatabase?(parts: DatabaseParts, user: DatabaseUser): Database;
-  /** @returns Who is told which txns are durable. */
-  databaseUser(hub: ClientHub): DatabaseUser;
-  /** For four-letter words; undefined when standalone. */
-  ensembleStatus(): EnsembleStatus | undefined;
-  ensembleConfig(): EnsembleConfigStatus | undefined;
-  /** For `ydld` and `rqld`; undefined unless the server is a member of an ensemble. */
-  readonly leadership?: LeadershipActions;
+  /** Is told which txns are durable. Default: the hub. */
+  readonly databaseUser?: DatabaseUser;
+  /** Absent for a standalone server. */
+  ensembleStatus?(): EnsembleStatus;
   /** The tree's digest differs from that of a txn. Called after each check that finds a new difference. */
   onDigestMismatch?(): void;
   /** The process cannot go on. */
@@ -66,9 +64,11 @@ export class ServerCore {
   readonly requestNumbers: RequestNumbers;
   /** Sends watch events. To be told each change of the tree. */
   readonly events: WatchMeter;
+  readonly ports: ClientPorts;
+  /** Monotonic ms. */
+  readonly startedMs: number;
   readonly #options: ServerCoreOptions;
   readonly #ownerRules: OwnerRules;
-  readonly #ports: ClientPorts;
   #housekeeping: Housekeeping | null = null;
   #knownMismatches = 0;
 
@@ -79,6 +79,7 @@ export class ServerCore {
     this.config = config;
     this.world = world;
     this.dirs = dirs;
+    this.startedMs = clock.monotonicMs();
     this.#ownerRules = {
       extendedTypes: config.tree.extendedTypes,
       emulate353Ttl: config.tree.emulate353Ttl,
@@ -105,54 +106,34 @@ export class ServerCore {
     });
     this.hub.batchWritesFrom = world.batchWritesFrom ?? batchedWritesMin;
     const makeDatabase = options.makeDatabase ?? ((parts, user) => new Database(parts, user));
-    this.database = makeDatabase({
-      config,
-      disk,
-      dirs,
-      tree: this.tree,
-      logger,
-      clock,
-      random,
-      metrics: this.metrics,
-      trace,
-      packerFor: (compression) => world.packerFor(compression),
-    }, options.databaseUser(this.hub));
-    showStatus(this.hub, {
-      metrics: this.metrics,
-      config,
-      world,
-      dirs,
-      database: this.database,
-      boundPort: () => this.port,
-      ensembleStatus: options.ensembleStatus,
-      ensembleConfig: options.ensembleConfig,
-      leadership: options.leadership,
-    });
+    const { tree, metrics, hub } = this;
+    const { packerFor } = world;
+    this.database = makeDatabase(
+      { config, disk, dirs, tree, logger, clock, random, metrics, trace, packerFor },
+      options.databaseUser ?? hub,
+    );
+    hub.words.status = () => readStatus(this, options.ensembleStatus?.());
+    const resetConnectionStats = () => {
+      for (const connection of hub.connections.all()) connection.stats.reset();
+    };
+    const words = enabledFourLetterWords(config.fourLetterWhitelist, config.readOnlyMode);
+    hub.words.settings = new FourLetterSettings(words, { resetConnectionStats }, tlsLines(config));
     const workers = world.workers?.connect({
-      hub: this.hub,
-      tree: this.tree,
+      hub,
+      tree,
       database: this.database,
       clock,
       logger,
       tickMs: config.tickMs,
     });
-    this.hub.workers = this.hub.words.relay = workers;
-    this.#ports = new ClientPorts({
+    hub.workers = hub.words.relay = workers;
+    this.ports = new ClientPorts({
       network: world.network,
       tls: config.tls,
-      accept: (socket) => this.hub.accept(socket),
+      accept: (socket) => hub.accept(socket),
       portSharing: options.portSharing,
       workers,
     });
-  }
-
-  /** Where clients connect: see {@link ClientPorts.address}. */
-  get address(): string | undefined {
-    return this.#ports.address;
-  }
-
-  get port(): number | undefined {
-    return this.#ports.port;
   }
 
   /** @returns An empty tree with the server's settings. */
@@ -218,19 +199,9 @@ export class ServerCore {
     return this.#knownMismatches > before;
   }
 
-  /** Opens the ports for clients. See {@link ClientPorts.listen}. */
-  listen(client: ClientAddress | undefined): Promise<void> {
-    return this.#ports.listen(client);
-  }
-
-  /** Takes no more clients until {@link listen} is called. Connections stay. */
-  closePort(): void {
-    this.#ports.close();
-  }
-
   /** Closes the ports for clients and ends the chores: the process is about to end. */
   closePorts(): void {
-    this.closePort();
+    this.ports.close();
     this.#housekeeping?.stop();
   }
 

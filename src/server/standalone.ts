@@ -1,4 +1,4 @@
-import { type RestoreAccess, RestoreError } from "../admin/http/restore_command.ts";
+import { RestoreError } from "../admin/http/restore_command.ts";
 import type { AdminServiceParts } from "../admin/http/admin_service.ts";
 import { DiskError } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
@@ -20,14 +20,11 @@ const standaloneId = 1;
 
 /** A standalone server. It is the leader of an ensemble of one, and uses the same code. */
 export class StandaloneServer implements RunningServer {
-  readonly mode = "standalone";
-  readonly zxid: Zxid;
   readonly serving: Promise<ServerMode> = Promise.resolve("standalone" as const);
-  readonly failed: Promise<Error>;
   readonly #config: ServerConfig;
   readonly #world: ServerEnvironment;
   readonly #dirs: DataDirs;
-  readonly #fail: (error: Error) => void;
+  readonly #failed = Promise.withResolvers<Error>();
   /** Replaced by a restore. */
   #core: ServerCore;
   #stopped = false;
@@ -35,55 +32,32 @@ export class StandaloneServer implements RunningServer {
 
   /** @throws {RecoveryError | CorruptLogError | DiskError} */
   constructor(config: ServerConfig, world: ServerEnvironment, dirs: DataDirs) {
-    const { promise, resolve } = Promise.withResolvers<Error>();
-    this.failed = promise;
-    this.#fail = resolve;
     this.#config = config;
     this.#world = world;
     this.#dirs = dirs;
-    const { core, zxid } = this.#load();
-    this.#core = core;
-    this.zxid = zxid;
+    this.#core = this.#load();
+  }
+
+  get failed(): Promise<Error> {
+    return this.#failed.promise;
   }
 
   get admin(): AdminServiceParts {
     const canRestore = this.#world.workers === undefined;
-    const restore: RestoreAccess["restore"] = (snapshot) => this.#restore(snapshot);
-    const parts = () => adminPartsOf(this.#core, () => undefined, canRestore ? restore : undefined);
-    return {
-      commandPath: this.#config.http.commandPath,
-      status: (isWhole, done) => parts().status(isWhole, done),
-      get settings() {
-        return parts().settings;
-      },
-      get details() {
-        return parts().details;
-      },
-      get snapshots() {
-        return parts().snapshots;
-      },
-      get restore() {
-        return parts().restore;
-      },
-    };
+    return adminPartsOf(this.#core, canRestore ? (snapshot) => this.#restore(snapshot) : undefined);
   }
 
   get address(): string | undefined {
-    return this.#core.address;
+    return this.#core.ports.address;
   }
 
   get port(): number | undefined {
-    return this.#core.port;
+    return this.#core.ports.port;
   }
 
-  /** Opens the client port. @throws {ListenError} After which the server is stopped. */
-  async listen(): Promise<void> {
-    try {
-      await this.#core.listen(this.#config.client);
-    } catch (error) {
-      await this.stop();
-      throw error;
-    }
+  /** Opens the client port. @throws {ListenError} */
+  listen(): Promise<void> {
+    return this.#core.ports.listen(this.#config.client);
   }
 
   stop(): Promise<void> {
@@ -93,7 +67,7 @@ export class StandaloneServer implements RunningServer {
   }
 
   /** Loads the state from disk and begins to lead. */
-  #load(): { readonly core: ServerCore; readonly zxid: Zxid } {
+  #load(): ServerCore {
     const config = this.#config, world = this.#world;
     const serverId = config.serverId ?? standaloneId;
     const core: ServerCore = new ServerCore({
@@ -101,12 +75,9 @@ export class StandaloneServer implements RunningServer {
       world,
       dirs: this.#dirs,
       serverId,
-      databaseUser: (hub) => hub,
-      ensembleStatus: () => undefined,
-      ensembleConfig: () => undefined,
       onFatal: (error) => {
         core.closePorts();
-        this.#fail(error);
+        this.#failed.resolve(error);
       },
     });
     const recovered = core.load();
@@ -137,7 +108,7 @@ export class StandaloneServer implements RunningServer {
     world.trace?.({ kind: "established", epoch: epochOf(recovered.lastZxid) });
     hub.clients.closeOrphans(orphansOf(tree));
     core.startHousekeeping(recovered);
-    return { core, zxid: recovered.lastZxid };
+    return core;
   }
 
   /**
@@ -183,10 +154,10 @@ export class StandaloneServer implements RunningServer {
   async #reopen(port: number | undefined): Promise<void> {
     const { client } = this.#config;
     try {
-      this.#core = this.#load().core;
-      await this.#core.listen(client && { ...client, port: port ?? client.port });
+      this.#core = this.#load();
+      await this.#core.ports.listen(client && { ...client, port: port ?? client.port });
     } catch (error) {
-      this.#fail(error as Error);
+      this.#failed.resolve(error as Error);
       throw new RestoreError(`the server could not start again: ${(error as Error).message}`);
     }
   }

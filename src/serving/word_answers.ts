@@ -22,35 +22,21 @@ export interface WordRelay {
 export class WordAnswers {
   /** Answers for all processes of this server (`--workers`); undefined if there is only this one. */
   relay: WordRelay | undefined = undefined;
+  /** Reads the status of this process alone. The server sets it, and {@link settings}, before it has clients. */
+  status!: () => StatusView;
+  settings!: FourLetterSettings;
   readonly #host: WordHost;
   readonly #clock: Clock;
-  #status!: StatusView;
-  #settings!: FourLetterSettings;
 
   constructor(host: WordHost, clock: Clock) {
     this.#host = host;
     this.#clock = clock;
   }
 
-  /** Sets what the words are answered from. To be called before the server has clients. */
-  show(status: StatusView, settings: FourLetterSettings): void {
-    this.#status = status;
-    this.#settings = settings;
-  }
-
-  /** The status of this process alone. */
-  get status(): StatusView {
-    return this.#status;
-  }
-
-  get settings(): FourLetterSettings {
-    return this.#settings;
-  }
-
   /** Calls `done` once, now or later. @param rest The bytes after the word. */
   answer(word: FourLetterWord, rest: Uint8Array, done: (text: string) => void): void {
     if (this.relay !== undefined) return this.relay.answerWord(word, rest, done);
-    const reply = fourLetterReply(word, this.#status, this.#settings, rest);
+    const reply = fourLetterReply(word, this.status(), this.settings, rest);
     if (typeof reply === "string") done(reply);
     else this.#collect(reply[Symbol.iterator](), "", done);
   }

@@ -74,7 +74,7 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
     this.#requests = new WorkerRequests(parts.hub);
     this.#words = new WorkerWords({
       clock: parts.clock,
-      status: () => parts.hub.words.status,
+      status: () => parts.hub.words.status(),
       settings: () => parts.hub.words.settings,
       workers: () => [...this.#workers].filter((worker) => worker.phase === "serving"),
     });

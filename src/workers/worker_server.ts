@@ -85,9 +85,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
       sessionIdShare: sessionIdsOf(index),
       portSharing: "joins",
       makeDatabase: (parts, user) => database = new VolatileDatabase(parts, user),
-      databaseUser: () => this,
-      ensembleStatus: () => undefined,
-      ensembleConfig: () => undefined,
+      databaseUser: this,
       onFatal: (error) => this.onFatal(error),
     });
     this.#database = database;
@@ -165,7 +163,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
     const link = this.#main?.link;
     if (link === null || link === undefined || this.#role === null) {
       const { status, settings } = this.#core.hub.words;
-      return done(answerFourLetter(word, status, settings, rest));
+      return done(answerFourLetter(word, status(), settings, rest));
     }
     const number = this.#lastWord = (this.#lastWord + 1) & 0x7fffffff;
     this.#words.set(number, { pieces: new Pieces(), done });
@@ -201,7 +199,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
 
   #leave(reason: string): void {
     this.#isLeaving = false;
-    this.#core.closePort();
+    this.#core.ports.close();
     this.#world.trace?.({ kind: "state", state: "LOOKING" });
     const heardMs = this.#holdsFromMs;
     this.#holdsFromMs = null;
@@ -258,14 +256,14 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
   #onAsk(number: number, name: string | null): void {
     const { status, settings } = this.#core.hub.words;
     const word = fourLetterWords.find((one) => one === name)!;
-    if (word === "crst" || word === "srst") answerFourLetter(word, status, settings);
-    sendPieces(this.#main!.link!, number, encodeStatusShare(statusShare(status, word)));
+    if (word === "crst" || word === "srst") answerFourLetter(word, status(), settings);
+    sendPieces(this.#main!.link!, number, encodeStatusShare(statusShare(status(), word)));
   }
 
   #serveAt(client: ClientAddress | undefined): void {
-    this.#core.listen(client).then(() => {
+    this.#core.ports.listen(client).then(() => {
       // The main process may have stopped serving meanwhile.
-      if (this.#role === null || this.#stopped) this.#core.closePort();
+      if (this.#role === null || this.#stopped) this.#core.ports.close();
     }, (error: Error) => this.onFatal(error));
   }
 }

@@ -51,17 +51,16 @@ export class WorkerWords {
 
   /** Collects what all processes of the server know that `word` tells. Calls `done` once, now or within {@link shareMs}. */
   collect(word: FourLetterWord, done: (view: StatusView) => void): void {
-    const { clock } = this.#parts;
-    const status = this.#parts.status();
+    const { clock, status } = this.#parts;
     const workers = this.#parts.workers();
-    if (workers.length === 0) return done(status);
+    if (workers.length === 0) return done(status());
     const number = ++this.#lastNumber & 0x7fffffff;
     const shares: StatusShare[] = [];
     const finish = () => {
       this.#open.delete(number);
       pending.timer.cancel();
       // These reset statistics, which each process does by itself: there is nothing to collect.
-      done(word === "srst" || word === "crst" ? status : groupStatus(status, shares));
+      done(word === "srst" || word === "crst" ? status() : groupStatus(status(), shares));
     };
     const waitingFor = new Map(workers.map((worker) => [worker, new Pieces()]));
     const pending: PendingWord = { waitingFor, shares, timer: clock.setTimer(shareMs, finish), finish };

@@ -17,7 +17,10 @@ import { Majority } from "../../src/quorum/majority.ts";
 import { ClientHub } from "../../src/serving/client_hub.ts";
 import { LeaderRole } from "../../src/replication/leader/leader_role.ts";
 import { WatchMeter } from "../../src/serving/watch_meter.ts";
-import { HubStatus } from "../../src/server/status.ts";
+import { readStatus } from "../../src/server/status.ts";
+import { emptyDisk, openDatabase } from "./databases.ts";
+import { dirs } from "./log_files.ts";
+import { environmentWithDisk } from "./server_environment.ts";
 import { SessionIds } from "../../src/session/session_ids.ts";
 import type { SessionTracker } from "../../src/session/session_tracker.ts";
 import { WatchManager } from "../../src/watch/watch_manager.ts";
@@ -181,49 +184,17 @@ export class HubBench {
       zxidCounterMax: Infinity,
       localSessions: config.ensemble?.localSessions === true,
     });
-    const status = new HubStatus({
-      hub: this.hub,
-      metrics,
-      clock: this.clock,
-      handshakes: undefined,
-      certificates: undefined,
-      process: {
-        version: "test",
-        environment: () => [],
-        openFiles: () => 0,
-        openFilesMax: () => 0,
-        cpuSeconds: () => 0,
-        residentBytes: () => 0,
-      },
-      config: {
-        clientPort: 2181,
-        secureClientPort: -1,
-        snapshotDir: "/unused",
-        logDir: "/unused",
-        tickMs: 1000,
-        maxClientConnections: 60,
-        minSessionTimeoutMs: 2000,
-        maxSessionTimeoutMs: 20000,
-        listenBacklog: -1,
-        serverId: 1,
-      },
-      sessionlessConnectionMs: config.limits.sessionlessConnectionMs,
-      diskError: () => undefined,
-      directoryBytes: () => 0,
-      logRange: () => ({ firstZxid: 0, snapshotZxid: 0 }),
-      boundPort: () => undefined,
-      ensembleStatus: () => undefined,
-      ensembleConfig: () => undefined,
-    });
     this.hub.becomeServing(role);
-    this.hub.words.show(
-      status,
-      new FourLetterSettings(
-        new Set(["ruok", "srvr", "stat", "mntr", "cons", "dump", "isro", "wchs", "wchc", "wchp", "ftfl"]),
-        {
-          resetConnectionStats: () => {},
-        },
-      ),
+    this.hub.words.status = () => {
+      const disk = emptyDisk();
+      const world = { ...environmentWithDisk(disk), clock: this.clock };
+      const { database } = openDatabase(disk);
+      const parts = { config, world, dirs, hub: this.hub, database, ports: { port: 2181 }, startedMs: 0 };
+      return readStatus(parts, undefined);
+    };
+    this.hub.words.settings = new FourLetterSettings(
+      new Set(["ruok", "srvr", "stat", "mntr", "cons", "dump", "isro", "wchs", "wchc", "wchp", "ftfl"]),
+      { resetConnectionStats: () => {} },
     );
   }
 

@@ -128,13 +128,11 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
       },
       dirs,
       serverId: id,
-      databaseUser: () => ({
+      databaseUser: {
         onDurable: (zxid) => this.core.hub.onDurable(zxid),
         onRefused: (zxid, error) => this.core.hub.onRefused(zxid, error),
         onFatal: (error) => this.onFatal(error),
-      }),
-      ensembleStatus: () => undefined,
-      ensembleConfig: () => undefined,
+      },
       onFatal: (error) => this.onFatal(error),
     });
     this.core.load();

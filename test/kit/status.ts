@@ -1,6 +1,8 @@
 import { ServerMetrics } from "../../src/metrics/server_metrics.ts";
 import type { ConnectionStatus, StatusView } from "../../src/admin/status_view.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
+import type { RunningServer } from "../../src/server/server.ts";
+import { load } from "./load_config.ts";
 
 /** A connection with a session that has read something. */
 export function connectionOf(more: Partial<ConnectionStatus>): ConnectionStatus {
@@ -56,18 +58,10 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
     serving: true,
     mode: "standalone",
     metrics,
-    config: {
-      clientPort: 23000,
-      secureClientPort: -1,
-      snapshotDir: "/var/d/version-2",
-      logDir: "/var/l/version-2",
-      tickMs: 3000,
-      maxClientConnections: 60,
-      minSessionTimeoutMs: 6000,
-      maxSessionTimeoutMs: 60000,
-      listenBacklog: -1,
-      serverId: 0,
-    },
+    config: load({ cfg: "dataDir=/var/d\ndataLogDir=/var/l\nclientPort=23000\ntickTime=3000" }).config,
+    clientPort: 23000,
+    snapshotDir: "/var/d/version-2",
+    logDir: "/var/l/version-2",
     process: {
       version: "3.9.5-zoon-0.1.0, built on 2026-11-21 01:17 UTC",
       environment: () => [["host.name", "localhost"], ["java.version", "<NA>"], ["user.dir", "/a=b"]],
@@ -79,6 +73,7 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
     ensemble: undefined,
     uptimeMs: 20460.7,
     lastZxid: 0x92,
+    lastSnapshot: { zxid: 0x80, timeMs: 1797836400_500 },
     outstandingRequests: 0,
     diskError: undefined,
     znodeCount: 8,
@@ -110,11 +105,18 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
         ["/zz", [0x100001103dd0000n]],
       ],
     quotas: () => [],
-    digestHistory: () => [[0x80, 14239301172n], [0x100, 0xffffffffffffffffn]],
+    digestHistory: () => [{ zxid: 0x80, digest: 14239301172n }, { zxid: 0x100, digest: 0xffffffffffffffffn }],
     snapshotDirBytes: () => 457,
     logDirBytes: () => 67109337,
-    logRange: () => ({ firstZxid: 0x100000001, snapshotZxid: 0x80 }),
+    firstLoggedZxid: () => 0x100000001,
     keeperFeatures: () => [["filtered_list", true], ["check_stat", false]],
     ...more,
   };
+}
+
+/** @returns What a running server tells of itself. */
+export function viewOf({ admin }: RunningServer): StatusView {
+  let view!: StatusView;
+  admin.status(false, (status) => view = status);
+  return view;
 }

@@ -92,8 +92,8 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader holds its clients although its disk has refused txns that followers have",
     file: "src/server/member_phases.ts",
-    from: "participation.hasLostTxns ? null : participation.peer.holdsClientsFromMs",
-    to: "participation.peer.holdsClientsFromMs",
+    from: "hasLostTxns ? null : peer.holdsClientsFromMs",
+    to: "peer.holdsClientsFromMs",
     noticedBy: ["leader-with-a-full-disk"],
   },
   {
@@ -127,7 +127,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader keeps its promise while it ends a large session",
     file: "src/server/member_phases.ts",
-    from: "this.#participation?.peer.beat();",
+    from: "this.participation?.peer.beat();",
     to: "return;",
     noticedBy: ["large-session-ends"],
   },

@@ -1,4 +1,4 @@
-import type { AdminCommand, AdminDetails, CommandFields, FourLetterSettings } from "../command.ts";
+import type { AdminCommand, CommandFields, FourLetterSettings } from "../command.ts";
 import { adminCommands } from "../commands.ts";
 import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
@@ -6,6 +6,7 @@ import { prometheusText } from "./prometheus.ts";
 import { type RestoreAccess, RestoreCommand } from "./restore_command.ts";
 import {
   type ByteStream,
+  type Caller,
   type FileOutcome,
   type SnapshotAccess,
   SnapshotCommand,
@@ -36,7 +37,6 @@ export interface AdminServiceParts {
   /** Calls back with the status of the whole server, or only of this process if `isWhole` is false. */
   status(isWhole: boolean, done: (view: StatusView) => void): void;
   readonly settings: FourLetterSettings;
-  readonly details: AdminDetails;
   readonly snapshots: SnapshotAccess;
   readonly restore: RestoreAccess;
   /** Path of the commands (`admin.commandURL`; default: `/commands`). */
@@ -48,6 +48,10 @@ type HttpCommand = AdminCommand & Required<Pick<AdminCommand, "name" | "fields">
 const httpCommands = (adminCommands as readonly AdminCommand[]).filter((each): each is HttpCommand =>
   each.name !== undefined
 );
+const commandsByName = new Map(httpCommands.flatMap((command) => {
+  const { name, word = name, aliases = [] } = command;
+  return [name, word, ...aliases].map((each) => [each, command] as const);
+}));
 
 const notServing = "This ZooKeeper instance is not currently serving requests";
 
@@ -61,38 +65,32 @@ const notServing = "This ZooKeeper instance is not currently serving requests";
  * | `/ready` | while the server serves clients | send clients only to such servers |
  */
 export class AdminService {
-  readonly #parts: AdminServiceParts;
-  readonly #commands = new Map<string, HttpCommand>();
+  /** A restore replaces the server's `admin`. */
+  readonly #server: { readonly admin: AdminServiceParts };
   readonly #snapshot = new SnapshotCommand();
   readonly #restore = new RestoreCommand();
   readonly #hasCommands: boolean;
 
-  /** @param options.hasCommands False answers neither `/commands` nor what is below it. */
-  constructor(parts: AdminServiceParts, { hasCommands = true }: { readonly hasCommands?: boolean } = {}) {
-    this.#parts = parts;
+  /** @param hasCommands False answers neither `/commands` nor what is below it. */
+  constructor(server: { readonly admin: AdminServiceParts }, hasCommands: boolean) {
+    this.#server = server;
     this.#hasCommands = hasCommands;
-    for (const command of httpCommands) {
-      const { name, word = name, aliases = [] } = command;
-      for (const each of [name, word, ...aliases]) this.#commands.set(each, command);
-    }
   }
 
   /** Answers a request. `done` is called once, before `answer` returns or later. */
   answer(request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { method, path } = request;
-    const { commandPath } = this.#parts;
+    const { commandPath, status } = this.#server.admin;
     if (path === "/health") return done(text(200, "ok\n"));
-    if (path === "/ready") {
-      return this.#parts.status(false, (view) => done(readiness(view)));
-    }
+    if (path === "/ready") return status(false, (view) => done(readiness(view)));
     if (path === "/metrics") {
       if (method !== "GET" && method !== "HEAD") return done(notAllowed("GET, HEAD"));
-      return this.#parts.status(true, (view) => done(reply(200, prometheusType, prometheusText(view))));
+      return status(true, (view) => done(reply(200, prometheusType, prometheusText(view))));
     }
     const isCommand = path === commandPath || path.startsWith(`${commandPath}/`);
     if (isCommand && !this.#hasCommands) return done(text(404, noCommands));
     if (path === commandPath || path === `${commandPath}/`) {
-      return done(reply(200, "text/html", this.#links()));
+      return done(reply(200, "text/html", links(commandPath)));
     }
     if (!isCommand) return done(text(404, `There is nothing at ${path}\n`));
     this.#runCommand(path.slice(commandPath.length + 1), request, done);
@@ -100,7 +98,7 @@ export class AdminService {
 
   #runCommand(name: string, request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { method } = request;
-    const command = this.#commands.get(name);
+    const command = commandsByName.get(name);
     if (command === undefined) return done(commandReply({}, name, `Unknown command: ${name}`));
     if (method !== "GET" && method !== "HEAD" && !(method === "POST" && command.changes)) {
       return done(notAllowed(command.changes ? "GET, HEAD, POST" : "GET, HEAD"));
@@ -109,28 +107,24 @@ export class AdminService {
     if (command.changes && isForeignPage(request)) return done(text(403, foreignPage));
     if (command.name === "snapshot") return this.#sendSnapshot(name, request, done);
     if (command.name === "restore") return void this.#restoreFrom(name, request).then(done);
-    const { settings, details } = this.#parts;
-    this.#parts.status(true, (view) => {
+    const { settings, status } = this.#server.admin;
+    status(true, (view) => {
       if (!view.serving && command.answersUnserved !== "http" && command.answersUnserved !== "both") {
         return done(commandReply({}, name, notServing));
       }
-      const fields = command.fields({
-        view,
-        settings,
-        details,
-        parameter: (name) => request.parameter(name),
-      });
+      const fields = command.fields({ view, settings, parameter: request.parameter });
       done(commandReply(fields, command.name, null));
     });
   }
 
   #sendSnapshot(name: string, request: AdminRequest, done: (reply: AdminReply) => void): void {
-    this.#parts.status(false, (view) => {
+    const { snapshots, status } = this.#server.admin;
+    status(false, (view) => {
       if (!view.serving) return done(commandReply({}, name, notServing));
       const isStreaming = (request.parameter("streaming") ?? "true").toLowerCase() === "true";
       this.#snapshot.run(
-        withCertificate(this.#parts.snapshots, request),
-        request.header("authorization"),
+        snapshots,
+        callerOf(request),
         isStreaming,
         (outcome) => done(fileReply(name, outcome)),
       );
@@ -139,18 +133,9 @@ export class AdminService {
 
   async #restoreFrom(name: string, request: AdminRequest): Promise<AdminReply> {
     if (request.method !== "POST") return notAllowed("POST");
-    const outcome = await this.#restore.run(
-      withCertificate(this.#parts.restore, request),
-      request.header("authorization"),
-      request.body,
-    );
+    const outcome = await this.#restore.run(this.#server.admin.restore, callerOf(request), request.body);
     const { status, zxid, error = null } = outcome;
     return { ...commandReply(zxid === undefined ? {} : { last_zxid: zxid }, name, error), status };
-  }
-
-  #links(): string {
-    const { commandPath } = this.#parts;
-    return httpCommands.map(({ name }) => `<a href="${commandPath}/${name}">${name}</a>\n<br/>\n`).join("");
   }
 }
 
@@ -159,17 +144,12 @@ const noCommands =
   "This port has only /metrics, /health and /ready. The commands are on the port of admin.serverPort.\n";
 const foreignPage = "Refused: a page of another site asked for this.\n";
 
-/** @returns The access, in which the client can also prove by its certificate who it is. */
-function withCertificate<T extends Pick<SnapshotAccess, "authenticate">>(
-  access: T,
-  request: AdminRequest,
-): T {
-  const { certificate } = request;
-  return {
-    ...access,
-    authenticate: (scheme: string, credential: string) =>
-      access.authenticate(scheme, credential, certificate),
-  };
+function links(commandPath: string): string {
+  return httpCommands.map(({ name }) => `<a href="${commandPath}/${name}">${name}</a>\n<br/>\n`).join("");
+}
+
+function callerOf({ header, certificate }: AdminRequest): Caller {
+  return { authorization: header("authorization"), certificate };
 }
 
 function readiness(view: StatusView): AdminReply {

@@ -1,21 +1,15 @@
-import type { Counter } from "../../metrics/counter.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type FileOutcome, refusalOf, type SnapshotAccess } from "./snapshot_command.ts";
+import { type Caller, type FileOutcome, refusalOf, type SnapshotAccess } from "./snapshot_command.ts";
 
 /** What the command `restore` needs of a server. */
-export interface RestoreAccess
-  extends Pick<SnapshotAccess, "isEnabled" | "intervalMs" | "nowMs" | "authenticate"> {
-  readonly errors: Counter;
-  readonly rateLimited: Counter;
-  /** Why this server cannot restore while it runs; undefined if it can. */
-  readonly obstacle: string | undefined;
+export interface RestoreAccess extends Omit<SnapshotAccess, "export" | "write"> {
   /**
-   * Replaces all data by those of a snapshot.
+   * Replaces all data by those of a snapshot. Absent if this server cannot do that while it runs.
    *
    * @returns The first zxid of the new data.
    * @throws {RestoreError} If the data could not be replaced. Nothing has changed then.
    */
-  restore(snapshot: AsyncIterable<Uint8Array>): Promise<Zxid>;
+  restore?(snapshot: AsyncIterable<Uint8Array>): Promise<Zxid>;
 }
 
 /** The data were not replaced. The message says why. */
@@ -27,20 +21,24 @@ export interface RestoreOutcome extends FileOutcome {
   readonly zxid?: Zxid;
 }
 
+const notPossible =
+  "only a standalone server without workers takes this. Restore into the running ensemble with zoon restore FILE --path /, " +
+  "or stop all servers and use zoon backup restore";
+
 /** The command `restore`: replaces all data by the snapshot in the request's body, for the super user (Commands.RestoreCommand). */
 export class RestoreCommand {
   #lastMs = -Infinity;
 
   async run(
     access: RestoreAccess,
-    authorization: string | undefined,
+    caller: Caller,
     body: AsyncIterable<Uint8Array> | null,
   ): Promise<RestoreOutcome> {
-    const { isEnabled, intervalMs, obstacle, errors, rateLimited } = access;
-    const refusal = refusalOf(access, authorization);
+    const { isEnabled, intervalMs, restore, errors, rateLimited } = access;
+    const refusal = refusalOf(access, caller);
     if (refusal !== undefined) return refusal;
     if (!isEnabled) return { status: 503, error: "switched off by admin.restore.enabled=false" };
-    if (obstacle !== undefined) return { status: 409, error: obstacle };
+    if (restore === undefined) return { status: 409, error: notPossible };
     if (body === null) return { status: 400, error: "send the snapshot as the request's body" };
     const nowMs = access.nowMs();
     if (nowMs - this.#lastMs < intervalMs) {
@@ -53,7 +51,7 @@ export class RestoreCommand {
     const before = this.#lastMs;
     this.#lastMs = nowMs;
     try {
-      return { status: 200, zxid: await access.restore(body) };
+      return { status: 200, zxid: await restore(body) };
     } catch (error) {
       if (!(error instanceof RestoreError)) throw error;
       this.#lastMs = before;

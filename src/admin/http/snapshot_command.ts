@@ -34,6 +34,13 @@ export interface SnapshotAccess {
   write(done: (snapshot: { readonly zxid: Zxid; readonly byteLength: number } | null) => void): void;
 }
 
+/** What the client has shown to prove who it is. */
+export interface Caller {
+  /** The header `Authorization`. */
+  readonly authorization?: string;
+  readonly certificate?: Uint8Array;
+}
+
 export interface FileOutcome {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
@@ -52,12 +59,12 @@ export class SnapshotCommand {
 
   run(
     access: SnapshotAccess,
-    authorization: string | undefined,
+    caller: Caller,
     isStreaming: boolean,
     done: (outcome: FileOutcome) => void,
   ): void {
     const { isEnabled, intervalMs, rateLimited, errors } = access;
-    const refusal = refusalOf(access, authorization);
+    const refusal = refusalOf(access, caller);
     if (refusal !== undefined) return done(refusal);
     if (!isEnabled) return done({ status: 503, error: "switched off by admin.snapshot.enabled=false" });
     const nowMs = access.nowMs();
@@ -91,11 +98,11 @@ export class SnapshotCommand {
 /** Checks that a request comes from the super user. @returns The reply if it does not; undefined if it does. */
 export function refusalOf(
   { authenticate }: Pick<SnapshotAccess, "authenticate">,
-  authorization: string | undefined,
+  { authorization, certificate }: Caller,
 ): FileOutcome | undefined {
   if (authorization === undefined) return { status: 401, error: "Auth info is missing for the command" };
   const [scheme, credential = ""] = authorization.trim().split(/ +(.*)/s);
-  const ids = authenticate(scheme, credential);
+  const ids = authenticate(scheme, credential, certificate);
   if (ids === null) return { status: 401, error: "Not authenticated" };
   return ids.some((id) => id.scheme === "super") ? undefined : {
     status: 403,

@@ -1,64 +1,74 @@
+import { membershipText, serverOf } from "../../quorum/membership.ts";
 import type { CommandContext, CommandFields } from "../command.ts";
-import type { EnsembleConfigStatus, StatusView } from "../status_view.ts";
+import type { StatusView } from "../status_view.ts";
 
 /** @returns The reply to `conf` (ZooKeeperServer.dumpConf, QuorumZooKeeperServer.dumpConf). */
 export function conf(view: StatusView): string {
   const { config } = view;
+  const membership = view.ensemble?.member?.membership;
   const lines = [
-    `clientPort=${config.clientPort}`,
-    `secureClientPort=${config.secureClientPort}`,
-    `dataDir=${config.snapshotDir}`,
+    `clientPort=${view.clientPort}`,
+    `secureClientPort=${config.tls?.port?.port ?? -1}`,
+    `dataDir=${view.snapshotDir}`,
     `dataDirSize=${view.snapshotDirBytes()}`,
-    `dataLogDir=${config.logDir}`,
+    `dataLogDir=${view.logDir}`,
     `dataLogSize=${view.logDirBytes()}`,
     `tickTime=${config.tickMs}`,
-    `maxClientCnxns=${config.maxClientConnections}`,
+    `maxClientCnxns=${config.limits.connectionsPerAddressMax}`,
     `minSessionTimeout=${config.minSessionTimeoutMs}`,
     `maxSessionTimeout=${config.maxSessionTimeoutMs}`,
     `clientPortListenBacklog=${config.listenBacklog}`,
-    `serverId=${config.serverId}`,
+    `serverId=${config.serverId ?? 0}`,
+    ...Object.entries(memberSettings(view)).map(([key, value]) => `${key}=${value}`),
+    membership === undefined ? "" : `membership: \n${membershipText(membership)}`,
   ];
-  const ensemble = config.ensemble === undefined ? "" : ensembleText(config.ensemble);
-  return `${lines.join("\n")}\n${ensemble}`;
-}
-
-function ensembleText(ensemble: EnsembleConfigStatus): string {
-  return [
-    `initLimit=${ensemble.initLimitTicks}`,
-    `syncLimit=${ensemble.syncLimitTicks}`,
-    "electionAlg=3",
-    `electionPort=${ensemble.electionPort}`,
-    `quorumPort=${ensemble.quorumPort}`,
-    `peerType=${ensemble.observer ? 1 : 0}`,
-    "membership: ",
-    ensemble.membership,
-  ].join("\n");
+  return lines.join("\n");
 }
 
 /** @returns The same for HTTP. */
-export function configuration({ view: { config } }: CommandContext): CommandFields {
-  const secure: CommandFields = config.secureClientPort > 0
-    ? { secure_client_port: config.secureClientPort }
-    : {};
-  const ensemble: CommandFields = config.ensemble === undefined ? {} : {
-    init_limit: config.ensemble.initLimitTicks,
-    sync_limit: config.ensemble.syncLimitTicks,
-    election_alg: 3,
-    election_port: config.ensemble.electionPort,
-    quorum_port: config.ensemble.quorumPort,
-    peer_type: config.ensemble.observer ? 1 : 0,
-  };
+export function configuration({ view }: CommandContext): CommandFields {
+  const { config } = view;
+  const securePort = config.tls?.port?.port ?? -1;
+  const snakeCase = (key: string) => key.replace(/[A-Z]/g, "_$&").toLowerCase();
   return {
-    client_port: config.clientPort,
-    ...secure,
-    data_dir: config.snapshotDir,
-    data_log_dir: config.logDir,
+    client_port: view.clientPort,
+    ...(securePort > 0 && { secure_client_port: securePort }),
+    data_dir: view.snapshotDir,
+    data_log_dir: view.logDir,
     tick_time: config.tickMs,
-    max_client_cnxns: config.maxClientConnections,
+    max_client_cnxns: config.limits.connectionsPerAddressMax,
     min_session_timeout: config.minSessionTimeoutMs,
     max_session_timeout: config.maxSessionTimeoutMs,
-    server_id: config.serverId,
+    server_id: config.serverId ?? 0,
     client_port_listen_backlog: config.listenBacklog,
-    ...ensemble,
+    ...Object.fromEntries(
+      Object.entries(memberSettings(view)).map(([key, value]) => [snakeCase(key), value]),
+    ),
   };
+}
+
+/** @returns What both add for a member of an ensemble. */
+function memberSettings({ config, ensemble }: StatusView): Record<string, number> {
+  if (ensemble?.member === undefined) return {};
+  const own = serverOf(ensemble.member.membership, config.serverId!);
+  return {
+    initLimit: config.ensemble!.initLimitTicks,
+    syncLimit: config.ensemble!.syncLimitTicks,
+    electionAlg: 3,
+    electionPort: own?.addresses[0].electionPort ?? -1,
+    quorumPort: own?.addresses[0].quorumPort ?? -1,
+    peerType: own?.observer ? 1 : 0,
+  };
+}
+
+/** @returns The text of zoo.cfg, with its secrets masked. */
+export function initialConfiguration({ view }: CommandContext): CommandFields {
+  const lines = Object.entries(view.config.settings).map(([key, value]) => `${key}=${value}\n`);
+  return { initial_configuration: lines.join("") };
+}
+
+/** @returns The settings as Java's system properties, with their secrets masked. */
+export function systemProperties({ view }: CommandContext): CommandFields {
+  const settings = Object.entries(view.config.settings).map(([key, value]) => [`zookeeper.${key}`, value]);
+  return Object.fromEntries([...view.process.environment(), ...settings]);
 }

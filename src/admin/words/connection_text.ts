@@ -1,3 +1,4 @@
+import { hostAndPort } from "../../base/host.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { sessionIdToHex } from "../../protocol/session_id.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
@@ -51,9 +52,8 @@ export function lastOpNameOf({ lastOp }: ConnectionStatus): string {
 }
 
 /** @returns `/127.0.0.1:44844`, like Java's socket addresses; IPv6 in brackets. */
-export function remoteText(connection: ConnectionStatus): string {
-  const host = connection.remoteAddress;
-  return `/${host.includes(":") ? `[${host}]` : host}:${connection.remotePort}`;
+export function remoteText({ remoteAddress, remotePort }: ConnectionStatus): string {
+  return `/${hostAndPort(remoteAddress, remotePort)}`;
 }
 
 /**

@@ -1,3 +1,4 @@
+import { hostAndPort } from "../../base/host.ts";
 import type { CommandFields } from "../command.ts";
 import type { ConnectionStatus, StatusView } from "../status_view.ts";
 import { connectionText, lastOpNameOf } from "./connection_text.ts";
@@ -17,9 +18,8 @@ export function connectionFields(view: StatusView, isFull: boolean): CommandFiel
 }
 
 function fieldsOf(connection: ConnectionStatus, isFull: boolean): CommandFields {
-  const { remoteAddress: host } = connection;
   const brief = {
-    remote_socket_address: `${host.includes(":") ? `[${host}]` : host}:${connection.remotePort}`,
+    remote_socket_address: hostAndPort(connection.remoteAddress, connection.remotePort),
     interest_ops: connection.reading ? 1 : 0,
     outstanding_requests: connection.queued,
     packets_received: connection.received,

@@ -4,29 +4,27 @@ import { type EnsembleAddress, type EnsembleMember, serverOf, votersOf } from ".
 import type { CommandContext, CommandFields } from "../command.ts";
 import type { Json } from "../http/jackson.ts";
 
-export function lastSnapshot({ details }: CommandContext): CommandFields {
-  const last = details.lastSnapshot();
+export function lastSnapshot({ view }: CommandContext): CommandFields {
+  const last = view.lastSnapshot;
   return {
     zxid: last === undefined ? "ffffffffffffffff" : zxidToHex(last.zxid),
     timestamp: last === undefined ? 0 : Math.floor(last.timeMs / 1000),
   };
 }
 
-export function leader({ view, details }: CommandContext): CommandFields {
-  const ensemble = details.ensemble();
-  if (ensemble === undefined) return { error: "server is not initialized" };
-  const address = ensemble.leader === undefined
-    ? undefined
-    : serverOf(ensemble.membership, ensemble.leader)?.addresses[0];
+export function leader({ view }: CommandContext): CommandFields {
+  const member = view.ensemble?.member;
+  if (member === undefined) return { error: "server is not initialized" };
+  const { membership, leaderId = -1 } = member;
   return {
     is_leader: view.mode === "leader",
-    leader_id: ensemble.leader ?? -1,
-    leader_ip: address?.host ?? "",
+    leader_id: leaderId,
+    leader_ip: serverOf(membership, leaderId)?.addresses[0].host ?? "",
   };
 }
 
-export function votingView({ details }: CommandContext): CommandFields {
-  const membership = details.ensemble()?.membership;
+export function votingView({ view }: CommandContext): CommandFields {
+  const membership = view.ensemble?.member?.membership;
   const servers = new Map<string, Json>();
   for (const server of membership === undefined ? [] : votersOf(membership)) {
     const at = (port: (address: EnsembleAddress) => number) =>
@@ -41,11 +39,11 @@ export function votingView({ details }: CommandContext): CommandFields {
   return { current_config: servers };
 }
 
-export function zabState({ view, details }: CommandContext): CommandFields {
-  const ensemble = details.ensemble();
-  if (ensemble === undefined) return { voting: false, zabstate: "" };
-  const { serverId } = view.config;
-  const server = serverOf(ensemble.membership, serverId);
+export function zabState({ view }: CommandContext): CommandFields {
+  const member = view.ensemble?.member;
+  if (member === undefined) return { voting: false, zabstate: "" };
+  const serverId = view.config.serverId!;
+  const server = serverOf(member.membership, serverId);
   return {
     myid: serverId,
     is_leader: view.mode === "leader",

@@ -16,7 +16,7 @@ export function ftfl(view: StatusView): string {
 
 /** @returns The reply to `lgif`: positions in the txn log. The index of a txn is its zxid, and its term is the epoch. */
 export function lgif(view: StatusView): string {
-  const { firstZxid, snapshotZxid } = view.logRange();
+  const firstZxid = view.firstLoggedZxid();
   const { lastZxid } = view;
   const lines: (readonly [name: string, value: Zxid])[] = [
     ["first_log_idx", firstZxid],
@@ -29,7 +29,7 @@ export function lgif(view: StatusView): string {
   if (view.mode === "leader" || view.mode === "standalone") {
     lines.push(["leader_committed_log_idx", lastZxid]);
   }
-  lines.push(["last_snapshot_idx", snapshotZxid]);
+  lines.push(["last_snapshot_idx", view.lastSnapshot?.zxid ?? 0]);
   return lines.map(([name, value]) => `${name}\t${value}\n`).join("");
 }
 

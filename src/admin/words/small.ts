@@ -18,7 +18,7 @@ export function isro(view: StatusView): string {
 /** @returns The reply to `hash`: the tree's digest at each zxid divisible by 128 (DigestCommand). */
 export function hash(view: StatusView): string {
   let text = "";
-  for (const [zxid, digest] of view.digestHistory()) {
+  for (const { zxid, digest } of view.digestHistory()) {
     text += `${zxidToHex(zxid)}: ${BigInt.asIntN(64, digest)}\n`;
   }
   return text;
@@ -32,7 +32,7 @@ export function envi(view: StatusView): string {
 }
 
 export function digests({ view }: CommandContext): CommandFields {
-  const digests = Array.from(view.digestHistory(), ([zxid, digest]) => ({
+  const digests = Array.from(view.digestHistory(), ({ zxid, digest }) => ({
     zxid,
     digest: BigInt.asIntN(64, digest),
     digest_version: 2,

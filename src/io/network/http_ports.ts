@@ -42,13 +42,13 @@ export class HttpPorts {
    *
    * @returns A function that closes them.
    */
-  async open(parts: AdminServiceParts): Promise<() => void> {
+  async open(server: { readonly admin: AdminServiceParts }): Promise<() => void> {
     const listeners: HttpListener[] = [];
     for (const port of this.#ports) {
       const { key, tls } = port;
       const host = port.host || "0.0.0.0";
       try {
-        const listener = await this.#listen(port, new AdminService(parts, port));
+        const listener = await this.#listen(port, new AdminService(server, port.hasCommands));
         listeners.push(listener);
         this.#logger.info("HTTP port open", {
           address: `${host}:${listener.port}`,

@@ -1,5 +1,5 @@
 /** What accidents and operators do to the files of a simulated server that is stopped. The commands run the product's own storage code. */
-import type { StatusView, WaitingStatus } from "../../../src/admin/status_view.ts";
+import type { WaitingStatus } from "../../../src/admin/status_view.ts";
 import { latin1 } from "../../../src/base/text.ts";
 import type { Decision } from "../../../src/protocol/data_summary.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
@@ -10,6 +10,7 @@ import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survi
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/pipeline.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
+import { viewOf } from "../../kit/status.ts";
 import { serverLine } from "../sim_config.ts";
 
 const directory = "/data/version-2";
@@ -100,7 +101,5 @@ function replace(
 
 /** @returns What `mntr` says of a server that serves nobody. */
 export function waitingOf({ running }: SimServer): WaitingStatus | undefined {
-  let view: StatusView | undefined;
-  running?.admin.status(false, (status) => view = status);
-  return view?.ensemble?.waiting;
+  return running === null ? undefined : viewOf(running).ensemble?.waiting;
 }

@@ -8,6 +8,7 @@ import {
   fourLetterWords,
 } from "../../../src/admin/four_letter_words.ts";
 import type { StatusView } from "../../../src/admin/status_view.ts";
+import { load } from "../../kit/load_config.ts";
 import { connectionOf, statusOf, strangerOf } from "../../kit/status.ts";
 
 let connectionResets = 0;
@@ -155,16 +156,18 @@ Node count: 9
 });
 
 test("conf of a server in an ensemble adds the ensemble, without an end of line", () => {
-  const { config } = statusOf();
-  const ensemble = {
-    initLimitTicks: 10,
-    syncLimitTicks: 5,
-    electionPort: 3888,
-    quorumPort: 2888,
-    observer: true,
-    membership: "server.1=h:2888:3888:participant\nversion=100000000",
-  };
-  expect(ask("conf", statusOf({ config: { ...config, serverId: 3, ensemble } }))).toEndWith(`serverId=3
+  const servers = [
+    "server.1=h:2887:3887:participant",
+    "server.2=h:2886:3886:participant",
+    "server.3=h:2888:3888:observer",
+  ];
+  const { config } = load({
+    cfg: ["dataDir=/d", "initLimit=10", "syncLimit=5", ...servers].join("\n"),
+    serverId: 3,
+  });
+  const member = { membership: { ...config.ensemble!.membership, version: 0x100000000 }, leaderId: 1 };
+  const ensemble = { peerState: "observing - broadcast", quorumSize: 3, member };
+  expect(ask("conf", statusOf({ config, ensemble }))).toEndWith(`serverId=3
 initLimit=10
 syncLimit=5
 electionAlg=3
@@ -172,7 +175,7 @@ electionPort=3888
 quorumPort=2888
 peerType=1
 membership: 
-server.1=h:2888:3888:participant
+${servers.join("\n")}
 version=100000000`);
 });
 

@@ -12,9 +12,8 @@ const host: MemberElectionHost = {
   onElected: () => {},
   onElectionStep: () => {},
   onPeerLooking: () => {},
-  onLeaderLeft: () => {},
+  scheduleEnd: () => {},
   isFollowing: () => false,
-  onDeposed: () => {},
   takeMembership: () => false,
 };
 

@@ -4,6 +4,7 @@ import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { type ServerEnvironment, startServer } from "../../../src/server/server.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
+import { viewOf } from "../../kit/status.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryFor, join, record, RecordedLogger } from "../../kit/log_files.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
@@ -54,7 +55,7 @@ describe("a server that starts", () => {
 
   test("takes a snapshot in the background if it replayed half of snapCount, and none for less", async () => {
     const some = await usedDisk(9);
-    expect((await start(some, ["snapCount=20"])).zxid).toBe(9);
+    expect(viewOf(await start(some, ["snapCount=20"])).lastZxid).toBe(9);
     expect(some.laterCount).toBe(0);
     const many = await usedDisk(10);
     const server = await start(many, ["snapCount=20"]);
@@ -63,7 +64,7 @@ describe("a server that starts", () => {
     expect(namesIn(many)).toEqual(["log.1", "snapshot.0", "snapshot.a"]);
     await server.stop();
     const again = await start(many, ["snapCount=20"]);
-    expect(again.zxid).toBe(10);
+    expect(viewOf(again).lastZxid).toBe(10);
     expect(many.laterCount).toBe(0);
   });
 
@@ -83,7 +84,7 @@ describe("a server that starts", () => {
     disk.put("/data/version-2/log.1", whole.slice(0, -1));
     expect(start(disk)).rejects.toThrow("had txns up to 0x3, but the data in /data/version-2 ends at 0x2");
     disk.put("/data/version-2/log.1", whole);
-    expect((await start(disk)).zxid).toBe(3);
+    expect(viewOf(await start(disk)).lastZxid).toBe(3);
   });
 
   test("is refused if another server uses its data, or only its logs", async () => {

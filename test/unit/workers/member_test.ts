@@ -4,6 +4,7 @@ import type { Network } from "../../../src/base/network.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../../../src/server/server.ts";
+import { viewOf } from "../../kit/status.ts";
 import { workersBehind } from "../../../src/workers/worker_hub.ts";
 import { WorkerServer } from "../../../src/workers/worker_server.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -36,11 +37,15 @@ class Members {
   }
 
   get leader(): number {
-    return ids.find((id) => this.servers.get(id)?.mode === "leader")!;
+    return this.#inMode("leader");
   }
 
   get follower(): number {
-    return ids.find((id) => this.servers.get(id)?.mode === "follower")!;
+    return this.#inMode("follower");
+  }
+
+  #inMode(mode: string): number {
+    return ids.find((id) => this.servers.has(id) && viewOf(this.servers.get(id)!).mode === mode)!;
   }
 
   settle(): Promise<void> {

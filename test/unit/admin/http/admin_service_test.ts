@@ -7,7 +7,11 @@ import {
   RestoreError,
 } from "../../../../src/admin/http/restore_command.ts";
 import { FourLetterSettings } from "../../../../src/admin/four_letter_words.ts";
-import { type AdminReply, AdminService } from "../../../../src/admin/http/admin_service.ts";
+import {
+  type AdminReply,
+  AdminService,
+  type AdminServiceParts,
+} from "../../../../src/admin/http/admin_service.ts";
 import type { StatusView } from "../../../../src/admin/status_view.ts";
 import { statusOf } from "../../../kit/status.ts";
 
@@ -39,26 +43,20 @@ function snapshotAccess(more: Partial<SnapshotAccess> = {}): SnapshotAccess {
 }
 
 function restoreAccess(more: Partial<RestoreAccess> = {}): RestoreAccess {
-  return { ...snapshotAccess(), obstacle: undefined, restore: () => Promise.resolve(9), ...more };
+  return { ...snapshotAccess(), restore: () => Promise.resolve(9), ...more };
 }
 
 function ask({ path, method = "GET", query = {}, headers = {}, view = {}, snapshots }: Question): AdminReply {
   let resets = 0;
-  const service = new AdminService({
+  const admin: AdminServiceParts = {
     status: (_isWhole, done) => done(statusOf(view)),
     settings: new FourLetterSettings(new Set(), { resetConnectionStats: () => resets++ }),
-    details: {
-      initialConfiguration: "clientPort=2181\n",
-      systemProperties: new Map([["os.name", "Linux"]]),
-      lastSnapshot: () => ({ zxid: 0x10, timeMs: 1797836400_500 }),
-      ensemble: () => undefined,
-    },
     snapshots: snapshots ?? snapshotAccess(),
     restore: restoreAccess(),
     commandPath: "/commands",
-  });
+  };
   let answer: AdminReply | undefined;
-  service.answer({
+  new AdminService({ admin }, true).answer({
     method,
     path,
     parameter: (name) => query[name],
@@ -88,7 +86,7 @@ describe("/commands", () => {
 
   test("an alias answers under the command's own name, and another letter case is unknown", () => {
     expect(JSON.parse(ask({ path: "/commands/lsnp" }).body)).toEqual({
-      zxid: "10",
+      zxid: "80",
       timestamp: 1797836400,
       command: "last_snapshot",
       error: null,
@@ -183,7 +181,7 @@ describe("/commands/snapshot", () => {
     const statusAt = (ms: number) => {
       nowMs = ms;
       let status = 0;
-      command.run(access, superUser.authorization, true, (outcome) => status = outcome.status);
+      command.run(access, superUser, true, (outcome) => status = outcome.status);
       return status;
     };
     expect([0, 299, 300].map(statusAt)).toEqual([200, 429, 200]);
@@ -192,8 +190,7 @@ describe("/commands/snapshot", () => {
 
 describe("/commands/restore", () => {
   const body = new Response("a snapshot").body;
-  const run = (access: RestoreAccess, command = new RestoreCommand()) =>
-    command.run(access, superUser.authorization, body);
+  const run = (access: RestoreAccess, command = new RestoreCommand()) => command.run(access, superUser, body);
 
   test("gives the snapshot to the server, and says where the new data begin", async () => {
     expect(await run(restoreAccess())).toEqual({ status: 200, zxid: 9 });
@@ -210,12 +207,13 @@ describe("/commands/restore", () => {
 
   test("is refused without the super user's password, a body, or where it is impossible", async () => {
     const { run } = new RestoreCommand();
-    expect((await run(restoreAccess(), undefined, body)).status).toBe(401);
-    expect((await run(restoreAccess(), "digest a:b", body)).status).toBe(403);
-    const { authorization } = superUser;
-    expect((await run(restoreAccess(), authorization, null)).status).toBe(400);
-    expect((await run(restoreAccess({ isEnabled: false }), authorization, body)).status).toBe(503);
-    expect((await run(restoreAccess({ obstacle: "a member" }), authorization, body)).error).toBe("a member");
+    expect((await run(restoreAccess(), {}, body)).status).toBe(401);
+    expect((await run(restoreAccess(), { authorization: "digest a:b" }, body)).status).toBe(403);
+    expect((await run(restoreAccess(), superUser, null)).status).toBe(400);
+    expect((await run(restoreAccess({ isEnabled: false }), superUser, body)).status).toBe(503);
+    expect((await run(restoreAccess({ restore: undefined }), superUser, body)).error).toContain(
+      "only a standalone",
+    );
   });
 });
 
