@@ -1,14 +1,6 @@
-import { comparableHost } from "../quorum/membership.ts";
-import type { ConfigProblem } from "./config_error.ts";
-import { type ConfigParts, entryOf } from "./config_parts.ts";
+import { type ClientAddress, comparableHost, type Membership } from "../quorum/membership.ts";
+import { type ConfigParts, refuse } from "./config_parts.ts";
 import { ownMember } from "./ensemble_config.ts";
-import type { ClientAddress, Membership } from "./server_config.ts";
-
-/** The keys of zoo.cfg for each address in a `server.N` line. */
-const keysOf = {
-  client: { port: "clientPort", host: "clientPortAddress" },
-  secureClient: { port: "secureClientPort", host: "secureClientPortAddress" },
-} as const;
 
 /**
  * @param kind The port without TLS, or the one with it.
@@ -18,11 +10,10 @@ const keysOf = {
 export function clientAddress(
   parts: ConfigParts,
   membership: Membership,
-  kind: keyof typeof keysOf,
-  problems: ConfigProblem[],
+  kind: "client" | "secureClient",
 ): ClientAddress | undefined {
   const { values, serverId } = parts;
-  const keys = keysOf[kind];
+  const keys = { port: `${kind}Port`, host: `${kind}PortAddress` } as const;
   const port = values[keys.port];
   const fromKeys = port === undefined ? undefined : { host: values[keys.host] ?? "", port };
   // The only line must be this server's, even without a myid.
@@ -33,10 +24,9 @@ export function clientAddress(
   if (fromList === undefined || fromKeys === undefined) return fromList ?? fromKeys;
   if (parts.whereOf.get(keys.port)?.override) return fromKeys;
   if (fromKeys.port !== fromList.port || areDifferentHosts(fromKeys.host, fromList.host)) {
-    const rule = `disagrees with the client address of server.${
-      own!.id
-    }, which is ${fromList.host}:${fromList.port}`;
-    problems.push({ ...entryOf(parts, fromKeys.port === fromList.port ? keys.host : keys.port), rule });
+    const { host, port } = fromList;
+    const rule = `disagrees with the client address of server.${own!.id}, which is ${host}:${port}`;
+    refuse(parts, fromKeys.port === port ? keys.host : keys.port, rule);
   }
   return fromList;
 }

@@ -1,8 +1,16 @@
-import type { ConfigProblem } from "./config_error.ts";
-import { type ConfigParts, entryOf, missing, notice } from "./config_parts.ts";
-import { defaults } from "./defaults.ts";
-import type { EnsembleConfig, EnsembleMember, Membership } from "./server_config.ts";
-import { buildQuorumTls, type QuorumTlsConfig } from "./tls_config.ts";
+import { type EnsembleMember, type Membership, votersOf } from "../quorum/membership.ts";
+import { type ConfigParts, missing, notice, refuse } from "./config_parts.ts";
+import { readQuorumSasl } from "./quorum_sasl.ts";
+import { buildQuorumTls } from "./tls_config.ts";
+
+/** Settings of a server in an ensemble. */
+export interface EnsembleConfig extends Readonly<ReturnType<typeof memberSettings>> {
+  /** The server is no member, and keeps a live copy of the data (`zoon mirror`). No key sets it. */
+  readonly isMirror?: true;
+}
+
+/** Defaults that the simulator varies. Apache's leader never gives out the last zxid of an epoch, either. */
+export const defaults = { silentLeaderMs: 500, zxidCounterMax: 0xfffffffe };
 
 /** Below this, ms, a pause of the garbage collector would depose a leader. */
 const silentLeaderMsMin = 50;
@@ -12,35 +20,24 @@ export function buildEnsemble(
   parts: ConfigParts,
   membership: Membership,
   tickMs: number,
-  problems: ConfigProblem[],
 ): EnsembleConfig | undefined {
-  const { values, notices } = parts;
+  const { values, notices, problems } = parts;
   const standaloneEnabled = values.standaloneEnabled ?? true;
-  const voters = membership.servers.filter((server) => !server.observer).length;
-  const observers = membership.servers.length - voters;
+  const voters = votersOf(membership).length;
+  const hasObservers = membership.servers.length > voters;
   if (voters === 0) {
     if (!standaloneEnabled) {
-      problems.push({
-        ...entryOf(parts, "standaloneEnabled"),
-        rule: "needs at least one server.N line of a participant",
-      });
-    } else if (observers > 0) {
-      problems.push({ where: listPlace(parts), rule: "observers need participants: add server.N lines" });
-    }
+      refuse(parts, "standaloneEnabled", "needs at least one server.N line of a participant");
+    } else if (hasObservers) refuseList(parts, "observers need participants: add server.N lines");
     return undefined;
   }
   if (voters === 1 && standaloneEnabled) {
-    if (observers > 0) {
-      problems.push({
-        where: listPlace(parts),
-        rule: "observers need a quorum: add participants, or standaloneEnabled=false",
-      });
+    if (hasObservers) {
+      refuseList(parts, "observers need a quorum: add participants, or standaloneEnabled=false");
     }
-    notices.push({
-      level: "warn",
-      message: "Only one server is listed: running standalone",
-      fields: { server: membership.servers[0].id },
-    });
+    notices.push(
+      notice("Only one server is listed: running standalone", { server: membership.servers[0].id }),
+    );
     return undefined;
   }
 
@@ -50,14 +47,11 @@ export function buildEnsemble(
   }
   if ((values.initLimit ?? 0) === 0) problems.push(missing(parts, "initLimit", "10"));
   if ((values.syncLimit ?? 0) === 0) problems.push(missing(parts, "syncLimit", "5"));
-  checkServerId(parts, membership, problems);
+  checkServerId(parts, membership);
 
   const { preferredLeaders = [], silentLeaderMs = 0 } = values;
   if (silentLeaderMs > 0 && silentLeaderMs < silentLeaderMsMin) {
-    problems.push({
-      ...entryOf(parts, "silentLeaderMs"),
-      rule: `must be 0, or at least ${silentLeaderMsMin}`,
-    });
+    refuse(parts, "silentLeaderMs", `must be 0, or at least ${silentLeaderMsMin}`);
   }
   const unknown = preferredLeaders.filter((id) =>
     !membership.servers.some((one) => one.id === id && !one.observer)
@@ -65,54 +59,89 @@ export function buildEnsemble(
   if (unknown.length > 0) {
     notices.push(notice("preferredLeaders names servers that do not vote", { servers: unknown.join(", ") }));
   }
-
-  const initLimitTicks = values.initLimit ?? 0;
-  const syncLimitTicks = values.syncLimit ?? 0;
-  return {
-    membership,
-    lastSeen: newerLastSeen(parts, membership),
-    dynamicFile: values.dynamicConfigFile,
-    keptBeside: parts.keptBeside,
-    reconfigEnabled: values.reconfigEnabled ?? false,
-    standaloneEnabled,
-    localSessions: values.localSessionsEnabled ?? false,
-    localSessionsUpgrade: values.localSessionsUpgradingEnabled ?? false,
-    multiAddress: values["multiAddress.enabled"] ?? false,
-    initLimitTicks,
-    syncLimitTicks,
-    connectLimitTicks: values.connectToLearnerMasterLimit || Math.min(initLimitTicks, syncLimitTicks),
-    listenOnAllAddresses: values.quorumListenOnAllIPs ?? false,
-    observerSync: values.syncEnabled ?? true,
-    leaderServes: values.leaderServes ?? true,
-    silentLeaderMs: values.silentLeaderMs ?? defaults.silentLeaderMs,
-    preferredLeaders,
-    tls: securedBetweenServers(parts, problems),
-    sasl: parts.readQuorumSasl(),
-    electionConnectMs: values.cnxTimeout ?? defaults.electionConnectMs,
-    electionHandshakeMs: positiveOr(values.quorumCnxnTimeoutMs, tickMs * syncLimitTicks),
-    leaderRedialMs: values.leaderConnectDelayDuringRetryMs ?? defaults.leaderRedialMs,
-    epochWaitMs: epochWaitMs(values["leader.maxTimeToWaitForEpoch"]),
-    notificationMsMin: values["fastleader.minNotificationInterval"] ?? defaults.notificationMsMin,
-    notificationMsMax: values["fastleader.maxNotificationInterval"] ?? defaults.notificationMsMax,
-    zxidCounterMax: defaults.zxidCounterMax,
-    electionBindAttempts: values.electionPortBindRetry ?? defaults.electionBindAttempts,
-    concurrentSnapshotSyncsMax: values["leader.maxConcurrentSnapSyncs"] ?? defaults.concurrentSnapshotSyncs,
-    concurrentDiffSyncsMax: values["leader.maxConcurrentDiffSyncs"] ?? defaults.concurrentDiffSyncs,
-    observerReconnectMs: values["observer.reconnectDelayMs"] ?? 0,
-    observerElectionMs: values["observer.election.DelayMs"] ?? defaults.observerElectionMs,
-    tcpKeepAlive: values.tcpKeepAlive ?? false,
-  };
+  return memberSettings(parts, membership, tickMs);
 }
 
-/** @returns TLS between servers; undefined if no key asks for it. */
-function securedBetweenServers(parts: ConfigParts, problems: ConfigProblem[]): QuorumTlsConfig | undefined {
+function memberSettings(parts: ConfigParts, membership: Membership, tickMs: number) {
   const { values } = parts;
-  const dials = values.sslQuorum === true;
-  const takesPlain = values.portUnification === true;
-  if (!dials && !takesPlain) return undefined;
-  return buildQuorumTls(values, { dials, takesPlain }, (rule) => {
-    problems.push({ ...entryOf(parts, dials ? "sslQuorum" : "portUnification"), rule });
-  });
+  const { initLimit = 0, syncLimit = 0, quorumCnxnTimeoutMs = -1 } = values;
+  const epochWaitMs = values["leader.maxTimeToWaitForEpoch"] ?? 1000;
+  return {
+    /** The newest membership that is known to be committed. */
+    membership,
+    /**
+     * A newer membership that was proposed before the server stopped, from `<zoo.cfg>.dynamic.next`; undefined if there is none.
+     * Until the server knows whether it was committed, quorums of both are needed.
+     */
+    lastSeen: newerLastSeen(parts, membership),
+    /** Dynamic file that holds the membership. */
+    dynamicFile: values.dynamicConfigFile,
+    /**
+     * Absolute path of the zoo.cfg beside which a changed membership is written. Undefined if flags list the servers: then changes
+     * are in memory only.
+     */
+    keptBeside: parts.keptBeside,
+    /** The membership can be changed by `reconfig`, and is written to dynamic files. */
+    reconfigEnabled: values.reconfigEnabled ?? false,
+    /** If true, a reconfiguration must leave at least two voters. */
+    standaloneEnabled: values.standaloneEnabled ?? true,
+    /** New sessions are known to their server only. */
+    localSessions: values.localSessionsEnabled ?? false,
+    /** A local session becomes global when it creates its first ephemeral. */
+    localSessionsUpgrade: values.localSessionsUpgradingEnabled ?? false,
+    /** Servers may have several addresses. */
+    multiAddress: values["multiAddress.enabled"] ?? false,
+    initLimitTicks: initLimit,
+    syncLimitTicks: syncLimit,
+    /**
+     * Ticks in which a learner tries to reach its leader. The default is short, so that a leader that has failed since its election
+     * is given up soon. Apache's is `initLimit`.
+     */
+    connectLimitTicks: values.connectToLearnerMasterLimit || Math.min(initLimit, syncLimit),
+    /** Listen on every address for other servers. */
+    listenOnAllAddresses: values.quorumListenOnAllIPs ?? false,
+    /** An observer writes txns to its disk. */
+    observerSync: values.syncEnabled ?? true,
+    /** The leader serves clients, too. */
+    leaderServes: values.leaderServes ?? true,
+    /** Servers give up a peer that has been silent for this long; 0 leaves that to `syncLimit`. */
+    silentLeaderMs: values.silentLeaderMs ?? defaults.silentLeaderMs,
+    /** A leader that is not among these hands its leadership over to one that is. */
+    preferredLeaders: values.preferredLeaders ?? [],
+    /** Servers speak TLS to each other; undefined if they do not. */
+    tls: buildQuorumTls(parts),
+    /** Servers log in to each other by SASL; undefined if they do not. */
+    sasl: readQuorumSasl(parts),
+    /** Time to open an election connection. */
+    electionConnectMs: values.cnxTimeout ?? 5000,
+    /** A server that connects to the election port must introduce itself in this time. */
+    electionHandshakeMs: quorumCnxnTimeoutMs > 0 ? quorumCnxnTimeoutMs : tickMs * syncLimit,
+    /** Wait of a learner before it dials its leader again. */
+    leaderRedialMs: values.leaderConnectDelayDuringRetryMs ?? 100,
+    /**
+     * A leader without followers steps down if a voter still looks for a leader after this time. Infinity waits for `initLimit`,
+     * which is Apache's default.
+     */
+    epochWaitMs: epochWaitMs === -1 ? Infinity : epochWaitMs,
+    /** Shortest and longest interval of notifications in an election. */
+    notificationMsMin: values["fastleader.minNotificationInterval"] ?? 200,
+    notificationMsMax: values["fastleader.maxNotificationInterval"] ?? 60_000,
+    /**
+     * The last counter of an epoch's zxids. A leader that has used it steps down, since the next one does not fit into 32 bits
+     * (ZOOKEEPER-1277). No key sets it.
+     */
+    zxidCounterMax: defaults.zxidCounterMax,
+    /** Attempts to open the election port; 0 is no limit. */
+    electionBindAttempts: values.electionPortBindRetry ?? 3,
+    /** Learners without a vote that are synchronized at once, by a snapshot and by txns. */
+    concurrentSnapshotSyncsMax: values["leader.maxConcurrentSnapSyncs"] ?? 10,
+    concurrentDiffSyncsMax: values["leader.maxConcurrentDiffSyncs"] ?? 100,
+    /** Longest random waits of an observer after it has lost its leader. */
+    observerReconnectMs: values["observer.reconnectDelayMs"] ?? 0,
+    observerElectionMs: values["observer.election.DelayMs"] ?? 200,
+    /** Keep-alive probes between servers. */
+    tcpKeepAlive: values.tcpKeepAlive ?? false,
+  };
 }
 
 /** @returns The proposed membership, if it is newer and reconfigurations are enabled. */
@@ -130,12 +159,12 @@ export function ownMember(parts: ConfigParts, membership: Membership): EnsembleM
   return membership.servers.find(lists) ?? newerLastSeen(parts, membership)?.servers.find(lists);
 }
 
-function checkServerId(parts: ConfigParts, membership: Membership, problems: ConfigProblem[]): void {
+function checkServerId(parts: ConfigParts, membership: Membership): void {
   const { serverId, values } = parts;
   const ids = membership.servers.map((server) => server.id).join(", ");
   if (serverId === undefined) {
     const rule = `is missing: write this server's id (${ids}) into it, or give --id`;
-    problems.push({ where: `${values.dataDir}/myid`, rule });
+    parts.problems.push({ where: `${values.dataDir}/myid`, rule });
     return;
   }
   const own = ownMember(parts, membership);
@@ -145,7 +174,7 @@ function checkServerId(parts: ConfigParts, membership: Membership, problems: Con
       // A list with a version was written by a reconfiguration.
       ? `to take a removed server in again, add its server.${serverId} line here, start it, and "reconfig -add" it`
       : `add its server.${serverId} line, or give it another id`;
-    problems.push({ where: listPlace(parts), rule: `${wrong}: ${right}` });
+    refuseList(parts, `${wrong}: ${right}`);
   } else if (values.peerType !== undefined && (values.peerType === "observer") !== own.observer) {
     const role = own.observer ? "observer" : "participant";
     parts.notices.push(
@@ -154,15 +183,7 @@ function checkServerId(parts: ConfigParts, membership: Membership, problems: Con
   }
 }
 
-function listPlace(parts: ConfigParts): string {
-  return parts.values.dynamicConfigFile ?? parts.file ?? "flags";
-}
-
-function positiveOr(given: number | undefined, otherwise: number): number {
-  return given !== undefined && given > 0 ? given : otherwise;
-}
-
-/** With -1 only `initLimit` counts, which is Apache's default. */
-function epochWaitMs(given: number | undefined): number {
-  return given === -1 ? Infinity : given ?? defaults.epochWaitMs;
+/** Notes that the server list as a whole breaks a rule. */
+function refuseList({ values, file, problems }: ConfigParts, rule: string): void {
+  problems.push({ where: values.dynamicConfigFile ?? file ?? "flags", rule });
 }

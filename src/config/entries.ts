@@ -16,19 +16,15 @@ export interface ConfigEntry {
   readonly isJavaFlag?: true;
 }
 
-/** The entries of a configuration, one for each key. A later entry replaces an earlier one. */
-export class ConfigEntries {
-  readonly #byKey = new Map<string, ConfigEntry>();
-
-  add(entry: ConfigEntry): void {
+/** @returns One entry for each key: a later one replaces an earlier one. */
+export function lastOfEachKey(entries: readonly ConfigEntry[]): ConfigEntry[] {
+  const byKey = new Map<string, ConfigEntry>();
+  for (const entry of entries) {
     const key = knownKeyOf(entry.key) ?? entry.key;
-    const before = this.#byKey.get(key);
-    this.#byKey.delete(key);
+    const before = byKey.get(key);
+    byKey.delete(key);
     // With the same value in zoo.cfg it is still a Java flag, which Apache's servers get, too.
-    this.#byKey.set(key, before?.isJavaFlag && before.value === entry.value ? before : entry);
+    byKey.set(key, before?.isJavaFlag && before.value === entry.value ? before : entry);
   }
-
-  [Symbol.iterator](): IterableIterator<ConfigEntry> {
-    return this.#byKey.values();
-  }
+  return [...byKey.values()];
 }

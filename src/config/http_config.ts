@@ -1,32 +1,39 @@
-import { defaults } from "./defaults.ts";
-import { type KnownKey, type KnownValues, prometheusProvider } from "./keys.ts";
-import type { HttpConfig, HttpPort } from "./server_config.ts";
-import { buildHttpTls } from "./tls_config.ts";
+import { type ConfigParts, notice, refuse } from "./config_parts.ts";
+import { prometheusProvider } from "./keys.ts";
+import { anyAddress, buildHttpTls, type HttpTlsConfig } from "./tls_config.ts";
 
-/** What else decides about the HTTP ports, and who takes mistakes and warnings about their keys. */
-interface HttpParts {
-  /** The address of ports for which no key names one; "" for every address. */
+export type HttpConfig = Readonly<ReturnType<typeof buildHttp>>;
+
+export interface HttpPort {
+  /** "" listens on every address. */
   readonly host: string;
-  /** Takes a mistake, which stops the start. */
-  refuse(key: KnownKey, rule: string): void;
-  warn(key: KnownKey, message: string): void;
+  readonly port: number;
+  /** Undefined speaks no TLS. */
+  readonly tls?: HttpTlsConfig;
 }
 
 /**
  * Builds the settings of the HTTP ports. Apache's AdminServer is on by default. Here a port is opened only if a key asks for
  * it, since port 8080 is often in use.
  */
-export function buildHttp(values: KnownValues, parts: HttpParts): HttpConfig {
-  const admin = adminPort(values, parts);
-  const path = values["admin.commandURL"] ?? defaults.commandPath;
-  const { metrics, secureMetrics } = metricsPorts(values, parts);
+export function buildHttp(parts: ConfigParts) {
+  const { values } = parts;
+  const admin = adminPort(parts);
+  const path = values["admin.commandURL"] ?? "commands";
+  const { plain, secure } = metricsPorts(parts);
   return {
+    /** `/commands`, `/metrics`, `/health` and `/ready`. */
     admin,
-    metrics: admin !== undefined && isSamePlainPort(admin, metrics) ? undefined : metrics,
-    secureMetrics,
+    /** `/metrics`, `/health` and `/ready` alone. Undefined if `admin` has the same port. */
+    metrics: admin !== undefined && isSamePlainPort(admin, plain) ? undefined : plain,
+    /** The same with TLS. */
+    secureMetrics: secure,
+    /** The commands `snapshot` and `restore` answer. */
     sendsSnapshots: values["admin.snapshot.enabled"] ?? true,
     restoresSnapshots: values["admin.restore.enabled"] ?? true,
-    rateLimitMs: values["admin.rateLimiterIntervalInMS"] ?? defaults.rateLimitMs,
+    /** Least time between two restores. */
+    rateLimitMs: values["admin.rateLimiterIntervalInMS"] ?? 300_000,
+    /** Path of the commands. */
     commandPath: `/${path.replace(/^\/+|\/+$/g, "")}`,
   };
 }
@@ -38,66 +45,52 @@ function isSamePlainPort(admin: HttpPort, metrics: HttpPort | undefined): boolea
 }
 
 /** With TLS it has the stores of TLS between servers (JettyAdminServer). */
-function adminPort(values: KnownValues, { host: otherwise, refuse, warn }: HttpParts): HttpPort | undefined {
+function adminPort(parts: ConfigParts): HttpPort | undefined {
+  const { values } = parts;
   const port = values["admin.serverPort"], host = values["admin.serverAddress"];
   const onlyTls = values["admin.forceHttps"] === true;
   const hasTls = onlyTls || values["admin.portUnification"] === true;
   const needsCertificate = values["admin.needClientAuth"] === true;
   const isAsked = port !== undefined || host !== undefined || hasTls || needsCertificate;
   if (!(values["admin.enableServer"] ?? isAsked)) return undefined;
-  const plain = { host: anyAddress(host ?? otherwise), port: port ?? defaults.adminPort };
+  const plain = { host: hostOr(host, parts), port: port ?? 8080 };
   if (!hasTls) {
     if (needsCertificate) {
-      refuse("admin.needClientAuth", "asks for certificates, which need TLS: add admin.forceHttps=true");
+      refuse(
+        parts,
+        "admin.needClientAuth",
+        "asks for certificates, which need TLS: add admin.forceHttps=true",
+      );
     }
     return plain;
   }
   if (needsCertificate && !onlyTls) {
-    warn(
-      "admin.needClientAuth",
-      "Clients of the HTTP port need no certificate if they connect without TLS. Set admin.forceHttps=true to require TLS",
-    );
+    const message =
+      "Clients of the HTTP port need no certificate if they connect without TLS. Set admin.forceHttps=true to require TLS";
+    parts.notices.push(notice(message, { key: "admin.needClientAuth" }));
   }
   const use = { takesPlain: !onlyTls, clientAuth: needsCertificate ? "need" : "none" } as const;
-  const tls = buildHttpTls(
-    values,
-    "ssl.quorum.",
-    use,
-    (rule) => refuse(onlyTls ? "admin.forceHttps" : "admin.portUnification", rule),
-  );
-  return { ...plain, tls };
+  const key = onlyTls ? "admin.forceHttps" : "admin.portUnification";
+  return { ...plain, tls: buildHttpTls(parts, key, "ssl.quorum.", use) };
 }
 
-function metricsPorts(
-  values: KnownValues,
-  { host: otherwise, refuse }: HttpParts,
-): Pick<HttpConfig, "metrics" | "secureMetrics"> {
-  if (values["metricsProvider.className"] !== prometheusProvider) {
-    return { metrics: undefined, secureMetrics: undefined };
-  }
-  const host = anyAddress(values["metricsProvider.httpHost"] ?? otherwise);
+function metricsPorts(parts: ConfigParts): { plain?: HttpPort; secure?: HttpPort } {
+  const { values } = parts;
+  if (values["metricsProvider.className"] !== prometheusProvider) return {};
+  const host = hostOr(values["metricsProvider.httpHost"], parts);
   const port = values["metricsProvider.httpPort"], securePort = values["metricsProvider.httpsPort"];
-  if (securePort === undefined) {
-    return { metrics: { host, port: port ?? defaults.metricsPort }, secureMetrics: undefined };
-  }
+  if (securePort === undefined) return { plain: { host, port: port ?? 7000 } };
   const clientAuth = values["metricsProvider.ssl.need.client.auth"] !== false
     ? "need"
     : values["metricsProvider.ssl.want.client.auth"] !== false
     ? "want"
     : "none";
-  const tls = buildHttpTls(
-    values,
-    "metricsProvider.ssl.",
-    { takesPlain: false, clientAuth },
-    (rule) => refuse("metricsProvider.httpsPort", rule),
-  );
-  return {
-    metrics: port === undefined ? undefined : { host, port },
-    secureMetrics: { host, port: securePort, tls },
-  };
+  const use = { takesPlain: false, clientAuth } as const;
+  const tls = buildHttpTls(parts, "metricsProvider.httpsPort", "metricsProvider.ssl.", use);
+  return { plain: port === undefined ? undefined : { host, port }, secure: { host, port: securePort, tls } };
 }
 
-/** @returns "" for every address. */
-export function anyAddress(host: string | undefined): string {
-  return host === undefined || host === "0.0.0.0" ? "" : host;
+/** Without a zoo.cfg, clients on other machines are served only if a flag says so. */
+function hostOr(configured: string | undefined, { file, values }: ConfigParts): string {
+  return anyAddress(configured ?? (file === undefined ? values.clientPortAddress : undefined));
 }

@@ -66,13 +66,10 @@ export function userOf(modules: readonly LoginModule[]): JaasUser {
   return { problem: 'has no username="…" and password="…"' };
 }
 
-/**
- * @param property Value of a `${name}` in a string; undefined if there is none.
- * @throws {JaasError}
- */
-export function parseJaas(text: string, property: (name: string) => string | undefined): JaasConfig {
+/** @throws {JaasError} */
+export function parseJaas(text: string): JaasConfig {
   if (text.length > textMax) throw new JaasError(1, `it is longer than ${textMax} characters`);
-  const tokens = new Tokens(text, property);
+  const tokens = new Tokens(text);
   const sections = new Map<string, LoginModule[]>();
   while (!tokens.isAtEnd) {
     const { line } = tokens;
@@ -107,18 +104,20 @@ function readModule(tokens: Tokens): LoginModule {
 type Token = { readonly kind: "word" | "symbol" | "end"; readonly text: string; readonly line: number };
 
 const signs: ReadonlySet<string> = new Set(["{", "}", ";", "=", "#"]);
+/** A blank or a comment. A written `\n` or `\r` is the line end of a file that came out of a variable. */
+const blankPattern = /\s+|\\[nr]|\/\/[^\n]*|\/\*.*?\*\//sy;
+const wordPattern = /[\p{L}_$][\p{L}\p{N}_\-.$]*/uy;
+const stringPattern = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"/sy;
 
 /** Splits the text into words, strings and signs. It always knows the next one. */
 class Tokens {
   readonly #text: string;
-  readonly #property: (name: string) => string | undefined;
   #at = 0;
   #line = 1;
   #next: Token;
 
-  constructor(text: string, property: (name: string) => string | undefined) {
+  constructor(text: string) {
     this.#text = text;
-    this.#property = property;
     this.#next = this.#read();
   }
 
@@ -156,73 +155,33 @@ class Tokens {
   }
 
   #read(): Token {
-    this.#skipBlanks();
+    for (let blank; (blank = this.#match(blankPattern)) !== undefined;) {
+      this.#line += blank.split("\n").length - 1;
+    }
     const line = this.#line;
     if (this.#at >= this.#text.length) return { kind: "end", text: "", line };
-    const first = this.#text[this.#at];
-    if (first === '"') return { kind: "word", text: this.#string(), line };
-    const [word] = /^[\p{L}_$][\p{L}\p{N}_\-.$]*/u.exec(this.#text.slice(this.#at, this.#at + 1024)) ?? [];
-    if (word !== undefined) {
-      this.#at += word.length;
-      return { kind: "word", text: word, line };
-    }
-    this.#at++;
-    return { kind: "symbol", text: first, line };
-  }
-
-  #skipBlanks(): void {
-    for (;;) {
-      const rest = this.#text[this.#at];
-      const pair = this.#text.slice(this.#at, this.#at + 2);
-      if (rest !== undefined && /\s|\ufeff/.test(rest)) {
-        if (rest === "\n") this.#line++;
-        this.#at++;
-      } else if (pair === "\\n" || pair === "\\r") {
-        // The line ends of a file that came out of a variable.
-        this.#at += 2;
-      } else if (pair === "//") {
-        const end = this.#text.indexOf("\n", this.#at);
-        this.#at = end < 0 ? this.#text.length : end;
-      } else if (pair === "/*") {
-        const end = this.#text.indexOf("*/", this.#at + 2);
-        if (end < 0) throw new JaasError(this.#line, "a comment has no end");
-        this.#line += this.#text.slice(this.#at, end).split("\n").length - 1;
-        this.#at = end + 2;
-      } else {
-        return;
-      }
-    }
+    if (this.#text.startsWith("/*", this.#at)) throw new JaasError(line, "a comment has no end");
+    const word = this.#text[this.#at] === '"' ? this.#string() : this.#match(wordPattern);
+    if (word !== undefined) return { kind: "word", text: word, line };
+    return { kind: "symbol", text: this.#text[this.#at++], line };
   }
 
   #string(): string {
-    let value = "";
-    for (let at = this.#at + 1; at < this.#text.length && this.#text[at] !== "\n"; at++) {
-      const letter = this.#text[at];
-      if (letter === '"') {
-        this.#at = at + 1;
-        return this.#replaceProperties(value);
-      }
-      if (letter === "\\" && at + 1 < this.#text.length) {
-        const [escape] = octal.exec(this.#text.slice(at + 1, at + 4)) ?? [this.#text[at + 1]];
-        value += octal.test(escape) ? String.fromCharCode(parseInt(escape, 8)) : escapes[escape] ?? escape;
-        at += escape.length;
-      } else value += letter;
-    }
-    throw new JaasError(this.#line, "a string has no end on its line");
+    const quoted = this.#match(stringPattern);
+    if (quoted === undefined) throw new JaasError(this.#line, "a string has no end on its line");
+    return unescape(quoted.slice(1, -1)).replace(/\$\{([^{}]*)\}/g, (_all, name: string) => {
+      if (name === "/") return "/"; // Java's file separator.
+      const reason = "a string has a ${…}, for which there is no value: write the value itself";
+      throw new JaasError(this.#line, reason);
+    });
   }
 
-  #replaceProperties(value: string): string {
-    return value.replace(/\$\{([^{}]*)\}/g, (_all, name: string) => {
-      if (name === "/") return "/"; // Java's file separator.
-      const found = this.#property(name);
-      if (found === undefined) {
-        throw new JaasError(
-          this.#line,
-          "a string has a ${…}, for which there is no value: write the value itself",
-        );
-      }
-      return found;
-    });
+  /** Takes the text that comes next, if it matches. */
+  #match(pattern: RegExp): string | undefined {
+    pattern.lastIndex = this.#at;
+    const [found] = pattern.exec(this.#text) ?? [];
+    this.#at += found?.length ?? 0;
+    return found;
   }
 }
 
@@ -236,4 +195,11 @@ const escapes: Readonly<Record<string, string>> = {
   t: "\t",
   v: "\v",
 };
-const octal = /^(?:[0-3][0-7]{0,2}|[4-7][0-7]?)/;
+
+function unescape(text: string): string {
+  return text.replace(
+    /\\(?:([0-3][0-7]{0,2}|[4-7][0-7]?)|(.))/gs,
+    (_all, octal: string | undefined, letter: string) =>
+      octal === undefined ? escapes[letter] ?? letter : String.fromCharCode(parseInt(octal, 8)),
+  );
+}

@@ -1,33 +1,39 @@
+/** What logins of clients and logins between servers both take from the JAAS file. */
 import { ConfigError } from "./config_error.ts";
-import type { ConfigEntry } from "./entries.ts";
+import { type ConfigParts, entryOf } from "./config_parts.ts";
 import { type JaasConfig, JaasError, type LoginModule, parseJaas } from "./jaas.ts";
-import type { KnownKey, KnownValues } from "./keys.ts";
+import type { KnownKey } from "./keys.ts";
 
 /** Key with the path of the JAAS file. */
 export const jaasKey = "java.security.auth.login.config";
 /** Options of a section that carry a user's password: `user_bob="secret"`. */
 const userPrefix = "user_";
 
-/**
- * Reads the JAAS file.
- *
- * @param entry The entry that names it.
- * @param readText Text of a file; undefined if there is none.
- * @throws {ConfigError} If the file is missing or cannot be parsed.
- */
-export function readJaasFile(
-  entry: ConfigEntry,
-  file: string,
-  readText: (path: string) => string | undefined,
-): JaasConfig {
-  const text = readText(file);
-  if (text === undefined) throw new ConfigError([{ ...entry, rule: "does not exist" }]);
+export function keyError(parts: ConfigParts, key: KnownKey, rule: string): ConfigError {
+  return new ConfigError([{ ...entryOf(parts, key), rule }]);
+}
+
+/** @returns The sections of the JAAS file; undefined if no key names one. @throws {ConfigError} It is missing or cannot be parsed. */
+export function readJaasFile(parts: ConfigParts): JaasConfig | undefined {
+  const file = parts.values[jaasKey];
+  if (file === undefined) return undefined;
+  const text = parts.readText(file);
+  if (text === undefined) throw keyError(parts, jaasKey, "does not exist");
   try {
-    return parseJaas(text, () => undefined);
+    return parseJaas(text);
   } catch (error) {
     if (!(error instanceof JaasError)) throw error;
     throw new ConfigError([{ where: `${file}:${error.line}`, rule: error.message }]);
   }
+}
+
+/** @returns The error for a key that needs a section, if there is no JAAS file or it lacks the section. */
+export function noSection(parts: ConfigParts, key: KnownKey, section: string): ConfigError {
+  const file = parts.values[jaasKey];
+  const rule = file === undefined
+    ? `needs users and passwords: set ${jaasKey} to the path of a JAAS file`
+    : `needs a section ${section} in ${file}, which has none`;
+  return keyError(parts, key, rule);
 }
 
 /**
@@ -36,11 +42,11 @@ export function readJaasFile(
  *
  * @throws {ConfigError}
  */
-export function refuseUnderFips(values: KnownValues, whereOf: ReadonlyMap<KnownKey, ConfigEntry>): void {
-  if (values["fips-mode"] !== true) return;
+export function refuseUnderFips(parts: ConfigParts): void {
+  if (parts.values["fips-mode"] !== true) return;
   const rule =
     "forbids logins by SASL with passwords, which use MD5: remove one of them, or use certificates";
-  throw new ConfigError([{ ...whereOf.get("fips-mode")!, rule }]);
+  throw keyError(parts, "fips-mode", rule);
 }
 
 /** @returns The passwords of a section that lists users who may log in, by user. */

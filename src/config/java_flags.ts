@@ -2,7 +2,7 @@ import { type ConfigFiles, readText } from "./config_file.ts";
 import type { ConfigProblem } from "./config_error.ts";
 import { type ConfigNotice, notice } from "./config_parts.ts";
 import type { ConfigEntry } from "./entries.ts";
-import { isJavaOnly } from "./keys.ts";
+import { isJavaOnly, prometheusProvider } from "./keys.ts";
 import { type Gap, ShellScript } from "./shell_script.ts";
 
 /** Environment variables with flags for Java. Java reads them itself, or the start scripts of Apache and Kafka pass them on. */
@@ -139,9 +139,8 @@ class FlagReader implements JavaFlags {
 
   /** Says that monitoring which uses Java will see nothing, and what to use. */
   reportMonitoring(flag: string, where: string): void {
-    const provider = "org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
     const message =
-      `Zoon has no JMX and loads no Java agents. For Prometheus set metricsProvider.className=${provider}`;
+      `Zoon has no JMX and loads no Java agents. For Prometheus set metricsProvider.className=${prometheusProvider}`;
     this.notices.push(notice(message, { line: where, flag }));
   }
 

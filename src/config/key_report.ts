@@ -1,7 +1,7 @@
 import { nearest } from "../base/nearest.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { ConfigProblem } from "./config_error.ts";
-import type { ConfigNotice } from "./config_parts.ts";
+import { type ConfigNotice, notice } from "./config_parts.ts";
 import type { ConfigEntry } from "./entries.ts";
 import { isSuperUserKey } from "./sasl.ts";
 import type { KeyRow, Refusal } from "./key_row.ts";
@@ -49,7 +49,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   for (const entry of entries) {
     const key = knownKeyOf(entry.key);
     if (entry.replaces !== undefined) {
-      notices.push(warning("A key is set twice: the last line counts", {
+      notices.push(notice("A key is set twice: the last line counts", {
         key: entry.key,
         line: entry.where,
         ignored: entry.replaces,
@@ -59,7 +59,7 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
       const row = rows[key];
       if (row.isIgnored?.(entry.value)) {
         const fields = { key, value: entry.value, expected: row.expected };
-        notices.push(warning("A key has a value that changes nothing", fields));
+        notices.push(notice("A key has a value that changes nothing", fields));
       }
       const isLine = entry.override !== true && entry.isJavaFlag !== true;
       if (row.isJavaOnly && isLine && row.isMissed === undefined) javaFlags.push(`-D${key}=${entry.value}`);
@@ -95,27 +95,23 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   }
   if (unused.length > 0) {
     notices.push(
-      warning("These keys of Apache ZooKeeper have no effect in Zoon", { keys: unused.join(", ") }),
+      notice("These keys of Apache ZooKeeper have no effect in Zoon", { keys: unused.join(", ") }),
     );
   }
   if (unknown.length > 0) {
-    notices.push(warning("These are not keys of zoo.cfg and have no effect", { keys: unknown.join(", ") }));
+    notices.push(notice("These are not keys of zoo.cfg and have no effect", { keys: unknown.join(", ") }));
   }
   if (javaFlags.length > 0) {
     const message =
       "Apache ZooKeeper ignores these keys in zoo.cfg. If its servers share this ensemble or ever open this " +
       "data, start them with the same values in SERVER_JVMFLAGS";
-    notices.push(warning(message, { flags: javaFlags.join(" ") }));
+    notices.push(notice(message, { flags: javaFlags.join(" ") }));
   }
   return { problems, notices, misspelt };
 }
 
 function problemOf(entry: ConfigEntry, { protection, instead }: Refusal): ConfigProblem {
   return { ...entry, rule: `asks for ${protection}, which Zoon does not have. Replace the line: ${instead}` };
-}
-
-function warning(message: string, fields: ConfigNotice["fields"]): ConfigNotice {
-  return { level: "warn", message, fields };
 }
 
 /** True if the key that was probably meant protects the server, and its value does not switch that off. */

@@ -1,9 +1,9 @@
 /** SASL between servers: the keys `quorum.auth.*`, and two sections of the JAAS file (QuorumAuth). */
 import { ConfigError } from "./config_error.ts";
-import type { ConfigEntry } from "./entries.ts";
+import type { ConfigParts } from "./config_parts.ts";
 import { kerberosOf, type KerberosSection, type LoginModule, userOf } from "./jaas.ts";
-import { jaasKey, passwordsOf, readJaasFile, refuseUnderFips } from "./jaas_file.ts";
-import type { KnownKey, KnownValues } from "./keys.ts";
+import { jaasKey, keyError, noSection, passwordsOf, readJaasFile, refuseUnderFips } from "./jaas_file.ts";
+import type { KnownKey } from "./keys.ts";
 
 /** A server that logs in to others by Kerberos. */
 export interface PeerPrincipal extends KerberosSection {
@@ -30,60 +30,38 @@ const learnerKey = "quorum.auth.learnerRequireSasl";
 const serverKey = "quorum.auth.serverRequireSasl";
 
 /**
- * @param readText Text of a file; undefined if there is none.
  * @returns undefined without `quorum.auth.enableSasl=true`.
  * @throws {ConfigError} If a key lacks another one, the JAAS file, or a section of it.
  */
-export function readQuorumSasl(
-  values: KnownValues,
-  whereOf: ReadonlyMap<KnownKey, ConfigEntry>,
-  readText: (path: string) => string | undefined,
-): QuorumSaslConfig | undefined {
+export function readQuorumSasl(parts: ConfigParts): QuorumSaslConfig | undefined {
+  const { values } = parts;
   const expectKey = (key: KnownKey, needed: KnownKey) => {
-    if (values[key] !== true || values[needed] === true) return;
-    throw new ConfigError([{ ...whereOf.get(key)!, rule: `needs ${needed}=true` }]);
+    if (values[key] === true && values[needed] !== true) throw keyError(parts, key, `needs ${needed}=true`);
   };
   expectKey(learnerKey, enableKey);
   // A server that demands a login must log in itself, or it could not join the others, which demand it, too.
   expectKey(serverKey, learnerKey);
   if (values[enableKey] !== true) return undefined;
 
-  const enable = whereOf.get(enableKey)!;
-  const file = values[jaasKey];
-  if (file === undefined || file === "") {
-    throw new ConfigError([{
-      ...enable,
-      rule: `needs users and passwords: set ${jaasKey} to the path of a JAAS file`,
-    }]);
-  }
-  const sections = readJaasFile(whereOf.get(jaasKey)!, file, readText);
-  const sectionOf = (key: KnownKey, name: string) => {
-    const modules = sections.get(name);
+  const sections = readJaasFile(parts);
+  const sectionOf = (side: "learner" | "server", byDefault: string) => {
+    const key = `quorum.auth.${side}.saslLoginContext` as const;
+    const name = values[key] ?? byDefault;
+    const modules = sections?.get(name);
     if (modules !== undefined) return { name, modules };
-    throw new ConfigError([{
-      ...whereOf.get(key) ?? enable,
-      rule: `needs a section ${name} in ${file}, which has none`,
-    }]);
+    throw noSection(parts, sections !== undefined && key in values ? key : enableKey, name);
   };
-  const learner = sectionOf(
-    "quorum.auth.learner.saslLoginContext",
-    values["quorum.auth.learner.saslLoginContext"] ?? "QuorumLearner",
-  );
-  const server = sectionOf(
-    "quorum.auth.server.saslLoginContext",
-    values["quorum.auth.server.saslLoginContext"] ?? "QuorumServer",
-  );
+  const learner = sectionOf("learner", "QuorumLearner");
+  const server = sectionOf("server", "QuorumServer");
+  const sectionError = (name: string, problem: string) =>
+    new ConfigError([{ where: values[jaasKey]!, rule: `section ${name} ${problem}` }]);
   const target = values["quorum.auth.kerberos.servicePrincipal"] ?? "zkquorum/localhost";
   const ticket = kerberosOf(learner.modules);
   const user = ticket === undefined ? userOf(learner.modules) : { ...ticket, target };
-  if ("problem" in user) {
-    throw new ConfigError([{ where: file, rule: `section ${learner.name} ${user.problem}` }]);
-  }
+  if ("problem" in user) throw sectionError(learner.name, user.problem);
   const accepted = acceptedBy(server.modules);
-  if ("problem" in accepted) {
-    throw new ConfigError([{ where: file, rule: `section ${server.name} ${accepted.problem}` }]);
-  }
-  if (ticket === undefined || accepted.kerberos === undefined) refuseUnderFips(values, whereOf);
+  if ("problem" in accepted) throw sectionError(server.name, accepted.problem);
+  if (ticket === undefined || accepted.kerberos === undefined) refuseUnderFips(parts);
   return { logsIn: values[learnerKey] === true, user, demandsLogin: values[serverKey] === true, ...accepted };
 }
 

@@ -1,9 +1,35 @@
-import { ConfigError } from "./config_error.ts";
-import type { ConfigEntry } from "./entries.ts";
+import type { PrincipalRule } from "./auth_to_local.ts";
+import type { ConfigParts } from "./config_parts.ts";
 import { kerberosOf } from "./jaas.ts";
-import { jaasKey, passwordsOf, readJaasFile, refuseUnderFips } from "./jaas_file.ts";
-import type { KnownKey, KnownValues } from "./keys.ts";
-import type { SaslConfig } from "./server_config.ts";
+import { jaasKey, keyError, noSection, passwordsOf, readJaasFile, refuseUnderFips } from "./jaas_file.ts";
+
+/** Clients log in by Kerberos (a `Server` section with Krb5LoginModule). */
+export interface KerberosConfig {
+  /** Principal of this server, such as `zookeeper/zk1.example.org@EXAMPLE.ORG`. */
+  readonly principal: string;
+  /** Path of the keytab; undefined takes the system's. */
+  readonly keyTab: string | undefined;
+  /** `ada/laptop@REALM` is the user `ada@REALM` (`kerberos.removeHostFromPrincipal`). */
+  readonly removesHost: boolean;
+  /** `ada@REALM` is the user `ada`, if it is this server's realm (`kerberos.removeRealmFromPrincipal`). */
+  readonly removesRealm: boolean;
+  /** Names for principals, also those of other realms (`security.auth_to_local`). */
+  readonly rules: readonly PrincipalRule[];
+}
+
+/** Users that log in by SASL (the JAAS file that `java.security.auth.login.config` names). */
+export interface SaslConfig {
+  /** Undefined lets users log in with passwords. */
+  readonly kerberos: KerberosConfig | undefined;
+  /** Passwords by user: `user_…` in the `Server` section. */
+  readonly passwords: Readonly<Record<string, string>>;
+  /** Users who are super users as well (`superUser`, `superUser.…`). */
+  readonly superUsers: readonly string[];
+  /** ACL entries with this id mean every user who logged in (`letAnySaslUserDoX`). */
+  readonly anyUserId: string | undefined;
+  /** A client that fails to log in may go on without its id (`allowSaslFailedClients`). */
+  readonly allowsFailed: boolean;
+}
 
 /** @returns True if a key names a super user for SASL: `superUser`, `superUser.1`. */
 export function isSuperUserKey(key: string): boolean {
@@ -13,40 +39,27 @@ export function isSuperUserKey(key: string): boolean {
 /**
  * Reads who may log in by SASL (ZooKeeperSaslServer, SaslServerCallbackHandler).
  *
- * @param readText Text of a file; undefined if there is none.
  * @returns undefined if no JAAS file is configured, or if it has no section for clients and nothing demands one.
  * @throws {ConfigError} If the file is missing or cannot be parsed, or lacks what another key demands.
  */
-export function readSasl(
-  entries: Iterable<ConfigEntry>,
-  values: KnownValues,
-  whereOf: ReadonlyMap<KnownKey, ConfigEntry>,
-  readText: (path: string) => string | undefined,
-): SaslConfig | undefined {
-  const file = values[jaasKey];
+export function readSasl(parts: ConfigParts): SaslConfig | undefined {
+  const { entries, values } = parts;
   const section = values["sasl.serverconfig"] ?? "Server";
-  const demand = values.sessionRequireClientSASLAuth === true
-    ? whereOf.get("sessionRequireClientSASLAuth")
-    : whereOf.get("sasl.serverconfig");
-  if (file === undefined || file === "") {
-    if (demand === undefined) return undefined;
-    throw problem(demand, `needs users and passwords: set ${jaasKey} to the path of a JAAS file`);
-  }
-  const entry = whereOf.get(jaasKey)!;
-  const modules = readJaasFile(entry, file, readText).get(section);
+  const modules = readJaasFile(parts)?.get(section);
   if (modules === undefined) {
-    if (demand === undefined) return undefined;
-    throw problem(demand, `needs a section ${section} in ${file}, which has none`);
+    if (values.sessionRequireClientSASLAuth) throw noSection(parts, "sessionRequireClientSASLAuth", section);
+    if (values["sasl.serverconfig"] !== undefined) throw noSection(parts, "sasl.serverconfig", section);
+    return undefined;
   }
   const shared = {
-    superUsers: Array.from(entries).filter(({ key }) => isSuperUserKey(key)).map(({ value }) => value),
+    superUsers: entries.filter(({ key }) => isSuperUserKey(key)).map(({ value }) => value),
     anyUserId: values.letAnySaslUserDoX,
     allowsFailed: values.allowSaslFailedClients ?? false,
   };
   const kerberos = kerberosOf(modules);
   if (kerberos !== undefined) {
     const { principal, keyTab } = kerberos;
-    if (principal === undefined) throw problem(entry, `has no principal="…" in section ${section}`);
+    if (principal === undefined) throw keyError(parts, jaasKey, `has no principal="…" in section ${section}`);
     const removesHost = values["kerberos.removeHostFromPrincipal"] ?? false;
     const removesRealm = values["kerberos.removeRealmFromPrincipal"] ?? false;
     const rules = values["security.auth_to_local"] ?? ["DEFAULT"];
@@ -56,12 +69,8 @@ export function readSasl(
   const superPassword = values["SASLAuthenticationProvider.superPassword"];
   if (superPassword !== undefined) passwords.super = superPassword;
   if (Object.keys(passwords).length === 0) {
-    throw problem(entry, `has no user in section ${section}: write one as user_NAME="password"`);
+    throw keyError(parts, jaasKey, `has no user in section ${section}: write one as user_NAME="password"`);
   }
-  refuseUnderFips(values, whereOf);
+  refuseUnderFips(parts);
   return { ...shared, passwords, kerberos: undefined };
-}
-
-function problem(entry: ConfigEntry, rule: string): ConfigError {
-  return new ConfigError([{ ...entry, rule }]);
 }

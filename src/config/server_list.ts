@@ -1,33 +1,17 @@
 import { parseMemberLines } from "../quorum/member_lines.ts";
 import { comparableHost, type Membership } from "../quorum/membership.ts";
 import type { ConfigProblem } from "./config_error.ts";
+import type { ConfigParts } from "./config_parts.ts";
 import type { ConfigEntry } from "./entries.ts";
 
-/** The server list of a configuration, and its mistakes. */
-export interface ServerListResult {
-  readonly membership: Membership;
-  readonly problems: readonly ConfigProblem[];
-}
-
-/**
- * Reads the lines server.N, group.N and weight.N, and ignores all others.
- *
- * @param options.version Version of the list, from the dynamic file's name.
- * @param options.multiAddress A server may have several addresses (`multiAddress.enabled`).
- */
-export function parseServerList(
-  entries: Iterable<ConfigEntry>,
-  options: { version: number; multiAddress: boolean },
-): ServerListResult {
-  const lines = [...entries];
-  const { membership, problems } = parseMemberLines(lines, options);
-  return {
-    membership,
-    problems: [
-      ...problems.map(({ line, rule }) => ({ ...line, rule })),
-      ...sharedAddresses(membership, lines),
-    ],
-  };
+/** Reads the lines server.N, group.N and weight.N. */
+export function readServerList(
+  { serverList: { entries, version }, values, problems }: ConfigParts,
+): Membership {
+  const read = parseMemberLines(entries, { version, multiAddress: values["multiAddress.enabled"] ?? false });
+  for (const { line, rule } of read.problems) problems.push({ ...line, rule });
+  problems.push(...sharedAddresses(read.membership, entries));
+  return read.membership;
 }
 
 /** Finds servers with the same address. That happens if a line is copied and not changed, and then a server is missing. */

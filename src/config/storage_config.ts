@@ -1,10 +1,10 @@
-import { type ConfigParts, notice, raised } from "./config_parts.ts";
-import { defaults } from "./defaults.ts";
-import type { PurgeConfig, StorageConfig } from "./server_config.ts";
+import { type ConfigParts, notice } from "./config_parts.ts";
+import type { KnownKey } from "./keys.ts";
 
-const dayMs = 86_400_000;
+/** Settings of txn log and snapshots. */
+export type StorageConfig = Readonly<ReturnType<typeof buildStorage>>;
 
-export function buildStorage(parts: ConfigParts): StorageConfig {
+export function buildStorage(parts: ConfigParts) {
   const { values, notices } = parts;
   const dataDir = values.dataDir ?? "";
   const dataLogDir = values.dataLogDir ?? dataDir;
@@ -15,31 +15,49 @@ export function buildStorage(parts: ConfigParts): StorageConfig {
       );
     }
   }
-  const snapshotEveryKb = values.snapSizeLimitInKb ?? defaults.snapshotEveryKb;
+  const snapshotEveryKb = values.snapSizeLimitInKb ?? 4_194_304;
   const logFileKb = values.txnLogSizeLimitInKb ?? -1;
   return {
+    /** Directory with `myid` and the snapshots' `version-2`. */
     dataDir,
+    /** Directory with the logs' `version-2`. */
     dataLogDir,
+    /** Make `version-2` if it is missing. */
     createDirectories: values["datadir.autocreate"] ?? true,
+    /** Start with an empty database if there is none. */
     createDatabase: values["db.autocreate"] ?? true,
-    snapshotEveryTxns: raised(parts, "snapCount", values.snapCount ?? defaults.snapshotEveryTxns, 2),
+    /** Most txns between two snapshots. The actual number is random, between half of it and all. */
+    snapshotEveryTxns: raised(parts, "snapCount", values.snapCount ?? 100_000, 2),
+    /** Most log bytes between two snapshots, random as well; undefined is no limit. */
     snapshotEveryBytes: snapshotEveryKb > 0 ? snapshotEveryKb * 1024 : undefined,
+    /** Most bytes of a log file; undefined is no limit. */
     logFileBytesMax: logFileKb > 0 ? logFileKb * 1024 : undefined,
-    logPreallocateBytes: Math.max(0, values.preAllocSize ?? defaults.logPreallocateKb) * 1024,
+    /** A log file grows by this many bytes at once; 0 does not preallocate. */
+    logPreallocateBytes: Math.max(0, values.preAllocSize ?? 65_536) * 1024,
+    /** Fsync the log before a txn is acknowledged. */
     forceSync: values.forceSync ?? true,
-    syncWarningMs: values["fsync.warningthresholdms"] ?? defaults.syncWarningMs,
+    /** A warning is logged if an fsync takes longer. */
+    syncWarningMs: values["fsync.warningthresholdms"] ?? 1000,
+    /** Compression of new snapshots. Others can be read, too. */
     snapshotCompression: values["snapshot.compression.method"] ?? "none",
+    /** Accept logs without a snapshot, to upgrade from 3.4. */
     trustEmptySnapshot: values["snapshot.trust.empty"] ?? false,
+    /** Write the last processed zxid into snapshots. */
     serializeLastProcessedZxid: values["serializeLastProcessedZxid.enabled"] ?? true,
-    committedTxnsKept: raised(
-      parts,
-      "commitLogCount",
-      values.commitLogCount ?? defaults.committedTxnsKept,
-      500,
-    ),
-    snapshotSizeFactor: values.snapshotSizeFactor ?? defaults.snapshotSizeFactor,
+    /** Committed txns in memory for learners that lag. */
+    committedTxnsKept: raised(parts, "commitLogCount", values.commitLogCount ?? 500, 500),
+    /** A learner that lags gets txns from the log instead of a snapshot, if they have at most this share of its size. Below 0 never. */
+    snapshotSizeFactor: values.snapshotSizeFactor ?? 0.33,
+    /** Removal of old files; undefined removes none. */
     purge: buildPurge(parts),
   };
+}
+
+/** Raises a value to its minimum, with a notice, as Apache does. */
+function raised(parts: ConfigParts, key: KnownKey, value: number, minimum: number): number {
+  if (value >= minimum) return value;
+  parts.notices.push(notice("A value is too small; the minimum is used", { key, value, minimum }));
+  return minimum;
 }
 
 /** True for a relative path. One that begins with `./` is intended, and does not count (VerifyingFileFactory). */
@@ -47,13 +65,28 @@ function isRelative(path: string): boolean {
   return !/^(?:\/|\.\/|\.\\|[A-Za-z]:[\\/])/.test(path);
 }
 
+/** Removal of old snapshots and logs. */
+export interface PurgeConfig {
+  /** Snapshots kept, at least 3 (`autopurge.snapRetainCount`). */
+  readonly keepSnapshots: number;
+  /** Set if `autopurge.purgeInterval` asks for purges, and not only its default. */
+  readonly isConfigured?: true;
+  /** Files are also kept that are needed to restore any state of the last `keepMs` (`autopurge.snapRetainDays`). */
+  readonly keepMs?: number;
+  /** Time between two purges, ms (`autopurge.purgeInterval`). */
+  readonly everyMs: number;
+}
+
+const hourMs = 3_600_000;
+
+/** Unlike Apache, Zoon purges by default. */
 function buildPurge(parts: ConfigParts): PurgeConfig | undefined {
   const { values } = parts;
-  const everyMs = values["autopurge.purgeInterval"] ?? defaults.purgeEveryMs;
-  const kept = values["autopurge.snapRetainCount"] ?? defaults.purgeKeepSnapshots;
-  const keepSnapshots = raised(parts, "autopurge.snapRetainCount", kept, defaults.purgeKeepSnapshots);
+  const everyMs = values["autopurge.purgeInterval"] ?? hourMs;
+  const kept = values["autopurge.snapRetainCount"] ?? 3;
+  const keepSnapshots = raised(parts, "autopurge.snapRetainCount", kept, 3);
   const keepDays = values["autopurge.snapRetainDays"];
-  const keepMs = keepDays === undefined ? undefined : keepDays * dayMs;
+  const keepMs = keepDays === undefined ? undefined : keepDays * 24 * hourMs;
   const isConfigured = values["autopurge.purgeInterval"] === undefined ? undefined : true;
   return everyMs <= 0 ? undefined : { keepSnapshots, keepMs, everyMs, isConfigured };
 }

@@ -1,5 +1,7 @@
 import type { ClientAddress } from "../quorum/membership.ts";
-import type { sharedKeys, tlsKeys, TlsVersion } from "./tls_keys.ts";
+import { type ConfigParts, entryOf, noteUnused, refuse } from "./config_parts.ts";
+import type { KnownKey } from "./keys.ts";
+import type { sharedKeys, TlsVersion } from "./tls_keys.ts";
 import type { ValueOf } from "./values.ts";
 
 /** A key store or trust store. */
@@ -58,67 +60,63 @@ export interface HttpTlsConfig extends TlsSettings {
   readonly takesPlain: boolean;
 }
 
-type TlsValues = { readonly [K in keyof typeof tlsKeys]?: ValueOf<(typeof tlsKeys)[K]> };
-
-/** The same, of the keys that several prefixes have. */
+/** The values of the keys that several prefixes have. */
 type SharedValues = {
   readonly [K in keyof typeof sharedKeys as `${TlsPrefix}${K}`]?: ValueOf<(typeof sharedKeys)[K]>;
 };
 
 /**
- * Builds the configuration of TLS for clients.
- *
- * @param ports Which ports speak TLS.
- * @param report Takes what is missing.
- * @returns undefined if something is.
+ * @param address Of the port for TLS, if there is one.
+ * @returns TLS for clients; undefined if no key asks for it, or if something is missing.
  */
-export function buildTls(
-  values: TlsValues,
-  ports: Pick<TlsConfig, "port" | "onClientPort">,
-  report: (rule: string) => void,
-): TlsConfig | undefined {
+export function buildTls(parts: ConfigParts, address: ClientAddress | undefined): TlsConfig | undefined {
+  const { values } = parts;
+  const onClientPort = values["client.portUnification"] === true;
+  if (address === undefined && !onClientPort) {
+    const message = "Without secureClientPort or client.portUnification these keys have no effect";
+    noteUnused(parts, (key) => key.startsWith("ssl.") && !key.startsWith("ssl.quorum."), message);
+    return undefined;
+  }
+  const entry = entryOf(parts, "secureClientPort", "client.portUnification");
+  const subject = entry.key === undefined ? "the port for TLS in this server's line " : "";
+  const report = (rule: string) => void parts.problems.push({ ...entry, rule: subject + rule });
   const settings = settingsOf(values, "ssl.", report);
   if (settings === undefined) return undefined;
   const { trustStore, clientAuth } = settings;
   if (trustStore === undefined && clientAuth !== "none") {
-    report(
+    return report(
       "asks clients for certificates, and would trust none: add ssl.trustStore.location=FILE with the authority that " +
         "signs them, or ssl.clientAuth=none",
     );
-    return undefined;
   }
   return {
-    ...ports,
+    port: address && { ...address, host: anyAddress(address.host) },
+    onClientPort,
     ...settings,
     trustStore: clientAuth === "none" ? undefined : trustStore,
     checksClientHosts: values["ssl.clientHostnameVerification"] ?? false,
   };
 }
 
-/**
- * Builds the configuration of TLS between servers.
- *
- * @param report Takes what is missing.
- * @returns undefined if something is.
- */
-export function buildQuorumTls(
-  values: TlsValues,
-  use: Pick<QuorumTlsConfig, "dials" | "takesPlain">,
-  report: (rule: string) => void,
-): QuorumTlsConfig | undefined {
+/** @returns TLS between servers; undefined if no key asks for it, or if something is missing. */
+export function buildQuorumTls(parts: ConfigParts): QuorumTlsConfig | undefined {
+  const { values } = parts;
+  const { sslQuorum: dials = false, portUnification: takesPlain = false } = values;
+  if (!dials && !takesPlain) return undefined;
+  const report = (rule: string) => refuse(parts, dials ? "sslQuorum" : "portUnification", rule);
   const settings = settingsOf(values, "ssl.quorum.", report);
   if (settings === undefined) return undefined;
   // Servers that connect to this one may need no certificate. Those that it connects to always have one, which it must check.
   if (settings.trustStore === undefined) {
-    report(
+    return report(
       "would trust no other server: add ssl.quorum.trustStore.location=FILE with the authority that signs the servers' " +
         "certificates",
     );
-    return undefined;
   }
   const checksNames = values["ssl.quorum.hostnameVerification"] ?? true;
   return {
-    ...use,
+    dials,
+    takesPlain,
     ...settings,
     checksNames,
     // Without the first check Apache does not make the second one either.
@@ -127,47 +125,49 @@ export function buildQuorumTls(
 }
 
 /**
- * Builds the configuration of TLS on a port for HTTP.
- *
+ * @param key The key that asks for TLS.
  * @param prefix Of the keys that name its stores.
- * @param report Takes what is missing.
- * @returns undefined if something is.
+ * @returns TLS on a port for HTTP; undefined if something is missing.
  */
 export function buildHttpTls(
-  values: TlsValues,
+  parts: ConfigParts,
+  key: KnownKey,
   prefix: TlsPrefix,
   use: Pick<HttpTlsConfig, "takesPlain" | "clientAuth">,
-  report: (rule: string) => void,
 ): HttpTlsConfig | undefined {
-  const settings = settingsOf(values, prefix, report);
+  const report = (rule: string) => refuse(parts, key, rule);
+  const settings = settingsOf(parts.values, prefix, report);
   if (settings === undefined) return undefined;
   if (settings.trustStore === undefined && use.clientAuth !== "none") {
-    report(
+    return report(
       `asks for certificates, and would trust none: add ${prefix}trustStore.location=FILE with the authority that signs them`,
     );
-    return undefined;
   }
   return { ...settings, ...use, trustStore: use.clientAuth === "none" ? undefined : settings.trustStore };
 }
 
+/** @returns "" for every address. */
+export function anyAddress(host: string | undefined): string {
+  return host === undefined || host === "0.0.0.0" ? "" : host;
+}
+
+/** @param report Takes what is missing. */
 function settingsOf(
   values: SharedValues,
   prefix: TlsPrefix,
-  report: (rule: string) => void,
+  report: (rule: string) => undefined,
 ): TlsSettings | undefined {
   const keyStore = storeFile(values, `${prefix}keyStore`);
   if (keyStore === undefined) {
-    report(`needs this server's key and certificate: add ${prefix}keyStore.location=FILE`);
-    return undefined;
+    return report(`needs this server's key and certificate: add ${prefix}keyStore.location=FILE`);
   }
   const revokedPath = values[`${prefix}crl.location`];
   const checksRevoked = values[`${prefix}crl`];
   if (checksRevoked === true && revokedPath === undefined) {
-    report(
+    return report(
       `has ${prefix}crl=true and no list of revoked certificates: add ${prefix}crl.location=FILE. Zoon does not fetch lists from ` +
         "the addresses in certificates, as Apache does",
     );
-    return undefined;
   }
   return {
     prefix,

@@ -17,6 +17,11 @@ export interface ValueType<T> {
 /** The type of the checked values of a {@link ValueType}. */
 export type ValueOf<V> = V extends ValueType<infer T> ? T : never;
 
+/** A text that matches `pattern`, with the value that `read` makes of it. */
+function matching<T>(pattern: RegExp, read: (text: string) => T) {
+  return z.pipe(z.string().check(z.regex(pattern)), z.transform(read));
+}
+
 /** Bounds and unit of a whole number. */
 export interface WholeOptions {
   readonly min?: number;
@@ -48,11 +53,7 @@ function wholeNumber(
     ? (min === -0x80000000 ? "" : `, at least ${min}`)
     : `, from ${min} to ${max}`;
   return {
-    schema: () =>
-      z.pipe(
-        z.pipe(z.string().check(z.regex(pattern)), z.transform(read)),
-        z.number().check(z.gte(min), z.lte(max)),
-      ),
+    schema: () => z.pipe(matching(pattern, read), z.number().check(z.gte(min), z.lte(max))),
     expected: `a whole number${unit === undefined ? "" : ` of ${unit}`}${bounds}`,
   };
 }
@@ -71,11 +72,7 @@ function decode(text: string): number {
 
 /** `true` or `false`, in any case. */
 export const flag: ValueType<boolean> = {
-  schema: () =>
-    z.pipe(
-      z.string().check(z.regex(/^(?:true|false)$/i)),
-      z.transform((text) => text.toLowerCase() === "true"),
-    ),
+  schema: () => matching(/^(?:true|false)$/i, (text) => text.toLowerCase() === "true"),
   expected: "true or false",
 };
 
@@ -92,9 +89,7 @@ export function word(only: "yes" | "no", meaning: boolean): ValueType<boolean | 
 }
 
 /** A TCP port. 0 stands for any free one. */
-export function port(min: 0 | 1 = 0): ValueType<number> {
-  return wholeNumber({ min, max: 65535 }, decimalPattern, Number);
-}
+export const port: ValueType<number> = whole({ min: 0, max: 65535 });
 
 /** Any text, even an empty one. */
 export const text: ValueType<string> = { schema: () => z.string(), expected: "text" };
@@ -114,11 +109,7 @@ export function list(what: string): ValueType<string[]> {
 }
 
 export const serverIds: ValueType<number[]> = {
-  schema: () =>
-    z.pipe(
-      z.string().check(z.regex(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/)),
-      z.transform((text) => commaList(text).map(Number)),
-    ),
+  schema: () => matching(/^\d{1,15}(?:\s*,\s*\d{1,15})*$/, (text) => commaList(text).map(Number)),
   expected: "ids of servers with commas between them, such as 1,2",
 };
 
@@ -154,12 +145,9 @@ export function oneOf<T>(words: Readonly<Record<string, T>>): ValueType<T> {
 
 /** A decimal fraction between two bounds. */
 export function fraction(min: number, max: number): ValueType<number> {
+  const pattern = /^[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)$/;
   return {
-    schema: () =>
-      z.pipe(
-        z.pipe(z.string().check(z.regex(/^[+-]?(?:[0-9]+\.?[0-9]*|\.[0-9]+)$/)), z.transform(Number)),
-        z.number().check(z.gte(min), z.lte(max)),
-      ),
+    schema: () => z.pipe(matching(pattern, Number), z.number().check(z.gte(min), z.lte(max))),
     expected: `a number from ${min} to ${max}`,
   };
 }
@@ -169,12 +157,9 @@ const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h:
 /** A time in ms, written as a number of hours or with a unit (`30m`). 0 and below mean never. (QuorumPeerConfig, Time) */
 export const hours: ValueType<number> = {
   schema: () =>
-    z.pipe(
-      z.string().check(z.regex(/^[+-]?[0-9]{1,9}(?:ms|[smhd])?$/i)),
-      z.transform((value) => {
-        const [, count, unit] = /^([+-]?[0-9]+)(.*)$/.exec(value.toLowerCase()) ?? [];
-        return Number(count) * unitMs[unit === "" ? "h" : unit];
-      }),
-    ),
+    matching(/^[+-]?[0-9]{1,9}(?:ms|[smhd])?$/i, (value) => {
+      const unit = value.replace(/^[+-]?[0-9]+/, "").toLowerCase();
+      return parseInt(value, 10) * unitMs[unit === "" ? "h" : unit];
+    }),
   expected: "a whole number of hours, or one followed by ms, s, m, h or d; 0 for never",
 };

@@ -8,27 +8,23 @@ import { nextConfigPath, versionOfDynamicConfigPath } from "../quorum/config_fil
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { Membership } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
-import { buildServerConfig } from "./build_config.ts";
-import { ConfigError, type ConfigProblem, isSecret, shownValue } from "./config_error.ts";
-import type { ConfigNotice } from "./config_parts.ts";
+import { ConfigError, type ConfigProblem, isSecret } from "./config_error.ts";
+import type { ConfigNotice, ConfigParts } from "./config_parts.ts";
 import { type ConfigFiles, readEntries, readText } from "./config_file.ts";
-import { entriesWithoutFile } from "./defaults.ts";
-import { ConfigEntries, type ConfigEntry } from "./entries.ts";
+import { type ConfigEntry, lastOfEachKey } from "./entries.ts";
 import { type Environment, readJavaFlags } from "./java_flags.ts";
-import { isKnown, reportKeys } from "./key_report.ts";
+import { reportKeys } from "./key_report.ts";
 import type { KeyRow } from "./key_row.ts";
-import { type KnownKey, knownKeyOf, knownKeys, type KnownValues } from "./keys.ts";
+import { type KnownKey, knownKeyOf, knownKeys } from "./keys.ts";
 import { mistakeIn } from "./mistakes.ts";
-import { readQuorumSasl } from "./quorum_sasl.ts";
-import { readSasl } from "./sasl.ts";
-import type { ServerConfig } from "./server_config.ts";
+import { buildServerConfig, type ServerConfig } from "./server_config.ts";
 
 export { ConfigError, type ConfigProblem } from "./config_error.ts";
-export { noClients } from "./build_config.ts";
+export { noClients } from "./server_config.ts";
 export type { ConfigNotice } from "./config_parts.ts";
 
 export interface ConfigSources extends ConfigFiles {
-  /** Path of the zoo.cfg; undefined for the defaults in `defaults.ts`. */
+  /** Path of the zoo.cfg; undefined for {@link entriesWithoutFile}. */
   readonly file: string | undefined;
   /** Flags, which win over the file; later ones win. */
   readonly overrides: readonly ConfigEntry[];
@@ -48,6 +44,13 @@ export interface LoadedConfig {
   readonly notices: readonly ConfigNotice[];
 }
 
+/** The configuration without a zoo.cfg: a standalone server for clients on this machine, with its data in this directory. */
+const entriesWithoutFile: readonly ConfigEntry[] = [
+  { key: "dataDir", value: "./zoon-data", where: "default" },
+  { key: "clientPort", value: "2181", where: "default" },
+  { key: "clientPortAddress", value: "127.0.0.1", where: "default" },
+];
+
 /**
  * Reads and checks the whole configuration of a server: zoo.cfg, its dynamic file, `myid`, and flags.
  *
@@ -55,14 +58,13 @@ export interface LoadedConfig {
  */
 export function loadServerConfig(sources: ConfigSources): LoadedConfig {
   const { file, overrides } = sources;
-  const entries = new ConfigEntries();
   const fromFile = file === undefined ? entriesWithoutFile : readEntries(file, sources);
   const fromJava = readJavaFlags(file, sources.environment ?? {}, sources);
   // As in Apache zoo.cfg wins over -D flags, and a key over the same one with `zookeeper.` before it.
   const order = file === undefined
     ? [...fromFile, ...fromJava.entries]
     : [...fromJava.entries, ...fromFile.toSorted(byPrefix)];
-  for (const entry of [...order, ...overrides]) entries.add(entry);
+  const entries = lastOfEachKey([...order, ...overrides]);
 
   const { values, whereOf, problems } = checkEntries(entries, sources);
   // What is unknown in a flag does not matter if a key wins over it.
@@ -72,11 +74,12 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
   if (report.problems.length > 0) throw new ConfigError(report.problems);
 
   const serverList = values.dynamicConfigFile === undefined
-    ? { entries: [...entries], version: 0 }
+    ? { entries, version: 0 }
     : readDynamicFile(values.dynamicConfigFile, entries, sources);
   const notices: ConfigNotice[] = [...fromJava.notices];
   const config = buildServerConfig({
     file,
+    entries,
     values,
     whereOf,
     misspelt: report.misspelt,
@@ -85,14 +88,9 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
     lastSeen: values.dynamicConfigFile === undefined ? undefined : readLastSeen(sources),
     serverId: sources.serverId ??
       readMyId(values.dataDir, sources, serverList.entries.some(({ key }) => isMemberKey(key))),
-    sasl: readSasl(entries, values, whereOf, (path) => readText(path, sources)),
-    readQuorumSasl: () => readQuorumSasl(values, whereOf, (path) => readText(path, sources)),
-    settings: Object.fromEntries(
-      // An unknown key may be a misspelt one with a secret; without a value it may be the rest of a secret.
-      [...entries].filter(({ key, value }) => value !== "" || isKnown(key))
-        .map(({ key, value }) => [key, isKnown(key) ? shownValue(key, value) : "***"]),
-    ),
+    readText: (path) => readText(path, sources),
     notices,
+    problems: [],
   });
   return { config, notices: [...notices, ...report.notices] };
 }
@@ -101,14 +99,10 @@ function byPrefix(left: ConfigEntry, right: ConfigEntry): number {
   return Number(right.key.startsWith("zookeeper.")) - Number(left.key.startsWith("zookeeper."));
 }
 
-interface CheckedEntries {
-  values: KnownValues;
-  /** The entry each value came from. */
-  whereOf: ReadonlyMap<KnownKey, ConfigEntry>;
-  problems: ConfigProblem[];
-}
-
-function checkEntries(entries: ConfigEntries, sources: ConfigSources): CheckedEntries {
+function checkEntries(
+  entries: readonly ConfigEntry[],
+  sources: ConfigSources,
+): Pick<ConfigParts, "values" | "whereOf" | "problems"> {
   const values: Record<string, unknown> = {};
   const whereOf = new Map<KnownKey, ConfigEntry>();
   const problems: ConfigProblem[] = [];
@@ -125,12 +119,9 @@ function checkEntries(entries: ConfigEntries, sources: ConfigSources): CheckedEn
       : mistakeIn(entry, { isPath, isWindows: sources.isWindows });
     const mistake = odd !== undefined && isPath && isInUse(value, sources) ? undefined : odd;
     const result = mistake === undefined ? row.schema().safeParse(value) : undefined;
+    const rule = mistake ?? `must be ${row.expected}`;
     if (result?.success) values[key] = result.data;
-    else {problems.push({
-        ...entry,
-        value: entry.raw ?? entry.value,
-        rule: mistake ?? `must be ${row.expected}`,
-      });}
+    else problems.push({ ...entry, value: entry.raw ?? entry.value, rule });
   }
   return { values, whereOf, problems };
 }
@@ -155,35 +146,24 @@ function existingName(path: string, { isDirectory }: ConfigSources): string {
 /** @throws {ConfigError} If the file is missing or has other keys, or if zoo.cfg lists servers, too. */
 function readDynamicFile(
   path: string,
-  staticEntries: ConfigEntries,
+  staticEntries: readonly ConfigEntry[],
   sources: ConfigSources,
 ): { entries: ConfigEntry[]; version: number } {
-  const problems: ConfigProblem[] = [];
-  for (const entry of staticEntries) {
-    if (isMemberKey(entry.key)) {
-      problems.push({ ...entry, rule: `must be in the dynamic file ${path}, as dynamicConfigFile is set` });
-    }
-  }
+  const problems = staticEntries.filter(({ key }) => isMemberKey(key))
+    .map((entry) => ({ ...entry, rule: `must be in the dynamic file ${path}, as dynamicConfigFile is set` }));
   const entries = readEntries(path, sources);
   for (const entry of entries) {
-    if (entry.key === "version") {
-      problems.push({
-        ...entry,
-        rule: "must not be in the dynamic file: its version is the end of the file's name",
-      });
-    } else if (!isMemberKey(entry.key)) {
-      problems.push({
-        ...entry,
-        rule: "is not a key of a dynamic file, which has server.N, group.N and weight.N",
-      });
-    }
+    const rule = entry.key === "version"
+      ? "must not be in the dynamic file: its version is the end of the file's name"
+      : "is not a key of a dynamic file, which has server.N, group.N and weight.N";
+    if (!isMemberKey(entry.key)) problems.push({ ...entry, rule });
   }
   if (problems.length > 0) throw new ConfigError(problems);
   return { entries, version: versionOfDynamicConfigPath(path) };
 }
 
 /** @returns The zoo.cfg beside which a changed membership is written; undefined if flags list the servers and would win. */
-function keptBeside(entries: ConfigEntries, { file, absolute }: ConfigSources): string | undefined {
+function keptBeside(entries: readonly ConfigEntry[], { file, absolute }: ConfigSources): string | undefined {
   if (file === undefined) return undefined;
   for (const { key, override } of entries) {
     if (override && (isMemberKey(key) || key === "dynamicConfigFile")) return undefined;

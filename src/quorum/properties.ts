@@ -30,9 +30,7 @@ export class PropertiesError extends Error {
 export function parseProperties(content: string): Map<string, Property> {
   const properties = new Map<string, Property>();
   for (const { text, line } of logicalLines(content)) {
-    const keyEnd = findKeyEnd(text);
-    const key = trim(unescape(text.slice(0, keyEnd), line));
-    const raw = text.slice(findValueStart(text, keyEnd));
+    const { key, raw } = splitLine(text, line);
     const value = trim(unescape(raw, line));
     const earlier = properties.get(key);
     properties.delete(key);
@@ -55,9 +53,7 @@ export function parseProperties(content: string): Map<string, Property> {
 export function withoutKeys(content: string, isUnwanted: (key: string) => boolean): string {
   const naturalLines = content.match(/[^\r\n]*(?:\r\n|\n|\r|$)/g)!.filter((line) => line !== "");
   for (const { text, line, lineEnd } of logicalLines(content)) {
-    if (isUnwanted(trim(unescape(text.slice(0, findKeyEnd(text)), line)))) {
-      naturalLines.fill("", line - 1, lineEnd);
-    }
+    if (isUnwanted(splitLine(text, line).key)) naturalLines.fill("", line - 1, lineEnd);
   }
   const kept = naturalLines.join("");
   if (kept === "") return "";
@@ -114,55 +110,26 @@ function isContinued(line: string): boolean {
   return backslashes % 2 === 1;
 }
 
-function isBlank(char: string): boolean {
-  return char === " " || char === "\t" || char === "\f";
-}
-
-function findKeyEnd(text: string): number {
-  let at = 0;
-  while (at < text.length) {
-    const char = text[at];
-    if (char === "=" || char === ":" || isBlank(char)) return at;
-    at += char === "\\" ? 2 : 1;
-  }
-  return text.length;
-}
-
-function findValueStart(text: string, keyEnd: number): number {
-  let at = keyEnd;
-  while (at < text.length && isBlank(text[at])) at += 1;
-  if (text[at] !== "=" && text[at] !== ":") return at;
-  at += 1;
-  while (at < text.length && isBlank(text[at])) at += 1;
-  return at;
+/** @returns The key, which ends at the first `=`, `:` or blank that is not escaped; and the value before escapes are replaced. */
+function splitLine(text: string, line: number): { key: string; raw: string } {
+  let end = 0;
+  while (end < text.length && !"=: \t\f".includes(text[end])) end += text[end] === "\\" ? 2 : 1;
+  const raw = text.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, "");
+  return { key: trim(unescape(text.slice(0, end), line)), raw };
 }
 
 const controlEscapes: Readonly<Record<string, string>> = { t: "\t", n: "\n", r: "\r", f: "\f" };
 
 function unescape(text: string, line: number): string {
-  if (!text.includes("\\")) return text;
-  let plain = "";
-  for (let at = 0; at < text.length; at++) {
-    if (text[at] !== "\\") {
-      plain += text[at];
-      continue;
-    }
-    at += 1;
-    if (text[at] === "u") {
-      const digits = text.slice(at + 1, at + 5);
-      if (!/^[0-9a-fA-F]{4}$/.test(digits)) {
-        throw new PropertiesError(
-          line,
-          "\\u must be followed by four hexadecimal digits; write a backslash that is meant as \\\\",
-        );
-      }
-      plain += String.fromCharCode(parseInt(digits, 16));
-      at += 4;
-    } else if (at < text.length) {
-      plain += controlEscapes[text[at]] ?? text[at];
-    }
-  }
-  return plain;
+  return text.replace(
+    /\\(?:u([0-9a-fA-F]{4})|(.?))/gs,
+    (_all, digits: string | undefined, letter: string) => {
+      if (digits !== undefined) return String.fromCharCode(parseInt(digits, 16));
+      if (letter !== "u") return controlEscapes[letter] ?? letter;
+      const rule = "\\u must be followed by four hexadecimal digits; write a backslash that is meant as \\\\";
+      throw new PropertiesError(line, rule);
+    },
+  );
 }
 
 /** As Java's String.trim: everything up to and including the blank. */

@@ -1,4 +1,4 @@
-import { defaults } from "../../src/config/defaults.ts";
+import { defaults } from "../../src/config/ensemble_config.ts";
 import type { Mix } from "./clients/workload.ts";
 import { Chance } from "../kit/chance.ts";
 

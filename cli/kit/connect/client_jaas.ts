@@ -34,7 +34,7 @@ export function readJaasUser(
 /** @returns undefined if there is no such section. @throws {CliError} */
 function modulesOf(path: string, section: string): readonly LoginModule[] | undefined {
   try {
-    return parseJaas(readNamedText(path), () => undefined).get(section);
+    return parseJaas(readNamedText(path)).get(section);
   } catch (error) {
     if (!(error instanceof JaasError)) throw error;
     throw wrongUsage(`${path}:${error.line}: ${error.message}`);

@@ -1,5 +1,5 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
-import { defaults } from "../../../src/config/defaults.ts";
+import { defaults } from "../../../src/config/ensemble_config.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { counterOf } from "../../../src/protocol/zxid.ts";
 import type { Operation, Request } from "../clients/operation.ts";

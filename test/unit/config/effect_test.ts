@@ -70,8 +70,12 @@ describe("a key that works", () => {
 });
 
 test("every field of the configuration is read by the server", () => {
-  const text = readFileSync(join(root, "src/config/server_config.ts"), "utf8");
-  const fields = [...text.matchAll(/^ {2}readonly (\w+)\??:/gm)].map(([, field]) => field);
+  const cfg = `${base}${members}admin.enableServer=true\njava.security.auth.login.config=krb\n`;
+  const { config } = load({ cfg, serverId: 1, files: { krb } });
+  const { storage, groupCommit, limits, auth, tree, http, ensemble } = config;
+  const inner = [storage.purge, auth.sasl, auth.sasl?.kerberos, tree.containers, http.admin];
+  const fields = [config, storage, groupCommit, limits, auth, tree, http, ensemble, ...inner]
+    .flatMap((part) => Object.keys(part!));
   expect(fields.length).toBeGreaterThan(70);
   const sources = ["src", "cli"].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })

@@ -2,10 +2,8 @@ import { describe, expect, test } from "bun:test";
 import { JaasError, parseJaas } from "../../../src/config/jaas.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 
-const parse = (text: string) => parseJaas(text, (name) => name === "user.home" ? "/home/zk" : undefined);
-
 test("sections, modules and options are read as Java reads them", () => {
-  const config = parse(`/* users
+  const config = parseJaas(`/* users
      of the ensemble */
     Server {
       org.apache.zookeeper.server.auth.DigestLoginModule required
@@ -13,7 +11,7 @@ test("sections, modules and options are read as Java reads them", () => {
       "user_x y"="a\\"b\\\\c";
     };
     Client { com.sun.security.auth.module.Krb5LoginModule OPTIONAL
-      useKeyTab=true keyTab="\${user.home}/zk.keytab" useKeyTab=false; Other required; };`);
+      useKeyTab=true keyTab="/home/zk\${/}zk.keytab" useKeyTab=false; Other required; };`);
   expect([...config.keys()]).toEqual(["Server", "Client"]);
   const [login] = config.get("Server")!;
   expect(login.module).toBe("org.apache.zookeeper.server.auth.DigestLoginModule");
@@ -37,7 +35,7 @@ describe("what Java refuses is refused, with line and reason", () => {
     ["/* A", 1, "a comment has no end"],
   ])("%j", (text, line, message) => {
     try {
-      parse(text);
+      parseJaas(text);
       throw new Error("it was taken");
     } catch (error) {
       expect(error).toBeInstanceOf(JaasError);
@@ -75,7 +73,7 @@ test("nonsense neither hangs nor throws anything but a JaasError", () => {
       text += pieces[random.uint32() % pieces.length];
     }
     try {
-      parse(text);
+      parseJaas(text);
     } catch (error) {
       expect(error).toBeInstanceOf(JaasError);
     }
@@ -84,12 +82,12 @@ test("nonsense neither hangs nor throws anything but a JaasError", () => {
 
 test("a string with many beginnings of properties and no end is read only once", () => {
   const value = "${".repeat(200_000);
-  expect(parse(`A { M required a="${value}"; };`).get("A")?.[0].options.get("a")).toBe(value);
+  expect(parseJaas(`A { M required a="${value}"; };`).get("A")?.[0].options.get("a")).toBe(value);
 });
 
 test("a string has Java's escapes, as Java 17 reads them", () => {
   const text = String
     .raw`S { M required a="\101\60\7x" b="\477\400\1234" c="\a\b\f\v\n\r\t\q\8" d="\\x\"y\0"; };`;
-  const [{ options }] = parseJaas(text, () => undefined).get("S")!;
+  const [{ options }] = parseJaas(text).get("S")!;
   expect([...options.values()]).toEqual(["A0\x07x", "'7 0S4", "\x07\b\f\v\n\r\tq8", '\\x"y\0']);
 });

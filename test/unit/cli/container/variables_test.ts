@@ -98,7 +98,7 @@ describe("Bitnami's protection", () => {
     expect(zooCfg).toContain(
       "sessionRequireClientSASLAuth=true\njava.security.auth.login.config=/conf/zoo_jaas.conf\n",
     );
-    const [{ options }] = parseJaas(logins!, () => undefined).get("Server")!;
+    const [{ options }] = parseJaas(logins!).get("Server")!;
     expect([...options]).toEqual([["user_bob", 'b"ob'], ["user_eve", "ev\\e"]]);
   });
 
@@ -111,7 +111,7 @@ describe("Bitnami's protection", () => {
       ZOO_QUORUM_SERVER_PASSWORDS: "secret",
     });
     expect(zooCfg).toContain("quorum.auth.enableSasl=true\n");
-    expect([...parseJaas(logins!, () => undefined).keys()]).toEqual(["QuorumLearner", "QuorumServer"]);
+    expect([...parseJaas(logins!).keys()]).toEqual(["QuorumLearner", "QuorumServer"]);
   });
 
   test("TLS has its port, its stores and their passwords", () => {

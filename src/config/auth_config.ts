@@ -1,0 +1,99 @@
+import { isSubject } from "../base/subject.ts";
+import { commaList } from "../base/text.ts";
+import { type ConfigParts, entryOf, notice } from "./config_parts.ts";
+import type { SaslConfig } from "./sasl.ts";
+import type { TlsConfig } from "./tls_config.ts";
+
+/** Authentication and permissions. */
+export function buildAuth(parts: ConfigParts, sasl: SaslConfig | undefined, tls: TlsConfig | undefined) {
+  const { values } = parts;
+  const digestEnabled = values["DigestAuthenticationProvider.enabled"] ?? true;
+  const digestAlgorithm = values["DigestAuthenticationProvider.digestAlg"] ?? "SHA1";
+  // Schemes with a provider (ProviderRegistry); `ip` holds for every connection.
+  const available = [
+    "ip",
+    ...(digestEnabled ? ["digest"] : []),
+    ...(sasl === undefined ? [] : ["sasl"]),
+    ...(tls === undefined || tls.clientAuth === "none" ? [] : ["x509"]),
+  ];
+  const enforced = values["enforce.auth.enabled"] === true ? enforcedSchemes(parts, available) : undefined;
+  checkSuperUsers(parts, sasl, digestAlgorithm);
+  return {
+    /** Everybody has all permissions. */
+    skipAcl: values.skipACL ?? false,
+    /** Subject of the super user's certificate. */
+    superSubject: values["X509AuthenticationProvider.superUser"],
+    /** `super:<base64>`, id of the super user; undefined for none. */
+    superDigest: values["DigestAuthenticationProvider.superDigest"],
+    /** Whether scheme `digest` exists. */
+    digestEnabled,
+    /** Hash of scheme `digest`, by Java's name; equal on all servers. */
+    digestAlgorithm,
+    /** Undefined if clients cannot log in by SASL. */
+    sasl,
+    /** Clients need an id of one of these schemes; undefined needs none. The older key wins (AuthenticationHelper). */
+    enforcedSchemes: values.sessionRequireClientSASLAuth === true ? ["sasl"] : enforced,
+    /** Names by which clients may address this ensemble; undefined does not check. */
+    ensembleNames: values.ensembleAuthName,
+  };
+}
+
+/** How a server gets the schemes that it lacks by default. */
+const schemeRemedies: Readonly<Record<string, string | undefined>> = {
+  sasl: "set java.security.auth.login.config, or ",
+  x509: "set secureClientPort and its stores, or ",
+};
+
+function enforcedSchemes(parts: ConfigParts, available: readonly string[]): readonly string[] {
+  const schemes = commaList(parts.values["enforce.auth.schemes"] ?? "");
+  const missing = schemes.find((scheme) => !available.includes(scheme));
+  if (missing !== undefined || schemes.length === 0) {
+    const rule = missing === undefined
+      ? "needs enforce.auth.schemes, such as digest"
+      : `asks for scheme ${missing}, which is not available: ${schemeRemedies[missing] ?? ""}` +
+        `take one of ${available.join(", ")}`;
+    parts.problems.push({ ...entryOf(parts, "enforce.auth.schemes", "enforce.auth.enabled"), rule });
+  }
+  return schemes;
+}
+
+/** Bytes of a digest, by Java's name of the hash function. */
+const digestBytes: Readonly<Record<string, number>> = {
+  MD5: 16,
+  SHA1: 20,
+  "SHA-256": 32,
+  "SHA-384": 48,
+  "SHA-512": 64,
+};
+
+/** Warns of super users that no client can be. They would be missed on the day when one is needed. */
+function checkSuperUsers(
+  { values, notices }: ConfigParts,
+  sasl: SaslConfig | undefined,
+  algorithm: string,
+): void {
+  const warn = (key: string, rule: string) => {
+    notices.push(notice("No client can be this super user", { key, reason: rule }));
+  };
+  const superDigest = values["DigestAuthenticationProvider.superDigest"];
+  const [, digest] = /^[^:]*:([A-Za-z0-9+/]+=*)$/.exec(superDigest ?? "") ?? [];
+  if (superDigest !== undefined && digest?.length !== 4 * Math.ceil(digestBytes[algorithm] / 3)) {
+    warn(
+      "DigestAuthenticationProvider.superDigest",
+      `it must be a user and the base64 of ${algorithm}, not a password: "zoon shell digest super:PASSWORD" prints it`,
+    );
+  }
+  const subject = values["X509AuthenticationProvider.superUser"];
+  if (subject !== undefined && !isSubject(subject)) {
+    warn(
+      "X509AuthenticationProvider.superUser",
+      'it must be written as Java writes subjects, such as CN=admin,O=Example: "zoon shell whoami" prints a client\'s',
+    );
+  }
+  for (const user of sasl?.superUsers ?? []) {
+    const canLogIn = sasl!.kerberos === undefined
+      ? Object.hasOwn(sasl!.passwords, user)
+      : sasl!.kerberos.removesRealm || user.includes("@");
+    if (!canLogIn) warn("superUser", `no user who logs in has the name ${user}`);
+  }
+}
