@@ -5,6 +5,7 @@
  * Each function returns what is wrong and what to write instead, or null.
  */
 import { nearest } from "../base/nearest.ts";
+import { pathProblem } from "../protocol/path.ts";
 
 /** The names of an interface's options. Any other option is refused if it is a known mistake, else ignored with a warning. */
 export interface OptionNames {
@@ -44,7 +45,7 @@ export const createOptionNames: OptionNames = {
   },
 };
 
-export const watchOptionNames: OptionNames = { known: ["watch"], foreign: { watcher: "watch" } };
+const watchOptionNames: OptionNames = { known: ["watch"], foreign: { watcher: "watch" } };
 
 const waitOptionNames: OptionNames = {
   known: ["signal", "timeoutMs"],
@@ -189,11 +190,19 @@ export function reconfigProblem(request: unknown): string | null {
       : `${name} is text or a list, not ${kindOf(value)}`;
   const checks = { joining: isMembers, leaving: isMembers, newMembers: isMembers, fromConfig: isNumber };
   const foreign = { add: "joining", remove: "leaving", members: "newMembers" };
-  return valuesProblem(request ?? null, checks, foreign);
+  const problem = valuesProblem(request ?? null, checks, foreign);
+  if (problem !== null) return problem;
+  const { joining, leaving, newMembers } = request as Record<string, unknown>;
+  const isMixed = newMembers !== undefined && (joining !== undefined || leaving !== undefined);
+  return isMixed ? "newMembers excludes joining and leaving" : null;
 }
 
 export function pathTypeProblem(path: unknown): string | null {
   return typeof path === "string" ? null : `a path is text such as "/a/b", not ${kindOf(path)}`;
+}
+
+export function pathArgumentProblem(path: unknown): string | null {
+  return pathTypeProblem(path) ?? pathProblem(path as string);
 }
 
 export function dataProblem(data: unknown): string | null {
@@ -213,6 +222,11 @@ export function versionProblem(version: unknown): string | null {
 export function listenerProblem(listener: unknown): string | null {
   if (listener === undefined || typeof listener === "function") return null;
   return `a watch is a function that takes the event, not ${kindOf(listener)}`;
+}
+
+/** @param options Those of a read, which may set a watch. */
+export function watchProblem(options: { readonly watch?: unknown } | undefined): string | null {
+  return optionsProblem(options, watchOptionNames) ?? listenerProblem(options?.watch);
 }
 
 export function aclProblem(acl: unknown): string | null {

@@ -1,10 +1,9 @@
 import { type Acl, encodeAcl, impossibleId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
+import { writeMultiEnd, writeMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import type { Stat } from "../protocol/stat.ts";
 import { AddWatchMode as AddWatchModeCode, WatcherType as WatcherTypeCode } from "../protocol/watch_event.ts";
-import { listInParts } from "./children_parts.ts";
-import { withChroot } from "./connection_string.ts";
 import {
   choiceProblem,
   dataProblem,
@@ -12,23 +11,24 @@ import {
   isFunction,
   isList,
   listenerProblem,
-  optionsProblem,
+  pathArgumentProblem,
   pathTypeProblem,
   reconfigProblem,
   valuesProblem,
   versionProblem,
-  watchOptionNames,
+  watchProblem,
 } from "./arguments.ts";
+import { ClientSession } from "./client_session.ts";
+import { withChroot } from "./connection_string.ts";
 import {
-  aclError,
   argumentError,
-  createError,
   createOpCode,
+  createProblem,
   encodeCreate,
   encodeData,
-  pathError,
+  newAclProblem,
 } from "./create_request.ts";
-import { ClientSession } from "./client_session.ts";
+import { environmentKey } from "./environment.ts";
 import {
   badArguments,
   MarshallingError,
@@ -36,8 +36,8 @@ import {
   UnimplementedError,
   type ZkError,
 } from "./errors.ts";
-import { multiHeader, MultiTransaction } from "./multi_transaction.ts";
-import { PendingRequest, type RequestKind } from "./pending_request.ts";
+import { encodeSteps, MultiTransaction, type Step, stepError } from "./multi_transaction.ts";
+import type { PendingRequest, RequestKind } from "./pending_request.ts";
 import * as kinds from "./request_kinds.ts";
 import { deleteRecursively, withParents } from "./subtrees.ts";
 import type * as types from "./types.ts";
@@ -46,82 +46,68 @@ import type { Transaction, WatchStream, ZooKeeper } from "./zookeeper.ts";
 
 const configPath = "/zookeeper/config";
 
-const addWatchModes = ["persistent", "persistentRecursive"] satisfies types.AddWatchMode[];
+/** Children in one reply, if they are listed in parts. With names of up to 1,300 bytes they stay below the limit of 64 MB. */
+const childrenPerPart = 50_000;
 
 /** Implements {@linkcode ZooKeeper}: checks and encodes each operation, and hands it to its session. */
 export class Client extends ClientSession implements ZooKeeper {
   readonly #idWarnings = new Set<string>();
   readonly #childrenKind: RequestKind<types.NodeChildren> = {
-    ...kinds.getChildrenKind,
+    ...kinds.getChildren,
     retry: (error, request) =>
       error instanceof MarshallingError ? this.#getChildrenInParts(error, request) : undefined,
   };
 
   create(path: string, data: types.DataInput = null, options?: types.CreateOptions): Promise<types.Created> {
-    const refusal = this.refusal("create", path) ?? createError(path, data, options);
-    if (refusal !== null) return Promise.reject(refusal);
-    const serverPath = withChroot(this.chroot, path);
-    this.#checkIds(options?.acl);
-    encodeCreate(this.begin(createOpCode(options)), serverPath, data, options);
-    const created = this.submit(kinds.createKind, path, serverPath);
+    const kind = kinds.create(createOpCode(options));
+    const created = this.request(kind, path, createProblem(path, data, options), (writer) => {
+      this.#checkIds(options?.acl);
+      encodeCreate(writer, data, options);
+    });
     if (options?.parents !== true) return created;
     return withParents(this, path, created, () => this.create(path, data, { ...options, parents: false }));
   }
 
   delete(path: string, version: number | types.DeleteOptions = -1): Promise<void> {
     if (isDeleteOptions(version)) return this.#deleteBy(path, version);
-    const refusal = this.refusal("delete", path) ?? pathError("delete", path) ??
-      argumentError("delete", path, versionProblem(version));
-    if (refusal !== null) return Promise.reject(refusal);
-    const serverPath = withChroot(this.chroot, path);
-    const writer = this.begin(OpCode.delete);
-    writer.string(serverPath);
-    writer.int(version);
-    return this.submit(kinds.deleteKind, path, serverPath);
+    const problem = pathArgumentProblem(path) ?? versionProblem(version);
+    return this.request(kinds.remove, path, problem, (writer) => writer.int(version));
   }
 
   #deleteBy(path: string, options: types.DeleteOptions): Promise<void> {
-    const refusal = pathError("delete", path) ??
-      argumentError("delete", path, valuesProblem(options, { recursive: isFlag }));
-    if (refusal !== null) return Promise.reject(refusal);
+    const problem = pathArgumentProblem(path) ?? valuesProblem(options, { recursive: isFlag });
+    if (problem !== null) return Promise.reject(badArguments("delete", path, problem));
     return options.recursive === true ? deleteRecursively(this, path) : this.delete(path);
   }
 
   exists(path: string, options?: types.WatchOption): Promise<Stat | null> {
-    return this.#read(kinds.existsKind, OpCode.exists, path, options);
+    return this.#read(kinds.exists, path, options);
   }
 
   getData(path: string, options?: types.WatchOption): Promise<types.NodeContent> {
-    return this.#read(kinds.getDataKind, OpCode.getData, path, options);
+    return this.#read(kinds.getData, path, options);
   }
 
   setData(path: string, data: types.DataInput, version = -1): Promise<Stat> {
-    const refusal = this.refusal("setData", path) ?? pathError("setData", path) ??
-      argumentError("setData", path, dataProblem(data) ?? versionProblem(version));
-    if (refusal !== null) return Promise.reject(refusal);
-    const serverPath = withChroot(this.chroot, path);
-    const writer = this.begin(OpCode.setData);
-    writer.string(serverPath);
-    encodeData(writer, data);
-    writer.int(version);
-    return this.submit(kinds.setDataKind, path, serverPath);
+    const problem = pathArgumentProblem(path) ?? dataProblem(data) ?? versionProblem(version);
+    return this.request(kinds.setData, path, problem, (writer) => {
+      encodeData(writer, data);
+      writer.int(version);
+    });
   }
 
   getAcl(path: string): Promise<types.NodeAcl> {
-    return this.#ask(kinds.getAclKind, OpCode.getACL, path);
+    return this.request(kinds.getAcl, path, pathArgumentProblem(path));
   }
 
   setAcl(path: string, acl: readonly Acl[], version = -1): Promise<Stat> {
-    const refusal = this.refusal("setAcl", path) ?? pathError("setAcl", path) ??
-      aclError("setAcl", path, acl) ?? argumentError("setAcl", path, versionProblem(version));
-    if (refusal !== null) return Promise.reject(refusal);
-    const serverPath = withChroot(this.chroot, path);
-    const writer = this.begin(OpCode.setACL);
-    writer.string(serverPath);
-    writer.vector(acl, encodeAcl);
-    writer.int(version);
-    this.#checkIds(acl);
-    return this.submit(kinds.setAclKind, path, serverPath);
+    const problem = pathArgumentProblem(path) ?? newAclProblem("setAcl", path, acl) ??
+      versionProblem(version);
+    return this.request(kinds.setAcl, path, problem, (writer) => {
+      this.#checkIds(acl);
+      writer.vector(acl, encodeAcl);
+      writer.int(version);
+    });
   }
 
   /** Warns if an ACL shuts out the user whom it means. The server accepts it. */
@@ -132,33 +118,34 @@ export class Client extends ClientSession implements ZooKeeper {
       // Once is enough: a restored tree may have thousands of such entries.
       if (problem === undefined || this.#idWarnings.has(problem)) continue;
       this.#idWarnings.add(problem);
-      this.environment.warn?.(`An ACL entry lets nobody in: ${problem}`);
+      this[environmentKey].warn?.(`An ACL entry lets nobody in: ${problem}`);
     }
   }
 
   getChildren(path: string, options?: types.WatchOption): Promise<types.NodeChildren> {
-    return this.#read(this.#childrenKind, OpCode.getChildren2, path, options);
+    return this.#read(this.#childrenKind, path, options);
   }
 
   /** Lists children whose names are too long for one reply. */
   async #getChildrenInParts(
     tooLong: MarshallingError,
-    { path, serverPath, listener }: PendingRequest<types.NodeChildren>,
+    { path, listener }: PendingRequest<types.NodeChildren>,
   ): Promise<types.NodeChildren> {
     const stat = await this.exists(path!);
+    const parts = Math.ceil((stat?.numChildren ?? 0) / childrenPerPart) + 1;
+    const children: string[] = [];
     try {
-      return await listInParts(stat?.numChildren ?? 0, (part, parts) => {
-        const refusal = this.refusal("getChildren", path);
-        if (refusal !== null) return Promise.reject(refusal);
+      for (let part = 0;; part++) {
         // The first request sets the watch, so it also fires for a change between two of them.
         const watch = part === 0 ? listener : undefined;
-        const writer = this.begin(OpCode.getChildrenPart);
-        writer.string(serverPath);
-        writer.bool(watch !== undefined);
-        writer.int(part);
-        writer.int(parts);
-        return this.submit(kinds.getChildrenKind, path, serverPath, watch);
-      });
+        const reply = await this.request(kinds.getChildrenPart, path, null, (writer) => {
+          writer.bool(watch !== undefined);
+          writer.int(part);
+          writer.int(parts);
+        }, watch);
+        for (const name of reply.children) children.push(name);
+        if (part === parts - 1) return { children, stat: reply.stat };
+      }
     } catch (error) {
       // An earlier version of the server.
       throw error instanceof UnimplementedError ? tooLong : error;
@@ -166,90 +153,58 @@ export class Client extends ClientSession implements ZooKeeper {
   }
 
   sync(path = "/"): Promise<void> {
-    return this.#ask(kinds.syncKind, OpCode.sync, path);
+    return this.request(kinds.sync, path, pathArgumentProblem(path));
   }
 
   getEphemerals(prefix = "/"): Promise<string[]> {
-    const refusal = this.refusal("getEphemerals", prefix) ??
-      argumentError("getEphemerals", prefix, pathTypeProblem(prefix));
-    if (refusal !== null) return Promise.reject(refusal);
-    this.begin(OpCode.getEphemerals).string(prefix);
-    return this.submit(kinds.getEphemeralsKind, prefix, prefix);
+    return this.request(kinds.getEphemerals, prefix, pathTypeProblem(prefix));
   }
 
   getAllChildrenNumber(path: string): Promise<number> {
-    return this.#ask(kinds.getAllChildrenNumberKind, OpCode.getAllChildrenNumber, path);
+    return this.request(kinds.getAllChildrenNumber, path, pathArgumentProblem(path));
   }
 
   whoAmI(): Promise<types.Identity[]> {
-    const refusal = this.refusal("whoAmI", null);
-    if (refusal !== null) return Promise.reject(refusal);
-    this.begin(OpCode.whoAmI);
-    return this.submit(kinds.whoAmIKind, null, "");
+    return this.request(kinds.whoAmI, null, null);
   }
 
   getConfig(options?: types.WatchOption): Promise<types.NodeContent> {
-    const refusal = this.refusal("getConfig", configPath) ??
-      argumentError("getConfig", configPath, watchProblem(options));
-    if (refusal !== null) return Promise.reject(refusal);
-    const writer = this.begin(OpCode.getData);
-    writer.string(configPath);
-    writer.bool(options?.watch !== undefined);
-    return this.submit(kinds.getConfigKind, configPath, configPath, options?.watch);
+    return this.#read(kinds.getConfig, configPath, options);
   }
 
   reconfig(request: types.ReconfigRequest): Promise<types.NodeContent> {
-    const refusal = this.refusal("reconfig", null) ??
-      argumentError("reconfig", null, reconfigProblem(request));
-    if (refusal !== null) return Promise.reject(refusal);
-    const { joining, leaving, newMembers, fromConfig = -1 } = request;
-    if (newMembers !== undefined && (joining !== undefined || leaving !== undefined)) {
-      return Promise.reject(badArguments("reconfig", null, "newMembers excludes joining and leaving"));
-    }
-    const writer = this.begin(OpCode.reconfig);
-    writer.string(listText(joining));
-    writer.string(listText(leaving));
-    writer.string(listText(newMembers));
-    writer.longNumber(fromConfig);
-    return this.submit(kinds.reconfigKind, null, "");
+    return this.request(kinds.reconfig, null, reconfigProblem(request), (writer) => {
+      const { joining, leaving, newMembers, fromConfig = -1 } = request;
+      for (const list of [joining, leaving, newMembers]) writer.string(listText(list));
+      writer.longNumber(fromConfig);
+    });
   }
 
   multi(...operations: readonly unknown[]): Transaction {
     const remedy = "operations are added to it: write multi().create(path, data).commit()";
     if (operations.length > 0) throw badArguments("multi", null, remedy);
-    return new MultiTransaction((transaction) => this.#commit(transaction));
+    return new MultiTransaction((steps) => this.#commit(steps));
   }
 
   multiRead(reads: readonly types.ReadOp[]): Promise<types.ReadResult[]> {
-    const refusal = this.refusal("multiRead", null) ??
-      argumentError("multiRead", null, isList(reads, "reads")) ?? firstPathError(reads);
-    if (refusal !== null) return Promise.reject(refusal);
-    if (reads.length === 0) return Promise.resolve([]);
-    const writer = this.begin(OpCode.multiRead);
-    for (const { op, path } of reads) {
-      multiHeader(writer, op === "getData" ? OpCode.getData : OpCode.getChildren, false);
-      writer.string(withChroot(this.chroot, path));
-      writer.bool(false);
-    }
-    multiHeader(writer, -1, true);
-    return this.submit(kinds.multiReadKind(reads), null, "");
+    const problem = isList(reads, "reads") ?? firstError(reads, readError);
+    if (problem === null && reads.length === 0) return this.#noResults("multiRead");
+    return this.request(kinds.multiRead(reads), null, problem, (writer) => {
+      for (const { op, path } of reads) {
+        writeMultiHeader(writer, OpCode[op]);
+        writer.string(withChroot(this.chroot, path));
+        writer.bool(false);
+      }
+      writeMultiEnd(writer);
+    });
   }
 
   addWatch(path: string, mode: types.AddWatchMode, listener: types.WatchListener): Promise<void> {
-    const refusal = this.refusal("addWatch", path) ?? pathError("addWatch", path) ??
-      argumentError(
-        "addWatch",
-        path,
-        choiceProblem("a mode", mode, addWatchModes) ?? listenerProblem(listener ?? null),
-      );
-    if (refusal !== null) return Promise.reject(refusal);
-    const serverPath = withChroot(this.chroot, path);
-    const recursive = mode === "persistentRecursive";
-    const writer = this.begin(OpCode.addWatch);
-    writer.string(serverPath);
-    writer.int(recursive ? AddWatchModeCode.persistentRecursive : AddWatchModeCode.persistent);
-    const kind = recursive ? kinds.addRecursiveWatchKind : kinds.addWatchKind;
-    return this.submit(kind, path, serverPath, listener);
+    const problem = pathArgumentProblem(path) ??
+      choiceProblem("a mode", mode, Object.keys(AddWatchModeCode)) ??
+      listenerProblem(listener ?? null);
+    const kind = kinds.addWatch(mode === "persistentRecursive" ? "recursive" : "persistent");
+    return this.request(kind, path, problem, (writer) => writer.int(AddWatchModeCode[mode]), listener);
   }
 
   async watch(path: string, options?: { readonly recursive?: boolean }): Promise<WatchStream> {
@@ -266,13 +221,10 @@ export class Client extends ClientSession implements ZooKeeper {
     type: types.WatcherType = "any",
     options: types.RemoveWatchesOptions = {},
   ): Promise<void> {
-    const refusal = this.refusal("removeWatches", path) ?? pathError("removeWatches", path) ??
-      argumentError(
-        "removeWatches",
-        path,
-        choiceProblem("a type", type, Object.keys(WatcherTypeCode)) ??
-          valuesProblem(options, { listener: isFunction, local: isFlag }),
-      );
+    const problem = pathArgumentProblem(path) ??
+      choiceProblem("a type", type, Object.keys(WatcherTypeCode)) ??
+      valuesProblem(options, { listener: isFunction, local: isFlag });
+    const refusal = this.refusal("removeWatches", path, problem);
     if (refusal !== null) return Promise.reject(refusal);
     const { listener, local = false } = options;
     const serverPath = withChroot(this.chroot, path);
@@ -287,49 +239,34 @@ export class Client extends ClientSession implements ZooKeeper {
       forget();
       return Promise.resolve();
     }
-    const kind: RequestKind<void> = { op: "removeWatches", writes: false, decode: forget };
-    const writer = this.begin(OpCode.removeWatches);
-    writer.string(serverPath);
-    writer.int(WatcherTypeCode[type]);
-    const answer = this.submit(kind, path, serverPath);
+    const kind = kinds.read("removeWatches", OpCode.removeWatches, forget);
+    const answer = this.request(kind, path, null, (writer) => writer.int(WatcherTypeCode[type]));
     return local ? answer.catch(forget) : answer;
   }
 
   rawRequest(opCode: number, body: Uint8Array): Promise<types.RawReply> {
-    const refusal = this.refusal("rawRequest", null);
-    if (refusal !== null) return Promise.reject(refusal);
-    this.begin(opCode).raw(body);
-    return this.submit(kinds.rawKind, null, "");
+    return this.request(kinds.raw(opCode), null, null, (writer) => writer.raw(body));
   }
 
-  #read<T>(kind: RequestKind<T>, opCode: number, path: string, options?: types.WatchOption): Promise<T> {
-    const refusal = this.refusal(kind.op, path) ?? pathError(kind.op, path) ??
-      argumentError(kind.op, path, watchProblem(options));
-    if (refusal !== null) return Promise.reject(refusal);
+  /** Sends a read that may set a watch. */
+  #read<T>(kind: RequestKind<T>, path: string, options?: types.WatchOption): Promise<T> {
+    const problem = pathArgumentProblem(path) ?? watchProblem(options);
     const listener = options?.watch;
-    const serverPath = withChroot(this.chroot, path);
-    const writer = this.begin(opCode);
-    writer.string(serverPath);
-    writer.bool(listener !== undefined);
-    return this.submit(kind, path, serverPath, listener);
+    return this.request(kind, path, problem, (writer) => writer.bool(listener !== undefined), listener);
   }
 
-  /** Sends a request with only a path in its body. */
-  #ask<T>(kind: RequestKind<T>, opCode: number, path: string): Promise<T> {
-    const refusal = this.refusal(kind.op, path) ?? pathError(kind.op, path);
-    if (refusal !== null) return Promise.reject(refusal);
-    const serverPath = withChroot(this.chroot, path);
-    this.begin(opCode).string(serverPath);
-    return this.submit(kind, path, serverPath);
+  #commit(steps: readonly Step[]): Promise<types.TransactionResult[]> {
+    if (steps.length === 0) return this.#noResults("multi");
+    return this.request(kinds.multi(steps), null, firstError(steps, stepError), (writer) => {
+      for (const { options } of steps) this.#checkIds(options?.acl);
+      encodeSteps(writer, steps, this.chroot);
+    });
   }
 
-  #commit(transaction: MultiTransaction): Promise<types.TransactionResult[]> {
-    const refusal = this.refusal("multi", null) ?? transaction.problem();
-    if (refusal !== null) return Promise.reject(refusal);
-    if (transaction.size === 0) return Promise.resolve([]);
-    for (const acl of transaction.acls()) this.#checkIds(acl);
-    transaction.encode(this.begin(OpCode.multi), this.chroot);
-    return this.submit(kinds.multiKind(transaction.steps.slice()), null, "");
+  /** Answers a request without operations, which is not sent. */
+  #noResults(op: string): Promise<never[]> {
+    const refusal = this.refusal(op, null, null);
+    return refusal === null ? Promise.resolve([]) : Promise.reject(refusal);
   }
 
   /** Removes the watch of a stream. If the server cannot remove it, its events are ignored. */
@@ -359,17 +296,15 @@ function listText(list: string | readonly (string | number)[] | undefined): stri
   return typeof list === "string" ? list : list.join(",");
 }
 
-function watchProblem(options: types.WatchOption | undefined): string | null {
-  return options === undefined
-    ? null
-    : optionsProblem(options, watchOptionNames) ?? listenerProblem(options.watch);
+function readError({ op, path }: types.ReadOp): ZkError | null {
+  return argumentError(op, path, pathArgumentProblem(path)) ??
+    argumentError("multiRead", path, choiceProblem("op", op, ["getData", "getChildren"]));
 }
 
-function firstPathError(reads: readonly types.ReadOp[]): ZkError | null {
-  for (const { op, path } of reads) {
-    const problem = pathError(op, path) ??
-      argumentError("multiRead", path, choiceProblem("op", op, ["getData", "getChildren"]));
-    if (problem !== null) return problem;
+function firstError<T>(operations: readonly T[], errorOf: (operation: T) => ZkError | null): ZkError | null {
+  for (const operation of operations) {
+    const error = errorOf(operation);
+    if (error !== null) return error;
   }
   return null;
 }

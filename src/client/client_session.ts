@@ -1,27 +1,16 @@
-import { limits } from "../base/limits.ts";
 import type { JuteWriter } from "../jute/writer.ts";
-import { ErrorCode } from "../protocol/error_code.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { connectProblem, credentialsProblem, isFunction, isNumber } from "./arguments.ts";
-import { formatServer, parseConnectionString, shuffled } from "./connection_string.ts";
-import { argumentError } from "./create_request.ts";
+import { formatServer, parseConnectionString } from "./connection_string.ts";
+import { argumentError, type Problem } from "./create_request.ts";
 import { type ClientEnvironment, closingKey, environmentKey, openedKey } from "./environment.ts";
-import { badArguments, clientClosedCode, ConnectionLossError, errorOf, type ZkError } from "./errors.ts";
+import { badArguments, ConnectionLossError, errorOf, type ZkError } from "./errors.ts";
 import { EventDelivery } from "./event_delivery.ts";
 import { PendingRequest, type RequestKind } from "./pending_request.ts";
-import { loginOf } from "./sasl_login.ts";
-import { type LinkEvents, SessionLink } from "./session_link.ts";
+import { codeOfEnd, SessionLink } from "./session_link.ts";
 import type * as types from "./types.ts";
-import { type WatchKind, watchKinds, WatchRegistry } from "./watch_registry.ts";
-
-/** A caller that waits in `connected()`. */
-interface ConnectionWaiter {
-  resolve(): void;
-  reject(error: ZkError): void;
-}
-
-const defaultSessionTimeoutMs = 30_000;
+import { type WatchKind, watchKinds, type WatchRegistry } from "./watch_registry.ts";
 
 const persistentKinds: readonly WatchKind[] = ["persistent", "recursive"];
 
@@ -32,9 +21,9 @@ const persistentKinds: readonly WatchKind[] = ["persistent", "recursive"];
 export class ClientSession {
   readonly chroot: string;
   readonly #link: SessionLink;
-  readonly #watches = new WatchRegistry();
   readonly #delivery: EventDelivery;
-  readonly #connectionWaiters = new Set<ConnectionWaiter>();
+  /** Callers that wait in `connected()`. Each gets null when a server serves the session. */
+  readonly #connectionWaiters = new Set<(error: ZkError | null) => void>();
   readonly [closingKey] = new Set<() => void>();
   /** Why the session ended. */
   #deathReason: string | null = null;
@@ -49,50 +38,20 @@ export class ClientSession {
     const wrongOption = connectProblem(options);
     if (wrongOption !== null) throw badArguments("connect", null, wrongOption);
     const { servers, chroot } = parseConnectionString(connectionString);
-    const sessionTimeoutMs = options.sessionTimeoutMs ?? defaultSessionTimeoutMs;
-    if (!(sessionTimeoutMs >= 1 && sessionTimeoutMs <= 0x7fffffff)) {
-      throw badArguments("connect", null, `a session timeout is 1 to 2147483647 ms, not ${sessionTimeoutMs}`);
-    }
     this.chroot = chroot;
-    const config = {
-      servers: shuffled(servers, environment.random),
-      sessionTimeoutMs: Math.ceil(sessionTimeoutMs),
-      connectTimeoutMs: options.connectTimeoutMs,
-      readOnlyAllowed: options.readOnlyAllowed ?? false,
-      session: options.session ?? null,
-      random: environment.random,
-      requestBytesMax: options.requestBytesMax ?? limits.frameBytesMax,
-      requestsMax: options.requestsMax ?? limits.clientRequestsMax,
-      replyBytesMax: options.replyBytesMax ?? limits.clientReplyBytesMax,
-      tls: options.tls,
-      beginLogin: loginOf(environment, options.sasl),
-    };
-    this.#delivery = new EventDelivery(this.#watches, chroot, environment.clock);
-    const events: LinkEvents = {
-      onNotification: (type, serverPath, zxid) =>
-        this.#delivery.watchFired(type, serverPath, zxid, this.state),
-      onStateChange: (change) => this.#onStateChange(change),
-      onAttemptFailed: (attempt) => {
-        if (options.onAttemptFailed !== undefined) {
-          this.#delivery.attemptFailed(options.onAttemptFailed, attempt);
-        }
-      },
-    };
-    this.#link = new SessionLink(environment, config, this.#watches, events);
+    this.#delivery = new EventDelivery(chroot, environment.clock);
+    const onStateChange = (change: types.StateChange) => this.#onStateChange(change);
+    this.#link = new SessionLink(environment, servers, options, this.#delivery, onStateChange);
     for (const { scheme, auth } of options.auth ?? []) {
       const problem = credentialsProblem(scheme, auth);
       if (problem !== null) throw badArguments("connect", null, problem);
       this.#link.authenticate({ scheme, auth: bytesOf(auth), settle: null });
     }
-    this.#link.start();
-  }
-
-  protected get environment(): ClientEnvironment {
-    return this.#link.environment;
+    this.#link.drive((machine, nowMs) => machine.start(nowMs));
   }
 
   protected get watches(): WatchRegistry {
-    return this.#watches;
+    return this.#delivery.watches;
   }
 
   protected get delivery(): EventDelivery {
@@ -160,21 +119,16 @@ export class ClientSession {
     if (death !== null) return Promise.reject(death);
     return new Promise((resolve, reject) => {
       const timer = timeoutMs === Infinity ? null : this.#link.environment.clock.setTimer(timeoutMs, () => {
-        this.#connectionWaiters.delete(waiter);
         const reason = `no server served the session within ${timeoutMs} ms: ${this.connectionFailures}`;
-        reject(new ConnectionLossError(false, { op: "connect", path: null, reason }));
+        settle(new ConnectionLossError(false, { op: "connect", path: null, reason }));
       });
-      const waiter: ConnectionWaiter = {
-        resolve() {
-          timer?.cancel();
-          resolve();
-        },
-        reject(error) {
-          timer?.cancel();
-          reject(error);
-        },
+      const settle = (error: ZkError | null) => {
+        this.#connectionWaiters.delete(settle);
+        timer?.cancel();
+        if (error === null) resolve();
+        else reject(error);
       };
-      this.#connectionWaiters.add(waiter);
+      this.#connectionWaiters.add(settle);
     });
   }
 
@@ -183,7 +137,7 @@ export class ClientSession {
       if (this.#link.machine.dead) return resolve();
       for (const tell of this[closingKey]) tell();
       this.#onClosed = resolve;
-      this.#link.close();
+      this.#link.drive((machine, nowMs) => machine.close(nowMs));
     });
     return this.#closing;
   }
@@ -193,8 +147,7 @@ export class ClientSession {
   }
 
   addAuth(scheme: string, auth: string | Uint8Array): Promise<void> {
-    const refusal = this.refusal("addAuth", null) ??
-      argumentError("addAuth", null, credentialsProblem(scheme, auth));
+    const refusal = this.refusal("addAuth", null, credentialsProblem(scheme, auth));
     if (refusal !== null) return Promise.reject(refusal);
     return new Promise((resolve, reject) => {
       const settle = (error: ZkError | null) => error === null ? resolve() : reject(error);
@@ -202,45 +155,47 @@ export class ClientSession {
     });
   }
 
-  /** Begins a request. @returns Where to write its body, before {@link submit}. */
-  protected begin(opCode: number): JuteWriter {
-    return this.#link.pipe.begin(opCode);
-  }
-
-  protected submit<T>(
+  /**
+   * Sends a request, unless it is refused.
+   *
+   * @param path The body begins with it, unless it is null.
+   * @param write Writes the rest of the body.
+   * @param listener Of the watch that the request sets.
+   */
+  protected request<T>(
     kind: RequestKind<T>,
     path: string | null,
-    serverPath: string,
+    problem: Problem,
+    write?: (writer: JuteWriter) => void,
     listener?: types.WatchListener,
   ): Promise<T> {
+    const refusal = this.refusal(kind.op, path, problem);
+    if (refusal !== null) return Promise.reject(refusal);
     const link = this.#link;
-    const request = new PendingRequest(kind, path, serverPath, this.chroot, listener);
+    const request = new PendingRequest(kind, path, this.chroot, listener);
+    const { serverPath } = request;
+    const writer = link.pipe.begin(kind.code);
+    if (path !== null) writer.string(serverPath);
+    write?.(writer);
     const answer = link.pipe.submit(request, link.machine.established ? 0 : link.nowMs());
     link.requestAdded();
     if (listener !== undefined) {
-      this.#watches.onAsked(serverPath);
-      const onAnswered = () => this.#watches.onAnswered(serverPath);
+      this.watches.onAsked(serverPath);
+      const onAnswered = () => this.watches.onAnswered(serverPath);
       answer.then(onAnswered, onAnswered);
     }
     return answer;
   }
 
-  /** @returns The error for a request that cannot be made now, or null. */
-  protected refusal(op: string, path: string | null): ZkError | null {
-    return this.#death(op, path) ?? this.#link.pipe.overload(op, path);
+  /** @returns The error for a request that cannot be made now, or that has a problem; else null. */
+  protected refusal(op: string, path: string | null, problem: Problem): ZkError | null {
+    return this.#death(op, path) ?? this.#link.pipe.overload(op, path) ?? argumentError(op, path, problem);
   }
 
   #death(op: string, path: string | null): ZkError | null {
     if (this.#closing === null && !this.#link.machine.dead) return null;
     const reason = this.#deathReason ?? "the client was closed";
-    switch (this.#link.state) {
-      case "expired":
-        return errorOf(ErrorCode.sessionExpired, { op, path, reason });
-      case "authFailed":
-        return errorOf(ErrorCode.authFailed, { op, path, reason });
-      default:
-        return errorOf(clientClosedCode, { op, path, reason });
-    }
+    return errorOf(codeOfEnd(this.#link.state), { op, path, reason });
   }
 
   #onStateChange(change: types.StateChange): void {
@@ -249,8 +204,7 @@ export class ClientSession {
       case "connected":
       case "connectedReadOnly":
         if (change.previous !== "connecting") this.#delivery.tellWatches(persistentKinds, change.state);
-        for (const waiter of this.#connectionWaiters) waiter.resolve();
-        return this.#connectionWaiters.clear();
+        return this.#connectionWaiters.forEach((settle) => settle(null));
       case "expired":
       case "authFailed":
       case "closed":
@@ -261,9 +215,8 @@ export class ClientSession {
   #onDeath({ state, reason }: types.StateChange): void {
     this.#deathReason = reason;
     this.#delivery.tellWatches(watchKinds, state);
-    this.#watches.clear();
-    for (const waiter of this.#connectionWaiters) waiter.reject(this.#death("connect", null)!);
-    this.#connectionWaiters.clear();
+    this.watches.clear();
+    for (const settle of this.#connectionWaiters) settle(this.#death("connect", null));
     this.#onClosed?.();
   }
 }

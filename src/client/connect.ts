@@ -6,15 +6,7 @@ import type { ZooKeeper } from "./zookeeper.ts";
 /** Without `onAttemptFailed`, `connect()` warns once after this time, ms. */
 const warnAfterMs = 3_000;
 
-/**
- * Opens a session and waits for it.
- *
- * @param connectionString `host:port,host:port…/chroot`; the port is 2181 by default.
- * @throws {BadArgumentsError} The connection string or an option is invalid.
- * @throws {ConnectionLossError} No server served a session within `connectTimeoutMs`.
- * @throws {SessionExpiredError} The session to continue (`options.session`) has ended.
- * @throws {AuthFailedError} The server does not accept the credentials.
- */
+/** Opens a session and waits for it. `connect()` in mod.ts says how it fails. */
 export async function connectClient(
   environment: ClientEnvironment,
   connectionString: string,

@@ -18,72 +18,56 @@ import type { CreateMode, CreateOptions, DataInput } from "./types.ts";
 const noOptions: CreateOptions = {};
 const createModes = ["persistent", "ephemeral", "container"] satisfies CreateMode[];
 
-/** @returns What is wrong with a path given to `op`, or null. */
-export function pathError(op: string, path: string): ZkError | null {
-  return argumentError(op, path, pathTypeProblem(path) ?? pathProblem(path));
+/** What is wrong with the arguments of a call: the reason of a BadArgumentsError, or another error. Null if nothing is. */
+export type Problem = string | ZkError | null;
+
+export function argumentError(op: string, path: string | null, problem: Problem): ZkError | null {
+  return typeof problem === "string" ? badArguments(op, path, problem) : problem;
 }
 
-/** @returns The error for a problem that `arguments.ts` found, or null. */
-export function argumentError(op: string, path: string | null, problem: string | null): ZkError | null {
-  return problem === null ? null : badArguments(op, path, problem);
-}
-
-/** @returns What is wrong with an ACL to be set, or null. The server checks the entries. */
-export function aclError(op: string, path: string, acl: readonly Acl[]): ZkError | null {
+/** @returns What is wrong with an ACL to be set. The server checks the entries. */
+export function newAclProblem(op: string, path: string, acl: readonly Acl[]): Problem {
   const problem = aclProblem(acl);
-  if (problem !== null) return badArguments(op, path, problem);
-  if (acl.length > 0) return null;
+  if (problem !== null || acl.length > 0) return problem;
   const reason = "an ACL needs at least one entry, such as openAcl";
   return new InvalidAclError(ErrorCode.invalidACL, { op, path, reason });
 }
 
-/** @returns What is wrong with a create, or null. (ZooKeeper.create, EphemeralType.validateTTL) */
-export function createError(
-  path: string,
-  data: DataInput,
-  options: CreateOptions = noOptions,
-): ZkError | null {
+/** @see Apache's ZooKeeper.create, EphemeralType.validateTTL */
+export function createProblem(path: string, data: DataInput, options: CreateOptions = noOptions): Problem {
   const wrongType = pathTypeProblem(path) ?? dataProblem(data) ?? optionsProblem(options, createOptionNames);
-  if (wrongType !== null) return badArguments("create", path, wrongType);
+  if (wrongType !== null) return wrongType;
   const { mode = "persistent", sequential = false, parents = false, ttlMs, acl } = options;
-  if (typeof sequential !== "boolean") return badArguments("create", path, "sequential is true or false");
-  if (typeof parents !== "boolean") return badArguments("create", path, "parents is true or false");
+  if (typeof sequential !== "boolean") return "sequential is true or false";
+  if (typeof parents !== "boolean") return "parents is true or false";
   // The server appends digits, so that "/a/" is fine here.
-  const problem = pathError("create", sequential ? `${path}1` : path);
+  const problem = pathProblem(sequential ? `${path}1` : path);
   if (problem !== null) return problem;
   // JavaScript has no types to catch a misspelt mode, and a persistent znode in place of an ephemeral one would stay.
-  if (!createModes.includes(mode)) {
-    return badArguments("create", path, `a mode is ${createModes.join(", ")}, not ${JSON.stringify(mode)}`);
-  }
+  if (!createModes.includes(mode)) return `a mode is ${createModes.join(", ")}, not ${JSON.stringify(mode)}`;
   if (ttlMs !== undefined) {
-    if (mode !== "persistent") {
-      return badArguments("create", path, `only persistent znodes take a time to live, not ${mode} ones`);
-    }
+    if (mode !== "persistent") return `only persistent znodes take a time to live, not ${mode} ones`;
     if (!Number.isInteger(ttlMs) || ttlMs < 1 || ttlMs > ttlMsMax) {
-      return badArguments("create", path, `a time to live is 1 to ${ttlMsMax} ms, not ${kindOf(ttlMs)}`);
+      return `a time to live is 1 to ${ttlMsMax} ms, not ${kindOf(ttlMs)}`;
     }
   }
-  if (mode === "container" && sequential) {
-    return badArguments("create", path, "containers cannot be sequential");
-  }
-  return acl === undefined ? null : aclError("create", path, acl);
+  if (mode === "container" && sequential) return "containers cannot be sequential";
+  return acl === undefined ? null : newAclProblem("create", path, acl);
 }
 
 /** @returns The opcode that creates such a znode and returns its Stat. */
-export function createOpCode(options: CreateOptions = noOptions): number {
-  if (options.mode === "container") return OpCode.createContainer;
-  return options.ttlMs === undefined ? OpCode.create2 : OpCode.createTTL;
+export function createOpCode(options: CreateOptions | undefined): number {
+  if (options?.mode === "container") return OpCode.createContainer;
+  return options?.ttlMs === undefined ? OpCode.create2 : OpCode.createTTL;
 }
 
-/** Writes the body for {@linkcode createOpCode}. */
+/** Writes the body for {@linkcode createOpCode}, after the path. */
 export function encodeCreate(
   writer: JuteWriter,
-  serverPath: string,
   data: DataInput,
   options: CreateOptions = noOptions,
 ): void {
   const { mode, sequential = false, ttlMs, acl = openAcl } = options;
-  writer.string(serverPath);
   encodeData(writer, data);
   writer.vector(acl, encodeAcl);
   if (mode === "container") writer.int(CreateFlag.container);

@@ -2,16 +2,8 @@ import type { Clock } from "../base/clock.ts";
 import { EventType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { withChroot, withoutChroot } from "./connection_string.ts";
-import type {
-  ClientState,
-  FailedAttempt,
-  StateChange,
-  WatcherType,
-  WatchEvent,
-  WatchEventType,
-  WatchListener,
-} from "./types.ts";
-import type { WatchKind, WatchRegistry } from "./watch_registry.ts";
+import type { ClientState, StateChange, WatcherType, WatchEventType, WatchListener } from "./types.ts";
+import { type WatchKind, WatchRegistry } from "./watch_registry.ts";
 
 const eventNames: Record<number, WatchEventType | undefined> = {
   [EventType.nodeCreated]: "NodeCreated",
@@ -30,13 +22,12 @@ const settled = Promise.resolve();
  * program sees replies and events in the order in which the server sent them.
  */
 export class EventDelivery {
-  readonly #watches: WatchRegistry;
+  readonly watches = new WatchRegistry();
   readonly #chroot: string;
   readonly #clock: Clock;
   readonly #stateListeners = new Set<(change: StateChange) => void>();
 
-  constructor(watches: WatchRegistry, chroot: string, clock: Clock) {
-    this.#watches = watches;
+  constructor(chroot: string, clock: Clock) {
     this.#chroot = chroot;
     this.#clock = clock;
   }
@@ -48,22 +39,16 @@ export class EventDelivery {
   }
 
   stateChanged(change: StateChange): void {
-    void settled.then(() => {
-      for (const listener of this.#stateListeners) this.#call(listener, change);
-    });
-  }
-
-  attemptFailed(listener: (attempt: FailedAttempt) => void, attempt: FailedAttempt): void {
-    void settled.then(() => this.#call(listener, attempt));
+    this.deliver(this.#stateListeners, change);
   }
 
   /** The server sent a watch event. */
   watchFired(type: number, serverPath: string, zxid: Zxid, state: ClientState): void {
     const name = eventNames[type];
     if (name === undefined) return;
-    const listeners = this.#watches.take(type, serverPath);
+    const listeners = this.watches.take(type, serverPath);
     if (listeners.size === 0) return;
-    this.#deliver(listeners, { type: name, path: withoutChroot(this.#chroot, serverPath), state, zxid });
+    this.deliver(listeners, { type: name, path: withoutChroot(this.#chroot, serverPath), state, zxid });
   }
 
   /** Forgets watches, whose listeners get a last event. @param listener Only its watches; undefined for all. */
@@ -73,33 +58,31 @@ export class EventDelivery {
     listener: WatchListener | undefined,
     state: ClientState,
   ): void {
-    for (const removed of this.#watches.remove(withChroot(this.#chroot, path), type, listener)) {
-      this.#deliver([removed.listener], { type: removed.type, path, state, zxid: -1 });
+    for (const removed of this.watches.remove(withChroot(this.#chroot, path), type, listener)) {
+      this.deliver([removed.listener], { type: removed.type, path, state, zxid: -1 });
     }
   }
 
   /** Tells watches of these kinds of a new state of the session, by an event of type `None`. */
   tellWatches(kinds: readonly WatchKind[], state: ClientState): void {
-    this.#watches.forEach(kinds, (listener, serverPath) => {
+    this.watches.forEach(kinds, (listener, serverPath) => {
       const path = withoutChroot(this.#chroot, serverPath);
-      this.#deliver([listener], { type: "None", path, state, zxid: -1 });
-    });
-  }
-
-  #deliver(listeners: Iterable<WatchListener>, event: WatchEvent): void {
-    void settled.then(() => {
-      for (const listener of listeners) this.#call(listener, event);
+      this.deliver([listener], { type: "None", path, state, zxid: -1 });
     });
   }
 
   /** An error that a listener throws becomes an uncaught error of the program, not of the client. */
-  #call<T>(listener: (value: T) => void, value: T): void {
-    try {
-      listener(value);
-    } catch (error) {
-      this.#clock.setTimer(0, () => {
-        throw error;
-      });
-    }
+  deliver<T>(listeners: Iterable<(event: T) => void>, event: NoInfer<T>): void {
+    void settled.then(() => {
+      for (const listener of listeners) {
+        try {
+          listener(event);
+        } catch (error) {
+          this.#clock.setTimer(0, () => {
+            throw error;
+          });
+        }
+      }
+    });
   }
 }

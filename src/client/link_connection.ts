@@ -10,35 +10,34 @@ import {
 } from "../protocol/connect.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { noSession } from "../protocol/session_id.ts";
+import { formatServer } from "./connection_string.ts";
+import type { ClientEnvironment } from "./environment.ts";
+import type { RequestPipe } from "./request_pipe.ts";
 import { type LoginOwner, SaslLogin } from "./sasl_login.ts";
-import type { Attempt } from "./session_machine.ts";
-import type { SaslMechanism } from "./types.ts";
+import type { Attempt, SessionMachine } from "./session_machine.ts";
+import type { ClientState, SaslMechanism } from "./types.ts";
 
-/** What a connection tells the link that opened it. A dropped connection can still report `onOpen`, `onNoToken` and `onEnd`. */
+/** The link that opened a connection. */
 export interface ConnectionOwner {
-  onOpen(connection: LinkConnection): void;
-  /** Bytes were received. */
-  onHeard(): void;
-  onConnectResponse(connection: LinkConnection, response: ConnectResponse): void;
-  /** A frame after the handshake. @returns Null, or the rule that it broke. */
-  onReply(bytes: Uint8Array, start: number, end: number): string | null;
-  onLoggedIn(): void;
-  /** Final: the next attempt would end the same way. The reason follows the server's name. */
-  onLoginRefused(reason: string): void;
-  /** There is no token for the login. The reason follows the server's name. */
-  onNoToken(connection: LinkConnection, reason: string): void;
-  /** The socket takes bytes again. */
-  onDrain(): void;
-  /** The connection has ended, or the server broke the protocol. */
-  onEnd(connection: LinkConnection, reason: string): void;
+  readonly environment: ClientEnvironment;
+  readonly state: ClientState;
+  readonly machine: SessionMachine;
+  readonly pipe: RequestPipe;
+  nowMs(): number;
+  /** Tells the machine something that may change its next deadline. */
+  drive(step: (machine: SessionMachine, nowMs: number) => void): void;
+  /** Sends what the pipe has. */
+  flush(): void;
+  hangUp(attempt: Attempt): void;
 }
 
 /**
  * One connection to a server. It cuts the received bytes into frames and gives each to the part that waits for it: first the
- * ConnectResponse, then the replies to a login if there is one, then the replies to requests.
+ * ConnectResponse, then the replies to a login if there is one, then the replies to requests. Once it is dropped, it tells the
+ * session machine nothing more.
  */
 export class LinkConnection implements SocketEvents, LoginOwner {
-  readonly attempt: Attempt;
+  readonly #attempt: Attempt;
   readonly #owner: ConnectionOwner;
   readonly #dialing = new AbortController();
   readonly #splitter: FrameSplitter;
@@ -52,7 +51,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
   blocked = false;
 
   constructor(owner: ConnectionOwner, attempt: Attempt, replyBytesMax: number) {
-    this.attempt = attempt;
+    this.#attempt = attempt;
     this.#owner = owner;
     this.#splitter = new FrameSplitter(replyBytesMax);
   }
@@ -65,7 +64,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
   open(socket: Socket): SocketEvents {
     this.#socket = socket;
     if (this.#dropped) socket.destroy();
-    else this.#owner.onOpen(this);
+    else this.#owner.drive((machine, nowMs) => machine.onDialed(nowMs, this.#attempt));
     return this;
   }
 
@@ -78,10 +77,16 @@ export class LinkConnection implements SocketEvents, LoginOwner {
     this.#writeFrame((writer) => encodeConnectRequest(writer, request));
   }
 
-  /** @param host Name of the server. */
-  logIn(mechanism: SaslMechanism, host: string): void {
+  logIn(mechanism: SaslMechanism): void {
     this.#login = new SaslLogin(this);
-    this.#login.begin(mechanism, host);
+    this.#login.begin(mechanism, this.#attempt.server.host);
+  }
+
+  /** Dialling has failed, the connection has ended, or the server broke the protocol. */
+  end(reason: string): void {
+    if (this.#dropped) return;
+    this.#owner.hangUp(this.#attempt);
+    this.#owner.drive((machine, nowMs) => machine.onConnectionClosed(reason, nowMs, this.#attempt));
   }
 
   drop(): void {
@@ -114,36 +119,41 @@ export class LinkConnection implements SocketEvents, LoginOwner {
   onLoggedIn(): void {
     if (this.#dropped) return;
     this.#login = null;
-    this.#owner.onLoggedIn();
+    this.#owner.drive((machine, nowMs) => machine.onLoggedIn(nowMs));
   }
 
   onLoginRefused(reason: string): void {
-    if (!this.#dropped) this.#owner.onLoginRefused(reason);
+    if (!this.#dropped) this.#owner.machine.onAuthFailed(`${formatServer(this.#attempt.server)} ${reason}`);
   }
 
+  /** Ends a client that never had a session: it may lack a Kerberos ticket. Others go on trying, since the KDC may be back soon. */
   onNoToken(reason: string): void {
-    this.#owner.onNoToken(this, reason);
+    // Effects must not re-enter the machine, and this may be called within its effect `logIn`.
+    this.#owner.environment.clock.endOfTurn(() => {
+      if (this.#owner.state === "connecting") this.onLoginRefused(reason);
+      else this.end(reason);
+    });
   }
 
   onBrokenLogin(reason: string): void {
-    this.#owner.onEnd(this, reason);
+    this.end(reason);
   }
 
   // What the socket reports.
 
   onData(bytes: Uint8Array): void {
     if (this.#dropped) return;
-    this.#owner.onHeard();
+    this.#owner.machine.onHeard(this.#owner.nowMs());
     this.#splitter.push(bytes, this);
   }
 
   onDrain(): void {
     this.blocked = false;
-    if (!this.#dropped) this.#owner.onDrain();
+    if (!this.#dropped) this.#owner.flush();
   }
 
   onClose(error: Error | null): void {
-    this.#owner.onEnd(this, error === null ? "the server closed it" : error.message);
+    this.end(error === null ? "the server closed it" : error.message);
   }
 
   // What the splitter finds.
@@ -153,8 +163,8 @@ export class LinkConnection implements SocketEvents, LoginOwner {
     if (this.#login !== null) {
       this.#login.onReply(bytes, start, end);
     } else if (this.#hasConnectResponse) {
-      const broken = this.#owner.onReply(bytes, start, end);
-      if (broken !== null) this.#owner.onEnd(this, broken);
+      const broken = this.#owner.pipe.onFrame(bytes, start, end);
+      if (broken !== null) this.end(broken);
     } else {
       this.#hasConnectResponse = true;
       this.#onConnectResponse(new JuteReader(bytes, start, end));
@@ -166,7 +176,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
     const reason = length < 0 || !this.#hasConnectResponse
       ? `the server does not speak ZooKeeper's protocol: a frame of ${length} bytes`
       : `a reply of ${length} bytes is larger than replyBytesMax allows`;
-    this.#owner.onEnd(this, reason);
+    this.end(reason);
   }
 
   #onConnectResponse(reader: JuteReader): void {
@@ -175,8 +185,8 @@ export class LinkConnection implements SocketEvents, LoginOwner {
       response = decodeConnectResponse(reader);
     } catch (error) {
       if (!(error instanceof JuteError)) throw error;
-      return this.#owner.onEnd(this, `the server does not speak ZooKeeper's protocol: ${error.message}`);
+      return this.end(`the server does not speak ZooKeeper's protocol: ${error.message}`);
     }
-    this.#owner.onConnectResponse(this, response);
+    this.#owner.drive((machine, nowMs) => machine.onConnectResponse(response, nowMs, this.#attempt));
   }
 }

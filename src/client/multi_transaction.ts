@@ -1,48 +1,32 @@
 import type { JuteWriter } from "../jute/writer.ts";
-import type { Acl } from "../protocol/acl.ts";
+import { writeMultiEnd, writeMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
+import { dataProblem, pathArgumentProblem, versionProblem } from "./arguments.ts";
 import { withChroot } from "./connection_string.ts";
-import { dataProblem, versionProblem } from "./arguments.ts";
-import {
-  argumentError,
-  createError,
-  createOpCode,
-  encodeCreate,
-  encodeData,
-  pathError,
-} from "./create_request.ts";
+import { argumentError, createOpCode, createProblem, encodeCreate, encodeData } from "./create_request.ts";
 import { badArguments, type ZkError } from "./errors.ts";
 import type { TransactionStep } from "./request_kinds.ts";
 import type { CreateOptions, DataInput, TransactionResult } from "./types.ts";
 import type { Transaction } from "./zookeeper.ts";
 
 /** One operation of a transaction under construction. */
-interface Step extends TransactionStep {
+export interface Step extends TransactionStep {
   readonly version: number;
   readonly data: DataInput;
   readonly options?: CreateOptions;
 }
 
-/** Collects and encodes the operations of a transaction. The client sends them. */
+/** Collects the operations of a transaction. The client sends them. */
 export class MultiTransaction implements Transaction {
-  readonly #commit: (transaction: MultiTransaction) => Promise<TransactionResult[]>;
+  readonly #commit: (steps: readonly Step[]) => Promise<TransactionResult[]>;
   readonly #steps: Step[] = [];
 
-  constructor(commit: (transaction: MultiTransaction) => Promise<TransactionResult[]>) {
+  constructor(commit: (steps: readonly Step[]) => Promise<TransactionResult[]>) {
     this.#commit = commit;
   }
 
   get size(): number {
     return this.#steps.length;
-  }
-
-  get steps(): readonly TransactionStep[] {
-    return this.#steps;
-  }
-
-  /** The ACLs of its creates, where they are given. */
-  *acls(): Iterable<readonly Acl[]> {
-    for (const { options } of this.#steps) if (options?.acl !== undefined) yield options.acl;
   }
 
   check(path: string, version: number): this {
@@ -62,47 +46,7 @@ export class MultiTransaction implements Transaction {
   }
 
   commit(): Promise<TransactionResult[]> {
-    return this.#commit(this);
-  }
-
-  /** @returns What is wrong with the first bad operation, or null. */
-  problem(): ZkError | null {
-    for (const { op, path, version, data, options } of this.#steps) {
-      if (options?.parents === true) {
-        return badArguments(op, path, "a transaction cannot create missing parents");
-      }
-      const problem = op === "create"
-        ? createError(path, data, options)
-        : pathError(op, path) ?? argumentError(op, path, versionProblem(version) ?? dataProblem(data));
-      if (problem !== null) return problem;
-    }
-    return null;
-  }
-
-  /** Writes the body of the multi request (MultiOperationRecord). */
-  encode(writer: JuteWriter, chroot: string): void {
-    for (const step of this.#steps) {
-      const serverPath = withChroot(chroot, step.path);
-      switch (step.op) {
-        case "create":
-          multiHeader(writer, createOpCode(step.options), false);
-          encodeCreate(writer, serverPath, step.data, step.options);
-          break;
-        case "setData":
-          multiHeader(writer, OpCode.setData, false);
-          writer.string(serverPath);
-          encodeData(writer, step.data);
-          writer.int(step.version);
-          break;
-        case "check":
-        case "delete":
-          multiHeader(writer, step.op === "check" ? OpCode.check : OpCode.delete, false);
-          writer.string(serverPath);
-          writer.int(step.version);
-          break;
-      }
-    }
-    multiHeader(writer, -1, true);
+    return this.#commit(this.#steps.slice());
   }
 
   #add(step: Step): this {
@@ -111,9 +55,25 @@ export class MultiTransaction implements Transaction {
   }
 }
 
-/** Writes the header before each operation of a multi, or the one that ends them. */
-export function multiHeader(writer: JuteWriter, type: number, done: boolean): void {
-  writer.int(type);
-  writer.bool(done);
-  writer.int(-1);
+/** @returns What is wrong with an operation, or null. */
+export function stepError({ op, path, version, data, options }: Step): ZkError | null {
+  if (options?.parents === true) return badArguments(op, path, "a transaction cannot create missing parents");
+  const problem = op === "create"
+    ? createProblem(path, data, options)
+    : pathArgumentProblem(path) ?? versionProblem(version) ?? dataProblem(data);
+  return argumentError(op, path, problem);
+}
+
+/** Writes the body of the multi request (MultiOperationRecord). */
+export function encodeSteps(writer: JuteWriter, steps: readonly Step[], chroot: string): void {
+  for (const { op, path, version, data, options } of steps) {
+    writeMultiHeader(writer, op === "create" ? createOpCode(options) : OpCode[op]);
+    writer.string(withChroot(chroot, path));
+    if (op === "create") encodeCreate(writer, data, options);
+    else {
+      if (op === "setData") encodeData(writer, data);
+      writer.int(version);
+    }
+  }
+  writeMultiEnd(writer);
 }

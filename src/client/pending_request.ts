@@ -1,8 +1,8 @@
-import type { JuteReader } from "../jute/reader.ts";
-import { JuteError } from "../jute/reader.ts";
+import { JuteError, type JuteReader } from "../jute/reader.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { errorOf, MarshallingError, ZkError } from "./errors.ts";
+import { withChroot } from "./connection_string.ts";
+import { ConnectionLossError, errorOf, ZkError } from "./errors.ts";
 import type { WatchListener } from "./types.ts";
 import type { WatchKind, WatchRegistry } from "./watch_registry.ts";
 
@@ -10,30 +10,23 @@ import type { WatchKind, WatchRegistry } from "./watch_registry.ts";
 export interface RequestKind<T> {
   /** The method's name, for errors. */
   readonly op: string;
+  readonly code: number;
   /** True for a write: if its reply is lost, the server may have done it. */
-  readonly writes: boolean;
+  readonly writes?: true;
+  /** True if the path is sent as it is, without the chroot before it. */
+  readonly ignoresChroot?: true;
   /** Decodes the body of a reply without an error. The request fails with a `ZkError` that this throws. */
-  readonly decode: (reader: JuteReader, request: PendingRequest<T>) => T;
+  decode(reader: JuteReader, request: PendingRequest<T>): T;
   /** The list in which the request's listener is registered when the request succeeds. */
   readonly watch?: WatchKind;
-  /** An error code that counts as success, the result that it stands for, and the list for the listener. */
-  readonly onCode?: { readonly code: number; readonly value: T; readonly watch?: WatchKind };
+  /** Set if NONODE counts as success: the result that it stands for, and the list for the listener. */
+  readonly ifMissing?: { readonly value: T; readonly watch: WatchKind };
   /** Gets the result in another way after this error. Undefined: there is none. */
-  readonly retry?: (error: ZkError, request: PendingRequest<T>) => Promise<T> | undefined;
-}
-
-/** A request as the queues see it, without the type of its result. */
-export interface OpenRequest {
-  readonly kind: { readonly op: string; readonly writes: boolean };
-  readonly path: string | null;
-  xid: number;
-  /** Settles the request with its reply. The header has been read already. */
-  answer(code: number, zxid: Zxid, reader: JuteReader, watches: WatchRegistry): void;
-  reject(error: ZkError): void;
+  retry?(error: ZkError, request: PendingRequest<T>): Promise<T> | undefined;
 }
 
 /** A request without a reply. */
-export class PendingRequest<T> implements OpenRequest {
+export class PendingRequest<T = unknown> {
   readonly kind: RequestKind<T>;
   /** As the caller gave it; null for operations without one. */
   readonly path: string | null;
@@ -45,70 +38,54 @@ export class PendingRequest<T> implements OpenRequest {
   xid = 0;
   /** Of the reply. */
   zxid: Zxid = 0;
-  #resolve: ((value: T | Promise<T>) => void) | undefined;
-  #reject: ((error: ZkError) => void) | undefined;
+  #settlers: { resolve(value: T | Promise<T>): void; reject(error: ZkError): void } | undefined;
 
-  constructor(
-    kind: RequestKind<T>,
-    path: string | null,
-    serverPath: string,
-    chroot: string,
-    listener: WatchListener | undefined,
-  ) {
+  constructor(kind: RequestKind<T>, path: string | null = null, chroot = "", listener?: WatchListener) {
     this.kind = kind;
     this.path = path;
-    this.serverPath = serverPath;
+    this.serverPath = withChroot(kind.ignoresChroot ? "" : chroot, path ?? "");
     this.chroot = chroot;
     this.listener = listener;
   }
 
   /** Settles with the reply. To be called once at most; requests of the client itself have no promise. */
   promise(): Promise<T> {
-    return new Promise<T>((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
+    return new Promise<T>((resolve, reject) => this.#settlers = { resolve, reject });
   }
 
+  /** Settles the request with its reply. The header has been read already. */
   answer(code: number, zxid: Zxid, reader: JuteReader, watches: WatchRegistry): void {
-    const kind = this.kind;
+    const { kind, path } = this;
     this.zxid = zxid;
-    if (code === 0) {
-      let value: T;
-      try {
-        value = kind.decode(reader, this);
-      } catch (error) {
-        return this.reject(this.#failure(error));
-      }
-      if (this.listener !== undefined && kind.watch !== undefined) {
-        watches.add(kind.watch, this.serverPath, this.listener);
-      }
-      this.#resolve?.(value);
-    } else if (kind.onCode !== undefined && kind.onCode.code === code) {
-      if (this.listener !== undefined && kind.onCode.watch !== undefined) {
-        watches.add(kind.onCode.watch, this.serverPath, this.listener);
-      }
-      this.#resolve?.(kind.onCode.value);
-    } else {
-      const error = errorOf(code, { op: kind.op, path: this.path });
+    if (code === ErrorCode.noNode && kind.ifMissing !== undefined) {
+      return this.#succeed(kind.ifMissing.value, kind.ifMissing.watch, watches);
+    }
+    if (code !== ErrorCode.ok) {
+      const error = errorOf(code, { op: kind.op, path });
       const retried = kind.retry?.(error, this);
-      if (retried === undefined) this.reject(error);
-      else this.#resolve?.(retried);
+      return retried === undefined ? this.#settlers?.reject(error) : this.#settlers?.resolve(retried);
+    }
+    try {
+      this.#succeed(kind.decode(reader, this), kind.watch, watches);
+    } catch (error) {
+      if (error instanceof ZkError) return this.#settlers?.reject(error);
+      if (!(error instanceof JuteError)) throw error;
+      this.fail(ErrorCode.marshallingError, `the reply cannot be decoded: ${error.message}`, error);
     }
   }
 
-  reject(error: ZkError): void {
-    this.#reject?.(error);
+  fail(code: number, reason: string, cause?: unknown): void {
+    this.#settlers?.reject(errorOf(code, { op: this.kind.op, path: this.path, reason, cause }));
   }
 
-  #failure(error: unknown): ZkError {
-    if (error instanceof ZkError) return error;
-    if (!(error instanceof JuteError)) throw error;
-    return new MarshallingError(ErrorCode.marshallingError, {
-      op: this.kind.op,
-      path: this.path,
-      reason: `the reply cannot be decoded: ${error.message}`,
-      cause: error,
-    });
+  /** Fails with a `ConnectionLossError`. */
+  lose(mayHaveHappened: boolean, reason: string): void {
+    const details = { op: this.kind.op, path: this.path, reason };
+    this.#settlers?.reject(new ConnectionLossError(mayHaveHappened, details));
+  }
+
+  #succeed(value: T, list: WatchKind | undefined, watches: WatchRegistry): void {
+    if (this.listener !== undefined && list !== undefined) watches.add(list, this.serverPath, this.listener);
+    this.#settlers?.resolve(value);
   }
 }

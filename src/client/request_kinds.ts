@@ -1,13 +1,14 @@
-/** How the reply to each operation is decoded. The bodies are those of zookeeper.jute. */
+/** The opcode of each operation, and how its reply is decoded. The bodies are those of zookeeper.jute. */
 import { JuteError, type JuteReader } from "../jute/reader.ts";
-import { type Acl, decodeAcl } from "../protocol/acl.ts";
+import { decodeAcl } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
+import { readMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../protocol/stat.ts";
 import { withoutChroot } from "./connection_string.ts";
 import { errorOf, MultiError } from "./errors.ts";
 import { ReadContent } from "./node_content.ts";
-import type { PendingRequest, RequestKind } from "./pending_request.ts";
+import type { RequestKind } from "./pending_request.ts";
 import type {
   Created,
   Identity,
@@ -22,105 +23,60 @@ import type {
 
 const nothing = (): void => {};
 
-export const createKind: RequestKind<Created> = {
-  op: "create",
-  writes: true,
-  decode(reader, request) {
-    const path = withoutChroot(request.chroot, text(reader));
-    return { path, stat: decodeStat(reader) };
-  },
-};
+/** @returns An operation that changes no znode. @param op The method's name, for errors. */
+export function read<T>(op: string, code: number, decode: RequestKind<T>["decode"]): RequestKind<T> {
+  return { op, code, decode };
+}
 
-export const deleteKind: RequestKind<void> = { op: "delete", writes: true, decode: nothing };
+function write<T>(op: string, code: number, decode: RequestKind<T>["decode"]): RequestKind<T> {
+  return { op, code, decode, writes: true };
+}
 
-export const existsKind: RequestKind<Stat | null> = {
-  op: "exists",
-  writes: false,
-  decode: decodeStat,
+export const create = (code: number) => write("create", code, decodeCreated);
+export const remove = write("delete", OpCode.delete, nothing);
+export const setData = write("setData", OpCode.setData, decodeStat);
+export const setAcl = write("setAcl", OpCode.setACL, decodeStat);
+export const reconfig = write("reconfig", OpCode.reconfig, decodeContent);
+export const raw = (code: number) => write("rawRequest", code, decodeRaw);
+
+export const getAcl = read("getAcl", OpCode.getACL, decodeNodeAcl);
+export const sync = read("sync", OpCode.sync, nothing);
+export const getAllChildrenNumber = read(
+  "getAllChildrenNumber",
+  OpCode.getAllChildrenNumber,
+  (reader) => reader.int(),
+);
+export const whoAmI = read("whoAmI", OpCode.whoAmI, (reader) => reader.vector(decodeIdentity) ?? []);
+
+export const exists: RequestKind<Stat | null> = {
+  ...read("exists", OpCode.exists, decodeStat),
   watch: "data",
-  onCode: { code: ErrorCode.noNode, value: null, watch: "exist" },
+  ifMissing: { value: null, watch: "exist" },
 };
 
-export const getDataKind: RequestKind<NodeContent> = {
-  op: "getData",
-  writes: false,
-  decode: (reader, { path }) => decodeContent(reader, path),
+export const getData: RequestKind<NodeContent> = {
+  ...read("getData", OpCode.getData, decodeContent),
   watch: "data",
 };
 
-export const getConfigKind: RequestKind<NodeContent> = { ...getDataKind, op: "getConfig" };
+export const getConfig: RequestKind<NodeContent> = { ...getData, op: "getConfig", ignoresChroot: true };
 
-export const setDataKind: RequestKind<Stat> = { op: "setData", writes: true, decode: decodeStat };
-
-export const getAclKind: RequestKind<NodeAcl> = {
-  op: "getAcl",
-  writes: false,
-  decode(reader) {
-    const acl: Acl[] = reader.vector(decodeAcl) ?? [];
-    return { acl, stat: decodeStat(reader) };
-  },
-};
-
-export const setAclKind: RequestKind<Stat> = { op: "setAcl", writes: true, decode: decodeStat };
-
-export const getChildrenKind: RequestKind<NodeChildren> = {
-  op: "getChildren",
-  writes: false,
-  decode(reader) {
-    const children = namesBefore(reader, statBytes) ?? texts(reader);
-    return { children, stat: decodeStat(reader) };
-  },
+export const getChildren: RequestKind<NodeChildren> = {
+  ...read("getChildren", OpCode.getChildren2, decodeChildren),
   watch: "child",
 };
 
-export const syncKind: RequestKind<void> = { op: "sync", writes: false, decode: nothing };
+export const getChildrenPart: RequestKind<NodeChildren> = { ...getChildren, code: OpCode.getChildrenPart };
 
-export const getEphemeralsKind: RequestKind<string[]> = {
-  op: "getEphemerals",
-  writes: false,
-  decode: texts,
+export const getEphemerals: RequestKind<string[]> = {
+  ...read("getEphemerals", OpCode.getEphemerals, texts),
+  ignoresChroot: true,
 };
 
-export const getAllChildrenNumberKind: RequestKind<number> = {
-  op: "getAllChildrenNumber",
-  writes: false,
-  decode: (reader) => reader.int(),
-};
-
-export const whoAmIKind: RequestKind<Identity[]> = {
-  op: "whoAmI",
-  writes: false,
-  decode: (reader) => reader.vector(decodeIdentity) ?? [],
-};
-
-export const reconfigKind: RequestKind<NodeContent> = {
-  op: "reconfig",
-  writes: true,
-  decode: (reader, { path }) => decodeContent(reader, path),
-};
-
-export const addWatchKind: RequestKind<void> = {
-  op: "addWatch",
-  writes: false,
-  decode: nothing,
-  watch: "persistent",
-  // Java registers here too; no server is known to answer so.
-  onCode: { code: ErrorCode.noNode, value: undefined, watch: "persistent" },
-};
-
-export const addRecursiveWatchKind: RequestKind<void> = {
-  ...addWatchKind,
-  watch: "recursive",
-  onCode: { code: ErrorCode.noNode, value: undefined, watch: "recursive" },
-};
-
-export const rawKind: RequestKind<RawReply> = {
-  op: "rawRequest",
-  writes: true,
-  decode(reader: JuteReader, request: PendingRequest<RawReply>) {
-    return { zxid: request.zxid, body: reader.bytes.slice(reader.position, reader.end) };
-  },
-};
+export function addWatch(watch: "persistent" | "recursive"): RequestKind<void> {
+  // Java registers the watch after NONODE, too; no server is known to answer so.
+  return { ...read("addWatch", OpCode.addWatch, nothing), watch, ifMissing: { value: undefined, watch } };
+}
 
 /** An operation of a transaction: tells how to decode its result, and names it in errors. */
 export interface TransactionStep {
@@ -129,64 +85,47 @@ export interface TransactionStep {
 }
 
 /** @returns How to decode the reply to a transaction of these steps. */
-export function multiKind(steps: readonly TransactionStep[]): RequestKind<TransactionResult[]> {
-  return {
-    op: "multi",
-    writes: true,
-    decode(reader, request) {
-      const results: TransactionResult[] = [];
-      const codes: number[] = [];
-      for (let header = multiHeader(reader); header !== null; header = multiHeader(reader)) {
-        const step = partOf(steps, codes.length);
-        codes.push(header.type === OpCode.error ? reader.int() : 0);
-        if (header.type !== OpCode.error) results.push(stepResult(reader, header.type, step, request.chroot));
-      }
-      expectCount(codes.length, steps.length);
-      const index = codes.findIndex((code) => code !== 0);
-      if (index === -1) return results;
-      throw new MultiError(index, codes, steps[index]);
-    },
-  };
+export function multi(steps: readonly TransactionStep[]): RequestKind<TransactionResult[]> {
+  return write("multi", OpCode.multi, (reader, { chroot }) => {
+    const results: TransactionResult[] = [];
+    const codes = decodeParts(reader, steps, (type, step) => {
+      if (type === OpCode.error) return reader.int();
+      results.push(stepResult(reader, type, step, chroot));
+      return ErrorCode.ok;
+    });
+    const index = codes.findIndex((code) => code !== ErrorCode.ok);
+    if (index === -1) return results;
+    throw new MultiError(index, codes, steps[index]);
+  });
 }
 
 /** @returns How to decode the reply to several reads. */
-export function multiReadKind(reads: readonly ReadOp[]): RequestKind<ReadResult[]> {
-  return {
-    op: "multiRead",
-    writes: false,
-    decode(reader) {
-      const results: ReadResult[] = [];
-      for (let header = multiHeader(reader); header !== null; header = multiHeader(reader)) {
-        const { op, path } = partOf(reads, results.length);
-        if (header.type === OpCode.error) {
-          results.push({ op: "error", path, error: errorOf(reader.int(), { op, path }) });
-        } else if (header.type === OpCode.getData) {
-          results.push(Object.assign(decodeContent(reader, path), { op: "getData" as const, path }));
-        } else {
-          results.push({ op: "getChildren", path, children: texts(reader) });
-        }
-      }
-      expectCount(results.length, reads.length);
-      return results;
-    },
-  };
+export function multiRead(reads: readonly ReadOp[]): RequestKind<ReadResult[]> {
+  return read(
+    "multiRead",
+    OpCode.multiRead,
+    (reader) =>
+      decodeParts(reader, reads, (type, { op, path }): ReadResult => {
+        if (type === OpCode.error) return { op: "error", path, error: errorOf(reader.int(), { op, path }) };
+        if (type !== OpCode.getData) return { op: "getChildren", path, children: texts(reader) };
+        return Object.assign(decodeContent(reader, { path }), { op: "getData" as const, path });
+      }),
+  );
 }
 
-function partOf<T>(parts: readonly T[], index: number): T {
-  if (index >= parts.length) throw new JuteError(`more than ${parts.length} results came`);
-  return parts[index];
-}
-
-function expectCount(came: number, asked: number): void {
-  if (came !== asked) throw new JuteError(`${came} results came for ${asked} operations`);
-}
-
-/** The header before each result of a multi, or null for the one that ends them. */
-function multiHeader(reader: JuteReader): { readonly type: number } | null {
-  const type = reader.int();
-  const done = reader.bool();
-  reader.int();
-  return done ? null : { type };
+/** Decodes a result for each part of the request. @throws {JuteError} If there are more results, or fewer. */
+function decodeParts<Part, Result>(
+  reader: JuteReader,
+  parts: readonly Part[],
+  decode: (type: number, part: Part) => Result,
+): Result[] {
+  const results: Result[] = [];
+  for (let type; (type = readMultiHeader(reader)) !== null;) {
+    if (results.length === parts.length) throw new JuteError(`more than ${parts.length} results came`);
+    results.push(decode(type, parts[results.length]));
+  }
+  if (results.length === parts.length) return results;
+  throw new JuteError(`${results.length} results came for ${parts.length} operations`);
 }
 
 function stepResult(
@@ -198,10 +137,8 @@ function stepResult(
   switch (type) {
     case OpCode.create:
       return { op: "create", path: withoutChroot(chroot, text(reader)), stat: null };
-    case OpCode.create2: {
-      const path = withoutChroot(chroot, text(reader));
-      return { op: "create", path, stat: decodeStat(reader) };
-    }
+    case OpCode.create2:
+      return { op: "create", ...decodeCreated(reader, { chroot }) };
     case OpCode.setData:
       return { op: "setData", path: step.path, stat: decodeStat(reader) };
     default:
@@ -209,7 +146,23 @@ function stepResult(
   }
 }
 
-function decodeContent(reader: JuteReader, path: string | null): NodeContent {
+function decodeCreated(reader: JuteReader, { chroot }: { readonly chroot: string }): Created {
+  return { path: withoutChroot(chroot, text(reader)), stat: decodeStat(reader) };
+}
+
+function decodeNodeAcl(reader: JuteReader): NodeAcl {
+  return { acl: reader.vector(decodeAcl) ?? [], stat: decodeStat(reader) };
+}
+
+function decodeChildren(reader: JuteReader): NodeChildren {
+  return { children: namesBefore(reader, statBytes) ?? texts(reader), stat: decodeStat(reader) };
+}
+
+function decodeRaw(reader: JuteReader, { zxid }: { readonly zxid: number }): RawReply {
+  return { zxid, body: reader.bytes.slice(reader.position, reader.end) };
+}
+
+function decodeContent(reader: JuteReader, { path }: { readonly path: string | null }): NodeContent {
   const length = reader.fieldLength();
   if (length === -1) return new ReadContent(null, decodeStat(reader), path);
   // A copy: a view would keep the whole chunk it came in.

@@ -10,35 +10,19 @@ import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
 import { JuteError, JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
-import { ErrorCode } from "../protocol/error_code.ts";
+import { ErrorCode, errorName } from "../protocol/error_code.ts";
 import { OpCode, Xid } from "../protocol/op_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { ContactTimes } from "./contact_times.ts";
-import { badArguments, ConnectionLossError, errorOf, ThrottledOpError, type ZkError } from "./errors.ts";
-import { type OpenRequest, PendingRequest, type RequestKind } from "./pending_request.ts";
-import type { WatchRegistry } from "./watch_registry.ts";
+import { badArguments, ThrottledOpError, type ZkError } from "./errors.ts";
+import { PendingRequest } from "./pending_request.ts";
+import { read } from "./request_kinds.ts";
+import type { SessionMachine } from "./session_machine.ts";
+import type { ClientOptions } from "./types.ts";
+import { watchKinds, type WatchRegistry } from "./watch_registry.ts";
 
-/** Limits of a pipe. */
-export interface PipeConfig {
-  /** Largest request, in bytes. */
-  readonly requestBytesMax: number;
-  /** Most requests without a reply. */
-  readonly requestsMax: number;
-}
-
-/** What a pipe tells its host while it reads a frame. */
-export interface PipeEvents {
-  /** A reply carried this zxid: the server had applied the txn. */
-  onZxid(zxid: Zxid): void;
-  /** A watch fired. */
-  onNotification(type: number, serverPath: string, zxid: Zxid): void;
-  /** The server refused credentials. */
-  onAuthRefused(credential: Credential, code: number): void;
-  /** The session was closed as asked. */
-  onCloseAnswered(): void;
-  /** The server has answered something that was sent at this time, in monotonic ms. */
-  onContact(sentAtMs: number): void;
-}
+/** Takes a watch event. It is called in the middle of a frame, so no user code may run inside. */
+type NotificationHandler = (type: number, serverPath: string, zxid: Zxid) => void;
 
 /** An id that the client proves to each server that it connects to. */
 export interface Credential {
@@ -50,7 +34,7 @@ export interface Credential {
 
 /** A request that was made while disconnected: its bytes, and since when it waits. */
 interface Waiting {
-  readonly request: OpenRequest;
+  readonly request: PendingRequest;
   readonly frame: Uint8Array;
   readonly sinceMs: number;
 }
@@ -59,21 +43,21 @@ interface Waiting {
 const keepBytes = 1024 * 1024;
 const xidMax = 0x7fffffff;
 
-const setWatchesKind: RequestKind<void> = { op: "setWatches", writes: false, decode: () => {} };
-
 /** See the head of this file. */
 export class RequestPipe {
-  readonly #config: PipeConfig;
+  readonly #requestBytesMax: number;
+  readonly #requestsMax: number;
+  /** Is told what the replies say about the session. */
+  readonly #machine: SessionMachine;
   readonly #watches: WatchRegistry;
-  readonly #events: PipeEvents;
-  readonly #closeKind: RequestKind<void>;
+  readonly #notify: NotificationHandler;
   readonly #out = new JuteWriter(16 * 1024);
   readonly #reader = new JuteReader();
   #xid = 0;
   /** Where the request under construction begins; -1 for none. */
   #frameAt = -1;
   /** Requests without a reply on this connection, oldest first. */
-  readonly #inFlight = new Deque<OpenRequest>(1024);
+  readonly #inFlight = new Deque<PendingRequest>(1024);
   /** Requests that were made while disconnected, oldest first. */
   readonly #waiting = new Deque<Waiting>();
   #waitingBytes = 0;
@@ -82,11 +66,17 @@ export class RequestPipe {
   #connected = false;
   readonly #contacts = new ContactTimes();
 
-  constructor(config: PipeConfig, watches: WatchRegistry, events: PipeEvents) {
-    this.#config = config;
+  constructor(
+    options: ClientOptions,
+    machine: SessionMachine,
+    watches: WatchRegistry,
+    notify: NotificationHandler,
+  ) {
+    this.#requestBytesMax = options.requestBytesMax ?? limits.frameBytesMax;
+    this.#requestsMax = options.requestsMax ?? limits.clientRequestsMax;
+    this.#machine = machine;
     this.#watches = watches;
-    this.#events = events;
-    this.#closeKind = { op: "close", writes: false, decode: () => events.onCloseAnswered() };
+    this.#notify = notify;
     // The frame splitter has checked the length of the frame, and one field may take all of it.
     this.#reader.fieldBytesMax = Infinity;
   }
@@ -99,7 +89,7 @@ export class RequestPipe {
   /** @returns The error for one more request if a bound is reached, or null. */
   overload(op: string, path: string | null): ZkError | null {
     const count = this.#inFlight.length + this.#waiting.length;
-    if (count >= this.#config.requestsMax) {
+    if (count >= this.#requestsMax) {
       const reason = `${count} requests have no reply yet, which is the limit (requestsMax); it was not sent`;
       return new ThrottledOpError(ErrorCode.throttledOp, { op, path, reason });
     }
@@ -127,10 +117,10 @@ export class RequestPipe {
   /** Ends the request. The promise settles with its reply. */
   submit<T>(request: PendingRequest<T>, nowMs: number): Promise<T> {
     const bytes = this.#out.length - this.#frameAt - 4;
-    if (bytes > this.#config.requestBytesMax) {
+    if (bytes > this.#requestBytesMax) {
       this.#out.rewind(this.#frameAt);
       this.#frameAt = -1;
-      return Promise.reject(tooLarge(request, bytes, this.#config.requestBytesMax));
+      return Promise.reject(tooLarge(request, bytes, this.#requestBytesMax));
     }
     if (this.#connected) {
       this.#append(request);
@@ -165,26 +155,20 @@ export class RequestPipe {
     this.#out.int(OpCode.ping);
   }
 
-  /**
-   * A server serves the session: sends the credentials, sets all watches again, then sends the requests that waited.
-   *
-   * @param lastZxid Watches whose znode changed later fire at once.
-   */
-  connect(lastZxid: Zxid, credentials: readonly Credential[]): void {
+  /** A server serves the session: sends the credentials, sets all watches again, then sends the requests that waited. */
+  connect(credentials: readonly Credential[]): void {
     this.#connected = true;
     for (const credential of credentials) this.authenticate(credential);
     for (const batch of this.#watches.batches()) {
       const persistent = batch.persistent.length > 0 || batch.recursive.length > 0;
-      const out = this.begin(persistent ? OpCode.setWatches2 : OpCode.setWatches);
-      out.longNumber(lastZxid);
-      out.vector(batch.data, writeString);
-      out.vector(batch.exist, writeString);
-      out.vector(batch.child, writeString);
-      if (persistent) {
-        out.vector(batch.persistent, writeString);
-        out.vector(batch.recursive, writeString);
+      const code = persistent ? OpCode.setWatches2 : OpCode.setWatches;
+      const out = this.begin(code);
+      // Watches whose znode changed later fire at once.
+      out.longNumber(this.#machine.lastZxid);
+      for (const kind of persistent ? watchKinds : watchKinds.slice(0, 3)) {
+        out.vector(batch[kind], (writer, path) => writer.string(path));
       }
-      this.#append(new PendingRequest(setWatchesKind, null, "", "", undefined));
+      this.#append(new PendingRequest(read("setWatches", code, () => {})));
     }
     for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
       this.#out.raw(next.frame);
@@ -197,7 +181,9 @@ export class RequestPipe {
   /** Sends closeSession. Later requests get no reply. */
   closeSession(): void {
     this.begin(OpCode.closeSession);
-    this.#append(new PendingRequest(this.#closeKind, null, "", "", undefined));
+    this.#append(
+      new PendingRequest(read("close", OpCode.closeSession, () => this.#machine.onCloseAnswered())),
+    );
   }
 
   /** @returns The bytes to send, valid until {@linkcode taken}. Their requests count as sent from now on. */
@@ -225,7 +211,8 @@ export class RequestPipe {
     const code = reader.int();
     switch (xid) {
       case Xid.ping:
-        return this.#onPingReply();
+        this.#machine.onContact(this.#contacts.onPingReply());
+        return null;
       case Xid.notification:
         return this.#onNotification(zxid);
       case Xid.auth:
@@ -237,9 +224,8 @@ export class RequestPipe {
       return `a reply came with xid ${xid}, but the oldest request, ${request.kind.op}, has xid ${request.xid}`;
     }
     this.#inFlight.shift();
-    const sentAtMs = this.#contacts.onReply();
-    if (sentAtMs !== -Infinity) this.#events.onContact(sentAtMs);
-    if (zxid > 0) this.#events.onZxid(zxid);
+    this.#machine.onContact(this.#contacts.onReply());
+    if (zxid > this.#machine.lastZxid) this.#machine.lastZxid = zxid;
     request.answer(code, zxid, reader, this.#watches);
     return null;
   }
@@ -249,69 +235,49 @@ export class RequestPipe {
    * earlier one was not. Requests that wait for a connection go on waiting.
    */
   disconnect(reason: string): void {
-    this.#connected = false;
-    this.#discardOut();
-    this.#auths.clear();
+    this.#forgetConnection();
     let sentCount = this.#contacts.unanswered;
     this.#contacts.clear();
-    for (let count = this.#inFlight.length; count > 0; count--) {
-      const request = this.#inFlight.shift()!;
-      const sent = sentCount-- > 0;
-      const mayHaveHappened = request.kind.writes && sent;
+    for (let request; (request = this.#inFlight.shift()) !== undefined; sentCount--) {
+      const mayHaveHappened = request.kind.writes === true && sentCount > 0;
       const fate = mayHaveHappened ? "it may have been done or not" : "nothing was changed";
-      request.reject(
-        new ConnectionLossError(mayHaveHappened, {
-          op: request.kind.op,
-          path: request.path,
-          reason: `no reply, ${reason}; ${fate}`,
-        }),
-      );
+      request.lose(mayHaveHappened, `no reply, ${reason}; ${fate}`);
     }
   }
 
-  /** When the oldest waiting request will have waited for `waitMsMax`; Infinity if none waits. */
-  waitingEndMs(waitMsMax: number): number {
-    return (this.#waiting.peek()?.sinceMs ?? Infinity) + waitMsMax;
+  /** When the oldest waiting request will have waited for too long; Infinity if none waits. */
+  get waitingEndMs(): number {
+    return (this.#waiting.peek()?.sinceMs ?? Infinity) + this.#machine.connectionWaitMsMax;
   }
 
-  /** Fails the requests that have waited for `waitMsMax`. */
-  giveUpWaiting(nowMs: number, waitMsMax: number, failures: string): void {
-    for (;;) {
-      const oldest = this.#waiting.peek();
-      if (oldest === undefined || oldest.sinceMs + waitMsMax > nowMs) return;
-      this.#waiting.shift();
-      this.#waitingBytes -= oldest.frame.length;
-      const { kind, path } = oldest.request;
-      const reason = `not sent, since no server served the session for ${
-        Math.round(waitMsMax)
-      } ms: ${failures}`;
-      oldest.request.reject(new ConnectionLossError(false, { op: kind.op, path, reason }));
+  /** Fails the requests that have waited for too long. */
+  giveUpWaiting(nowMs: number): void {
+    while (this.waitingEndMs <= nowMs) {
+      const { request, frame } = this.#waiting.shift()!;
+      this.#waitingBytes -= frame.length;
+      const waitMs = Math.round(this.#machine.connectionWaitMsMax);
+      const reason =
+        `not sent, since no server served the session for ${waitMs} ms: ${this.#machine.failures}`;
+      request.lose(false, reason);
     }
   }
 
   /** The session has ended: all requests without a reply fail. */
   fail(code: number, reason: string): void {
-    this.#connected = false;
-    this.#discardOut();
-    this.#auths.clear();
+    this.#forgetConnection();
     this.#waitingBytes = 0;
-    for (let next = this.#inFlight.shift(); next !== undefined; next = this.#inFlight.shift()) {
-      next.reject(errorOf(code, { op: next.kind.op, path: next.path, reason }));
-    }
-    for (let next = this.#waiting.shift(); next !== undefined; next = this.#waiting.shift()) {
-      const { kind, path } = next.request;
-      next.request.reject(errorOf(code, { op: kind.op, path, reason }));
-    }
+    while (this.#inFlight.length > 0) this.#inFlight.shift()!.fail(code, reason);
+    while (this.#waiting.length > 0) this.#waiting.shift()!.request.fail(code, reason);
   }
 
-  #append(request: OpenRequest): void {
+  #append(request: PendingRequest): void {
     this.#finishFrame(request);
     this.#inFlight.push(request);
     this.#contacts.onSubmitted();
   }
 
   /** Fills in the frame's length. @returns Where it begins. */
-  #finishFrame(request: OpenRequest): number {
+  #finishFrame(request: PendingRequest): number {
     const at = this.#frameAt;
     this.#frameAt = -1;
     this.#out.intAt(at, this.#out.length - at - 4);
@@ -319,15 +285,11 @@ export class RequestPipe {
     return at;
   }
 
-  #discardOut(): void {
+  #forgetConnection(): void {
+    this.#connected = false;
     this.#frameAt = -1;
     this.#out.reset(keepBytes);
-  }
-
-  #onPingReply(): null {
-    const sentAtMs = this.#contacts.onPingReply();
-    if (sentAtMs !== -Infinity) this.#events.onContact(sentAtMs);
-    return null;
+    this.#auths.clear();
   }
 
   #onNotification(zxid: Zxid): string | null {
@@ -341,7 +303,7 @@ export class RequestPipe {
       if (!(error instanceof JuteError)) throw error;
       return `a notification cannot be decoded: ${error.message}`;
     }
-    this.#events.onNotification(type, path ?? "", zxid);
+    this.#notify(type, path ?? "", zxid);
     return null;
   }
 
@@ -349,7 +311,8 @@ export class RequestPipe {
     const credential = this.#auths.shift();
     if (credential === undefined) return "an answer to auth came, but none was sent";
     if (code !== 0) {
-      this.#events.onAuthRefused(credential, code);
+      const { scheme } = credential;
+      this.#machine.onAuthFailed(`the server refused credentials of scheme "${scheme}" (${errorName(code)})`);
       return null;
     }
     credential.settle?.(null);
@@ -361,11 +324,7 @@ export class RequestPipe {
 /** Of a reply: xid, zxid, error code. */
 const headerBytes = 16;
 
-function writeString(writer: JuteWriter, text: string): void {
-  writer.string(text);
-}
-
-function tooLarge(request: OpenRequest, bytes: number, bytesMax: number): ZkError {
+function tooLarge(request: PendingRequest, bytes: number, bytesMax: number): ZkError {
   const reason = `the request takes ${bytes} bytes, and servers drop connections that send more than ` +
     `${bytesMax} (jute.maxbuffer; requestBytesMax here); it was not sent`;
   return badArguments(request.kind.op, request.path, reason);

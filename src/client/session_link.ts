@@ -4,38 +4,24 @@
  * says, and tells it what happened.
  */
 import type { Timer } from "../base/clock.ts";
+import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
-import type { ConnectRequest, ConnectResponse } from "../protocol/connect.ts";
-import { ErrorCode, errorName } from "../protocol/error_code.ts";
+import type { ConnectRequest } from "../protocol/connect.ts";
+import { ErrorCode } from "../protocol/error_code.ts";
 import { AddressChoice } from "./address_choice.ts";
-import { formatServer, type ServerAddress } from "./connection_string.ts";
+import { formatServer, type ServerAddress, shuffled } from "./connection_string.ts";
 import { dialProblem } from "./dial_problem.ts";
 import type { ClientEnvironment } from "./environment.ts";
-import { clientClosedCode, errorOf } from "./errors.ts";
+import { badArguments, clientClosedCode, errorOf } from "./errors.ts";
+import type { EventDelivery } from "./event_delivery.ts";
 import { type ConnectionOwner, LinkConnection } from "./link_connection.ts";
 import { type Credential, RequestPipe } from "./request_pipe.ts";
+import { loginOf } from "./sasl_login.ts";
 import { ServerProbe } from "./server_probe.ts";
-import { type Attempt, type SessionConfig, type SessionEffects, SessionMachine } from "./session_machine.ts";
-import type { ClientState, FailedAttempt, SaslMechanism, StateChange, TlsOptions } from "./types.ts";
-import type { WatchRegistry } from "./watch_registry.ts";
+import { type Attempt, type SessionEffects, SessionMachine } from "./session_machine.ts";
+import type { ClientOptions, ClientState, FailedAttempt, SaslMechanism, StateChange } from "./types.ts";
 
-/** Settings of a link. */
-export interface LinkConfig extends Omit<SessionConfig, "logsIn" | "overlapAfterMs"> {
-  readonly requestBytesMax: number;
-  readonly requestsMax: number;
-  readonly replyBytesMax: number;
-  /** Undefined connects without TLS. */
-  readonly tls?: TlsOptions;
-  /** Begins the login of a connection. Undefined connects without one. */
-  readonly beginLogin?: SaslMechanism;
-}
-
-/** What a link tells its client. Called in the middle of a frame, so no user code may run inside. */
-export interface LinkEvents {
-  onNotification(type: number, serverPath: string, zxid: number): void;
-  onStateChange(change: StateChange): void;
-  onAttemptFailed(attempt: FailedAttempt): void;
-}
+const defaultSessionTimeoutMs = 30_000;
 
 /** Buffered requests are sent before the end of the event-loop turn above this size, in bytes. */
 const flushBytes = 64 * 1024;
@@ -48,45 +34,57 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   readonly environment: ClientEnvironment;
   readonly machine: SessionMachine;
   readonly pipe: RequestPipe;
-  readonly #config: LinkConfig;
-  readonly #events: LinkEvents;
+  readonly #options: Pick<ClientOptions, "tls" | "replyBytesMax" | "onAttemptFailed">;
+  /** Begins the login of a connection. Undefined connects without one. */
+  readonly #login: SaslMechanism | undefined;
+  readonly #delivery: EventDelivery;
+  readonly #onStateChange: (change: StateChange) => void;
   /** Sent on each new connection. */
   readonly #credentials: Credential[] = [];
   readonly #addresses = new AddressChoice();
   #state: ClientState = "connecting";
   /** One for each attempt of the machine. */
   readonly #connections = new Map<Attempt, LinkConnection>();
-  /** The one of them on which a server has answered. */
+  /** The one of them that serves the session. */
   #connection: LinkConnection | null = null;
   #probe: ServerProbe | null = null;
   #timer: Timer | null = null;
   #timerAtMs = Infinity;
   #flushDue = false;
 
+  /**
+   * @param onStateChange Called in the middle of a frame, so no user code may run inside.
+   * @throws {BadArgumentsError} The session timeout or the login is invalid.
+   */
   constructor(
     environment: ClientEnvironment,
-    config: LinkConfig,
-    watches: WatchRegistry,
-    events: LinkEvents,
+    servers: readonly ServerAddress[],
+    options: ClientOptions,
+    delivery: EventDelivery,
+    onStateChange: (change: StateChange) => void,
   ) {
+    const sessionTimeoutMs = options.sessionTimeoutMs ?? defaultSessionTimeoutMs;
+    if (!(sessionTimeoutMs >= 1 && sessionTimeoutMs <= 0x7fffffff)) {
+      throw badArguments("connect", null, `a session timeout is 1 to 2147483647 ms, not ${sessionTimeoutMs}`);
+    }
+    const { tls, replyBytesMax, onAttemptFailed } = options;
     this.environment = environment;
-    this.#config = config;
-    this.#events = events;
-    this.machine = new SessionMachine(
-      { ...config, overlapAfterMs, logsIn: config.beginLogin !== undefined },
-      this,
-    );
-    this.pipe = new RequestPipe(config, watches, {
-      onZxid: (zxid) => {
-        if (zxid > this.machine.lastZxid) this.machine.lastZxid = zxid;
-      },
-      onNotification: (type, path, zxid) => events.onNotification(type, path, zxid),
-      onAuthRefused: ({ scheme }, code) =>
-        this.machine.onAuthFailed(
-          `the server refused credentials of scheme "${scheme}" (${errorName(code)})`,
-        ),
-      onCloseAnswered: () => this.machine.onCloseAnswered(),
-      onContact: (sentAtMs) => this.machine.onContact(sentAtMs),
+    this.#options = { tls, replyBytesMax, onAttemptFailed };
+    this.#login = loginOf(environment, options.sasl);
+    this.#delivery = delivery;
+    this.#onStateChange = onStateChange;
+    this.machine = new SessionMachine({
+      servers: shuffled(servers, environment.random),
+      sessionTimeoutMs: Math.ceil(sessionTimeoutMs),
+      connectTimeoutMs: options.connectTimeoutMs,
+      readOnlyAllowed: options.readOnlyAllowed ?? false,
+      session: options.session ?? null,
+      random: environment.random,
+      logsIn: this.#login !== undefined,
+      overlapAfterMs,
+    }, this);
+    this.pipe = new RequestPipe(options, this.machine, delivery.watches, (type, serverPath, zxid) => {
+      delivery.watchFired(type, serverPath, zxid, this.#state);
     });
   }
 
@@ -94,15 +92,8 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     return this.#state;
   }
 
-  /** Begins to look for a server. */
-  start(): void {
-    this.machine.start(this.nowMs());
-    this.#arm();
-  }
-
-  /** Ends the session. */
-  close(): void {
-    this.machine.close(this.nowMs());
+  drive(step: (machine: SessionMachine, nowMs: number) => void): void {
+    step(this.machine, this.nowMs());
     this.#arm();
   }
 
@@ -122,10 +113,10 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   requestAdded(): void {
     if (this.#connection === null || !this.machine.established) {
       // The oldest waiting request is the first whose time may run out.
-      if (this.pipe.waitingEndMs(this.machine.connectionWaitMsMax) < this.#timerAtMs) this.#arm();
+      if (this.pipe.waitingEndMs < this.#timerAtMs) this.#arm();
       return;
     }
-    if (this.pipe.outBytes >= flushBytes) return this.#flush();
+    if (this.pipe.outBytes >= flushBytes) return this.flush();
     if (this.#flushDue) return;
     this.#flushDue = true;
     this.environment.clock.endOfTurn(this.#onEndOfTurn);
@@ -134,20 +125,16 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   // Effects of the machine.
 
   dial(server: ServerAddress, timeoutMs: number, attempt: Attempt): void {
-    const connection = new LinkConnection(this, attempt, this.#config.replyBytesMax);
+    const replyBytesMax = this.#options.replyBytesMax ?? limits.clientReplyBytesMax;
+    const connection = new LinkConnection(this, attempt, replyBytesMax);
     this.#connections.set(attempt, connection);
     const onResolved = (address: string, count: number) => {
       if (!this.#connections.has(attempt)) return null;
-      this.machine.onResolved(address, count, this.nowMs(), attempt);
-      this.#arm();
+      this.drive((machine, nowMs) => machine.onResolved(address, count, nowMs, attempt));
       return this.machine.attemptTimeoutMs;
     };
     this.#reach(server, timeoutMs, (socket) => connection.open(socket), onResolved, connection.dialSignal)
-      .catch((error: unknown) => {
-        if (!this.#connections.delete(attempt)) return;
-        this.machine.onDialFailed(dialProblem(error), this.nowMs(), attempt);
-        this.#arm();
-      });
+      .catch((error: unknown) => connection.end(dialProblem(error)));
   }
 
   hangUp(attempt: Attempt): void {
@@ -161,18 +148,18 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     this.#connections.get(attempt)?.askForSession(request);
   }
 
-  logIn(): void {
-    this.#connection?.logIn(this.#config.beginLogin!, this.machine.lastServer!.host);
+  logIn(attempt: Attempt): void {
+    this.#connections.get(attempt)?.logIn(this.#login!);
   }
 
   sendPing(): void {
     this.pipe.ping(this.nowMs());
-    this.#flush();
+    this.flush();
   }
 
   sendClose(): void {
     this.pipe.closeSession();
-    this.#flush();
+    this.flush();
   }
 
   probe(server: ServerAddress, timeoutMs: number): void {
@@ -182,8 +169,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
       if (this.#probe !== probe) return;
       this.#probe = null;
       if (writable) this.#addresses.prefer(server.host, probed);
-      this.machine.onProbed(writable, this.nowMs());
-      this.#arm();
+      this.drive((machine, nowMs) => machine.onProbed(writable, nowMs));
     });
     this.#probe = probe;
     this.#reach(server, timeoutMs, (socket) => probe.open(socket), (address) => {
@@ -193,13 +179,15 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   }
 
   attemptFailed(attempt: FailedAttempt): void {
-    this.#events.onAttemptFailed(attempt);
+    const { onAttemptFailed } = this.#options;
+    if (onAttemptFailed !== undefined) this.#delivery.deliver([onAttemptFailed], attempt);
   }
 
-  established(readOnly: boolean): void {
-    this.pipe.connect(this.machine.lastZxid, this.#credentials);
+  established(readOnly: boolean, attempt: Attempt): void {
+    this.#connection = this.#connections.get(attempt)!;
+    this.pipe.connect(this.#credentials);
     this.#change(readOnly ? "connectedReadOnly" : "connected", null);
-    this.#flush();
+    this.flush();
   }
 
   lost(reason: string): void {
@@ -210,7 +198,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
 
   died(state: "expired" | "authFailed" | "closed", reason: string | null): void {
     this.#dropProbe();
-    const code = deathCode[state];
+    const code = codeOfEnd(state);
     this.pipe.fail(code, reason ?? "the client was closed");
     for (const { settle, scheme } of this.#credentials.splice(0)) {
       settle?.(
@@ -219,58 +207,6 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     }
     this.#change(state, reason);
     this.#arm();
-  }
-
-  // What connections report.
-
-  onOpen(connection: LinkConnection): void {
-    this.machine.onDialed(this.nowMs(), connection.attempt);
-    this.#arm();
-  }
-
-  onHeard(): void {
-    this.machine.onHeard(this.nowMs());
-  }
-
-  onConnectResponse(connection: LinkConnection, response: ConnectResponse): void {
-    this.#connection = connection;
-    this.machine.onConnectResponse(response, this.nowMs(), connection.attempt);
-    this.#arm();
-  }
-
-  onReply(bytes: Uint8Array, start: number, end: number): string | null {
-    return this.pipe.onFrame(bytes, start, end);
-  }
-
-  onLoggedIn(): void {
-    this.machine.onLoggedIn(this.nowMs());
-    this.#arm();
-  }
-
-  onLoginRefused(reason: string): void {
-    const server = this.machine.lastServer;
-    this.machine.onAuthFailed(`${server === null ? "the server" : formatServer(server)} ${reason}`);
-  }
-
-  /** Ends a client that never had a session: it may lack a Kerberos ticket. Others go on trying, since the KDC may be back soon. */
-  onNoToken(connection: LinkConnection, reason: string): void {
-    // Effects must not re-enter the machine, and this may be called within its effect `logIn`.
-    this.environment.clock.endOfTurn(() => {
-      if (connection !== this.#connection) return;
-      if (this.#state === "connecting") this.onLoginRefused(reason);
-      else this.onEnd(connection, reason);
-    });
-  }
-
-  onEnd({ attempt }: LinkConnection, reason: string): void {
-    if (!this.#connections.has(attempt)) return;
-    this.hangUp(attempt);
-    this.machine.onConnectionClosed(reason, this.nowMs(), attempt);
-    this.#arm();
-  }
-
-  onDrain(): void {
-    this.#flush();
   }
 
   /**
@@ -286,7 +222,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     signal?: AbortSignal,
   ): Promise<void> {
     const { network, random } = this.environment;
-    const tls = this.#config.tls && { serverName: host, ...this.#config.tls };
+    const tls = this.#options.tls && { serverName: host, ...this.#options.tls };
     if (network.resolve === undefined) {
       await network.dial(host, port, timeoutMs, open, tls, signal);
       return;
@@ -306,10 +242,10 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
 
   readonly #onEndOfTurn = (): void => {
     this.#flushDue = false;
-    this.#flush();
+    this.flush();
   };
 
-  #flush(): void {
+  flush(): void {
     const connection = this.#connection;
     if (connection === null || connection.blocked || this.pipe.outBytes === 0) return;
     const nowMs = this.nowMs();
@@ -323,15 +259,12 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     const previous = this.#state;
     this.#state = state;
     const server = this.machine.lastServer;
-    this.#events.onStateChange({ state, previous, reason, server: server && formatServer(server) });
+    this.#onStateChange({ state, previous, reason, server: server && formatServer(server) });
   }
 
   /** Sets the timer for the next deadline: the machine's, or that of the oldest waiting request. */
   #arm(): void {
-    const deadlineMs = Math.min(
-      this.machine.nextDeadlineMs(),
-      this.machine.dead ? Infinity : this.pipe.waitingEndMs(this.machine.connectionWaitMsMax),
-    );
+    const deadlineMs = Math.min(this.machine.nextDeadlineMs(), this.pipe.waitingEndMs);
     // An early timer does no harm, and to move it for each request would cost more.
     if (this.#timer !== null && this.#timerAtMs <= deadlineMs && deadlineMs !== Infinity) return;
     this.#timer?.cancel();
@@ -349,18 +282,15 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   };
 
   readonly #onTime = (): void => {
-    if (this.machine.dead) return;
-    const nowMs = this.nowMs();
-    this.machine.onTime(nowMs);
-    if (!this.machine.dead && !this.machine.established) {
-      this.pipe.giveUpWaiting(nowMs, this.machine.connectionWaitMsMax, this.machine.failures);
-    }
-    this.#arm();
+    this.drive((machine, nowMs) => {
+      machine.onTime(nowMs);
+      this.pipe.giveUpWaiting(nowMs);
+    });
   };
 }
 
-const deathCode = {
-  expired: ErrorCode.sessionExpired,
-  authFailed: ErrorCode.authFailed,
-  closed: clientClosedCode,
-} as const;
+/** @returns The code with which requests fail once a client has ended, or is closing, in this state. */
+export function codeOfEnd(state: ClientState): number {
+  if (state === "expired") return ErrorCode.sessionExpired;
+  return state === "authFailed" ? ErrorCode.authFailed : clientClosedCode;
+}

@@ -40,7 +40,7 @@ export interface SessionConfig {
   readonly overlapAfterMs?: number;
 }
 
-/** An attempt to get the session served by one server. Where a method of the machine takes one, the newest is the default. */
+/** An attempt to get the session served by one server. */
 export interface Attempt extends Candidate {
   step: keyof typeof unfinished;
   endMs: number;
@@ -50,20 +50,20 @@ export interface Attempt extends Candidate {
 
 /** What a session machine asks of its host. A call must not call the machine back before it returns. */
 export interface SessionEffects {
-  /** Opens a connection. Answered by `onDialed` or `onDialFailed`; if the host is a name, `onResolved` comes before. */
+  /** Opens a connection. Answered by `onDialed` or `onConnectionClosed`; if the host is a name, `onResolved` comes before. */
   dial(server: ServerAddress, timeoutMs: number, attempt: Attempt): void;
   /** Drops the connection of an attempt, or stops dialling. The host must report nothing more about it. */
   hangUp(attempt: Attempt): void;
   sendConnectRequest(request: ConnectRequest, attempt: Attempt): void;
   /** Logs the connection in; answered by `onLoggedIn` or `onAuthFailed`. */
-  logIn(): void;
+  logIn(attempt: Attempt): void;
   sendPing(): void;
   /** Sends closeSession; answered by `onCloseAnswered`. */
   sendClose(): void;
   /** Asks a server with `isro` whether it takes writes; answered by `onProbed`. */
   probe(server: ServerAddress, timeoutMs: number): void;
   /** A server serves the session. Credentials, watches and requests may be sent. */
-  established(readOnly: boolean): void;
+  established(readOnly: boolean, attempt: Attempt): void;
   /** The connection is lost. The session may live. */
   lost(reason: string): void;
   /** A server did not serve the session; the next one is tried. */
@@ -225,23 +225,13 @@ export class SessionMachine {
 
   /** Call this when the time of the next step has come: to connect, send a ping, drop a silent connection or expire the session. */
   onTime(nowMs: number): void {
-    switch (this.#phase) {
-      case "searching":
-        this.#onTimeSearching(nowMs);
-        return;
-      case "established":
-        this.#onTimeEstablished(nowMs);
-        return;
-      case "closing":
-        if (nowMs >= this.#closeEndMs) this.#die("closed", null);
-        return;
-      case "dead":
-        return;
-    }
+    if (this.#phase === "searching") this.#onTimeSearching(nowMs);
+    else if (this.#phase === "established") this.#onTimeEstablished(nowMs);
+    else if (this.#phase === "closing" && nowMs >= this.#closeEndMs) this.#die("closed", null);
   }
 
   /** The server's name has `count` addresses, and this one is dialled. */
-  onResolved(address: string, count: number, nowMs: number, attempt = this.#last): void {
+  onResolved(address: string, count: number, nowMs: number, attempt: Attempt): void {
     if (!this.#isAt(attempt, "dialing")) return;
     this.#servers.onResolved(attempt, address, count);
     attempt.endMs = nowMs + this.attemptTimeoutMs;
@@ -250,7 +240,7 @@ export class SessionMachine {
   }
 
   /** The connection is open. */
-  onDialed(nowMs: number, attempt = this.#last): void {
+  onDialed(nowMs: number, attempt: Attempt): void {
     if (!this.#isAt(attempt, "dialing")) return;
     attempt.step = "handshaking";
     this.#sentAtMs = attempt.askedAtMs = nowMs;
@@ -266,12 +256,8 @@ export class SessionMachine {
     }, attempt);
   }
 
-  onDialFailed(reason: string, nowMs: number, attempt = this.#last): void {
-    if (this.#isAt(attempt, "dialing")) this.#attemptFailed(attempt, `: ${reason}`, nowMs);
-  }
-
   /** The answer to `sendConnectRequest`. */
-  onConnectResponse(response: ConnectResponse, nowMs: number, attempt = this.#last): void {
+  onConnectResponse(response: ConnectResponse, nowMs: number, attempt: Attempt): void {
     if (!this.#isAt(attempt, "handshaking")) return;
     const asked = this.#seenReadWrite ? this.#sessionId : noSession;
     const refused = response.timeoutMs <= 0 || response.sessionId === noSession;
@@ -296,7 +282,7 @@ export class SessionMachine {
     if (this.#config.logsIn !== true) return this.#serve(attempt, nowMs);
     attempt.step = "loggingIn";
     attempt.endMs = nowMs + this.attemptTimeoutMs;
-    this.#effects.logIn();
+    this.#effects.logIn(attempt);
   }
 
   /** The server has accepted the login. */
@@ -310,12 +296,12 @@ export class SessionMachine {
     this.#servers.onServed(attempt);
     this.#probeDelayMs = probeDelayMs;
     this.#probeAtMs = this.#readOnly ? nowMs + probeDelayMs : Infinity;
-    this.#effects.established(this.#readOnly);
+    this.#effects.established(this.#readOnly, attempt);
   }
 
-  /** The connection ended, or the host dropped it because the server broke the protocol. Not called after `hangUp`. */
-  onConnectionClosed(reason: string, nowMs: number, attempt = this.#last): void {
-    if (attempt === undefined || !this.#attempts.includes(attempt)) return;
+  /** Dialling failed, the connection ended, or the host dropped it because the server broke the protocol. Not called after `hangUp`. */
+  onConnectionClosed(reason: string, nowMs: number, attempt: Attempt): void {
+    if (!this.#attempts.includes(attempt)) return;
     if (this.#phase === "searching") return this.#attemptFailed(attempt, cutOff[attempt.step](reason), nowMs);
     if (this.#phase === "established") {
       return this.#lose(`the connection to ${nameOf(attempt)} was lost: ${reason}`, nowMs);
@@ -332,7 +318,7 @@ export class SessionMachine {
     }
   }
 
-  /** The server has answered something that was sent at `sentAtMs`. */
+  /** The server has answered something that was sent at `sentAtMs`; -Infinity if that is unknown. */
   onContact(sentAtMs: number): void {
     // Replies to pings and to requests do not come in the order in which they were sent.
     if (!this.#readOnly && sentAtMs > this.#contactSentAtMs) this.#contactSentAtMs = sentAtMs;

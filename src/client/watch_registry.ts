@@ -34,6 +34,14 @@ const kindsOfType: Record<WatcherType, readonly WatchKind[]> = {
   persistentRecursive: ["recursive"],
 };
 
+/** The one-shot watches that fire, by the type of the event. */
+const firedKinds: Record<number, readonly WatchKind[] | undefined> = {
+  [EventType.nodeCreated]: ["data", "exist"],
+  [EventType.nodeDataChanged]: ["data", "exist"],
+  [EventType.nodeDeleted]: ["data", "exist", "child"],
+  [EventType.nodeChildrenChanged]: ["child"],
+};
+
 const removedEvent: Record<WatchKind, WatchEventType> = {
   data: "DataWatchRemoved",
   exist: "DataWatchRemoved",
@@ -54,13 +62,6 @@ export class WatchRegistry {
 
   /** Requests that set a watch and have no reply, by path. */
   readonly #awaited = new Map<string, number>();
-
-  /** Paths with a watch, over all lists. */
-  get size(): number {
-    let size = 0;
-    for (const kind of watchKinds) size += this.#lists[kind].size;
-    return size;
-  }
 
   /** A request that sets a watch at this path was sent. */
   onAsked(path: string): void {
@@ -85,20 +86,9 @@ export class WatchRegistry {
   /** @returns The listeners of an event, each once. One-shot watches are removed. */
   take(type: number, path: string): Set<WatchListener> {
     const hearers = new Set<WatchListener>();
-    switch (type) {
-      case EventType.nodeCreated:
-      case EventType.nodeDataChanged:
-        this.#spend("data", path, hearers);
-        this.#spend("exist", path, hearers);
-        break;
-      case EventType.nodeDeleted:
-        this.#spend("data", path, hearers);
-        this.#spend("exist", path, hearers);
-        this.#spend("child", path, hearers);
-        break;
-      case EventType.nodeChildrenChanged:
-        this.#spend("child", path, hearers);
-        break;
+    for (const kind of firedKinds[type] ?? []) {
+      addAll(hearers, this.#lists[kind].get(path));
+      this.#lists[kind].delete(path);
     }
     addAll(hearers, this.#lists.persistent.get(path));
     const recursive = this.#lists.recursive;
@@ -179,14 +169,6 @@ export class WatchRegistry {
   /** Removes all watches. */
   clear(): void {
     for (const kind of watchKinds) this.#lists[kind].clear();
-  }
-
-  #spend(kind: WatchKind, path: string, into: Set<WatchListener>): void {
-    const list = this.#lists[kind];
-    const known = list.get(path);
-    if (known === undefined) return;
-    addAll(into, known);
-    list.delete(path);
   }
 }
 

@@ -5,7 +5,7 @@ import { CreateFlag, ownerKind } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { statBytes } from "../protocol/stat.ts";
-import { writeMultiEnd, writeMultiError, writeMultiHeader } from "./ops/_multi_result.ts";
+import { writeMultiEnd, writeMultiError, writeMultiHeader } from "../protocol/multi_header.ts";
 import { multi, opInMulti, skimParts } from "./ops/multi.ts";
 import type { Preparation, WriteOp, WriteOrigin } from "./preparation.ts";
 import { partHeaderBytes } from "./txn_parts.ts";

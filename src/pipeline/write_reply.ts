@@ -3,7 +3,7 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import type { TxnResults } from "../tree/tree_observer.ts";
 import { noZnode, type ZnodeRef, type ZnodeStore } from "../tree/znode_store.ts";
-import { writeMultiEnd, writeMultiError, writeMultiHeader } from "./ops/_multi_result.ts";
+import { writeMultiEnd, writeMultiError, writeMultiHeader } from "../protocol/multi_header.ts";
 import type { WriteReply } from "./op.ts";
 
 /** Writes the reply to a write. It does so while the txn is applied, so that the Stat does not have later changes. */

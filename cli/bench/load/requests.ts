@@ -3,6 +3,7 @@ import { type Random, randomBelow } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { encodeAcl, openAcl } from "../../../src/protocol/acl.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
+import { writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { createdPath, directoryOf, keyDirectory, keyPath, watchedPath } from "./layout.ts";
 import { keyPicker } from "./key_picker.ts";
@@ -81,7 +82,7 @@ export class Requests {
     };
     this.#multiHead = multiTemplate(OpCode.check, key, headerBytes, version);
     this.#multiSet = multiTemplate(OpCode.setData, key, 0, version);
-    this.#multiEnd = encoded((writer) => multiHeader(writer, -1, true));
+    this.#multiEnd = encoded(writeMultiEnd);
     const longest = Math.max(key.length, created.length, root.length);
     this.frameBytesMax = 256 + 3 * (4 * longest + plan.valueBytesMax);
   }
@@ -214,17 +215,10 @@ function multiTemplate(
       writer.int(0);
       writer.int(OpCode.multi);
     }
-    multiHeader(writer, type, false);
+    writeMultiHeader(writer, type);
     writer.string(path);
   });
   return { head, pathEnd: head.length, tail: encoded(tail), frames: [] };
-}
-
-/** @see MultiHeader in zookeeper.jute */
-function multiHeader(writer: JuteWriter, type: number, done: boolean): void {
-  writer.int(type);
-  writer.bool(done);
-  writer.int(-1);
 }
 
 /** Writes a key's digits at the end of its path. */

@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import type { WriteOp } from "../op.ts";
 import type { Preparation } from "../preparation.ts";
-import { writeMultiEnd, writeMultiError } from "./_multi_result.ts";
+import { writeMultiEnd, writeMultiError } from "../../protocol/multi_header.ts";
 import { check } from "./check.ts";
 import { checkNotExistsInMulti, checkStatInMulti } from "./conditions.ts";
 import { create, create2, createContainer, createIfNotExists, createTTL } from "./create.ts";

@@ -11,7 +11,7 @@ import { filteredList, listWithStatAndData } from "./filtered_list.ts";
 import { getChildren, getChildren2, readChildren } from "./get_children.ts";
 import { getChildrenRecursive } from "./get_children_recursive.ts";
 import { getData, readData } from "./get_data.ts";
-import { writeMultiEnd, writeMultiError, writeMultiHeader } from "./_multi_result.ts";
+import { writeMultiEnd, writeMultiError, writeMultiHeader } from "../../protocol/multi_header.ts";
 
 /** The reads that ClickHouse may put into a multiRead, and the bytes that each has after its path. */
 const clickHouseParts: ReadonlyMap<number, readonly [op: ReadOp, restBytes: number]> = new Map([

@@ -2,6 +2,7 @@ import type { Network, Socket, SocketEvents } from "../../../src/base/network.ts
 import type { Timer } from "../../../src/base/clock.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import {
+  type Attempt,
   type SessionConfig,
   type SessionEffects,
   SessionMachine,
@@ -69,6 +70,8 @@ export class SimSession implements SessionEffects, FrameHandler {
   #socket: Socket | null = null;
   /** Number of the attempt to connect. Events of earlier attempts are ignored. */
   #attempt = 0;
+  /** The same attempt, as the machine knows it. */
+  #dialed!: Attempt;
   #splitter = new FrameSplitter(frameBytesMax);
   /** Takes frames in place of the socket. */
   #heldBack: Uint8Array[] | null = null;
@@ -177,18 +180,19 @@ export class SimSession implements SessionEffects, FrameHandler {
       });
   }
 
-  dial(server: ServerAddress, timeoutMs: number): void {
+  dial(server: ServerAddress, timeoutMs: number, dialed: Attempt): void {
     const attempt = ++this.#attempt;
+    this.#dialed = dialed;
     this.#network.dial(server.host, server.port, timeoutMs, (socket) => this.#events(attempt, socket)).then(
       (socket) => {
         if (attempt !== this.#attempt) return socket.destroy();
         this.server = Number(/\d+$/.exec(server.host)?.[0] ?? 0);
-        this.machine.onDialed(this.#nowMs);
+        this.machine.onDialed(this.#nowMs, dialed);
         this.#arm();
       },
       (error: Error) => {
         if (attempt !== this.#attempt) return;
-        this.machine.onDialFailed(error.message, this.#nowMs);
+        this.machine.onConnectionClosed(error.message, this.#nowMs, dialed);
         this.#arm();
       },
     );
@@ -277,7 +281,7 @@ export class SimSession implements SessionEffects, FrameHandler {
       if (response.readOnly === true && !this.#isReadOnlyAllowed) {
         this.#observer.onBroken(this, "a session by a read-only server, which it did not ask for");
       }
-      this.machine.onConnectResponse(response, this.#nowMs);
+      this.machine.onConnectResponse(response, this.#nowMs, this.#dialed);
       this.#isBeingGreeted = false;
       return this.#socket !== null;
     }
@@ -356,7 +360,7 @@ export class SimSession implements SessionEffects, FrameHandler {
     if (attempt !== this.#attempt || this.#isOver) return;
     this.#attempt++;
     this.#socket = null;
-    this.machine.onConnectionClosed(reason, this.#nowMs);
+    this.machine.onConnectionClosed(reason, this.#nowMs, this.#dialed);
     this.#arm();
   }
 

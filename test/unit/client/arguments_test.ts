@@ -93,3 +93,12 @@ test.each([
 ])("connecting with %p is refused with the remedy", async (options, remedy) => {
   expect((await failure(connectFake(options as object))).message).toContain(remedy);
 });
+
+test("the error for the path of a sequential znode has the path as the caller gave it", async () => {
+  const { client } = await connectFake();
+  const options = { sequential: true };
+  expect(await failure(client.create("job-", null, options))).toMatchObject({ path: "job-" });
+  expect(await failure(client.multi().create("job-", null, options).commit())).toMatchObject({
+    path: "job-",
+  });
+});
