@@ -16,8 +16,7 @@ export const aclOption: OptionChecks = { checks: { acl: aclProblem } };
 
 /** @throws {BadArgumentsError} There is a problem. */
 export function refuse(op: string, path: string | null, problem: string | null): void {
-  if (problem === null) return;
-  throw badArguments(op, path, problem);
+  if (problem !== null) throw badArguments(op, path, problem);
 }
 
 /**

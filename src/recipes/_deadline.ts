@@ -18,8 +18,7 @@ export interface WaitOptions extends SignalOption {
 /** @throws {BadArgumentsError} An option has a wrong name or type. */
 function checkWait(options: WaitOptions): void {
   const problem = waitProblem(options);
-  if (problem === null) return;
-  throw badArguments("wait", null, problem);
+  if (problem !== null) throw badArguments("wait", null, problem);
 }
 
 /**
@@ -58,16 +57,20 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
  * Ends all steps of a call together: when its time is up, or when the caller's signal aborts. A request cannot be cancelled, so a
  * step continues in the background after the deadline. The code that started it must handle its result.
  */
-export abstract class Deadline {
+export class Deadline {
+  protected readonly op: string;
+  protected readonly path: string;
   readonly #stopListening: () => void;
   readonly #isLimited: boolean;
   readonly #timer: Timer | null;
   readonly #waiters = new Set<(reason: unknown) => void>();
   #over: { readonly reason: unknown } | null = null;
 
-  /** @throws {BadArgumentsError} An option has a wrong name or type. */
-  constructor(clock: Clock, options: WaitOptions) {
+  /** @param op With `path`, names the call in errors. @throws {BadArgumentsError} An option has a wrong name or type. */
+  constructor(clock: Clock, options: WaitOptions, op: string, path: string) {
     checkWait(options);
+    this.op = op;
+    this.path = path;
     const { signal, timeoutMs } = options;
     this.#timer = timeoutMs === undefined || timeoutMs === Infinity
       ? null
@@ -97,8 +100,9 @@ export abstract class Deadline {
     });
   }
 
-  /** The wait took too long. Must call {@linkcode end}. */
-  protected abstract onTimeout(timeoutMs: number): void;
+  protected onTimeout(timeoutMs: number): void {
+    this.end(new WaitTimeoutError(this.op, this.path, `not done within ${timeoutMs} ms`));
+  }
 
   /** Ends the wait. */
   end(reason: unknown): void {
@@ -115,31 +119,15 @@ export abstract class Deadline {
   }
 }
 
-/** A {@link Deadline} that fails with a {@link WaitTimeoutError} when the time is up. */
-export class WaitDeadline extends Deadline {
-  readonly #op: string;
-  readonly #path: string;
-
-  constructor(clock: Clock, options: WaitOptions, op: string, path: string) {
-    super(clock, options);
-    this.#op = op;
-    this.#path = path;
-  }
-
-  protected override onTimeout(timeoutMs: number): void {
-    this.end(new WaitTimeoutError(this.#op, this.#path, `not done within ${timeoutMs} ms`));
-  }
-}
-
 /** Calls `work` with a deadline for all of its steps together. */
 export async function withDeadline<T>(
   clock: Clock,
   options: WaitOptions,
   op: string,
   path: string,
-  work: (deadline: WaitDeadline) => Promise<T>,
+  work: (deadline: Deadline) => Promise<T>,
 ): Promise<T> {
-  const deadline = new WaitDeadline(clock, options, op, path);
+  const deadline = new Deadline(clock, options, op, path);
   try {
     return await deadline.race(work(deadline));
   } finally {

@@ -10,12 +10,11 @@
  *   watches the last but one before it. When that one goes, it lists the line again, while the last one still holds the lock.
  */
 import { ConnectionLossError } from "../client/errors.ts";
-import type { WatchListener } from "../client/types.ts";
 import { childPath } from "../protocol/path.ts";
 import { Deadline, type WaitOptions } from "./_deadline.ts";
-import { readWatched, type Watched } from "./_next_event.ts";
+import { untilChanged, watchData, type Watched } from "./_next_event.ts";
 import { type NodeLabel, OwnNode, type OwnNodeOptions } from "./_own_node.ts";
-import { type EndingNode, ifMissing, type RecipeSession } from "./_session.ts";
+import type { EndingNode, RecipeSession } from "./_session.ts";
 import { LockTimeoutError } from "./errors.ts";
 
 /** Whether a participant holds the lock alone, or together with others that share it. */
@@ -139,32 +138,30 @@ const holderMsMax = 200;
 /** The deadline of a client that waits for a lock. Its error tells who is before it. */
 export class LockDeadline extends Deadline {
   readonly #session: RecipeSession;
-  readonly #path: string;
   /** Number of participants before this one at the last look; 0 before the first. */
   ahead = 0;
 
   constructor(session: RecipeSession, path: string, options: WaitOptions) {
-    super(session.clock, options);
+    super(session.clock, options, "lock", path);
     this.#session = session;
-    this.#path = path;
   }
 
   protected override onTimeout(timeoutMs: number): void {
     const session = this.#session;
     if (this.ahead === 0 || session.zk.state !== "connected") {
       const reason = `no server answered within ${timeoutMs} ms`;
-      return this.end(new ConnectionLossError(false, { op: "lock", path: this.#path, reason }));
+      return this.end(new ConnectionLossError(false, { op: this.op, path: this.path, reason }));
     }
     const end = (holder: string | null) =>
-      this.end(new LockTimeoutError("lock", this.#path, timeoutMs, this.ahead, holder));
+      this.end(new LockTimeoutError(this.op, this.path, timeoutMs, this.ahead, holder));
     const timer = session.clock.setTimer(holderMsMax, () => end(null));
     this.#readHolder().then(end, () => end(null)).finally(() => timer.cancel());
   }
 
   async #readHolder(): Promise<string | null> {
-    const [holder] = lineOf(await this.#session.children(this.#path));
+    const [holder] = lineOf(await this.#session.children(this.path));
     if (holder === undefined) return null;
-    const { text } = await this.#session.zk.getData(childPath(this.#path, holder.name));
+    const { text } = await this.#session.zk.getData(childPath(this.path, holder.name));
     return text === "" ? null : text;
   }
 }
@@ -219,11 +216,7 @@ async function untilFirst(
   deadline: LockDeadline,
 ): Promise<boolean> {
   const { lease } = session;
-  const watch = (name: string): Watching => {
-    const path = childPath(parent, name);
-    const read = (listener: WatchListener) => session.zk.getData(path, { watch: listener });
-    return readWatched(session, deadline, { path, type: "data", read }).catch(ifMissing);
-  };
+  const watch = (name: string): Watching => watchData(session, deadline, childPath(parent, name));
   let last: { readonly name: string; readonly watching: Watching } | null = null;
   const stopKeeping = lease.keep();
   node.watch(() => {});
@@ -244,11 +237,11 @@ async function untilFirst(
         if (node.isGone) return false;
         if (own.hadTurn && isMutex(name)) return true;
       } else if (secondLast !== null) {
-        await untilChanged(watch(secondLast));
+        await untilChanged(await watch(secondLast));
         last ??= { name, watching: watch(name) };
       } else {
         const { lossCount } = lease;
-        const isDeleted = await untilChanged(last?.watching ?? watch(name));
+        const isDeleted = await untilChanged(await (last?.watching ?? watch(name)));
         last = null;
         if (node.isGone) return false;
         // List again after a write lock, which may have become a read lock, and after a lost connection, which may have hidden
@@ -276,15 +269,4 @@ async function untilOver(own: EndingNode, { lease }: RecipeSession, deadline: De
 
 function forget(watching: Watching): void {
   watching.then((watched) => watched?.forget(), () => {});
-}
-
-/** Waits until a znode is changed or deleted. @returns True if it is deleted for certain. */
-async function untilChanged(watching: Watching): Promise<boolean> {
-  const watched = await watching;
-  if (watched === null) return true;
-  try {
-    return (await watched.next()).type === "NodeDeleted";
-  } finally {
-    watched.forget();
-  }
 }

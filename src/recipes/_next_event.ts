@@ -1,4 +1,4 @@
-import type { WatcherType, WatchEvent, WatchListener } from "../client/types.ts";
+import type { NodeChildren, NodeContent, WatcherType, WatchEvent, WatchListener } from "../client/types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { Deadline } from "./_deadline.ts";
 import { ifMissing, type RecipeSession } from "./_session.ts";
@@ -63,16 +63,39 @@ export async function readWatched<T>(
   }
 }
 
+/** {@linkcode readWatched} for a znode's data. @returns Null if it is missing. */
+export function watchData(
+  session: RecipeSession,
+  deadline: Deadline,
+  path: string,
+): Promise<Watched<NodeContent> | null> {
+  const read = (watch: WatchListener) => session.zk.getData(path, { watch });
+  return readWatched(session, deadline, { path, type: "data", read }).catch(ifMissing);
+}
+
+/** {@linkcode readWatched} for a znode's children. @throws {NoNodeError} */
+export function watchChildren(
+  session: RecipeSession,
+  deadline: Deadline,
+  path: string,
+): Promise<Watched<NodeChildren>> {
+  const read = (watch: WatchListener) => session.zk.getChildren(path, { watch });
+  return readWatched(session, deadline, { path, type: "children", read });
+}
+
+/** Waits until a znode is changed or deleted. @param watched Null if it is missing. @returns True if it is deleted for certain. */
+export async function untilChanged(watched: Watched<unknown> | null): Promise<boolean> {
+  if (watched === null) return true;
+  try {
+    return (await watched.next()).type === "NodeDeleted";
+  } finally {
+    watched.forget();
+  }
+}
+
 /** Waits until a znode is deleted. */
 export async function untilGone(session: RecipeSession, deadline: Deadline, path: string): Promise<void> {
-  const read = (watch: WatchListener) => session.zk.getData(path, { watch });
-  for (;;) {
-    const watched = await readWatched(session, deadline, { path, type: "data", read }).catch(ifMissing);
-    if (watched === null) return;
-    try {
-      await watched.next();
-    } finally {
-      watched.forget();
-    }
+  for (let watched; (watched = await watchData(session, deadline, path)) !== null;) {
+    await untilChanged(watched);
   }
 }

@@ -2,14 +2,14 @@ import type { Clock, Timer } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
 import { environmentOf } from "../client/environment.ts";
 import { ClientClosedError, NodeExistsError, NoNodeError, ThrottledOpError } from "../client/errors.ts";
-import type { CreateOptions } from "../client/types.ts";
+import type { CreateOptions, DataInput, NodeContent } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { parentPath } from "../protocol/path.ts";
 import { isLostReply, SessionLease } from "./_session_lease.ts";
 
 /** Wait before a request is repeated that was refused because too many were pending, in ms. */
-const busyPauseMs = 100;
+export const busyPauseMs = 100;
 
 const sessions = new WeakMap<ZooKeeper, RecipeSession>();
 
@@ -144,6 +144,11 @@ export class RecipeSession {
     }
   }
 
+  /** @returns Null if the znode is missing. */
+  read(path: string): Promise<NodeContent | null> {
+    return this.insist(() => this.zk.getData(path)).catch(ifMissing);
+  }
+
   /** @returns Names of a znode's children; none if it is missing. */
   children(path: string): Promise<string[]> {
     return this.insist(() => this.zk.getChildren(path).then(({ children }) => children, noChildren));
@@ -163,21 +168,30 @@ export class RecipeSession {
     });
   }
 
+  /** Creates a znode. If its parent is missing, it creates that instead, and the caller must try again. */
+  async create(
+    path: string,
+    data: DataInput,
+    options: CreateOptions,
+  ): Promise<"created" | "exists" | "again"> {
+    try {
+      await this.insist(() => this.zk.create(path, data, options));
+      return "created";
+    } catch (error) {
+      if (error instanceof NodeExistsError) return "exists";
+      // The root's parent lies outside of the chroot, where recipes create nothing.
+      if (!(error instanceof NoNodeError) || path === "/") throw error;
+      await this.makeContainers(parentPath(path), options.acl);
+      return "again";
+    }
+  }
+
   /**
    * Creates a path and its missing parents, as containers. Servers delete empty containers, so a later create may find its parent
    * missing again.
    */
   async makeContainers(path: string, acl: readonly Acl[] | undefined): Promise<void> {
-    const options: CreateOptions = { mode: "container", acl };
-    try {
-      await this.insist(() => this.zk.create(path, null, options));
-    } catch (error) {
-      if (error instanceof NodeExistsError) return;
-      // If the root is missing, the chroot does not exist. Recipes do not create it.
-      if (!(error instanceof NoNodeError) || path === "/") throw error;
-      await this.makeContainers(parentPath(path), acl);
-      await this.makeContainers(path, acl);
-    }
+    while (await this.create(path, null, { mode: "container", acl }) === "again");
   }
 }
 

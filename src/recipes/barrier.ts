@@ -1,6 +1,4 @@
-import { NodeExistsError } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
-import { parentPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { untilGone } from "./_next_event.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
@@ -27,14 +25,8 @@ export class Barrier extends Recipe {
     return this.within("barrier", options, async (session, deadline) => {
       for (;;) {
         deadline.check();
-        try {
-          await session.insist(() => this.source.create(this.path, null, { acl: this.acl }));
-          return true;
-        } catch (error) {
-          if (error instanceof NodeExistsError) return false;
-          ifMissing(error);
-          await session.makeContainers(parentPath(this.path), this.acl);
-        }
+        const outcome = await session.create(this.path, null, { acl: this.acl });
+        if (outcome !== "again") return outcome === "created";
       }
     });
   }

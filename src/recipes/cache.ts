@@ -20,7 +20,7 @@ import { childPath, nodeName, parentPath } from "../protocol/path.ts";
 import { type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
 import { tell } from "./_events.ts";
 import { Readers } from "./_inbox.ts";
-import type { RecipeSession } from "./_session.ts";
+import { busyPauseMs, type RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 import { hasNext, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe } from "./_arguments.ts";
@@ -34,9 +34,6 @@ export interface CacheChange {
   /** The znode before; null if it is created. */
   readonly before: NodeContent | null;
 }
-
-/** Wait before a read is repeated that was refused because too many requests were pending, in ms. */
-const busyPauseMs = 100;
 
 /** Most reads in flight. */
 const readsMax = 500;

@@ -1,6 +1,6 @@
 import type { NodeData, WatchListener } from "../client/types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { type SignalOption, WaitDeadline, type WaitOptions, withDeadline } from "./_deadline.ts";
+import { Deadline, type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
 import { tell } from "./_events.ts";
 import { Readers } from "./_inbox.ts";
 import { readWatched } from "./_next_event.ts";
@@ -59,7 +59,6 @@ export class Config<T> implements AsyncDisposable {
   #mzxid: Zxid | undefined;
   #isOpen = false;
   #problem: InvalidDataError | null = null;
-  #end: { readonly error: unknown } | null = null;
 
   /**
    * @param source A client; or `Sessions`, so that the configuration outlives its session.
@@ -74,16 +73,8 @@ export class Config<T> implements AsyncDisposable {
   ): Promise<Config<T>> {
     checkRecipe("config", { source, path, isLasting: true });
     const isSchema = typeof schema?.["~standard"]?.validate === "function";
-    const { parse } = options;
-    refuse(
-      "config",
-      path,
-      !isSchema
-        ? "a configuration needs a schema, of zod, Valibot or ArkType"
-        : parse === undefined
-        ? null
-        : isFunction(parse, "parse"),
-    );
+    refuse("config", path, isSchema ? null : "a configuration needs a schema, of zod, Valibot or ArkType");
+    if (options.parse !== undefined) refuse("config", path, isFunction(options.parse, "parse"));
     const config = new Config(source, path, schema, options);
     const opening = new Promise<void>((resolve, reject) => void config.#follow(resolve, reject));
     try {
@@ -134,7 +125,7 @@ export class Config<T> implements AsyncDisposable {
 
   async #follow(opened: () => void, failed: (error: unknown) => void): Promise<void> {
     const { clock } = sessionOf(this.#source);
-    const deadline = new WaitDeadline(clock, { signal: this.#closing.signal }, "config", this.path);
+    const deadline = new Deadline(clock, { signal: this.#closing.signal }, "config", this.path);
     try {
       await inAnySession(this.#source, (session) => this.#followIn(session, deadline, opened));
     } catch (error) {
@@ -145,7 +136,7 @@ export class Config<T> implements AsyncDisposable {
     }
   }
 
-  async #followIn(session: RecipeSession, deadline: WaitDeadline, opened: () => void): Promise<never> {
+  async #followIn(session: RecipeSession, deadline: Deadline, opened: () => void): Promise<never> {
     const { path } = this;
     const { zk } = session;
     const read = async (watch: WatchListener): Promise<NodeData | null> =>
@@ -198,8 +189,6 @@ export class Config<T> implements AsyncDisposable {
   }
 
   #finish(error: unknown): void {
-    if (this.#end !== null) return;
-    this.#end = { error };
     this.#closing.abort(error);
     this.#readers.end(error);
   }

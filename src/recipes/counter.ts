@@ -1,11 +1,10 @@
-import { BadVersionError, MultiError, NodeExistsError } from "../client/errors.ts";
+import { BadVersionError, MultiError } from "../client/errors.ts";
 import type { Transaction, ZooKeeper } from "../client/zookeeper.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { commitOnce } from "./_once.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
-import { ifMissing, type RecipeSession } from "./_session.ts";
+import type { RecipeSession } from "./_session.ts";
 import { InvalidDataError } from "./errors.ts";
-import { parentPath } from "../protocol/path.ts";
 import { type OptionChecks, refuse } from "./_arguments.ts";
 import { aclProblem, isNumber, isOneOf } from "../client/arguments.ts";
 
@@ -67,7 +66,9 @@ export class Counter extends Recipe {
         const after = before + delta;
         const data = encode(after, this.#format, this.path);
         if (version === null) {
-          await deadline.race(this.#create(session));
+          await deadline.race(
+            session.create(this.path, encode(0, this.#format, this.path), { acl: this.acl }),
+          );
           continue;
         }
         try {
@@ -83,19 +84,8 @@ export class Counter extends Recipe {
     });
   }
 
-  async #create(session: RecipeSession): Promise<void> {
-    const zero = encode(0, this.#format, this.path);
-    try {
-      await session.insist(() => this.source.create(this.path, zero, { acl: this.acl }));
-    } catch (error) {
-      if (error instanceof NodeExistsError) return;
-      ifMissing(error);
-      await session.makeContainers(parentPath(this.path), this.acl);
-    }
-  }
-
   async #read(session: RecipeSession): Promise<{ readonly value: number; readonly version: number | null }> {
-    const node = await session.insist(() => this.source.getData(this.path)).catch(ifMissing);
+    const node = await session.read(this.path);
     if (node === null) return { value: 0, version: null };
     return {
       value: decode(node.data ?? new Uint8Array(), this.#format, this.path),

@@ -3,7 +3,7 @@ import { NodeExistsError } from "../client/errors.ts";
 import type { WatchListener } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
-import { WaitDeadline, type WaitOptions } from "./_deadline.ts";
+import { Deadline, type WaitOptions } from "./_deadline.ts";
 import { readWatched, untilGone } from "./_next_event.ts";
 import { OwnNode } from "./_own_node.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
@@ -42,7 +42,7 @@ export class DoubleBarrier extends Recipe {
   /** Enters, and waits until all members have. @throws {WaitTimeoutError} Some did not come in time. This member has left. */
   async enter(options: WaitOptions = {}): Promise<Round> {
     const session = RecipeSession.of(this.source);
-    const deadline = new WaitDeadline(session.clock, options, "double barrier", this.path);
+    const deadline = new Deadline(session.clock, options, "double barrier", this.path);
     try {
       for (;;) {
         await this.#untilLastRoundIsOver(session, deadline);
@@ -71,7 +71,7 @@ export class DoubleBarrier extends Recipe {
    * Waits until the members of the last round have left and deleted their `ready`. Otherwise a new member would find it, and enter
    * without waiting for others.
    */
-  async #untilLastRoundIsOver(session: RecipeSession, deadline: WaitDeadline): Promise<void> {
+  async #untilLastRoundIsOver(session: RecipeSession, deadline: Deadline): Promise<void> {
     for (;;) {
       const names = await deadline.race(session.freshChildren(this.path));
       if (!names.includes(readyName)) return;
@@ -87,7 +87,7 @@ export class DoubleBarrier extends Recipe {
    *
    * @returns True if the round that began counts this member.
    */
-  async #untilReady(session: RecipeSession, deadline: WaitDeadline, node: OwnNode): Promise<boolean> {
+  async #untilReady(session: RecipeSession, deadline: Deadline, node: OwnNode): Promise<boolean> {
     const read = (watch: WatchListener) => this.source.exists(this.#ready, { watch });
     for (;;) {
       const watched = await readWatched(session, deadline, { path: this.#ready, type: "data", read });
@@ -122,7 +122,7 @@ class MemberRound implements Round {
 
   async leave(options: WaitOptions = {}): Promise<void> {
     const session = this.#session;
-    const deadline = new WaitDeadline(session.clock, options, "double barrier", this.#path);
+    const deadline = new Deadline(session.clock, options, "double barrier", this.#path);
     try {
       // Members of the next round may come before all of this round have left. They do not count.
       const round = membersOf(await deadline.race(session.children(this.#path)));

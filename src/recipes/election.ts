@@ -3,17 +3,10 @@ import type { NodeData, WatchListener } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { childPath } from "../protocol/path.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import {
-  onAbort,
-  restOf,
-  type SignalOption,
-  WaitDeadline,
-  type WaitOptions,
-  withDeadline,
-} from "./_deadline.ts";
+import { Deadline, onAbort, restOf, type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
 import { tell } from "./_events.ts";
 import { lineOf } from "./_line.ts";
-import { readWatched, type Watched } from "./_next_event.ts";
+import { readWatched, watchData, type Watched } from "./_next_event.ts";
 import { ifMissing, type RecipeSession } from "./_session.ts";
 import { LockLostError } from "./errors.ts";
 import { type HoldOptions, type Lock, type LockOptions, untilDone } from "./lock.ts";
@@ -128,7 +121,7 @@ export class Election {
         const places = lineOf(await session.children(this.path));
         const found = await Promise.all(places.map(async ({ name }) => {
           const path = childPath(this.path, name);
-          const node = await session.insist(() => session.zk.getData(path)).catch(ifMissing);
+          const node = await session.read(path);
           return node === null ? null : candidateOf(path, node);
         }));
         return found.filter((candidate) => candidate !== null);
@@ -160,17 +153,15 @@ export class Election {
     session: RecipeSession,
     options: WaitOptions,
   ): AsyncGenerator<Candidate | null, void, void> {
-    const deadline = new WaitDeadline(session.clock, options, "election", this.path);
+    const deadline = new Deadline(session.clock, options, "election", this.path);
     try {
       for (;;) {
         const [first] = lineOf(await deadline.race(session.children(this.path)));
         // To watch only the leader's znode avoids a wake-up for every candidate.
         const path = first === undefined ? null : childPath(this.path, first.name);
-        const watched = path === null ? await this.#watchForSome(session, deadline) : await readWatched(
-          session,
-          deadline,
-          { path, type: "data", read: (watch) => session.zk.getData(path, { watch }) },
-        ).catch(ifMissing);
+        const watched = path === null
+          ? await this.#watchForSome(session, deadline)
+          : await watchData(session, deadline, path);
         if (watched === null) continue;
         try {
           yield path === null ? null : candidateOf(path, watched.value as NodeData);
@@ -187,7 +178,7 @@ export class Election {
   /** Sets a watch for the first candidate. @returns Null if there is one already. */
   async #watchForSome(
     session: RecipeSession,
-    deadline: WaitDeadline,
+    deadline: Deadline,
   ): Promise<Watched<NodeData | null> | null> {
     const { path } = this;
     const { zk } = session;

@@ -4,7 +4,6 @@ import type { SignalOption, WaitOptions } from "./_deadline.ts";
 import { follow } from "./_follow.ts";
 import { Presence } from "./_presence.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
-import { ifMissing } from "./_session.ts";
 import type { Cache } from "./cache.ts";
 import { inAnySession, type SessionSource } from "./sessions.ts";
 import { isName, refuse } from "./_arguments.ts";
@@ -78,8 +77,7 @@ export class Group extends Recipe<SessionSource> {
       inAnySession(this.source, async (session) => {
         const ids = (await session.freshChildren(this.path)).sort();
         const members = await Promise.all(ids.map(async (id) => {
-          const path = childPath(this.path, id);
-          const node = await session.insist(() => session.zk.getData(path)).catch(ifMissing);
+          const node = await session.read(childPath(this.path, id));
           return node === null ? null : memberOf(id, node);
         }));
         return members.filter((member) => member !== null);

@@ -5,12 +5,12 @@ import {
   NodeExistsError,
   NoNodeError,
 } from "../client/errors.ts";
-import type { DataInput, NodeContent, WatchListener } from "../client/types.ts";
+import type { DataInput, NodeContent } from "../client/types.ts";
 import type { Transaction, ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
 import { type Deadline, restOf, type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
 import { Holding } from "./_held_lock.ts";
-import { readWatched } from "./_next_event.ts";
+import { watchChildren } from "./_next_event.ts";
 import { commitOnce } from "./_once.ts";
 import { OwnNode } from "./_own_node.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
@@ -161,14 +161,12 @@ export class Queue extends Recipe {
   }
 
   async #waitForItem(session: RecipeSession, deadline: Deadline): Promise<QueueItem> {
+    const paths = [this.#entries, this.#taken];
     for (;;) {
-      for (const path of [this.#entries, this.#taken]) {
-        await deadline.race(session.makeContainers(path, this.acl));
-      }
-      const watches = await Promise.all([this.#entries, this.#taken].map((path) => {
-        const read = (watch: WatchListener) => this.source.getChildren(path, { watch });
-        return readWatched(session, deadline, { path, type: "children", read }).catch(ifMissing);
-      }));
+      for (const path of paths) await deadline.race(session.makeContainers(path, this.acl));
+      const watches = await Promise.all(
+        paths.map((path) => watchChildren(session, deadline, path).catch(ifMissing)),
+      );
       try {
         const item = await this.#claim(session, deadline);
         if (item !== null) return item;
@@ -193,20 +191,18 @@ export class Queue extends Recipe {
       const path = childPath(this.#entries, name);
       try {
         await claim.create();
-        const entry = await session.insist(() => this.source.getData(path)).catch(ifMissing);
+        const entry = await session.read(path);
+        // Without it, another consumer has finished the item meanwhile.
         if (entry !== null) {
           await session.lease.ensure();
           deadline.check();
           return new ClaimedItem(session, claim, path, entry);
         }
       } catch (error) {
-        if (!(error instanceof NodeExistsError)) {
-          void claim.remove();
-          throw error;
-        }
-        continue;
+        if (error instanceof NodeExistsError) continue;
+        void claim.remove();
+        throw error;
       }
-      // Another consumer has finished the item meanwhile.
       void claim.remove();
     }
     return null;

@@ -1,12 +1,11 @@
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { kindOf } from "../client/arguments.ts";
 import { badArguments } from "../client/errors.ts";
-import type { WatchListener } from "../client/types.ts";
 import { childPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { checkHoldOptions, Holding } from "./_held_lock.ts";
 import { type Claim, labelOf, type Line, LockDeadline, takeTurn } from "./_line.ts";
-import { readWatched } from "./_next_event.ts";
+import { untilChanged, watchChildren } from "./_next_event.ts";
 import { type NodeLabel, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
 import { SelfDeadlockError } from "./errors.ts";
@@ -101,17 +100,12 @@ export class Semaphore extends Lockable {
 
   /** Waits until a place is free. @returns The names of the places that are taken. */
   async #untilFree(session: RecipeSession, names: string[], deadline: LockDeadline): Promise<string[]> {
-    const path = this.#leases;
     while (names.length > this.holdersMax) {
       deadline.ahead = names.length - this.holdersMax;
-      const read = (watch: WatchListener) => this.zk.getChildren(path, { watch });
-      const watched = await readWatched(session, deadline, { path, type: "children", read });
+      const watched = await watchChildren(session, deadline, this.#leases);
       names = watched.value.children;
-      try {
-        if (names.length > this.holdersMax) await watched.next();
-      } finally {
-        watched.forget();
-      }
+      if (names.length > this.holdersMax) await untilChanged(watched);
+      else watched.forget();
     }
     return names;
   }
