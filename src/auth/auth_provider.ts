@@ -1,23 +1,29 @@
 import type { AuthId } from "../protocol/acl.ts";
 
 /** An authentication scheme: it gives ids to clients, and matches them with the ids in ACLs (AuthenticationProvider). */
-export interface AuthProvider {
-  readonly scheme: string;
+export abstract class AuthProvider {
+  abstract readonly scheme: string;
   /** True if a new ACL entry of scheme `auth` stands for the client's ids of this scheme. */
-  readonly isAuthenticated: boolean;
+  abstract readonly isAuthenticated: boolean;
   /**
    * Checks the credential of an `auth` request.
    *
    * @returns The client's new ids; null if the credential is refused.
    */
-  authenticate(
+  abstract authenticate(
     credential: Uint8Array,
     remoteAddress: string,
     certificate?: Uint8Array,
   ): readonly AuthId[] | null;
+  abstract isValidAclId(aclId: string): boolean;
+
   /** @returns True if an ACL entry with the id `aclId` applies to a client with the id `id`. */
-  matches(id: string, aclId: string): boolean;
-  isValidAclId(aclId: string): boolean;
+  matches(id: string, aclId: string): boolean {
+    return id === aclId;
+  }
+
   /** @returns The part of an id that is the user's name, for whoAmI. */
-  userOf(id: string): string;
+  userOf(id: string): string {
+    return id;
+  }
 }

@@ -1,7 +1,7 @@
 import { encodeBase64 } from "../base/bytes.ts";
 import type { Hasher } from "../base/hash.ts";
 import type { AuthId } from "../protocol/acl.ts";
-import type { AuthProvider } from "./auth_provider.ts";
+import { AuthProvider } from "./auth_provider.ts";
 
 export interface DigestAuthSettings {
   /** Java's name of the hash function (`DigestAuthenticationProvider.digestAlg`). */
@@ -15,13 +15,14 @@ export interface DigestAuthSettings {
  *
  * It refuses nobody: a wrong password gives an id that no ACL has.
  */
-export class DigestAuth implements AuthProvider {
+export class DigestAuth extends AuthProvider {
   readonly scheme = "digest";
   readonly isAuthenticated = true;
   readonly #hasher: Hasher;
   readonly #settings: DigestAuthSettings;
 
   constructor(hasher: Hasher, settings: DigestAuthSettings) {
+    super();
     this.#hasher = hasher;
     this.#settings = settings;
   }
@@ -33,10 +34,6 @@ export class DigestAuth implements AuthProvider {
     return id === this.#settings.superDigest ? [{ scheme: "super", id: "" }, own] : [own];
   }
 
-  matches(id: string, aclId: string): boolean {
-    return id === aclId;
-  }
-
   isValidAclId(aclId: string): boolean {
     const parts = aclId.split(":");
     // Java's split drops empty parts at the end.
@@ -44,15 +41,13 @@ export class DigestAuth implements AuthProvider {
     return parts.length === 2;
   }
 
-  userOf(id: string): string {
-    const colon = id.indexOf(":");
-    return colon < 0 ? id : id.slice(0, colon);
+  override userOf(id: string): string {
+    return id.split(":", 1)[0];
   }
 }
 
 /** @returns The id for `user:password`. The first colon ends the user's name. */
 export function digestId(hasher: Hasher, algorithm: string, userAndPassword: string): string {
-  const colon = userAndPassword.indexOf(":");
-  const user = colon < 0 ? userAndPassword : userAndPassword.slice(0, colon);
+  const [user] = userAndPassword.split(":", 1);
   return `${user}:${encodeBase64(hasher.digest(algorithm, new TextEncoder().encode(userAndPassword)))}`;
 }

@@ -1,6 +1,6 @@
 import type { Counter } from "../metrics/counter.ts";
 import type { AuthId } from "../protocol/acl.ts";
-import type { AuthProvider } from "./auth_provider.ts";
+import { AuthProvider } from "./auth_provider.ts";
 
 export interface EnsembleAuthCounts {
   readonly successes: Counter;
@@ -14,7 +14,7 @@ export interface EnsembleAuthCounts {
  * client sends the ensemble's name. If it is wrong, the server disconnects without a reply, and the client tries its next
  * server.
  */
-export class EnsembleAuth implements AuthProvider {
+export class EnsembleAuth extends AuthProvider {
   readonly scheme = "ensemble";
   readonly isAuthenticated = false;
   readonly #names: ReadonlySet<string>;
@@ -22,6 +22,7 @@ export class EnsembleAuth implements AuthProvider {
 
   /** @param names The names of this ensemble (`ensembleAuthName`). */
   constructor(names: readonly string[], counts: EnsembleAuthCounts) {
+    super();
     this.#names = new Set(names);
     this.#counts = counts;
   }
@@ -39,15 +40,7 @@ export class EnsembleAuth implements AuthProvider {
     return [];
   }
 
-  matches(): boolean {
-    return false;
-  }
-
   isValidAclId(): boolean {
     return false;
-  }
-
-  userOf(id: string): string {
-    return id;
   }
 }

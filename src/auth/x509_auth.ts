@@ -1,19 +1,20 @@
 import { isSubject } from "../base/subject.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { subjectOf } from "../tls/certificate.ts";
-import type { AuthProvider } from "./auth_provider.ts";
+import { AuthProvider } from "./auth_provider.ts";
 
 /**
  * Scheme `x509`: ids are the subjects of client certificates, as Java writes them (X509AuthenticationProvider). TLS has already
  * checked the certificate.
  */
-export class X509Auth implements AuthProvider {
+export class X509Auth extends AuthProvider {
   readonly scheme = "x509";
   readonly isAuthenticated = true;
   readonly #superUser: string | undefined;
 
   /** @param superUser Subject of the super user's certificate (`X509AuthenticationProvider.superUser`). */
   constructor(superUser: string | undefined) {
+    super();
     this.#superUser = superUser;
   }
 
@@ -28,16 +29,8 @@ export class X509Auth implements AuthProvider {
     return own.id === this.#superUser ? [{ scheme: "super", id: own.id }, own] : [own];
   }
 
-  matches(id: string, aclId: string): boolean {
-    return id === aclId;
-  }
-
   /** Accepts only Java's spelling of a subject. Apache accepts others, too, but they never match a client. */
   isValidAclId(aclId: string): boolean {
     return isSubject(aclId);
-  }
-
-  userOf(id: string): string {
-    return id;
   }
 }

@@ -28,3 +28,14 @@ export function decodeBase64(text: string): Uint8Array {
     return new Uint8Array();
   }
 }
+
+/** @returns True if `bytes[start, start + length)` begins with `prefix`. */
+export function hasPrefix(bytes: Uint8Array, start: number, length: number, prefix: Uint8Array): boolean {
+  if (length < prefix.length) return false;
+  for (let at = 0; at < prefix.length; at++) if (bytes[start + at] !== prefix[at]) return false;
+  return true;
+}
+
+export function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  return one.length === other.length && hasPrefix(one, 0, one.length, other);
+}

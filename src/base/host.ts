@@ -7,3 +7,13 @@ export function bracketed(host: string): string {
 export function hostAndPort(host: string, port: number): string {
   return `${bracketed(host)}:${port}`;
 }
+
+/** @returns The eight numbers of an IPv6 address, which may be shortened by `::`; undefined for other text. */
+export function ipv6Groups(address: string): number[] | undefined {
+  const [head, tail, ...more] = address.split("::").map((half) => half === "" ? [] : half.split(":"));
+  const missing = 8 - head.length - (tail?.length ?? 0);
+  if (more.length > 0 || (tail === undefined ? missing !== 0 : missing < 1)) return undefined;
+  const groups = [...head, ...new Array<string>(missing).fill("0"), ...tail ?? []];
+  if (!groups.every((group) => /^[0-9a-f]{1,4}$/i.test(group))) return undefined;
+  return groups.map((group) => parseInt(group, 16));
+}

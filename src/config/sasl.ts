@@ -13,7 +13,7 @@ export interface KerberosConfig {
   readonly removesHost: boolean;
   /** `ada@REALM` is the user `ada`, if it is this server's realm (`kerberos.removeRealmFromPrincipal`). */
   readonly removesRealm: boolean;
-  /** Names for principals, also those of other realms (`security.auth_to_local`). */
+  /** Names for principals, also those of other realms: the first rule that fits counts (`security.auth_to_local`). */
   readonly rules: readonly PrincipalRule[];
 }
 

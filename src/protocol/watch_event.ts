@@ -2,30 +2,18 @@ import type { JuteWriter } from "../jute/writer.ts";
 import type { Zxid } from "./zxid.ts";
 import { Xid } from "./op_code.ts";
 
-/** Types of watch events (Watcher.Event.EventType). Servers send 1 to 4. The client makes the others itself. */
+/** Types of the watch events that servers send (Watcher.Event.EventType). */
 export const EventType = {
-  none: -1,
   nodeCreated: 1,
   nodeDeleted: 2,
   nodeDataChanged: 3,
   nodeChildrenChanged: 4,
-  dataWatchRemoved: 5,
-  childWatchRemoved: 6,
-  persistentWatchRemoved: 7,
 } as const;
 
 export type EventType = (typeof EventType)[keyof typeof EventType];
 
-/** States of a client (Watcher.Event.KeeperState). Servers always send `syncConnected`. */
-const KeeperState = {
-  disconnected: 0,
-  syncConnected: 3,
-  authFailed: 4,
-  connectedReadOnly: 5,
-  saslAuthenticated: 6,
-  closed: 7,
-  expired: -112,
-} as const;
+/** The state of the client in every event that a server sends (Watcher.Event.KeeperState). */
+const syncConnected = 3;
 
 /** Modes of addWatch (AddWatchMode). */
 export const AddWatchMode = { persistent: 0, persistentRecursive: 1 } as const;
@@ -47,7 +35,7 @@ export function encodeWatchEvent(writer: JuteWriter, type: EventType, path: stri
   writer.longNumber(zxid);
   writer.int(0);
   writer.int(type);
-  writer.int(KeeperState.syncConnected);
+  writer.int(syncConnected);
   writer.string(path);
   writer.intAt(at, writer.length - at - 4);
 }

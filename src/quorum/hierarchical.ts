@@ -44,15 +44,7 @@ export class Hierarchical implements Quorum {
   }
 
   contains(acks: ReadonlySet<ServerId>): boolean {
-    let decided = 0;
-    for (let group = 0; group < this.#weightNeeded.length; group++) {
-      let weight = 0;
-      for (let voter = 0; voter < this.voters.length; voter++) {
-        if (this.#groups[voter] === group && acks.has(this.voters[voter])) weight += this.#weights[voter];
-      }
-      if (weight >= this.#weightNeeded[group]) decided++;
-    }
-    return decided >= this.#groupsNeeded;
+    return this.#isReached(1, this.voters.map((voter) => acks.has(voter) ? 1 : 0));
   }
 
   reachedByQuorum(reached: readonly number[]): number {

@@ -1,4 +1,4 @@
-import { bracketed } from "../base/host.ts";
+import { bracketed, ipv6Groups } from "../base/host.ts";
 import { Hierarchical } from "./hierarchical.ts";
 import { Majority } from "./majority.ts";
 import type { Quorum, ServerId } from "./quorum.ts";
@@ -111,19 +111,11 @@ export function isWildcard(host: string): boolean {
  */
 export function comparableHost(host: string): string {
   const lower = host.toLowerCase();
-  return lower.includes(":") ? longIPv6(lower) ?? lower : lower;
-}
-
-function longIPv6(host: string): string | undefined {
-  const [address, ...zone] = host.split("%");
-  const halves = address.split("::");
-  if (halves.length > 2) return undefined;
-  const [head, tail] = halves.map((half) => half === "" ? [] : half.split(":"));
-  const missing = 8 - head.length - (tail?.length ?? 0);
-  if (tail === undefined ? missing !== 0 : missing < 1) return undefined;
-  const parts = tail === undefined ? head : [...head, ...new Array<string>(missing).fill("0"), ...tail];
-  if (!parts.every((part) => /^[0-9a-f]{1,4}$/.test(part))) return undefined;
-  return [parts.map((part) => parseInt(part, 16).toString(16)).join(":"), ...zone].join("%");
+  const [address, ...zone] = lower.split("%");
+  const groups = ipv6Groups(address);
+  return groups === undefined
+    ? lower
+    : [groups.map((group) => group.toString(16)).join(":"), ...zone].join("%");
 }
 
 /**

@@ -1,6 +1,6 @@
 import { isMemberKey, type MemberLine, parseMemberLines } from "./member_lines.ts";
 import { type Membership, votersOf, weightOf } from "./membership.ts";
-import { parseProperties, PropertiesError } from "./properties.ts";
+import { parseProperties, PropertiesError, type Property } from "./properties.ts";
 
 /** A text is not a valid membership. The message says why. */
 export class MembershipTextError extends Error {
@@ -18,7 +18,7 @@ export class MembershipTextError extends Error {
 export function parseMembershipText(text: string): Membership {
   const lines: MemberLine[] = [];
   let version = 0;
-  for (const { key, value } of properties(text)) {
+  for (const [key, { value }] of properties(text)) {
     if (isMemberKey(key)) lines.push({ key, value });
     else if (key === "version") version = parseVersion(value);
     else throw new MembershipTextError(`${key} is not a key of a membership`);
@@ -40,9 +40,9 @@ export function parseMembershipText(text: string): Membership {
   return membership;
 }
 
-function* properties(text: string): Generator<MemberLine> {
+function properties(text: string): Map<string, Property> {
   try {
-    for (const [key, { value }] of parseProperties(text)) yield { key, value };
+    return parseProperties(text);
   } catch (error) {
     if (!(error instanceof PropertiesError)) throw error;
     throw new MembershipTextError(`line ${error.line}: ${error.message}`);

@@ -1,3 +1,4 @@
+import { isSameBytes } from "../base/bytes.ts";
 import { fieldsOf } from "./certificate.ts";
 
 /** @returns A certificate, then the one in `others` that signed it, then that one's signer, and so on: the order of TLS. */
@@ -5,16 +6,11 @@ export function orderedChain(own: Uint8Array, others: readonly Uint8Array[]): Ui
   const chain = [own];
   const left = others.filter((each) => each !== own).map((der) => ({ der, ...fieldsOf(der) }));
   for (let last = fieldsOf(own); chain.length <= others.length;) {
-    const at = left.findIndex(({ subject }) => isSame(subject.bytes, last.issuer.bytes));
+    const at = left.findIndex(({ subject }) => isSameBytes(subject.bytes, last.issuer.bytes));
     if (at < 0) break;
     const [issuer] = left.splice(at, 1);
     chain.push(issuer.der);
     last = issuer;
   }
   return chain;
-}
-
-/** @returns True if both have the same bytes. */
-export function isSame(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at]);
 }

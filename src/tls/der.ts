@@ -1,5 +1,4 @@
 /** DER, the encoding of certificates, keys and PKCS12 stores: values made of a tag, a length and content (X.690). */
-import { concatBytes } from "../base/bytes.ts";
 
 /** Bytes are not valid DER, or hold another value than expected. */
 export class DerError extends Error {
@@ -10,7 +9,6 @@ export class DerError extends Error {
 export const Tag = {
   integer: 0x02,
   octetString: 0x04,
-  null: 0x05,
   objectId: 0x06,
   utf8String: 0x0c,
   printableString: 0x13,
@@ -98,17 +96,4 @@ function readAll(bytes: Uint8Array): DerValue[] {
     at += value.bytes.length;
   }
   return values;
-}
-
-export function der(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
-  const content = parts.reduce((sum, part) => sum + part.length, 0);
-  const size = content < 0x80 ? [] : bigEndian(content);
-  const head = [tag, ...(size.length === 0 ? [content] : [0x80 | size.length, ...size])];
-  return concatBytes([Uint8Array.from(head), ...parts]);
-}
-
-function bigEndian(number: number): number[] {
-  const bytes: number[] = [];
-  for (let left = number; left > 0; left = Math.floor(left / 256)) bytes.unshift(left % 256);
-  return bytes;
 }

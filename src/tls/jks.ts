@@ -1,7 +1,8 @@
+import { isSameBytes } from "../base/bytes.ts";
 import { JuteError, JuteReader } from "../jute/reader.ts";
 import { readDer } from "./der.ts";
 import { toPem } from "./pem.ts";
-import { type Store, type StoreCrypto, type StoredKey, StoreError } from "./store.ts";
+import { type Store, type StoreCrypto, type StoredKey, StoreError, utf16 } from "./store.ts";
 
 /*
  * A JKS file, the older format of Java's key stores, big-endian:
@@ -31,7 +32,7 @@ export function readJks(file: Uint8Array, password: string, functions: StoreCryp
     new TextEncoder().encode("Mighty Aphrodite"),
     file.subarray(0, end),
   );
-  if (!areEqual(seal, file.subarray(end))) {
+  if (!isSameBytes(seal, file.subarray(end))) {
     throw new StoreError("the password is wrong, or the file is damaged");
   }
   const reader = new JuteReader(file, 4, end);
@@ -93,18 +94,8 @@ function decryptKey(info: Uint8Array, secret: Uint8Array, functions: StoreCrypto
     if (at % digestBytes === 0) block = functions.hash("sha1", secret, block);
     key[at] ^= block[at % digestBytes];
   }
-  if (!areEqual(functions.hash("sha1", secret, key), octets.subarray(end))) {
+  if (!isSameBytes(functions.hash("sha1", secret, key), octets.subarray(end))) {
     throw new StoreError("the key has another password than the file, which is not supported");
   }
   return key;
-}
-
-function utf16(text: string): Uint8Array {
-  const bytes = new Uint8Array(text.length * 2);
-  for (let at = 0; at < text.length; at++) new DataView(bytes.buffer).setUint16(at * 2, text.charCodeAt(at));
-  return bytes;
-}
-
-function areEqual(one: Uint8Array, other: Uint8Array): boolean {
-  return one.length === other.length && one.every((byte, at) => byte === other[at]);
 }

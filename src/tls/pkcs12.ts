@@ -4,7 +4,7 @@ import { DerError, type DerValue, readDer, Tag } from "./der.ts";
 import { orderedChain } from "./chain.ts";
 import { toPem } from "./pem.ts";
 import { decryptRc2 } from "./rc2.ts";
-import { type Store, type StoreCrypto, type StoredKey, StoreError } from "./store.ts";
+import { type Store, type StoreCrypto, type StoredKey, StoreError, utf16 } from "./store.ts";
 
 const ids = {
   data: "1.2.840.113549.1.7.1",
@@ -221,7 +221,7 @@ function deriveKey(
 ): Uint8Array {
   const blockBytes = hash === "sha384" || hash === "sha512" ? 128 : 64;
   const diversifier = new Uint8Array(blockBytes).fill(purpose);
-  const input = concatBytes([repeated(salt, blockBytes), repeated(terminatedUtf16(password), blockBytes)]);
+  const input = concatBytes([repeated(salt, blockBytes), repeated(utf16(`${password}\0`), blockBytes)]);
   let key = new Uint8Array();
   while (key.length < length) {
     let block = functions.hash(hash, diversifier, input);
@@ -247,10 +247,4 @@ function addToBlocks(input: Uint8Array, block: Uint8Array, blockBytes: number): 
 function repeated(bytes: Uint8Array, blockBytes: number): Uint8Array {
   const length = Math.ceil(bytes.length / blockBytes) * blockBytes;
   return Uint8Array.from({ length }, (_, at) => bytes[at % bytes.length]);
-}
-
-function terminatedUtf16(text: string): Uint8Array {
-  const bytes = new Uint8Array(text.length * 2 + 2);
-  for (let at = 0; at < text.length; at++) new DataView(bytes.buffer).setUint16(at * 2, text.charCodeAt(at));
-  return bytes;
 }

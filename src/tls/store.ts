@@ -33,3 +33,10 @@ export interface StoreCrypto {
   /** @throws {Error} If the padding is wrong, which a wrong key causes. */
   decrypt(algorithm: string, key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array;
 }
+
+/** @returns A password as both kinds of store hash it: in UTF-16, big-endian. */
+export function utf16(text: string): Uint8Array {
+  const view = new DataView(new ArrayBuffer(text.length * 2));
+  for (let at = 0; at < text.length; at++) view.setUint16(at * 2, text.charCodeAt(at));
+  return new Uint8Array(view.buffer);
+}

@@ -1,12 +1,8 @@
 import type { PrincipalRule } from "../../config/auth_to_local.ts";
+import type { KerberosConfig } from "../../config/sasl.ts";
 
 /** How a Kerberos principal, `name/host@REALM`, becomes the user's name. */
-export interface KerberosNames {
-  readonly removesHost: boolean;
-  readonly removesRealm: boolean;
-  /** The first rule that fits gives the short name. */
-  readonly rules: readonly PrincipalRule[];
-}
+export type KerberosNames = Pick<KerberosConfig, "removesHost" | "removesRealm" | "rules">;
 
 /**
  * Finds the user's name. If no rule fits, it is the whole principal. So with the rule `DEFAULT`, `bob@OTHER.REALM` never becomes the

@@ -1,24 +1,11 @@
 import type { Hasher } from "../../base/hash.ts";
 import type { Random } from "../../base/random.ts";
+import type { SaslConfig } from "../../config/sasl.ts";
 import type { AuthId } from "../../protocol/acl.ts";
-import type { AuthProvider } from "../auth_provider.ts";
+import { AuthProvider } from "../auth_provider.ts";
 import { clientRealm, DigestServer } from "../../protocol/sasl/digest_md5.ts";
 import { GssapiServer, type GssContext } from "../../protocol/sasl/gssapi.ts";
 import { type KerberosNames, userOfPrincipal } from "./kerberos_names.ts";
-
-/** Who may log in by SASL, and with which rights. */
-export interface SaslSettings {
-  /** Set if users log in by Kerberos instead of passwords. */
-  readonly kerberos: KerberosNames | undefined;
-  /** Passwords by user: `user_…` in the `Server` section of the JAAS file. */
-  readonly passwords: Readonly<Record<string, string>>;
-  /** Users who are super users as well (`superUser`, `superUser.…`). */
-  readonly superUsers: readonly string[];
-  /** ACL entries with this id mean every user who logged in (`letAnySaslUserDoX`). */
-  readonly anyUserId: string | undefined;
-  /** A client that fails to log in may go on without its id (`allowSaslFailedClients`). */
-  readonly allowsFailed: boolean;
-}
 
 /** The server's reply to one token of a login. */
 export type SaslStep =
@@ -31,18 +18,19 @@ export interface SaslLogin {
 }
 
 /** Scheme `sasl`: ids are the users' names (SASLAuthenticationProvider, ZooKeeperSaslServer). */
-export class SaslAuth implements AuthProvider {
+export class SaslAuth extends AuthProvider {
   readonly scheme = "sasl";
   readonly isAuthenticated = true;
   readonly allowsFailed: boolean;
   readonly #hasher: Hasher;
   readonly #random: Random;
-  readonly #settings: SaslSettings;
+  readonly #settings: SaslConfig;
   readonly #passwords: ReadonlyMap<string, string>;
   readonly #beginContext: (() => GssContext) | undefined;
 
   /** @param beginContext Begins a login by Kerberos. Without it, users log in with passwords. */
-  constructor(hasher: Hasher, random: Random, settings: SaslSettings, beginContext?: () => GssContext) {
+  constructor(hasher: Hasher, random: Random, settings: SaslConfig, beginContext?: () => GssContext) {
+    super();
     this.#hasher = hasher;
     this.#random = random;
     this.#settings = settings;
@@ -103,16 +91,12 @@ export class SaslAuth implements AuthProvider {
     return null;
   }
 
-  matches(id: string, aclId: string): boolean {
+  override matches(id: string, aclId: string): boolean {
     return id === aclId || id === "super" || aclId === this.#settings.anyUserId;
   }
 
   isValidAclId(aclId: string): boolean {
     return aclId !== "";
-  }
-
-  userOf(id: string): string {
-    return id;
   }
 
   #idsOf(user: string): readonly AuthId[] {

@@ -3,8 +3,8 @@ import { connect, isIP, type Socket as NodeSocket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ClientNetwork } from "../../client/environment.ts";
 import type { TlsOptions } from "../../client/types.ts";
+import { isSameBytes } from "../../base/bytes.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
-import { isSame } from "../../tls/chain.ts";
 import { pemBlocks, tidyPem } from "../../tls/pem.ts";
 
 /** Loaded at the first use, as it makes the start of a short command slower. */
@@ -89,7 +89,7 @@ function problemOf(socket: TLSSocket, anchors: readonly string[], host: string):
   const now = Date.now();
   const isKnown = code === "UNABLE_TO_GET_ISSUER_CERT_LOCALLY" &&
     Date.parse(certificate.valid_from) <= now && now < Date.parse(certificate.valid_to) &&
-    anchors.flatMap(pemBlocks).some(({ der }) => isSame(der, certificate.raw));
+    anchors.flatMap(pemBlocks).some(({ der }) => isSameBytes(der, certificate.raw));
   return tlsModule().checkServerIdentity(host, certificate) ??
     (isKnown
       ? undefined

@@ -1,9 +1,10 @@
 import { describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { concatBytes } from "../../../src/base/bytes.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { isSubject } from "../../../src/base/subject.ts";
 import { subjectOf } from "../../../src/tls/certificate.ts";
-import { der, DerError, Tag } from "../../../src/tls/der.ts";
+import { DerError, Tag } from "../../../src/tls/der.ts";
 import { pemBlocks } from "../../../src/tls/pem.ts";
 
 const derOf = (name: string) =>
@@ -73,3 +74,17 @@ test("a PEM file with many beginnings and no end is read only once", () => {
   expect(pemBlocks(text.repeat(100_000))).toEqual([]);
   expect(pemBlocks(`${text.repeat(100_000)}-----END CERTIFICATE-----`)).toHaveLength(1);
 });
+
+/** @returns A value of DER with these parts as its content. */
+function der(tag: number, ...parts: readonly Uint8Array[]): Uint8Array {
+  const content = parts.reduce((sum, part) => sum + part.length, 0);
+  const size = content < 0x80 ? [] : bigEndian(content);
+  const head = [tag, ...(size.length === 0 ? [content] : [0x80 | size.length, ...size])];
+  return concatBytes([Uint8Array.from(head), ...parts]);
+}
+
+function bigEndian(number: number): number[] {
+  const bytes: number[] = [];
+  for (let left = number; left > 0; left = Math.floor(left / 256)) bytes.unshift(left % 256);
+  return bytes;
+}

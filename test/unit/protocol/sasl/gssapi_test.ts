@@ -112,7 +112,13 @@ test.each([
     superUsers: ["ada"],
     anyUserId: undefined,
     allowsFailed: false,
-    kerberos: { removesHost, removesRealm, rules: ["DEFAULT"] as const },
+    kerberos: {
+      principal: "zookeeper/a",
+      keyTab: undefined,
+      removesHost,
+      removesRealm,
+      rules: ["DEFAULT"] as const,
+    },
   };
   const auth = new SaslAuth(
     systemHasher,
