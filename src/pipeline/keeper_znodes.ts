@@ -1,3 +1,4 @@
+import { hasPrefix } from "../base/bytes.ts";
 import { hostAndPort } from "../base/host.ts";
 import { decodeText } from "../jute/reader.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
@@ -86,10 +87,7 @@ export function missing(path: PathBytes): ErrorCode {
 
 /** @returns Null for other paths. The first bytes tell most of them. */
 function pathBelowKeeper(bytes: Uint8Array, start: number, length: number): string | null {
-  for (let index = 0; index < folder.length; index++) {
-    if (index >= length || bytes[start + index] !== folder[index]) return null;
-  }
-  return decodeText(bytes, start, length);
+  return hasPrefix(bytes, start, length, folder) ? decodeText(bytes, start, length) : null;
 }
 
 /** @returns The members as ClickHouse Keeper lists them: `server.1=host:port;participant;priority`. */

@@ -59,7 +59,7 @@ export class PendingChanges {
 
   constructor(tree: DataTree) {
     this.#tree = tree;
-    this.#digest.set(tree.digestHigh, tree.digestLow);
+    this.#digest.value = tree.digest;
   }
 
   get digestHigh(): number {
@@ -119,16 +119,11 @@ export class PendingChanges {
   create(path: RequestPath, zxid: Zxid, timeMs: number, owner: SessionId): PendingZnode {
     const { bytes, view, start, length } = path;
     const hash = this.#tree.store.hash(bytes, start, length);
-    let znode = this.#lookup(hash, view, start, length);
-    if (znode !== null) {
-      // Deleted by a pending txn.
-      this.touch(znode, zxid);
-      znode.exists = true;
-      znode.contentCrc = -1;
-    } else {
-      znode = this.#make(hash, bytes, view, start, length);
-      this.touch(znode, zxid);
-    }
+    // A pending txn may have deleted a znode at this path.
+    const znode = this.#lookup(hash, view, start, length) ?? this.#make(hash, bytes, view, start, length);
+    this.touch(znode, zxid);
+    znode.exists = true;
+    znode.contentCrc = -1;
     this.#removeFromOwner(znode);
     znode.beNew(zxid, timeMs, owner);
     if (owner !== noSession) this.#addToOwner(znode);
@@ -270,7 +265,7 @@ export class PendingChanges {
     this.#removed.cut(0);
     this.#loaded.length = 0;
     this.#undo = null;
-    this.#digest.set(this.#tree.digestHigh, this.#tree.digestLow);
+    this.#digest.value = this.#tree.digest;
   }
 
   #find(bytes: Uint8Array, view: DataView, start: number, length: number): PendingZnode | null {

@@ -5,7 +5,12 @@ import { CreateFlag, ownerKind } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { statBytes } from "../protocol/stat.ts";
-import { writeMultiEnd, writeMultiError, writeMultiHeader } from "../protocol/multi_header.ts";
+import {
+  readMultiHeader,
+  writeMultiEnd,
+  writeMultiError,
+  writeMultiHeader,
+} from "../protocol/multi_header.ts";
 import { multi, opInMulti, skimParts } from "./ops/multi.ts";
 import type { Preparation, WriteOp, WriteOrigin } from "./preparation.ts";
 import { partHeaderBytes } from "./txn_parts.ts";
@@ -75,9 +80,7 @@ export class PlainMulti {
     const reader = new JuteReader(results.bytes, 0, results.length);
     for (const [part, { count }] of this.#parts.entries()) {
       for (let index = 0; index < count; index++) {
-        const type = reader.int();
-        reader.skip(5);
-        if (type !== OpCode.error) return null;
+        if (readMultiHeader(reader) !== OpCode.error) return null;
         const error = reader.int();
         if (error !== ErrorCode.ok) return { part, error };
       }
@@ -115,11 +118,7 @@ export class PlainMulti {
   }
 
   #translateParts(preparation: Preparation, request: JuteReader): void {
-    for (;;) {
-      const type = request.int();
-      const isLast = request.bool();
-      request.skip(4);
-      if (isLast) return;
+    for (let type; (type = readMultiHeader(request)) !== null;) {
       this.#translate(preparation, opInMulti(type)!, request);
     }
   }
@@ -143,7 +142,7 @@ export class PlainMulti {
         count = this.#isMulti ? this.#writeGuards(preparation, type) : 0;
       } else if (type === OpCode.removeRecursive) count = this.#writeDeletes(txn, txnStart);
       else {
-        writeMultiHeader(this.body, plainTypes.get(type) ?? type, -1);
+        writeMultiHeader(this.body, plainTypes.get(type) ?? type);
         this.body.rawRange(request.bytes, start, request.position - start);
         count = 1;
       }
@@ -186,7 +185,7 @@ export class PlainMulti {
       access.allows(parent.acl, Perms.delete, authIds) &&
       ownerKind(parent.owner, settings.ownerRules) !== "ephemeral";
     if (!mayCreate) return 0;
-    writeMultiHeader(this.body, OpCode.create, -1);
+    writeMultiHeader(this.body, OpCode.create);
     this.body.string(text);
     this.body.buffer(null);
     this.body.vector(openAcl, encodeAcl);
@@ -196,7 +195,7 @@ export class PlainMulti {
   }
 
   #writeVersioned(type: number, path: string, version: number): void {
-    writeMultiHeader(this.body, type, -1);
+    writeMultiHeader(this.body, type);
     this.body.string(path);
     this.body.int(version);
   }
@@ -235,8 +234,7 @@ function writeResult(out: JuteWriter, { type, path }: Part): void {
 }
 
 function skipResult(reader: JuteReader): void {
-  const type = reader.int();
-  reader.skip(5);
+  const type = readMultiHeader(reader);
   if (type === OpCode.create || type === OpCode.create2) reader.skip(reader.fieldLength());
   if (type === OpCode.create2 || type === OpCode.setData) reader.skip(statBytes);
 }

@@ -1,3 +1,4 @@
+import { hasPrefix } from "../base/bytes.ts";
 import { decodeText, type JuteReader } from "../jute/reader.ts";
 import { LastView } from "../jute/byte_runs.ts";
 import type { JuteWriter } from "../jute/writer.ts";
@@ -64,11 +65,7 @@ export class RequestPath {
   }
 
   is(other: Uint8Array): boolean {
-    if (this.length !== other.length) return false;
-    for (let index = 0; index < other.length; index++) {
-      if (this.bytes[this.start + index] !== other[index]) return false;
-    }
-    return true;
+    return this.length === other.length && hasPrefix(this.bytes, this.start, this.length, other);
   }
 
   /** True if ZooKeeper accepts the path ({@link pathProblem}). */

@@ -1,7 +1,7 @@
 import { JuteError, JuteReader } from "../jute/reader.ts";
 import { OpCode } from "./op_code.ts";
 import { hasNoPaths, txnHeaderBytes, txnTypeOf } from "./txn.ts";
-import { isMultiPart, readPathLength, skipBuffer } from "./txn_fields.ts";
+import { checkPath, isMultiPart, readPathLength, skipAcl, skipBuffer } from "./txn_fields.ts";
 import { type FieldKind, typeOfTxn } from "./txn_types.ts";
 
 const reader = new JuteReader();
@@ -48,7 +48,7 @@ function skipField(kind: FieldKind): void {
     case "data":
       return skipBuffer(reader);
     case "acl":
-      return skipAcl();
+      return skipAcl(reader);
     case "newerInt":
       return;
     case "closedPaths":
@@ -58,23 +58,14 @@ function skipField(kind: FieldKind): void {
   }
 }
 
-function skipAcl(): void {
-  const count = reader.vectorCount();
-  for (let index = 0; index < count; index++) {
-    reader.skip(4);
-    skipBuffer(reader);
-    skipBuffer(reader);
-  }
-}
-
 function skipClosed(): void {
   if (hasNoPaths(reader)) return;
   const count = reader.vectorCount();
   for (let index = 0; index < count; index++) {
     const length = reader.fieldLength();
     if (length <= 0) continue;
-    reader.position -= 4;
-    reader.skip(readPathLength(reader));
+    checkPath(reader.bytes, reader.position, length);
+    reader.skip(length);
   }
 }
 

@@ -1,4 +1,7 @@
+import { hasPrefix } from "../base/bytes.ts";
 import { decodeText, JuteError, type JuteReader } from "../jute/reader.ts";
+import { JuteWriter } from "../jute/writer.ts";
+import { encodeAcl, openAcl } from "./acl.ts";
 import { typeOfTxn } from "./txn_types.ts";
 
 const slash = 0x2f;
@@ -11,6 +14,32 @@ export function isMultiPart(type: number): boolean {
 export function skipBuffer(reader: JuteReader): void {
   const length = reader.fieldLength();
   if (length > 0) reader.skip(length);
+}
+
+/** The open ACL as a jute vector. Most znodes have it, so it is compared as bytes and not decoded. */
+export const openAclBytes: Uint8Array = encodeOpenAcl();
+
+function encodeOpenAcl(): Uint8Array {
+  const writer = new JuteWriter(64);
+  writer.vector(openAcl, encodeAcl);
+  return writer.copy();
+}
+
+/** Skips the open ACL. @returns False if something else comes next. */
+export function skipOpenAcl(reader: JuteReader): boolean {
+  if (!hasPrefix(reader.bytes, reader.position, reader.remaining, openAclBytes)) return false;
+  reader.skip(openAclBytes.length);
+  return true;
+}
+
+/** Skips the jute vector of an ACL. @throws {JuteError} If it exceeds the range. */
+export function skipAcl(reader: JuteReader): void {
+  if (skipOpenAcl(reader)) return;
+  for (let count = reader.vectorCount(); count > 0; count--) {
+    reader.skip(4);
+    skipBuffer(reader);
+    skipBuffer(reader);
+  }
 }
 
 /**

@@ -16,6 +16,20 @@ export function mayRead(context: ReadContext, ref: ZnodeRef, perms: number): boo
   return key === openAclKey || context.access.allows(context.tree.acls.get(key), perms, context.authIds);
 }
 
+/** Decodes a path, finds the znode and checks for one of the permissions `perms`. @returns The znode, or an error, which is negative. */
+export function findForRead(
+  context: ReadContext,
+  body: JuteReader,
+  perms: number = Perms.read,
+): ZnodeRef | ErrorCode {
+  const length = body.fieldLength();
+  if (length < 0) return ErrorCode.marshallingError;
+  const ref = context.tree.store.find(body.bytes, body.position, length);
+  body.skip(length);
+  if (ref === noZnode) return ErrorCode.noNode;
+  return mayRead(context, ref, perms) ? ref : ErrorCode.noAuth;
+}
+
 /**
  * Decodes a path and a watch flag, finds the znode and checks the READ permission. If there is no error, it sets the watch.
  *

@@ -1,8 +1,13 @@
-import type { JuteReader } from "../../jute/reader.ts";
+import { JuteError, type JuteReader } from "../../jute/reader.ts";
 
-/** Skips a path. @returns Its length, -1 for null. */
-export function skimPath(body: JuteReader): number {
+/**
+ * Skips a part of a multi: its path, and then `bytes`.
+ *
+ * @param what Names the part, such as "a check".
+ * @throws {JuteError} If the path is null.
+ */
+export function skimPath(body: JuteReader, what: string, bytes: number): void {
   const length = body.fieldLength();
-  body.skip(Math.max(length, 0));
-  return length;
+  if (length < 0) throw new JuteError(`${what} in a multi needs a path`);
+  body.skip(length + bytes);
 }

@@ -1,4 +1,3 @@
-import { JuteError } from "../../jute/reader.ts";
 import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
@@ -26,8 +25,5 @@ export const check: WriteOp = {
     preparation.txn.int(nextVersion(znode.version) & 0x7fffffff);
     return ErrorCode.ok;
   },
-  skim(body) {
-    if (skimPath(body) < 0) throw new JuteError("a check in a multi needs a path");
-    body.skip(4);
-  },
+  skim: (body) => skimPath(body, "a check", 4),
 };

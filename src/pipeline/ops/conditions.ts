@@ -1,4 +1,4 @@
-import { JuteError, JuteReader } from "../../jute/reader.ts";
+import { JuteReader } from "../../jute/reader.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
@@ -94,9 +94,6 @@ function inMulti({ code, bytes, judge }: Condition): WriteOp {
       const error = judge(body, znode === null ? null : znode.clientStat(settings.ownerRules));
       return error === ErrorCode.ok ? preparation.writeNoChange() : error;
     },
-    skim(body) {
-      if (skimPath(body) < 0) throw new JuteError("a condition in a multi needs a path");
-      body.skip(bytes);
-    },
+    skim: (body) => skimPath(body, "a condition", bytes),
   };
 }

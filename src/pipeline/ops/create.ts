@@ -1,5 +1,5 @@
 import { JuteError, type JuteReader } from "../../jute/reader.ts";
-import { type Acl, decodeAcl, encodeAcl, openAcl, Perms } from "../../protocol/acl.ts";
+import { decodeAcl, encodeAcl, openAcl, Perms } from "../../protocol/acl.ts";
 import {
   CreateFlag,
   isEphemeralFlag,
@@ -12,6 +12,7 @@ import {
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { containerOwner } from "../../protocol/session_id.ts";
+import { skipAcl, skipBuffer, skipOpenAcl } from "../../protocol/txn_fields.ts";
 import { createdVersion } from "../../protocol/txn_types.ts";
 import { isReserved, missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
@@ -64,9 +65,9 @@ function isEphemeralCreate(body: JuteReader): boolean {
 
 /** Reads a create up to its flags. @returns The flags. */
 function readFlags(body: JuteReader): number {
-  body.skip(Math.max(body.fieldLength(), 0));
-  body.skip(Math.max(body.fieldLength(), 0));
-  body.vector(decodeAcl);
+  skipBuffer(body);
+  skipBuffer(body);
+  skipAcl(body);
   return body.int();
 }
 
@@ -77,7 +78,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   const dataLength = body.fieldLength();
   const dataStart = body.position;
   body.skip(Math.max(dataLength, 0));
-  const acl = decodeAclVector(body);
+  const acl = skipOpenAcl(body) ? openAcl : body.vector(decodeAcl);
   const flags = body.int();
   const sentTtlMs = code === OpCode.createTTL ? body.longNumber() : -1;
 
@@ -141,7 +142,7 @@ function ownerOf(type: CreateCode, flags: number, ttlMs: number, preparation: Pr
 function skimCreate(body: JuteReader, code: CreateCode): void {
   const path = body.fieldLength();
   body.skip(Math.max(path, 0));
-  body.skip(Math.max(body.fieldLength(), 0));
+  skipBuffer(body);
   const acl = body.vector(decodeAcl);
   const flags = body.int();
   if (code === OpCode.createTTL) body.skip(8);
@@ -150,25 +151,4 @@ function skimCreate(body: JuteReader, code: CreateCode): void {
   if (code !== OpCode.createTTL && (!known || isTtlFlag(flags))) {
     throw new JuteError(`flags ${flags} do not fit a create in a multi`);
   }
-}
-
-/** The ACL world:anyone:cdrwa as clients send it. Most creates have it, so it is compared as bytes and not decoded. */
-const openAclBytes = new Uint8Array([
-  ...[0, 0, 0, 1, 0, 0, 0, 31, 0, 0, 0, 5],
-  ...new TextEncoder().encode("world"),
-  ...[0, 0, 0, 6],
-  ...new TextEncoder().encode("anyone"),
-]);
-
-function decodeAclVector(body: JuteReader): readonly Acl[] | null {
-  const { bytes, position } = body;
-  if (body.remaining >= openAclBytes.length) {
-    let same = 0;
-    while (same < openAclBytes.length && bytes[position + same] === openAclBytes[same]) same++;
-    if (same === openAclBytes.length) {
-      body.skip(same);
-      return openAcl;
-    }
-  }
-  return body.vector(decodeAcl);
 }

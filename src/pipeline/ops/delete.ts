@@ -1,4 +1,3 @@
-import { JuteError } from "../../jute/reader.ts";
 import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
@@ -31,10 +30,7 @@ export const deleteOp: WriteOp = {
     writeDelete(preparation, parent, znode);
     return ErrorCode.ok;
   },
-  skim(body) {
-    if (skimPath(body) < 0) throw new JuteError("a delete in a multi needs a path");
-    body.skip(4);
-  },
+  skim: (body) => skimPath(body, "a delete", 4),
 };
 
 /** tryRemove: a delete that also succeeds if it cannot be done, and then changes nothing. Only a missing permission is an error. */

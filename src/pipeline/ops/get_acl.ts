@@ -1,21 +1,17 @@
 import { type Acl, encodeAcl, Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
-import { noZnode } from "../../tree/znode_store.ts";
 import type { ReadOp } from "../op.ts";
-import { mayRead } from "./_read.ts";
+import { findForRead, mayRead } from "./_read.ts";
 
 /** getACL: returns ACL and Stat. Clients without ADMIN permission do not get the hashes in ids of scheme `digest`. */
 export const getACL: ReadOp = {
   kind: "read",
   code: OpCode.getACL,
   execute(context, body, reply) {
-    const length = body.fieldLength();
-    if (length < 0) return ErrorCode.marshallingError;
-    const store = context.tree.store;
-    const ref = store.find(body.bytes, body.position, length);
-    if (ref === noZnode) return ErrorCode.noNode;
-    if (!mayRead(context, ref, Perms.read | Perms.admin)) return ErrorCode.noAuth;
+    const { store } = context.tree;
+    const ref = findForRead(context, body, Perms.read | Perms.admin);
+    if (ref < 0) return ref;
     const acl = context.tree.acls.get(store.aclKeyOf(ref));
     reply.vector(mayRead(context, ref, Perms.admin) ? acl : acl.map(blankDigest), encodeAcl);
     store.writeStat(ref, reply);

@@ -4,7 +4,7 @@ import { decodeLimit } from "../../protocol/keeper_requests.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { noZnode } from "../../tree/znode_store.ts";
 import type { ReadOp } from "../op.ts";
-import { mayRead, visitWork } from "./_read.ts";
+import { findForRead, mayRead, visitWork } from "./_read.ts";
 
 /**
  * getChildrenRecursive: paths of the znodes below a znode, those near it first. Leaves out znodes that the client may not read, with
@@ -15,14 +15,9 @@ export const getChildrenRecursive: ReadOp = {
   code: OpCode.getChildrenRecursive,
   execute(context, body, reply) {
     const { store } = context.tree;
-    const length = body.fieldLength();
-    const start = body.position;
-    body.skip(Math.max(length, 0));
+    const top = findForRead(context, body);
     const limit = decodeLimit(body);
-    if (length < 0) return ErrorCode.marshallingError;
-    const top = store.find(body.bytes, start, length);
-    if (top === noZnode) return ErrorCode.noNode;
-    if (!mayRead(context, top, Perms.read)) return ErrorCode.noAuth;
+    if (top < 0) return top;
     const found = [top];
     for (let index = 0; index < found.length && found.length <= limit; index++) {
       let child = store.firstChildOf(found[index]);

@@ -1,3 +1,4 @@
+import { hasPrefix } from "../../base/bytes.ts";
 import type { JuteReader } from "../../jute/reader.ts";
 import type { JuteWriter } from "../../jute/writer.ts";
 import { Perms } from "../../protocol/acl.ts";
@@ -69,9 +70,7 @@ const kindPrefix = textEncoder.encode(`${kindFolder}/`);
 
 /** @returns For `/zookeeper/kind/a`, the kind of `/a`: `persistent`, `ephemeral`, `container` or `ttl 5000`. Null for other paths. */
 function kindAt(context: ReadContext, bytes: Uint8Array, start: number, length: number): Uint8Array | null {
-  for (let at = 0; at < kindPrefix.length; at++) {
-    if (at >= length || bytes[start + at] !== kindPrefix[at]) return null;
-  }
+  if (!hasPrefix(bytes, start, length, kindPrefix)) return null;
   const { store } = context.tree;
   const ref = store.find(bytes, start + kindFolder.length, length - kindFolder.length);
   if (ref === noZnode || !mayRead(context, ref, Perms.read)) return null;

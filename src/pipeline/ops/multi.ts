@@ -4,7 +4,7 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import type { WriteOp } from "../op.ts";
 import type { Preparation } from "../preparation.ts";
-import { writeMultiEnd, writeMultiError } from "../../protocol/multi_header.ts";
+import { readMultiHeader, writeMultiEnd, writeMultiError } from "../../protocol/multi_header.ts";
 import { check } from "./check.ts";
 import { checkNotExistsInMulti, checkStatInMulti } from "./conditions.ts";
 import { create, create2, createContainer, createIfNotExists, createTTL } from "./create.ts";
@@ -74,8 +74,7 @@ export const multi: WriteOp = {
 
 /** Prepares one part of the request. @returns 0 or the part's error. */
 function preparePart(preparation: Preparation, body: JuteReader): number {
-  const op = opsInMulti.get(body.int())!;
-  body.skip(5);
+  const op = opsInMulti.get(readMultiHeader(body)!)!;
   preparation.txnType = op.code;
   preparation.parts.beginPart();
   const error = op.prepare(preparation, body);
@@ -129,10 +128,8 @@ export function opInMulti(type: number): WriteOp | undefined {
  */
 export function skimParts(body: JuteReader, look?: (op: WriteOp) => void): number {
   for (let count = 0;; count++) {
-    const type = body.int();
-    const done = body.bool();
-    body.skip(4);
-    if (done) return count;
+    const type = readMultiHeader(body);
+    if (type === null) return count;
     const op = opsInMulti.get(type);
     if (op?.skim === undefined) throw new JuteError(`a multi does not take operation ${type}`);
     look?.(op);

@@ -5,13 +5,17 @@ import { OpCode } from "../../protocol/op_code.ts";
 import { statBytes } from "../../protocol/stat.ts";
 import { noZnode } from "../../tree/znode_store.ts";
 import type { ReadContext, ReadOp } from "../op.ts";
-import { skimPath } from "./_skim.ts";
 import { exists } from "./exists.ts";
 import { filteredList, listWithStatAndData } from "./filtered_list.ts";
 import { getChildren, getChildren2, readChildren } from "./get_children.ts";
 import { getChildrenRecursive } from "./get_children_recursive.ts";
 import { getData, readData } from "./get_data.ts";
-import { writeMultiEnd, writeMultiError, writeMultiHeader } from "../../protocol/multi_header.ts";
+import {
+  readMultiHeader,
+  writeMultiEnd,
+  writeMultiError,
+  writeMultiHeader,
+} from "../../protocol/multi_header.ts";
 
 /** The reads that ClickHouse may put into a multiRead, and the bytes that each has after its path. */
 const clickHouseParts: ReadonlyMap<number, readonly [op: ReadOp, restBytes: number]> = new Map([
@@ -40,10 +44,8 @@ export const multiRead: ReadOp = {
   code: OpCode.multiRead,
   execute(context, body, reply) {
     const start = body.position;
-    const count = skimParts(context, body);
-    body.position = start;
     // Reserves the whole reply at once, which refuses one over the limit before it is built.
-    reply.reserve(dataBytes(context, body, count));
+    reply.reserve(skimParts(context, body));
     body.position = start;
     while (answerPart(context, body, reply)) { /* The next part follows. */ }
     return ErrorCode.ok;
@@ -74,10 +76,8 @@ export function answerPart(context: ReadContext, body: JuteReader, reply: JuteWr
 
 /** Reads the header of a part. @returns Null after the last part. @throws {JuteError} If the operation is not allowed. */
 function partType({ isClickHouse }: ReadContext, body: JuteReader): number | null {
-  const type = body.int();
-  const done = body.bool();
-  body.skip(4);
-  if (done) return null;
+  const type = readMultiHeader(body);
+  if (type === null) return null;
   if (isClickHouse ? clickHouseParts.has(type) : type === OpCode.getData || type === OpCode.getChildren) {
     return type;
   }
@@ -96,28 +96,19 @@ function readPart(context: ReadContext, type: number, body: JuteReader, reply: J
 /** Size of a result without its data: header, length of the data, Stat. */
 const partBytes = 9 + 4 + statBytes;
 
-/** @returns Size of the reply in bytes, without the names and data of children. */
-function dataBytes({ tree: { store } }: ReadContext, body: JuteReader, count: number): number {
-  let bytes = (count + 1) * partBytes;
-  for (let index = 0; index < count; index++) {
-    const type = body.int();
-    body.skip(5);
+/**
+ * @returns Size of the reply in bytes, without the names and data of children.
+ * @throws {JuteError} If a part cannot be decoded or is not allowed.
+ */
+function skimParts(context: ReadContext, body: JuteReader): number {
+  const { store } = context.tree;
+  let bytes = partBytes;
+  for (let type; (type = partType(context, body)) !== null; bytes += partBytes) {
     const length = body.fieldLength();
-    if (type === OpCode.getData) {
-      const ref = store.find(body.bytes, body.position, length);
-      if (ref !== noZnode) bytes += Math.max(store.dataLengthOf(ref), 0);
-    }
+    if (length < 0) throw new JuteError("a read in a multiRead needs a path");
+    const ref = type === OpCode.getData ? store.find(body.bytes, body.position, length) : noZnode;
+    if (ref !== noZnode) bytes += Math.max(store.dataLengthOf(ref), 0);
     body.skip(length + clickHouseParts.get(type)![1]);
   }
   return bytes;
-}
-
-/** @returns The number of parts. @throws {JuteError} If one of them cannot be decoded or is not allowed. */
-function skimParts(context: ReadContext, body: JuteReader): number {
-  let count = 0;
-  for (let type; (type = partType(context, body)) !== null; count++) {
-    if (skimPath(body) < 0) throw new JuteError("a read in a multiRead needs a path");
-    body.skip(clickHouseParts.get(type)![1]);
-  }
-  return count;
 }

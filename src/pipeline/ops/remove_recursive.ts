@@ -1,5 +1,4 @@
 import { limits } from "../../base/limits.ts";
-import { JuteError } from "../../jute/reader.ts";
 import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
@@ -53,10 +52,7 @@ export const removeRecursive: WriteOp = {
     if (error === ErrorCode.ok) pending.deleteSubtree(parent, path, znodes, preparation.zxid);
     return error;
   },
-  skim(body) {
-    if (skimPath(body) < 0) throw new JuteError("a removeRecursive in a multi needs a path");
-    body.skip(4);
-  },
+  skim: (body) => skimPath(body, "a removeRecursive", 4),
 };
 
 /**

@@ -1,7 +1,7 @@
-import { JuteError } from "../../jute/reader.ts";
 import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
+import { skipBuffer } from "../../protocol/txn_fields.ts";
 import { missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import { skimPath } from "./_skim.ts";
@@ -41,8 +41,8 @@ export const setData: WriteOp = {
     return ErrorCode.ok;
   },
   skim(body) {
-    if (skimPath(body) < 0) throw new JuteError("a setData in a multi needs a path");
-    skimPath(body);
+    skimPath(body, "a setData", 0);
+    skipBuffer(body);
     body.skip(4);
   },
 };

@@ -21,33 +21,21 @@ export const addWatch: ReadOp = {
 };
 
 /** checkWatches: NOWATCHER if the connection has no watch of this type at exactly this path. */
-export const checkWatches: ReadOp = {
-  kind: "read",
-  code: OpCode.checkWatches,
-  execute(context, body) {
-    const path = body.string();
-    const type = watcherType(body.int());
-    if (path === null || type === null) return ErrorCode.marshallingError;
-    return context.watchManager.has(context.watcher, path, type) ? ErrorCode.ok : ErrorCode.noWatcher;
-  },
-};
+export const checkWatches = watchesOp(OpCode.checkWatches, "has");
 
 /** removeWatches: removes the connection's watches of one type at a path, without an event. */
-export const removeWatches: ReadOp = {
-  kind: "read",
-  code: OpCode.removeWatches,
-  execute(context, body) {
-    const path = body.string();
-    const type = watcherType(body.int());
-    if (path === null || type === null) return ErrorCode.marshallingError;
-    return context.watchManager.remove(context.watcher, path, type) ? ErrorCode.ok : ErrorCode.noWatcher;
-  },
-};
+export const removeWatches = watchesOp(OpCode.removeWatches, "remove");
 
-type WatcherTypeValue = (typeof WatcherType)[keyof typeof WatcherType];
-
-function watcherType(value: number): WatcherTypeValue | null {
-  return value >= WatcherType.children && value <= WatcherType.persistentRecursive
-    ? value as WatcherTypeValue
-    : null;
+function watchesOp(code: number, method: "has" | "remove"): ReadOp {
+  return {
+    kind: "read",
+    code,
+    execute({ watchManager, watcher }, body) {
+      const path = body.string();
+      const sent = body.int();
+      const type = Object.values(WatcherType).find((each) => each === sent);
+      if (path === null || type === undefined) return ErrorCode.marshallingError;
+      return watchManager[method](watcher, path, type) ? ErrorCode.ok : ErrorCode.noWatcher;
+    },
+  };
 }
