@@ -10,5 +10,5 @@ import { ZnodeStore } from "../../src/tree/znode_store.ts";
 export function newTree(digestEnabled = true): DataTree {
   const ownerRules = { extendedTypes: true, emulate353Ttl: false };
   const store = new ZnodeStore({ ownerRules, random: systemRandom() });
-  return new DataTree({ store, ownerRules, digestEnabled, logger: silentLogger });
+  return new DataTree({ store, digestEnabled, logger: silentLogger });
 }

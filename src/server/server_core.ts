@@ -141,7 +141,6 @@ export class ServerCore {
     const { config, world } = this;
     return new DataTree({
       store: world.makeStore(this.#ownerRules),
-      ownerRules: this.#ownerRules,
       digestEnabled: config.tree.digest,
       logger: world.logger,
       traffic: this.metrics.traffic,

@@ -1,9 +1,11 @@
+import { assert } from "../base/assert.ts";
+import { hasPrefix } from "../base/bytes.ts";
 import { crc32 } from "../base/crc32.ts";
 import { JuteReader } from "../jute/reader.ts";
 import { LastView } from "../jute/byte_runs.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { type Acl, decodeAcl, encodeAcl, openAcl } from "../protocol/acl.ts";
-import { skipBuffer } from "../protocol/txn_fields.ts";
+import { openAclBytes } from "../protocol/txn_fields.ts";
 
 /** The key of world:anyone:cdrwa, which is never stored or counted (ReferenceCountedACLCache). */
 export const openAclKey = -1;
@@ -15,11 +17,6 @@ export const openAclKey = -1;
 export const unknownAclKey = -2;
 
 const nobodyAcl: readonly Acl[] = [{ perms: 0, scheme: "world", id: "anyone" }];
-
-/** No ACL has this key. */
-class UnknownAclError extends Error {
-  override name = "UnknownAclError";
-}
 
 interface AclEntry {
   readonly key: number;
@@ -67,7 +64,7 @@ export class AclCache {
   /** {@link keyOf} for an ACL as a jute vector in `bytes[start, end)`. A null vector is the open ACL. */
   keyOfBytes(bytes: Uint8Array, start: number, end: number): number {
     const length = end - start;
-    if (length === openBytes.length && sameBytes(bytes, start, openBytes)) return openAclKey;
+    if (length === openAclBytes.length && hasPrefix(bytes, start, length, openAclBytes)) return openAclKey;
     if (length === 4 && bytes[start] === 0xff) return openAclKey;
     const entry = this.#findOrAdd(bytes, start, end);
     entry.references++;
@@ -92,13 +89,12 @@ export class AclCache {
   /**
    * @returns The ACL with this key. For {@link unknownAclKey} it permits nothing to anybody but the super user, who can set
    *   the right one if replay did not.
-   * @throws {UnknownAclError} If there is none, which is a bug.
    */
   get(key: number): readonly Acl[] {
     if (key === openAclKey) return openAcl;
     if (key === unknownAclKey) return nobodyAcl;
     const entry = this.#byKey.get(key);
-    if (entry === undefined) throw new UnknownAclError(`no access control list has the key ${key}`);
+    assert(entry !== undefined, "the key of a znode has an ACL");
     if (entry.acls === null) {
       this.#reader.reset(entry.bytes);
       entry.acls = this.#reader.vector(decodeAcl) ?? openAcl;
@@ -139,7 +135,9 @@ export class AclCache {
       this.#byHash.set(hash, sameHash);
     }
     for (const entry of sameHash) {
-      if (entry.bytes.length === end - start && sameBytes(bytes, start, entry.bytes)) return entry;
+      if (entry.bytes.length === end - start && hasPrefix(bytes, start, end - start, entry.bytes)) {
+        return entry;
+      }
     }
     this.#lastKey++;
     const entry = { key: this.#lastKey, bytes: bytes.slice(start, end), hash, acls: null, references: 0 };
@@ -155,36 +153,4 @@ export class AclCache {
     sameHash.splice(sameHash.indexOf(entry), 1);
     if (sameHash.length === 0) this.#byHash.delete(entry.hash);
   }
-}
-
-/** Skips the jute vector of an ACL. @returns The position after it. @throws {JuteError} If it exceeds the range. */
-export function skipAclVector(reader: JuteReader): number {
-  const bytes = reader.bytes;
-  // Most znodes have the open ACL: compare before parsing.
-  if (reader.remaining >= openBytes.length && sameBytes(bytes, reader.position, openBytes)) {
-    reader.skip(openBytes.length);
-    return reader.position;
-  }
-  const count = reader.vectorCount();
-  for (let index = 0; index < count; index++) {
-    reader.skip(4);
-    skipBuffer(reader);
-    skipBuffer(reader);
-  }
-  return reader.position;
-}
-
-const openBytes = encodeOpen();
-
-function encodeOpen(): Uint8Array {
-  const writer = new JuteWriter(64);
-  writer.vector(openAcl, encodeAcl);
-  return writer.copy();
-}
-
-function sameBytes(bytes: Uint8Array, start: number, other: Uint8Array): boolean {
-  for (let index = 0; index < other.length; index++) {
-    if (bytes[start + index] !== other[index]) return false;
-  }
-  return true;
 }

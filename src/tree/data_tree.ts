@@ -1,9 +1,8 @@
 import { assert } from "../base/assert.ts";
 import type { Logger } from "../base/log.ts";
-import { JuteWriter } from "../jute/writer.ts";
 import { TreeTraffic } from "../metrics/namespace_traffic.ts";
 import { readAcl } from "../protocol/acl.ts";
-import type { OwnerRules } from "../protocol/create_mode.ts";
+import { ownerKind } from "../protocol/create_mode.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import { statPersistedBytes } from "../protocol/stat.ts";
 import { lastSlash } from "../protocol/txn_fields.ts";
@@ -15,7 +14,7 @@ import type { EphemeralIndex } from "./ephemerals.ts";
 import type { Namespaces } from "./namespaces.ts";
 import type { Quotas } from "./quotas.ts";
 import type { ReapCandidate } from "./reapable.ts";
-import { countDescendants } from "./subtree.ts";
+import { forEachDescendant } from "./subtree.ts";
 import type { TreeEvents, TxnResults } from "./tree_observer.ts";
 import { TxnApplier } from "./txn_applier.ts";
 import { noZnode, type ZnodeRef, type ZnodeStore } from "./znode_store.ts";
@@ -36,6 +35,8 @@ export class DataTree {
   /** What clients read and txns write, by namespace. */
   readonly traffic: TreeTraffic;
   readonly namespaces: Namespaces;
+  readonly ephemerals: EphemeralIndex;
+  readonly quotas: Quotas;
   readonly digestEnabled: boolean;
   readonly digestAudit: DigestAudit;
   /** The newest txn that was applied as a whole. */
@@ -48,53 +49,24 @@ export class DataTree {
    * @param options.digestEnabled Compute and compare the tree digest (`digest.enabled`).
    */
   constructor(
-    options: {
+    { store, digestEnabled, logger, traffic = new TreeTraffic() }: {
       readonly store: ZnodeStore;
-      readonly ownerRules: OwnerRules;
       readonly digestEnabled: boolean;
       readonly logger: Logger;
       readonly traffic?: TreeTraffic;
     },
   ) {
-    assert(options.store.size === 1, "a new tree has an empty store");
-    this.store = options.store;
-    this.digestEnabled = options.digestEnabled;
-    this.traffic = options.traffic ?? new TreeTraffic();
-    this.#derived = new DerivedState(
-      options.store,
-      options.ownerRules,
-      options.digestEnabled,
-      options.logger,
-      this.traffic,
-    );
+    assert(store.size === 1, "a new tree has an empty store");
+    this.store = store;
+    this.digestEnabled = digestEnabled;
+    this.traffic = traffic;
+    this.#derived = new DerivedState(store, digestEnabled, logger, traffic);
     this.namespaces = this.#derived.namespaces;
-    this.digestAudit = new DigestAudit(this.#derived.digest, options.logger);
-    this.#txns = new TxnApplier({
-      store: this.store,
-      acls: this.acls,
-      sessions: this.sessions,
-      derived: this.#derived,
-      digestAudit: this.digestEnabled ? this.digestAudit : null,
-    });
+    this.ephemerals = this.#derived.ephemerals;
+    this.quotas = this.#derived.quotas;
+    this.digestAudit = new DigestAudit(this.#derived.digest, logger);
+    this.#txns = new TxnApplier(this, this.#derived, digestEnabled ? this.digestAudit : null);
     this.#addFirstZnodes();
-  }
-
-  get ephemerals(): EphemeralIndex {
-    return this.#derived.ephemerals;
-  }
-
-  get quotas(): Quotas {
-    return this.#derived.quotas;
-  }
-
-  /** High half of the tree digest, int32. */
-  get digestHigh(): number {
-    return this.#derived.digest.high;
-  }
-
-  /** Low half of the tree digest, int32. */
-  get digestLow(): number {
-    return this.#derived.digest.low;
   }
 
   /** The tree digest as a signed 64-bit value; meaningless while digests are off. */
@@ -118,12 +90,15 @@ export class DataTree {
   }
 
   isEphemeral(ref: ZnodeRef): boolean {
-    return this.#derived.isEphemeral(this.store.ownerOf(ref));
+    return ownerKind(this.store.ownerOf(ref), this.store.ownerRules) === "ephemeral";
   }
 
   /** @returns How many znodes are below `ref`. */
   countDescendants(ref: ZnodeRef): number {
-    return countDescendants(this.store, ref);
+    if (ref === this.store.root) return this.store.size - 1;
+    let count = 0;
+    forEachDescendant(this.store, ref, () => count++);
+    return count;
   }
 
   /**
@@ -220,10 +195,7 @@ export class DataTree {
   /** @returns The data of /zookeeper/config; "" if it has none. */
   configData(): string {
     const ref = this.store.findPath("/zookeeper/config");
-    if (ref === noZnode || this.store.dataLengthOf(ref) <= 0) return "";
-    const writer = new JuteWriter(512);
-    this.store.writeData(ref, writer);
-    return new TextDecoder().decode(writer.view().subarray(4));
+    return ref === noZnode ? "" : new TextDecoder().decode(this.store.copyDataOf(ref) ?? undefined);
   }
 
   #addFirstZnodes(): void {

@@ -1,5 +1,5 @@
 import type { Logger } from "../base/log.ts";
-import { ownerKind, type OwnerRules } from "../protocol/create_mode.ts";
+import { ownerKind } from "../protocol/create_mode.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { TreeTraffic } from "../metrics/namespace_traffic.ts";
 import { EphemeralIndex } from "./ephemerals.ts";
@@ -31,24 +31,16 @@ export class DerivedState {
   readonly reapable: ReapableIndex;
   readonly namespaces: Namespaces;
   readonly #store: ZnodeStore;
-  readonly #ownerRules: OwnerRules;
   readonly #digestEnabled: boolean;
   readonly #walkers: TreeWalker[] = [];
   #newestCzxid: Zxid = 0;
 
-  constructor(
-    store: ZnodeStore,
-    ownerRules: OwnerRules,
-    digestEnabled: boolean,
-    logger: Logger,
-    traffic: TreeTraffic,
-  ) {
+  constructor(store: ZnodeStore, digestEnabled: boolean, logger: Logger, traffic: TreeTraffic) {
     this.#store = store;
-    this.#ownerRules = ownerRules;
     this.#digestEnabled = digestEnabled;
     this.digest = new TreeDigest(store);
     this.quotas = new Quotas(store, logger, (ref) => this.beforeChange(ref));
-    this.reapable = new ReapableIndex(store, ownerRules);
+    this.reapable = new ReapableIndex(store);
     this.namespaces = new Namespaces(store, traffic);
   }
 
@@ -68,11 +60,6 @@ export class DerivedState {
   forgetWalker(walker: TreeWalker): void {
     const at = this.#walkers.indexOf(walker);
     if (at >= 0) this.#walkers.splice(at, 1);
-  }
-
-  /** True if a znode with this owner is deleted with its session. */
-  isEphemeral(owner: bigint): boolean {
-    return owner !== 0n && ownerKind(owner, this.#ownerRules) === "ephemeral";
   }
 
   /** A znode was created, with the path in `bytes[path, path + pathLength)`. */
@@ -116,7 +103,7 @@ export class DerivedState {
     for (const walker of this.#walkers) walker.beforeRemove(ref);
     const owner = store.ownerOf(ref);
     if (owner !== 0n) {
-      const kind = ownerKind(owner, this.#ownerRules);
+      const kind = ownerKind(owner, this.#store.ownerRules);
       if (kind === "ephemeral") this.ephemerals.remove(owner, store.pathOf(ref));
       else this.reapable.remove(ref);
     }
@@ -147,7 +134,7 @@ export class DerivedState {
     this.onChanged(ref);
     if (czxid > this.#newestCzxid) this.#newestCzxid = czxid;
     if (owner === 0n) return;
-    const kind = ownerKind(owner, this.#ownerRules);
+    const kind = ownerKind(owner, this.#store.ownerRules);
     if (kind === "ephemeral") this.ephemerals.add(owner, this.#store.pathOf(ref));
     else if (kind !== "persistent") this.reapable.add(ref, kind);
   }

@@ -79,4 +79,8 @@ export class DigestSum {
   get value(): bigint {
     return int64Of(this.high, this.low);
   }
+
+  set value(value: bigint) {
+    this.set(Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)));
+  }
 }

@@ -14,11 +14,6 @@ export class EphemeralIndex {
     return this.#count;
   }
 
-  /** Sessions that own at least one ephemeral znode. */
-  get sessionCount(): number {
-    return this.#bySession.size;
-  }
-
   /** @returns Paths of a session's ephemeral znodes. The set changes with the tree: copy it to keep it. */
   of(session: SessionId): ReadonlySet<string> {
     return this.#bySession.get(session) ?? none;

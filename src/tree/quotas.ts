@@ -1,3 +1,4 @@
+import { hasPrefix } from "../base/bytes.ts";
 import type { Logger } from "../base/log.ts";
 import { decodeText } from "../jute/reader.ts";
 import { StatsTrack } from "./stats_track.ts";
@@ -13,11 +14,7 @@ const quotaPrefix = textEncoder.encode(`${quotaRoot}/`);
 
 /** @returns True below /zookeeper/quota, where limits and usage are stored. */
 export function isQuotaPath(bytes: Uint8Array, start: number, length: number): boolean {
-  if (length <= quotaPrefix.length) return false;
-  for (let index = 1; index < quotaPrefix.length; index++) {
-    if (bytes[start + index] !== quotaPrefix[index]) return false;
-  }
-  return true;
+  return length > quotaPrefix.length && hasPrefix(bytes, start, length, quotaPrefix);
 }
 
 /**
@@ -54,8 +51,8 @@ export class Quotas {
   }
 
   /** @returns The deepest path with a limit at or above `path`, or null. */
-  deepestLimited(path: string): string | null {
-    if (this.#limited.size === 0) return null;
+  #deepestLimited(path: string): string | null {
+    if (!this.active) return null;
     let prefix = path;
     while (prefix.length > 1) {
       if (this.#limited.has(prefix)) return prefix;
@@ -72,7 +69,7 @@ export class Quotas {
    * @param bytesDelta Bytes of data that are added; may be negative.
    */
   exceeds(path: string, countDelta: number, bytesDelta: number): boolean {
-    const limited = this.deepestLimited(path);
+    const limited = this.#deepestLimited(path);
     if (limited === null) return false;
     const limits = this.#read(limited, limitsName);
     const usage = this.#read(limited, statsName);
@@ -83,7 +80,7 @@ export class Quotas {
 
   /** Adds a create, delete or setData to the usage. */
   account(path: string, countDelta: number, bytesDelta: number): void {
-    const limited = this.deepestLimited(path);
+    const limited = this.#deepestLimited(path);
     if (limited === null) return;
     const ref = this.#store.findPath(quotaRoot + limited + statsName);
     // A client that sets a quota creates this znode after the one with the limits.
@@ -150,10 +147,7 @@ export class Quotas {
       take(top);
       forEachDescendant(this.#store, top, take);
     }
-    const usage = new StatsTrack();
-    usage.count = BigInt(count);
-    usage.bytes = BigInt(bytes);
-    this.#write(statsRef, usage);
+    this.#write(statsRef, new StatsTrack(`count=${count},bytes=${bytes}`));
   }
 
   #exceeds(

@@ -47,13 +47,11 @@ export function isDue(
 /** Containers and TTL znodes, which the leader deletes when they are due. */
 export class ReapableIndex {
   readonly #store: ZnodeStore;
-  readonly #ownerRules: OwnerRules;
   readonly #containers = new Set<ZnodeRef>();
   readonly #ttls = new Set<ZnodeRef>();
 
-  constructor(store: ZnodeStore, ownerRules: OwnerRules) {
+  constructor(store: ZnodeStore) {
     this.#store = store;
-    this.#ownerRules = ownerRules;
   }
 
   add(ref: ZnodeRef, kind: "container" | "ttl"): void {
@@ -89,7 +87,7 @@ export class ReapableIndex {
           cversion: store.cversionOf(ref),
           mtimeMs: store.mtimeMsOf(ref),
         };
-        if (isDue(fields, nowMs, neverUsedMs, this.#ownerRules)) {
+        if (isDue(fields, nowMs, neverUsedMs, store.ownerRules)) {
           due.push({ path: store.pathOf(ref), czxid: store.czxidOf(ref) });
         }
       }

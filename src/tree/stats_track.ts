@@ -1,6 +1,3 @@
-const intMin = -0x8000000000000000n;
-const intMax = 0x7fffffffffffffffn;
-
 /**
  * The text in quota znodes, for limits and usage: `count=N,bytes=M`, or with more keys
  * `count=N,bytes=M=;byteHardLimit=B;countHardLimit=C`. The extra `=` makes parsers before 3.5 ignore the rest (StatsTrack).
@@ -8,6 +5,11 @@ const intMax = 0x7fffffffffffffffn;
  * An absent, empty or unreadable value counts as -1, no limit: clients write this text, so it may hold anything.
  */
 export class StatsTrack {
+  /** Znodes: used, or the soft limit. */
+  count: bigint;
+  /** Bytes of data: used, or the soft limit. */
+  bytes: bigint;
+  /** By key, as they were read. The text has hard limits and unknown keys only if they are here. */
   readonly #values = new Map<string, bigint>();
 
   constructor(text = "") {
@@ -17,24 +19,8 @@ export class StatsTrack {
       const number = value === "" ? -1n : parseLong(value);
       if (number !== null) this.#values.set(key, number);
     }
-  }
-
-  /** Znodes: used, or the soft limit. */
-  get count(): bigint {
-    return this.#get("count");
-  }
-
-  set count(value: bigint) {
-    this.#values.set("count", value);
-  }
-
-  /** Bytes of data: used, or the soft limit. */
-  get bytes(): bigint {
-    return this.#get("bytes");
-  }
-
-  set bytes(value: bigint) {
-    this.#values.set("bytes", value);
+    this.count = this.#get("count");
+    this.bytes = this.#get("bytes");
   }
 
   get countHardLimit(): bigint {
@@ -69,5 +55,5 @@ export class StatsTrack {
 function parseLong(text: string): bigint | null {
   if (!/^[+-]?[0-9]{1,19}$/.test(text)) return null;
   const value = BigInt(text.startsWith("+") ? text.slice(1) : text);
-  return value < intMin || value > intMax ? null : value;
+  return BigInt.asIntN(64, value) === value ? value : null;
 }

@@ -29,11 +29,3 @@ export function forEachDescendant(
     ref = next;
   }
 }
-
-/** @returns How many znodes are below `top`. */
-export function countDescendants(store: ZnodeStore, top: ZnodeRef): number {
-  if (top === store.root) return store.size - 1;
-  let count = 0;
-  forEachDescendant(store, top, () => count++);
-  return count;
-}

@@ -164,9 +164,6 @@ const plausibleFieldBytes = 256 * 1024 * 1024;
 
 const prefetchedZnodes = 32;
 
-const Part = { sessionCount: 0, session: 1, aclCount: 2, acl: 3, znode: 4, done: 5 } as const;
-type Part = (typeof Part)[keyof typeof Part];
-
 /**
  * Loads a tree that {@link TreeSnapshotCursor} or Apache's server wrote, piece by piece. The tree can be used when {@link done} is
  * true. The caller sets its zxid.
@@ -176,9 +173,8 @@ export class TreeSnapshotLoader {
   readonly #fieldBytesMax: number;
   /** From ACL keys in the file to those in the tree. */
   readonly #aclKeys = new Map<bigint, number>([[BigInt(openAclKey), openAclKey]]);
-  #part: Part = Part.sessionCount;
-  /** Sessions or ACLs that are still to be read. */
-  #left = 0;
+  readonly #steps = this.#load();
+  #done = false;
   #sawRoot = false;
   #wanted = 4;
   #bytes: Uint8Array = new Uint8Array(0);
@@ -205,7 +201,7 @@ export class TreeSnapshotLoader {
 
   /** True after the end was read. */
   get done(): boolean {
-    return this.#part === Part.done;
+    return this.#done;
   }
 
   /** Bytes that the next call of {@link push} needs at least. */
@@ -227,12 +223,30 @@ export class TreeSnapshotLoader {
     this.#position = start;
     this.#end = end;
     this.#prefetchedTo = start;
-    while (this.#part !== Part.done) {
-      if (this.#part === Part.znode && this.#position >= this.#prefetchedTo) this.#prefetch();
-      if (!this.#takeRecord()) break;
-      this.#wanted = 1;
-    }
+    this.#steps.next();
     return this.#position - start;
+  }
+
+  /** Loads the parts in their order. Yields whenever the next record is not complete. */
+  *#load(): Generator<void> {
+    for (const take of [() => this.#takeSession(), () => this.#takeAcl()]) {
+      while (!this.#has(4)) yield;
+      const count = this.#view.getInt32(this.#position);
+      this.#position += 4;
+      for (let index = 0; index < count; index++) {
+        while (!take()) yield;
+      }
+    }
+    while (!this.#takeZnodes()) yield;
+  }
+
+  /** @returns True at the end of the tree. Like the methods for single records, it returns false if more bytes are needed. */
+  #takeZnodes(): boolean {
+    while (!this.#done) {
+      if (this.#position >= this.#prefetchedTo) this.#prefetch();
+      if (!this.#takeZnode()) return false;
+    }
+    return true;
   }
 
   /**
@@ -254,38 +268,11 @@ export class TreeSnapshotLoader {
     this.#prefetchedTo = at;
   }
 
-  /** Loads the next record. @returns False if it is not complete. */
-  #takeRecord(): boolean {
-    switch (this.#part) {
-      case Part.sessionCount:
-        return this.#takeCount(Part.session, Part.aclCount);
-      case Part.session:
-        return this.#takeSession();
-      case Part.aclCount:
-        return this.#takeCount(Part.acl, Part.znode);
-      case Part.acl:
-        return this.#takeAcl();
-      case Part.znode:
-        return this.#takeZnode();
-      case Part.done:
-        return false;
-    }
-  }
-
-  #takeCount(part: Part, after: Part): boolean {
-    if (!this.#has(4)) return false;
-    this.#left = this.#view.getInt32(this.#position);
-    this.#position += 4;
-    this.#part = this.#left > 0 ? part : after;
-    return true;
-  }
-
   #takeSession(): boolean {
     if (!this.#has(12)) return false;
     const id = this.#view.getBigInt64(this.#position);
     this.#tree.sessions.set(id, this.#view.getInt32(this.#position + 8));
     this.#position += 12;
-    this.#countDown(Part.aclCount);
     return true;
   }
 
@@ -309,7 +296,6 @@ export class TreeSnapshotLoader {
     this.#aclKeys.set(key, keyInTree);
     this.#choice?.onAcl(Number(key), keyInTree);
     this.#position += size;
-    this.#countDown(Part.znode);
     return true;
   }
 
@@ -374,13 +360,8 @@ export class TreeSnapshotLoader {
   #finish(position: number): void {
     if (!this.#sawRoot) throw new JuteError("a snapshot has no root");
     this.#position = position;
-    this.#part = Part.done;
+    this.#done = true;
     this.#tree.finishLoad();
-  }
-
-  #countDown(after: Part): void {
-    this.#left--;
-    if (this.#left === 0) this.#part = after;
   }
 
   /** @returns The length of the field at `offset` in the record; null if it is not there yet. */
@@ -388,11 +369,8 @@ export class TreeSnapshotLoader {
     if (!this.#has(offset + 4)) return null;
     const length = this.#view.getInt32(this.#position + offset);
     if (length < -1 || length > this.#fieldBytesMax) {
-      throw new JuteError(
-        `unreasonable length ${length} of ${
-          what?.() ?? "a path or ACL"
-        } (at most ${this.#fieldBytesMax} bytes)`,
-      );
+      const field = what?.() ?? "a path or ACL";
+      throw new JuteError(`unreasonable length ${length} of ${field} (at most ${this.#fieldBytesMax} bytes)`);
     }
     return length;
   }

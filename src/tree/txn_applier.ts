@@ -3,11 +3,18 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { containerOwner, type SessionId } from "../protocol/session_id.ts";
 import { statPersistedBytes } from "../protocol/stat.ts";
-import { digestVersion, txnDigestBytes, UnknownTxnError } from "../protocol/txn.ts";
-import { checkPath, isMultiPart, lastSlash, readPathLength, skipBuffer } from "../protocol/txn_fields.ts";
+import { hasNoPaths, txnDigestBytes, UnknownTxnError } from "../protocol/txn.ts";
+import {
+  checkPath,
+  isMultiPart,
+  lastSlash,
+  readPathLength,
+  skipAcl,
+  skipBuffer,
+} from "../protocol/txn_fields.ts";
 import { createdVersion } from "../protocol/txn_types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
-import { type AclCache, skipAclVector } from "./acl_cache.ts";
+import type { AclCache } from "./acl_cache.ts";
 import type { DerivedState } from "./derived_state.ts";
 import type { DigestAudit } from "./digest_audit.ts";
 import type { TreeEvents, TxnResults } from "./tree_observer.ts";
@@ -19,16 +26,6 @@ const textEncoder = new TextEncoder();
 const zxidOffset = 12;
 /** Makes an ephemeralOwner a TTL: its highest byte is 0xff. */
 const ttlMark = -0x100000000000000n;
-
-/** The state that txns change. */
-export interface TxnTarget {
-  readonly store: ZnodeStore;
-  readonly acls: AclCache;
-  readonly sessions: Map<SessionId, number>;
-  readonly derived: DerivedState;
-  /** Is told the digest of each txn; null while digests are off. */
-  readonly digestAudit: DigestAudit | null;
-}
 
 /**
  * Applies txns to the tree: those that a quorum committed, and those of the log in replay.
@@ -47,6 +44,7 @@ export class TxnApplier {
   readonly #acls: AclCache;
   readonly #sessions: Map<SessionId, number>;
   readonly #derived: DerivedState;
+  /** Is told the digest of each txn; null while digests are off. */
   readonly #digestAudit: DigestAudit | null;
   readonly #reader = new JuteReader();
   /** The stat of a new znode. */
@@ -63,12 +61,16 @@ export class TxnApplier {
   /** The latest `check` has {@link createdVersion}. */
   #standsForCreate = false;
 
-  constructor(target: TxnTarget) {
-    this.#store = target.store;
-    this.#acls = target.acls;
-    this.#sessions = target.sessions;
-    this.#derived = target.derived;
-    this.#digestAudit = target.digestAudit;
+  constructor(
+    { store, acls, sessions }: { store: ZnodeStore; acls: AclCache; sessions: Map<SessionId, number> },
+    derived: DerivedState,
+    digestAudit: DigestAudit | null,
+  ) {
+    this.#store = store;
+    this.#acls = acls;
+    this.#sessions = sessions;
+    this.#derived = derived;
+    this.#digestAudit = digestAudit;
   }
 
   /** See `DataTree.apply`. @returns The txn's zxid. */
@@ -192,7 +194,8 @@ export class TxnApplier {
     const data = reader.position;
     if (dataLength > 0) reader.skip(dataLength);
     const acl = reader.position;
-    const aclEnd = skipAclVector(reader);
+    skipAcl(reader);
+    const aclEnd = reader.position;
     let owner = 0n;
     let parentCversion = -1;
     if (type === OpCode.create || type === OpCode.create2) {
@@ -308,7 +311,8 @@ export class TxnApplier {
     const path = reader.position;
     reader.skip(pathLength);
     const acl = reader.position;
-    const aclEnd = skipAclVector(reader);
+    skipAcl(reader);
+    const aclEnd = reader.position;
     const aversion = reader.int();
 
     const store = this.#store;
@@ -338,7 +342,7 @@ export class TxnApplier {
     const session = this.#clientId;
     this.#sessions.delete(session);
     this.#derived.ephemerals.announceRemoval(session);
-    if (!this.#isBareCloseSession()) {
+    if (!hasNoPaths(reader)) {
       const count = reader.vectorCount();
       for (let index = 0; index < count; index++) {
         const length = reader.fieldLength();
@@ -354,16 +358,6 @@ export class TxnApplier {
       const bytes = textEncoder.encode(path);
       this.#delete(bytes, 0, bytes.length);
     }
-  }
-
-  /** True if the txn does not list the session's ephemerals (`closeSessionTxn.enabled=false`): at most a digest follows. */
-  #isBareCloseSession(): boolean {
-    const reader = this.#reader;
-    if (reader.remaining < 4) return true;
-    if (reader.remaining !== txnDigestBytes) return false;
-    const first = reader.int();
-    reader.position -= 4;
-    return first === digestVersion;
   }
 
   /** Raises the parent's cversion and pzxid after a create. @param parentCversion From the txn; -1 adds 1. */

@@ -58,7 +58,7 @@ const textEncoder = new TextEncoder();
  */
 export class ZnodeStore {
   readonly root: ZnodeRef = 1;
-  readonly #ownerRules: OwnerRules;
+  readonly ownerRules: OwnerRules;
   readonly #records: ZnodeRecords;
   #size = 0;
   #approximateBytes = 0;
@@ -69,13 +69,9 @@ export class ZnodeStore {
 
   /** @param options.random Gives the key of the hash. */
   constructor(options: { readonly ownerRules: OwnerRules; readonly random: Random }) {
-    this.#ownerRules = options.ownerRules;
+    this.ownerRules = options.ownerRules;
     this.#records = new ZnodeRecords(options.random);
     this.#addRoot();
-  }
-
-  get ownerRules(): OwnerRules {
-    return this.#ownerRules;
   }
 
   /** Number of znodes, with the root. */
@@ -102,8 +98,6 @@ export class ZnodeStore {
   clear(): void {
     this.#records.clear();
     this.#pathCrcs.clear();
-    this.#size = 0;
-    this.#approximateBytes = 0;
     this.#addRoot();
   }
 
@@ -166,7 +160,19 @@ export class ZnodeStore {
     statStart: number,
   ): ZnodeRef {
     this.#records.ensure(parent, groups.children);
-    const ref = this.#add(path, pathStart, pathLength, data, dataStart, dataLength, aclKey, stat, statStart);
+    const ref = this.#records.add(
+      path,
+      pathStart,
+      pathLength,
+      data,
+      dataStart,
+      dataLength,
+      aclKey,
+      stat,
+      statStart,
+    );
+    this.#size++;
+    this.#approximateBytes += pathLength + Math.max(dataLength, 0);
     const parentView = this.#records.viewOf(parent);
     const parentAt = this.#records.atOf(parent);
     const first = firstChildIn(parentView, parentAt);
@@ -441,7 +447,7 @@ export class ZnodeStore {
     const to = writer.length;
     copyStatOf(view, at, stat, to, "client");
     const isOwned = (groupsIn(view, at) & groups.owned) !== 0;
-    if (isOwned && ownerKind(ownerIn(view, at), this.#ownerRules) !== "ephemeral") {
+    if (isOwned && ownerKind(ownerIn(view, at), this.ownerRules) !== "ephemeral") {
       stat.setInt32(to + statAt.owner, 0);
       stat.setInt32(to + statAt.owner + 4, 0);
     }
@@ -451,33 +457,9 @@ export class ZnodeStore {
   #addRoot(): void {
     const path = new Uint8Array([slash]);
     const stat = new Uint8Array(statPersistedBytes);
-    const ref = this.#add(path, 0, 1, stat, 0, 0, -1, stat, 0);
+    const ref = this.#records.add(path, 0, 1, stat, 0, 0, -1, stat, 0);
     assert(ref === this.root, "the root is the first znode");
-  }
-
-  #add(
-    path: Uint8Array,
-    pathStart: number,
-    pathLength: number,
-    data: Uint8Array,
-    dataStart: number,
-    dataLength: number,
-    aclKey: number,
-    stat: Uint8Array,
-    statStart: number,
-  ): ZnodeRef {
-    this.#size++;
-    this.#approximateBytes += pathLength + Math.max(dataLength, 0);
-    return this.#records.add(
-      path,
-      pathStart,
-      pathLength,
-      data,
-      dataStart,
-      dataLength,
-      aclKey,
-      stat,
-      statStart,
-    );
+    this.#size = 1;
+    this.#approximateBytes = path.length;
   }
 }

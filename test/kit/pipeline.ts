@@ -20,7 +20,6 @@ export function makeTree(
 ): DataTree {
   return new DataTree({
     store: makeStore(),
-    ownerRules,
     digestEnabled: true,
     logger: silentLogger,
     ...options,

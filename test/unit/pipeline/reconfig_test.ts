@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { int64Of } from "../../../src/jute/int_at.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
 import type { ReconfigContext } from "../../../src/pipeline/preparation.ts";
@@ -111,11 +112,12 @@ describe("reconfig", () => {
 
   test("does not change the digest", () => {
     const { bench } = benchOf();
-    const before = [bench.tree.digestHigh, bench.tree.digestLow];
+    const before = bench.tree.digest;
     bench.prepare(OpCode.reconfig, reconfigBody({ leaving: "2" }));
-    expect([bench.preparation.pending.digestHigh, bench.preparation.pending.digestLow]).toEqual(before);
+    const { digestHigh, digestLow } = bench.preparation.pending;
+    expect(int64Of(digestHigh, digestLow)).toBe(before);
     bench.applyAll();
-    expect([bench.tree.digestHigh, bench.tree.digestLow]).toEqual(before);
+    expect(bench.tree.digest).toBe(before);
   });
 
   test("is refused as disabled without a context", () => {
