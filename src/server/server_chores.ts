@@ -12,6 +12,8 @@ const sessionCheckMsMax = 500;
 const checkMs = 100;
 /** A server that does not serve purges nothing for this long after its start, in ms: a repair may need the old files. */
 const repairMs = 3_600_000;
+/** Pause within a purge of many files, in ms. */
+const purgePauseMs = 10_000;
 
 interface ServerParts {
   readonly config: ServerConfig;
@@ -52,8 +54,8 @@ export function purgeChore(
     everyMs: checkMs,
     run(nowMs) {
       if (nowMs < dueMs || (hub.role === null && nowMs < startMs + repairMs)) return;
-      dueMs = nowMs + purge.everyMs;
-      snapshots.purge(purge);
+      const hasMore = snapshots.purge(purge);
+      dueMs = nowMs + (hasMore ? purgePauseMs : purge.everyMs);
     },
   };
 }

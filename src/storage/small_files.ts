@@ -53,7 +53,7 @@ export function removeIfThere(disk: Disk, path: string): boolean {
   return error === null;
 }
 
-/** Removes an unfinished file, which nobody reads. If that fails, the next purge or start removes it. */
+/** Removes an unfinished file, which nobody reads. If that fails, the next start removes it. */
 export function removeQuietly(disk: Disk, path: string): void {
   diskErrorOf(() => disk.remove(path));
 }

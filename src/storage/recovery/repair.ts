@@ -6,14 +6,15 @@ import { removeIfThere } from "../small_files.ts";
 import {
   doubtName,
   historyName,
+  isPartialName,
   joinPath,
   listCopies,
   listDated,
+  nextLogName,
   parentOf,
   zxidOfName,
 } from "../file_names.ts";
 import { logsFrom } from "../log/log_reader.ts";
-import { removePartials } from "../snapshots/purge.ts";
 
 /** What {@link repairDataDirectory} needs. */
 export interface RepairOptions {
@@ -65,7 +66,12 @@ export function fsyncDataDirectory(disk: Disk, dirs: DataDirs, zxid: Zxid): void
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */
 function removeUnfinished({ disk, dirs, logger }: RepairOptions): void {
-  const error = diskErrorOf(() => removePartials(disk, dirs, true));
+  const error = diskErrorOf(() => {
+    for (const directory of new Set([dirs.snapshots, dirs.logs])) {
+      const names = disk.list(directory).filter((name) => isPartialName(name) || name === nextLogName);
+      for (const name of names) disk.remove(joinPath(directory, name));
+    }
+  });
   if (error === null) return;
   logger.warn("An unfinished file cannot be removed; it only takes up disk space", { error: error.message });
 }

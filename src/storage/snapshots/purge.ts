@@ -1,6 +1,6 @@
 import type { Disk } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type DatedFile, isPartialName, joinPath, listDated, nextLogName } from "../file_names.ts";
+import { type DatedFile, listDated } from "../file_names.ts";
 import { logAt } from "../log/log_times.ts";
 import { findOldReplaced, removeOldFile } from "../recovery/moved_files.ts";
 import { listWhole } from "./snapshot_reader.ts";
@@ -60,47 +60,14 @@ function snapshotAt(
   return (log && whole.findLast((snapshot) => snapshot.zxid <= log.zxid) || whole[0]).zxid;
 }
 
-/** What a running server leaves out of a {@link purge}. */
-export interface PurgeLimits {
-  /** A snapshot is being written, so unfinished files stay. */
-  readonly isWriting?: boolean;
-  /** Stop when this number of files is removed. Default: no limit. */
-  readonly filesMax?: number;
-}
-
 /**
- * Removes the files that {@link findPurgeable} finds, and unfinished files that a crash left. The server may be running.
+ * Removes the files that {@link findPurgeable} finds. The server may be running, so unfinished files stay: it may be writing them.
  *
- * @returns Paths that were removed.
+ * @returns Paths that were removed, at most `filesMax`.
  * @throws {DiskError} If a directory cannot be listed or a file not removed.
  */
-export function purge(disk: Disk, dirs: DataDirs, rules: PurgeRules, limits: PurgeLimits = {}): string[] {
-  const { isWriting = false, filesMax = Infinity } = limits;
-  const removed = isWriting ? [] : removePartials(disk, dirs, false);
-  for (const path of findPurgeable(disk, dirs, rules)) {
-    if (removed.length >= filesMax) break;
-    removeOldFile(disk, path);
-    removed.push(path);
-  }
-  return removed;
-}
-
-/**
- * Removes files that were never finished.
- *
- * @param isAtRest True if no server runs. Then the next log, which a server creates before it needs it, is removed, too.
- * @returns Paths that were removed.
- * @throws {DiskError} If a directory cannot be listed or a file not removed.
- */
-export function removePartials(disk: Disk, dirs: DataDirs, isAtRest: boolean): string[] {
-  const removed: string[] = [];
-  for (const directory of new Set([dirs.snapshots, dirs.logs])) {
-    for (const name of disk.list(directory)) {
-      if (!isPartialName(name) && !(isAtRest && name === nextLogName)) continue;
-      const path = joinPath(directory, name);
-      disk.remove(path);
-      removed.push(path);
-    }
-  }
-  return removed;
+export function purge(disk: Disk, dirs: DataDirs, rules: PurgeRules, filesMax = Infinity): string[] {
+  const paths = findPurgeable(disk, dirs, rules).slice(0, filesMax);
+  for (const path of paths) removeOldFile(disk, path);
+  return paths;
 }

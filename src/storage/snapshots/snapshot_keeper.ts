@@ -1,5 +1,5 @@
 import type { ServerMetrics } from "../../metrics/server_metrics.ts";
-import type { Clock, Timer } from "../../base/clock.ts";
+import type { Clock } from "../../base/clock.ts";
 import { untrustedZxid } from "../../consensus/vote.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
 import { type Disk, DiskError } from "../../base/disk.ts";
@@ -41,7 +41,6 @@ export interface LastSnapshot {
  * was never purged may have more files than the process has descriptors.
  */
 const purgeFilesMax = 100;
-const purgePauseMs = 10_000;
 
 /** Takes snapshots, one at a time, while the server serves, and removes old files. */
 export class SnapshotKeeper {
@@ -53,8 +52,6 @@ export class SnapshotKeeper {
   /** To be called when the present snapshot is written. */
   #onWritten: ((path: string | null) => void) | undefined = undefined;
   #last: LastSnapshot | undefined = undefined;
-  /** Continues a purge after its pause. */
-  #purgeTimer: Timer | null = null;
 
   constructor(parts: SnapshotKeeperParts) {
     this.#parts = parts;
@@ -157,9 +154,8 @@ export class SnapshotKeeper {
     if (txnsReplayed >= snapCount / 2) this.take();
   }
 
-  /** Stops snapshots that are being written or sent, and a purge. */
+  /** Stops snapshots that are being written or sent. */
   stop(): void {
-    this.#purgeTimer?.cancel();
     this.#export?.stop();
     this.#writer?.abort();
     this.#writer = null;
@@ -177,25 +173,22 @@ export class SnapshotKeeper {
     return planFirstPurge(this.#parts, config, this.#rules(config));
   }
 
-  /** Removes files that no kept snapshot needs. */
-  purge(config: PurgeConfig): void {
-    const { disk, dirs, logger, clock } = this.#parts;
-    this.#purgeTimer?.cancel();
+  /** Removes files that no kept snapshot needs. @returns True if there may be more, for another call. */
+  purge(config: PurgeConfig): boolean {
+    const { disk, dirs, logger } = this.#parts;
     try {
-      const limits = { isWriting: this.#writer !== null, filesMax: purgeFilesMax };
-      const removed = purge(disk, dirs, this.#rules(config), limits);
-      if (removed.length >= purgeFilesMax) {
-        this.#purgeTimer = clock.setTimer(purgePauseMs, () => this.purge(config));
-      }
+      const removed = purge(disk, dirs, this.#rules(config), purgeFilesMax);
       if (removed.length > 0) {
         logger.info("Old snapshots and txn logs removed", {
           files: removed.length,
           keptSnapshots: config.keepSnapshots,
         });
       }
+      return removed.length === purgeFilesMax;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       logger.error("Old files could not be removed", { error: error.message });
+      return false;
     }
   }
 

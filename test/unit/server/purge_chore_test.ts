@@ -3,11 +3,11 @@ import { purgeChore } from "../../../src/server/server_chores.ts";
 import type { Role } from "../../../src/serving/role.ts";
 
 /** @returns The minutes of three hours at which a server purges, if it serves from this minute on. */
-function purgesOf(servesFrom: number): number[] {
+function purgesOf(servesFrom: number, parts = 1): number[] {
   const hub = { role: null as Role | null };
   const minutes: number[] = [];
   let minute = 0;
-  const snapshots = { planFirstPurge: () => 2000, purge: () => void minutes.push(minute) };
+  const snapshots = { planFirstPurge: () => 2000, purge: () => minutes.push(minute) < parts };
   const chore = purgeChore({ keepSnapshots: 3, everyMs: 3_600_000 }, {
     clock: { monotonicMs: () => 0 },
     hub,
@@ -21,5 +21,12 @@ function purgesOf(servesFrom: number): number[] {
 }
 
 test("the first purge waits until the server serves, but no longer than an hour", () => {
-  expect([0, 10, Infinity].map(purgesOf)).toEqual([[1, 61, 121], [10, 70, 130], [60, 120]]);
+  expect([0, 10, Infinity].map((minute) => purgesOf(minute))).toEqual([[1, 61, 121], [10, 70, 130], [
+    60,
+    120,
+  ]]);
+});
+
+test("a purge of many files goes on after a short pause", () => {
+  expect(purgesOf(0, 3)).toEqual([1, 2, 3, 63, 123]);
 });

@@ -123,7 +123,7 @@ class Life implements LogEffects {
     } else if (choice === 16) {
       this.onSnapshotWanted();
     } else if (choice === 17) {
-      if (this.#snapshot === null) this.#tolerate(() => purge(this.#disk, dirs, { keep: 3, nowMs: 0 }));
+      this.#tolerate(() => purge(this.#disk, dirs, { keep: 3, nowMs: 0 }));
     } else if (choice === 18) {
       const full = randomBelow(this.#random, 3) === 0;
       this.#disk.capacityBytes = full ? this.#disk.usedBytes + randomBelow(this.#random, 40_000) : Infinity;

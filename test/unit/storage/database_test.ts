@@ -439,6 +439,16 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     expect([namesIn(disk), disk.openFiles]).toEqual([files, openFiles]);
   });
 
+  test("is not disturbed by a purge", () => {
+    const { disk, open: { database } } = ownDisk(7)();
+    database.beginReceiving();
+    const received = database.receiveTree(common.at(-1)!)!;
+    database.snapshots.purge({ keepSnapshots: 3, everyMs: 1 });
+    received.complete();
+    received.publish();
+    expect(namesIn(disk)).toContain(`snapshot.${received.zxid.toString(16)}`);
+  });
+
   test("writes nothing more after the connection to the leader broke", () => {
     const { disk, open: { database, tree } } = ownDisk(7)();
     database.beginReceiving();

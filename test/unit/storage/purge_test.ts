@@ -9,6 +9,7 @@ import { planFirstPurge } from "../../../src/storage/snapshots/first_purge.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { findPurgeable, purge } from "../../../src/storage/snapshots/purge.ts";
 import { movedName } from "../../../src/storage/recovery/moved_files.ts";
+import { repairDataDirectory } from "../../../src/storage/recovery/repair.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, namesIn } from "../../kit/log_files.ts";
 
@@ -115,9 +116,11 @@ describe("purging", () => {
     expect(removedFrom(disk)).toEqual(["snapshot.1.gz"]);
   });
 
-  test("removes unfinished files, even without a snapshot", () => {
-    const disk = diskWith(".snapshot.5.partial", ".log.7.partial", ".probe.partial", ".other");
-    expect(removedFrom(disk)).toEqual([".log.7.partial", ".probe.partial", ".snapshot.5.partial"]);
+  test("leaves unfinished files, which a start removes", () => {
+    const disk = diskWith(".snapshot.5.partial", ".log.7.partial", ".probe.partial", ".log.next", ".other");
+    expect(removedFrom(disk)).toEqual([]);
+    repairDataDirectory({ disk, dirs, logger: silentLogger, isMember: false });
+    expect(disk.list(dirs.logs).sort()).toEqual([".other", "currentEpoch"]);
   });
 
   test("looks for each kind in its own directory", () => {
@@ -125,11 +128,9 @@ describe("purging", () => {
     const disk = new MemoryDisk();
     for (const zxid of [1, 2, 3, 4]) disk.put(`/data/version-2/snapshot.${zxid}`, whole);
     for (const zxid of [1, 2, 3]) disk.put(`/logs/version-2/log.${zxid}`, whole);
-    disk.put("/logs/version-2/.log.9.partial", cut);
     disk.put("/data/version-2/log.1", cut);
     expect(purge(disk, split, { keep: 3, nowMs: 0 }).sort()).toEqual([
       "/data/version-2/snapshot.1",
-      "/logs/version-2/.log.9.partial",
       "/logs/version-2/log.1",
     ]);
   });
