@@ -1,7 +1,9 @@
 import { DiskError } from "../../src/base/disk.ts";
+import { nodeDisk } from "../../src/io/node_disk.ts";
 import { type Zxid, zxidToHex } from "../../src/protocol/zxid.ts";
 import { BadSnapshotError } from "../../src/storage/errors.ts";
-import { SnapshotCheck, type SnapshotSummary } from "../../src/storage/snapshots/snapshot_check.ts";
+import { checkBackup } from "../../src/storage/snapshots/backup.ts";
+import type { SnapshotSummary } from "../../src/storage/snapshots/snapshot_check.ts";
 import { bunTls, clientTls } from "../kit/connect/client_tls.ts";
 import type { CredentialFlags } from "../kit/connect/client_flags.ts";
 import { readCredentials } from "../kit/connect/credentials.ts";
@@ -66,18 +68,16 @@ async function receive(
   }
 }
 
-/** Writes a snapshot as it arrives, and checks it. */
+/** Writes a snapshot as it arrives, and checks the file. */
 async function copyBody(server: string, response: Response, file: NewFile): Promise<SnapshotSummary> {
-  const check = new SnapshotCheck();
   let received = 0;
   try {
     for await (const bytes of response.body!) {
-      check.push(bytes);
       await file.write(bytes);
       received += bytes.length;
       progressLine.update(() => `Received from ${server}: ${bytesText(received)}`);
     }
-    return check.finish();
+    return checkBackup(nodeDisk, file.partialPath);
   } catch (error) {
     if (error instanceof DiskError) throw error;
     const reason = error instanceof BadSnapshotError ? error.message : "the connection ended";

@@ -24,15 +24,15 @@ import type { DataTree } from "../../src/tree/data_tree.ts";
 import { TreeSnapshotCursor, type ZnodeChoice } from "../../src/tree/tree_snapshot.ts";
 import { noZnode, type ZnodeRef } from "../../src/tree/znode_store.ts";
 import { certify } from "../../src/storage/snapshots/backup.ts";
-import { type ByteSource, FileSource } from "../../src/storage/byte_source.ts";
+import { FileSource } from "../../src/storage/byte_source.ts";
 import type { DataDirs } from "../../src/storage/data_dirs.ts";
 import { isDamage } from "../../src/storage/errors.ts";
-import { compressionOfName, listDated } from "../../src/storage/file_names.ts";
+import { type Compression, compressionOfName, listDated } from "../../src/storage/file_names.ts";
 import { changesIn } from "../server_files/look_back/history.ts";
 import { LogReader } from "../../src/storage/log/log_reader.ts";
 import { inspect, readSmallFiles } from "../../src/storage/recovery/inspect.ts";
-import { SnapshotCheck } from "../../src/storage/snapshots/snapshot_check.ts";
-import { unpackedSource } from "../../src/storage/snapshots/snapshot_reader.ts";
+import { type OnZnode, SnapshotCheck } from "../../src/storage/snapshots/snapshot_check.ts";
+import { SnapshotInput } from "../../src/storage/snapshots/snapshot_input.ts";
 
 /** What {@link mergeSnapshot} needs. */
 export interface MergeOptions {
@@ -44,8 +44,6 @@ export interface MergeOptions {
   /** See `RecoveryOptions.fieldBytesMax`. */
   readonly fieldBytesMax: number;
 }
-
-const readBytes = 64 * 1024;
 
 /**
  * Prepares an exact snapshot of a server's data, as of its newest txn.
@@ -155,9 +153,8 @@ export class MergedCursor extends TreeSnapshotCursor {
   znodes = 0;
   readonly #paths: LoggedPaths;
   readonly #file: DiskFile;
-  readonly #source: ByteSource;
-  readonly #check = new SnapshotCheck((...znode) => this.#merge(...znode));
-  readonly #piece = new Uint8Array(readBytes);
+  readonly #compression: Compression;
+  #check: SnapshotCheck | undefined;
   /** Znodes of the tree that are written. */
   readonly #written = new Set<ZnodeRef>();
   #writer!: JuteWriter;
@@ -167,7 +164,7 @@ export class MergedCursor extends TreeSnapshotCursor {
     super(tree);
     this.#paths = paths;
     this.#file = file;
-    this.#source = unpackedSource(new FileSource(file), compressionOfName(path));
+    this.#compression = compressionOfName(path);
   }
 
   override close(): void {
@@ -178,12 +175,11 @@ export class MergedCursor extends TreeSnapshotCursor {
   /** @throws {BadSnapshotError | DiskError} If the file has changed since it was loaded. */
   protected override writeSaved(writer: JuteWriter, enough: number): boolean {
     this.#writer = writer;
+    this.#check ??= new SnapshotCheck(new SnapshotInput(new FileSource(this.#file), this.#compression));
     while (!this.#isMerged) {
       if (writer.length >= enough) return false;
-      const count = this.#source.read(this.#piece, 0, readBytes);
-      this.#isMerged = count === 0;
+      this.#isMerged = !this.#check.nextZnode(this.#merge);
       if (this.#isMerged) this.#check.finish();
-      else this.#check.push(this.#piece.subarray(0, count));
     }
     return true;
   }
@@ -195,7 +191,7 @@ export class MergedCursor extends TreeSnapshotCursor {
     super.writeZnode(writer, ref);
   }
 
-  #merge(bytes: Uint8Array, path: number, pathLength: number, data: number, dataLength: number): void {
+  readonly #merge: OnZnode = (bytes, path, pathLength, data, dataLength) => {
     const writer = this.#writer;
     if (pathLength === 0 || this.#paths.has(bytes, path, pathLength)) {
       const ref = this.tree.store.find(bytes, path, pathLength);
@@ -209,5 +205,5 @@ export class MergedCursor extends TreeSnapshotCursor {
     const keyInFile = int32At(bytes, aclKey) * 0x100000000 + (int32At(bytes, aclKey + 4) >>> 0);
     writer.longNumber(this.#paths.aclKeys.get(keyInFile) ?? unknownAclKey);
     writer.rawRange(bytes, aclKey + 8, statPersistedBytes);
-  }
+  };
 }

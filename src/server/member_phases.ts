@@ -126,7 +126,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   look(): void {
     const { tree, database, world } = this.core;
-    assert(!database.isLogBusy, "a member votes with exactly the txns on its disk");
+    assert(!database.log.isBusy, "a member votes with exactly the txns on its disk");
     world.trace?.({ kind: "state", state: "LOOKING" });
     this.#availability.onLooking(world.clock.monotonicMs());
     this.#logStep("Now looking for a leader", {

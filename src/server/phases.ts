@@ -180,14 +180,14 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
       if (participation === null || participation.isEnding) return;
       participation.isEnding = true;
       this.leave(participation, reason);
-      this.core.database.flush();
+      this.core.database.log.flush();
       this.#maybeFinish();
     });
   }
 
   #maybeFinish(): void {
     const { participation, core: { database } } = this;
-    if (!participation?.isEnding || database.isLogBusy || database.hasFailed) return;
+    if (!participation?.isEnding || database.log.isBusy || database.log.hasFailed) return;
     try {
       participation.peer.finish();
     } catch (error) {

@@ -101,7 +101,7 @@ export class ServerCore {
       metrics: this.metrics,
       trace,
       isNetworkFull: () => world.network.isFull === true,
-      flushLog: () => this.database.onTurnEnd(),
+      flushLog: () => this.database.log.onTurnEnd(),
       onFatal: options.onFatal,
     });
     this.hub.batchWritesFrom = world.batchWritesFrom ?? batchedWritesMin;

@@ -93,7 +93,7 @@ export class StandaloneServer implements RunningServer {
         events: core.events,
         preparation,
         commits: new CommitTracker(new Majority([serverId]), recovered.lastZxid),
-        log: core.database,
+        log: core.database.log,
         metrics: core.metrics,
         logger: world.logger,
         host: hub,

@@ -1,4 +1,5 @@
 import { type Disk, DiskError, isDiskFull } from "../base/disk.ts";
+import type { Logger } from "../base/log.ts";
 import { DataDirectoryError } from "./errors.ts";
 import { joinPath, parentOf, partialName, zxidOfName } from "./file_names.ts";
 
@@ -6,6 +7,13 @@ import { joinPath, parentOf, partialName, zxidOfName } from "./file_names.ts";
 export interface DataDirs {
   readonly snapshots: string;
   readonly logs: string;
+}
+
+/** The files of a server, and the log for what happens to them. */
+export interface DataFiles {
+  readonly disk: Disk;
+  readonly dirs: DataDirs;
+  readonly logger: Logger;
 }
 
 /** What {@link openDataDirs} needs. */

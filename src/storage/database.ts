@@ -74,10 +74,10 @@ const compressions: Readonly<Record<ServerConfig["storage"]["snapshotCompression
  */
 export class Database {
   readonly tree: DataTree;
+  readonly log: ServerLog;
   readonly snapshots: SnapshotKeeper;
   readonly committedLog: CommittedLog;
   readonly #parts: DatabaseParts;
-  readonly #log: ServerLog;
   readonly #record: DataRecord;
   #damage: Verdict | null = null;
   #isLoaded = false;
@@ -90,16 +90,13 @@ export class Database {
 
   constructor(parts: DatabaseParts, user: DatabaseUser) {
     this.#parts = parts;
-    const { config, disk, dirs, tree } = parts;
+    const { config, tree } = parts;
     const { storage } = config;
     this.tree = tree;
     const compression = compressions[storage.snapshotCompression];
-    const steps = new BackgroundSteps(parts.clock, () => this.#log.isBusy);
+    const steps = new BackgroundSteps(parts.clock, () => this.log.isBusy);
     this.snapshots = new SnapshotKeeper({
       ...parts,
-      disk,
-      dirs,
-      tree,
       compression,
       packer: parts.packerFor(compression),
       withLastZxid: storage.serializeLastProcessedZxid,
@@ -110,9 +107,9 @@ export class Database {
     this.committedLog = new CommittedLog(countMax, limits.committedLogBytesMax);
     const record = this.#record = new DataRecord(
       parts,
-      () => this.#isServing ? Math.min(tree.lastProcessedZxid, this.#log.durableZxid) : 0,
+      () => this.#isServing ? Math.min(tree.lastProcessedZxid, this.log.durableZxid) : 0,
     );
-    this.#log = new ServerLog(parts, {
+    this.log = new ServerLog(parts, {
       onDurable: (zxid) => {
         user.onDurable(zxid);
         record.onProgress();
@@ -160,28 +157,18 @@ export class Database {
   }
 
   get #lastZxid(): Zxid {
-    return Math.max(0, this.#log.lastZxid);
-  }
-
-  /** True while an appended txn is neither durable nor refused. */
-  get isLogBusy(): boolean {
-    return this.#log.isBusy;
+    return Math.max(0, this.log.lastZxid);
   }
 
   /** Why the log, the latest snapshot or a leader's data could not be written, as on a full disk; null while all is well. */
   get diskError(): DiskError | null {
-    return this.#log.error ?? this.snapshots.error ?? this.#syncError;
+    return this.log.error ?? this.snapshots.error ?? this.#syncError;
   }
 
   /** @returns Directories of old data that may be removed to make room. */
   replacedDirectories(): string[] {
     const found = unlessDiskError(() => findReplaced(this.#parts.disk, this.#parts.dirs)) ?? [];
     return found.flatMap(([, directories]) => directories);
-  }
-
-  /** See {@link ServerLog.hasFailed}. */
-  get hasFailed(): boolean {
-    return this.#log.hasFailed;
   }
 
   /**
@@ -213,7 +200,7 @@ export class Database {
       fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
       trace?.({ kind: "durable", zxid: recovered.lastZxid });
     }
-    this.#log.continueAfter(recovered.lastZxid);
+    this.log.continueAfter(recovered.lastZxid);
     if (!isNew) checkNearbyData(disk, dirs, { ...recovered, isMember }, logger);
     if (isFirst && this.summary.state === "empty") removeHiddenFiles(disk, dirs);
     if (recovered.snapshotZxid === null && isUsable) {
@@ -280,7 +267,7 @@ export class Database {
 
   /** The newest txn that a power cut cannot take; 0 without fsyncs. */
   get #fsyncedZxid(): Zxid {
-    return this.#parts.config.storage.forceSync ? Math.max(0, this.#log.durableZxid) : 0;
+    return this.#parts.config.storage.forceSync ? Math.max(0, this.log.durableZxid) : 0;
   }
 
   /** Writes an epoch, durably. @throws {DiskError} The epoch is unchanged then. */
@@ -319,7 +306,7 @@ export class Database {
     assert(this.#damage === null, "damaged data is not served");
     const zxid = this.tree.lastProcessedZxid;
     if (counterOf(zxid) === 0) this.#record.onEpoch(epochOf(zxid), this.#lastZxid, null);
-    assert(this.#log.durableZxid <= zxid, "the tree has all of the log when serving begins");
+    assert(this.log.durableZxid <= zxid, "the tree has all of the log when serving begins");
     this.#isServing = true;
     this.#syncError = null;
     this.#record.onServing();
@@ -328,26 +315,6 @@ export class Database {
   endServing(): void {
     this.#record.noteCommitted();
     this.#isServing = false;
-  }
-
-  /** Adds the txn `bytes[start, end)` to the log, by copy. */
-  append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
-    this.#log.append(bytes, start, end, zxid);
-  }
-
-  /** Ends an event-loop turn: what was appended is written and fsynced. */
-  onTurnEnd(): void {
-    this.#log.onTurnEnd();
-  }
-
-  /** Writes and fsyncs what was appended, without waiting for more. */
-  flush(): void {
-    this.#log.flush();
-  }
-
-  /** Logs txns, durably, while {@link isLogBusy} is false. @throws {DiskError} None of them is in the log then. */
-  logNow(entries: readonly LoggedEntry[]): void {
-    this.#log.appendNow(entries);
   }
 
   /** Keeps a committed txn in memory for learners that lag. Its bytes must not change. */
@@ -361,7 +328,7 @@ export class Database {
     try {
       this.load();
     } finally {
-      this.#log.reopen();
+      this.log.reopen();
     }
   }
 
@@ -374,26 +341,19 @@ export class Database {
    */
   truncate(zxid: Zxid, leader?: HistoryUpTo): boolean {
     assert(!this.#isServing, "nothing is cut off while clients are served");
-    const { config, disk, dirs, logger, trace } = this.#parts;
+    const { config, logger, trace } = this.#parts;
     const isSentAgain = leader !== undefined && answerOf(allCommitted(this.summary), leader) === "contains";
     this.#record.forgetTxnsAfter(zxid);
     this.#closeLog();
     const moved = isSentAgain ? undefined : this.#moveReplaced();
     try {
-      const isCut = truncateLogs({
-        disk,
-        logDirectory: dirs.logs,
-        snapshotDirectory: dirs.snapshots,
-        afterZxid: zxid,
-        logger,
-        entryBytesMax: config.limits.fieldBytesMax,
-        moved,
-      });
-      if (!isCut) return false;
+      if (!truncateLogs(this.#parts, zxid, { entryBytesMax: config.limits.fieldBytesMax, moved })) {
+        return false;
+      }
       trace?.({ kind: "truncate", zxid });
       // Where logs overlap, as after a restored backup, others may have the same txns.
       for (let loaded = this.load(); loaded.lastZxid > zxid; loaded = this.load()) {
-        this.#log.cut(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
+        this.log.cut(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
       }
       return this.#damage === null;
     } catch (error) {
@@ -401,7 +361,7 @@ export class Database {
       logger.error("The txn log cannot be truncated, as it is damaged", { error: error.message });
       return false;
     } finally {
-      this.#log.reopen();
+      this.log.reopen();
       if (moved !== undefined) this.#tellOfOldTxns(moved);
     }
   }
@@ -456,17 +416,17 @@ export class Database {
         writeSnapshot();
       }
     } finally {
-      this.#log.reopen();
+      this.log.reopen();
     }
     const snapshotZxid = received?.zxid ?? zxid;
     this.committedLog.clear(snapshotZxid);
-    this.#log.continueAfter(snapshotZxid);
-    this.logNow(txns);
+    this.log.continueAfter(snapshotZxid);
+    this.log.appendNow(txns);
     for (const entry of txns) this.remember(entry);
     removeDoubt(disk, dirs);
     this.#damage = null;
     trace?.({ kind: "durable", zxid });
-    this.#log.continueAfter(zxid);
+    this.log.continueAfter(zxid);
     const oldFiles = moved.directories.join(" and ") || "none";
     logger.info("The leader's snapshot is on the disk", { zxid: `0x${zxidToHex(zxid)}`, oldFiles });
     if (lost === null) return;
@@ -480,7 +440,7 @@ export class Database {
   /** Removes txns that the leader's tree lacks, as replay would apply them to it. @returns False if the log is damaged. */
   #cutForTree(moved: MovedFiles): boolean {
     try {
-      this.#log.cut(this.#parts.tree.lastProcessedZxid, { moved });
+      this.log.cut(this.#parts.tree.lastProcessedZxid, { moved });
       this.#tellOfOldTxns(moved);
       return true;
     } catch (error) {
@@ -500,9 +460,9 @@ export class Database {
   /** Fsyncs what was appended, and closes the files. */
   close(): void {
     this.#stopSnapshots();
-    this.#log.close();
+    this.log.close();
     this.endServing();
-    if (!this.#log.hasFailed) this.#noteEnd();
+    if (!this.log.hasFailed) this.#noteEnd();
     this.#record.close();
   }
 
@@ -524,9 +484,9 @@ export class Database {
 
   /** Before other code changes the files. */
   #closeLog(): void {
-    assert(!this.#log.isBusy, "all txns are durable before the log is changed");
+    assert(!this.log.isBusy, "all txns are durable before the log is changed");
     this.#stopSnapshots();
-    this.#log.close();
+    this.log.close();
   }
 
   #stopSnapshots(): void {

@@ -98,7 +98,7 @@ export function openDatabase(
 /** Logs the txns of these zxids, and applies and remembers them, as a learner does behind DIFF. */
 export function logTxns({ database, tree }: OpenDatabase, zxids: readonly Zxid[]): void {
   const entries = zxids.map(txn);
-  database.logNow(entries);
+  database.log.appendNow(entries);
   for (const entry of entries) {
     tree.apply(entry.bytes, entry.start, entry.end, null, null);
     database.remember(entry);

@@ -44,7 +44,7 @@ export function becomeLearner(
     tree,
     events: new WatchMeter(watches, metrics),
     link,
-    log: { append: () => {}, remember: () => {}, snapshots: { stop() {} } as never },
+    database: { log: { append() {} }, remember() {}, snapshots: { stop() {} } as never },
     isLogged: true,
     lastZxid: tree.lastProcessedZxid,
     requestNumbers: new RequestNumbers(2, 0, 0),

@@ -233,7 +233,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
   leave(): void {
     this.core.hub.becomeIdle();
     this.peer!.close("the role has ended");
-    this.core.database.flush();
+    this.core.database.log.flush();
     this.peer!.finish();
     this.peer = null;
     this.role = null;

@@ -83,7 +83,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server misses its own txns that a leader's snapshot replaced",
     file: database,
-    from: "    this.#log.continueAfter(snapshotZxid);\n",
+    from: "    this.log.continueAfter(snapshotZxid);\n",
     to: "",
     noticedBy: [databaseTest],
   },

@@ -46,7 +46,7 @@ export const knownBugs: readonly Mutation[] = [
   {
     bug: "txns after a TRUNC are applied and not logged (5094, 2846)",
     file: "src/replication/learner/follower_peer.ts",
-    from: "    if (isLogged) database.logNow(entries);\n",
+    from: "    if (isLogged) database.log.appendNow(entries);\n",
     to: "",
     noticedBy: ["zookeeper-5094", "zookeeper-2846-after-cut"],
   },

@@ -382,7 +382,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       preparation,
       // The newest membership: a quorum of it has synchronized, too.
       commits: new CommitTracker(this.#quorums[this.#quorums.length - 1], start),
-      log: database,
+      log: database.log,
       learners: this,
     });
     this.#followers = new LeaderFollowers({

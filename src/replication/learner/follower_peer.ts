@@ -366,7 +366,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   logAndApply(entries: readonly LoggedEntry[]): void {
     const { database, isLogged } = this.#parts;
-    if (isLogged) database.logNow(entries);
+    if (isLogged) database.log.appendNow(entries);
     for (const entry of entries) {
       this.#apply(entry);
       database.committedLog.append(entry.zxid, entry.bytes, entry.start, entry.end);
@@ -400,7 +400,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
       mode: isObserver ? "observer" : "follower",
       tree: database.tree,
       link: this.#link!,
-      log: database,
+      database,
       lastZxid: database.tree.lastProcessedZxid,
     });
     trace?.({ kind: "upToDate", epoch, peer: leader });

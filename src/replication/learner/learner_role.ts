@@ -33,22 +33,15 @@ import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
 import type { RoleHost } from "../../serving/role_host.ts";
 
-/** A learner's own log. */
-export interface LearnerLog {
-  readonly snapshots: Database["snapshots"];
-  /** Takes a copy of the entry `bytes[start, end)`. */
-  append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void;
-  /** Keeps a committed txn in memory, for learners of this server if it is elected. */
-  remember(entry: LoggedEntry): void;
-}
-
 export interface LearnerRoleParts {
   readonly mode: "follower" | "observer";
   readonly tree: DataTree;
   /** Hears of every change of the tree, in order. */
   readonly events: TreeEvents;
   readonly link: QuorumLink;
-  readonly log: LearnerLog;
+  readonly database: Pick<Database, "snapshots" | "remember"> & {
+    readonly log: Pick<Database["log"], "append">;
+  };
   /** False for an observer that keeps no log (`syncEnabled=false`). */
   readonly isLogged: boolean;
   /** Newest zxid in the tree, all of it durable. */
@@ -243,7 +236,7 @@ export class LearnerRole implements Role {
   onProposal(entry: LoggedEntry): void {
     const kept = this.#keep(entry);
     this.#unacked.push(kept.zxid);
-    this.#parts.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
+    this.#parts.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
     this.#parts.metrics.learnerProposals.add(1);
     this.#parts.metrics.txnsQueuedForLog.add(1);
   }
@@ -272,7 +265,7 @@ export class LearnerRole implements Role {
   /** INFORM: a committed txn, sent to observers. `entry` is valid during the call only. */
   onInform(entry: LoggedEntry): void {
     const kept = this.#keep(entry);
-    if (this.#parts.isLogged) this.#parts.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
+    if (this.#parts.isLogged) this.#parts.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
     else this.#durable = kept.zxid;
     this.onCommit(kept.zxid);
   }
@@ -304,13 +297,13 @@ export class LearnerRole implements Role {
    */
   finish(): void {
     this.#hasEnded = true;
-    const { tree, log, trace } = this.#parts;
+    const { tree, database, trace } = this.#parts;
     // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
-    if (this.#entries.length > 0) log.snapshots.stop();
+    if (this.#entries.length > 0) database.snapshots.stop();
     for (let next = this.#entries.shift(); next !== undefined; next = this.#entries.shift()) {
       if (!this.#parts.isLogged && next.zxid > this.#committed) continue;
       this.#delivery.apply(next);
-      log.remember(next);
+      database.remember(next);
     }
     trace?.({ kind: "load", zxid: tree.lastProcessedZxid, from: "disk", digest: tree.digest });
   }
@@ -340,12 +333,12 @@ export class LearnerRole implements Role {
   }
 
   #apply(entry: LoggedEntry): void {
-    const { tree, log, host, trace } = this.#parts;
+    const { tree, database, host, trace } = this.#parts;
     const { bytes, start, end, zxid } = entry;
     this.#delivery.apply(entry);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
     host.workers?.onApplied(zxid, bytes, start, end);
-    log.remember(entry);
+    database.remember(entry);
   }
 
   #passAnswers(): void {

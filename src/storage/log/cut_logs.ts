@@ -1,28 +1,17 @@
 import type { Disk, DiskFile } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { DataFiles } from "../data_dirs.ts";
 import { listDated, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
 import { logEntryContentOffset, logEntryOverhead, logHeader } from "./txn_log_format.ts";
 
-/** What {@link cutLogs} needs. */
 export interface CutOptions {
-  readonly disk: Disk;
-  readonly logDirectory: string;
-  /** The last zxid that stays. */
-  readonly afterZxid: Zxid;
-  readonly logger: Logger;
   readonly entryBytesMax?: number;
   /** Search for the first txn to remove from this zxid on, for logs that overlap. Default: `afterZxid`. */
   readonly searchFrom?: Zxid;
   /** Where the removed txns and snapshots go. Without it they are deleted. */
   readonly moved?: MovedFiles;
-}
-
-/** What {@link truncateLogs} needs. */
-export interface TruncateOptions extends CutOptions {
-  readonly snapshotDirectory: string;
 }
 
 /**
@@ -35,18 +24,19 @@ export interface TruncateOptions extends CutOptions {
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function truncateLogs(options: TruncateOptions): boolean {
-  const { disk, snapshotDirectory, afterZxid, logger, moved } = options;
-  const snapshots = listDated(disk, snapshotDirectory, "snapshot");
+export function truncateLogs(files: DataFiles, afterZxid: Zxid, options: CutOptions = {}): boolean {
+  const { disk, dirs, logger } = files;
+  const { moved } = options;
+  const snapshots = listDated(disk, dirs.snapshots, "snapshot");
   if (!snapshots.some((snapshot) => snapshot.zxid <= afterZxid)) return false;
-  const place = findCut(options);
+  const place = findCut(files, afterZxid, options);
   if (place?.isAfterTxn !== true && !snapshots.some((snapshot) => snapshot.zxid === afterZxid)) return false;
 
   for (const snapshot of snapshots) {
     if (snapshot.zxid > afterZxid) moveOrRemove(disk, snapshot.path, moved);
   }
-  disk.fsyncDirectory(snapshotDirectory);
-  cutAt(options, place);
+  disk.fsyncDirectory(dirs.snapshots);
+  cutAt(files, afterZxid, place, moved);
   logger.info("Txn log truncated, as the leader ordered", { lastZxid: `0x${zxidToHex(afterZxid)}` });
   return true;
 }
@@ -57,8 +47,8 @@ export function truncateLogs(options: TruncateOptions): boolean {
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function cutLogs(options: CutOptions): void {
-  cutAt(options, findCut(options));
+export function cutLogs(files: DataFiles, afterZxid: Zxid, options: CutOptions): void {
+  cutAt(files, afterZxid, findCut(files, afterZxid, options), options.moved);
 }
 
 /** Where a file is to be cut. */
@@ -70,9 +60,10 @@ interface CutPlace {
 }
 
 /** @returns Null if the log ends before that zxid. */
-function findCut(options: CutOptions): CutPlace | null {
-  const { logDirectory: directory, afterZxid, searchFrom } = options;
-  using reader = new LogReader({ ...options, directory, fromZxid: searchFrom ?? afterZxid });
+function findCut({ disk, dirs, logger }: DataFiles, afterZxid: Zxid, options: CutOptions): CutPlace | null {
+  const { entryBytesMax, searchFrom } = options;
+  const fromZxid = searchFrom ?? afterZxid;
+  using reader = new LogReader({ disk, directory: dirs.logs, logger, entryBytesMax, fromZxid });
   while (reader.next()) {
     const { zxid, path } = reader;
     if (zxid > afterZxid) return { path, bytes: reader.offset, isAfterTxn: false };
@@ -83,14 +74,14 @@ function findCut(options: CutOptions): CutPlace | null {
   return null;
 }
 
-function cutAt({ disk, logDirectory, afterZxid, moved }: CutOptions, place: CutPlace | null): void {
+function cutAt({ disk, dirs }: DataFiles, afterZxid: Zxid, place: CutPlace | null, moved?: MovedFiles): void {
   let cut = place;
   // The newest first, and each removal is made durable before the next. So a crash leaves no gap.
-  for (const log of listDated(disk, logDirectory, "log").toReversed()) {
+  for (const log of listDated(disk, dirs.logs, "log").toReversed()) {
     if (log.zxid <= afterZxid) break;
     if (log.path === cut?.path) cut = null;
     moveOrRemove(disk, log.path, moved);
-    disk.fsyncDirectory(logDirectory);
+    disk.fsyncDirectory(dirs.logs);
   }
   if (cut === null) return;
   using file = disk.open(cut.path, "write");

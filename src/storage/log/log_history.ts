@@ -1,18 +1,15 @@
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { DiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import type { HistoryReader } from "../../consensus/sync_plan.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import type { DataFiles } from "../data_dirs.ts";
 import { CorruptLogError } from "../errors.ts";
 import { listDated } from "../file_names.ts";
 import { logBytesFrom, LogReader } from "./log_reader.ts";
 
 /** What {@link openHistory} needs. */
-export interface HistoryOptions {
-  readonly disk: Disk;
-  readonly dirs: DataDirs;
-  readonly logger: Logger;
+export interface HistoryOptions extends DataFiles {
   /** Use the log only if `size of the log <= snapshotSizeFactor * size of the newest snapshot`. Less than 0: never. */
   readonly snapshotSizeFactor: number;
   /** Bytes by which a log file is longer than its txns (`preAllocSize`). They do not count. */

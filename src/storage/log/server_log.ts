@@ -1,15 +1,14 @@
 import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
-import { type Disk, DiskError } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
+import { DiskError } from "../../base/disk.ts";
 import type { Random } from "../../base/random.ts";
 import type { Trace } from "../../base/trace.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
 import { cutLogs, type CutOptions } from "./cut_logs.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import type { DataFiles } from "../data_dirs.ts";
 import { CorruptLogError } from "../errors.ts";
 import { FsyncPacer } from "./fsync_pacer.ts";
 import { type LogEffects, LogWriter } from "./log_writer.ts";
@@ -23,11 +22,8 @@ export interface ServerLogUser extends Pick<LogEffects, "onDurable" | "onRefused
 }
 
 /** What a {@link ServerLog} needs. */
-export interface ServerLogParts {
+export interface ServerLogParts extends DataFiles {
   readonly config: ServerConfig;
-  readonly disk: Disk;
-  readonly dirs: DataDirs;
-  readonly logger: Logger;
   readonly clock: Clock;
   readonly random: Random;
   readonly metrics: ServerMetrics;
@@ -107,10 +103,8 @@ export class ServerLog implements LogEffects {
   }
 
   /** See {@link cutLogs}. @throws {CorruptLogError | DiskError} */
-  cut(afterZxid: Zxid, options: Pick<CutOptions, "searchFrom" | "moved"> = {}): void {
-    const { config, disk, dirs, logger } = this.#parts;
-    const entryBytesMax = config.limits.fieldBytesMax;
-    cutLogs({ disk, logDirectory: dirs.logs, afterZxid, logger, entryBytesMax, ...options });
+  cut(afterZxid: Zxid, options: CutOptions = {}): void {
+    cutLogs(this.#parts, afterZxid, { entryBytesMax: this.#parts.config.limits.fieldBytesMax, ...options });
   }
 
   /** The data was loaded or replaced, and ends with this txn. */

@@ -1,12 +1,10 @@
-import type { Disk } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
 import { JuteError } from "../../jute/reader.ts";
 import type { SessionId } from "../../protocol/session_id.ts";
 import { UnknownTxnError } from "../../protocol/txn.ts";
 import { counterOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { ZnodeChoice } from "../../tree/tree_snapshot.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { BadSnapshotError, CorruptLogError, MissingTxnsError, RecoveryError } from "../errors.ts";
 import { compressionOfName, listDated } from "../file_names.ts";
 import { LogReader } from "../log/log_reader.ts";
@@ -14,12 +12,9 @@ import { isUnusable, loadSnapshot, looksWhole } from "../snapshots/snapshot_read
 import { UnusableSnapshots } from "../snapshots/unusable_snapshots.ts";
 
 /** What {@link recover} needs. */
-export interface RecoveryOptions {
-  readonly disk: Disk;
-  readonly dirs: DataDirs;
+export interface RecoveryOptions extends DataFiles {
   /** Is emptied and filled. */
   readonly tree: DataTree;
-  readonly logger: Logger;
   /** Replay logs into an empty tree if there is no snapshot (`snapshot.trust.empty`). */
   readonly trustEmptySnapshot: boolean;
   /** Largest expected txn in bytes; see `LogFileReaderOptions.entryBytesMax`. */

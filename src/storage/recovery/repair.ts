@@ -1,7 +1,6 @@
 import { type Disk, diskErrorOf } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { removeIfThere } from "../small_files.ts";
 import {
   doubtName,
@@ -17,10 +16,7 @@ import {
 import { logsFrom } from "../log/log_reader.ts";
 
 /** What {@link repairDataDirectory} needs. */
-export interface RepairOptions {
-  readonly disk: Disk;
-  readonly dirs: DataDirs;
-  readonly logger: Logger;
+export interface RepairOptions extends DataFiles {
   /** The server is a member of an ensemble. */
   readonly isMember: boolean;
 }

@@ -2,18 +2,17 @@
  * Backups. The snapshots of a server are fuzzy: writes go on while they are written, so they need the txn log beside them. A backup
  * is a snapshot file without that need. It is exact: it has all txns up to its zxid, and nothing of later ones.
  */
-import type { Disk, DiskFile } from "../../base/disk.ts";
+import type { Disk } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { encodeTxnBody, encodeTxnHeader, type TxnBody } from "../../protocol/txn.ts";
 import { makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
-import { type Compression, snapshotName } from "../file_names.ts";
+import { snapshotName } from "../file_names.ts";
 import { SnapshotCheck, type SnapshotSummary } from "./snapshot_check.ts";
-import { loadSnapshot, unpackedSource } from "./snapshot_reader.ts";
+import { compressionOf, SnapshotInput } from "./snapshot_input.ts";
+import { loadSnapshot } from "./snapshot_reader.ts";
 import { FileSource } from "../byte_source.ts";
-
-const readBytes = 64 * 1024;
 
 /**
  * Checks a backup, or any other snapshot file, without making a tree of it.
@@ -22,14 +21,8 @@ const readBytes = 64 * 1024;
  * @throws {BadSnapshotError} If it is no whole snapshot. @throws {DiskError}
  */
 export function checkBackup(disk: Disk, path: string): SnapshotSummary {
-  const check = new SnapshotCheck();
-  const bytes = new Uint8Array(readBytes);
   using file = disk.open(path, "read");
-  const source = unpackedSource(new FileSource(file), compressionOf(file));
-  for (let count = source.read(bytes, 0, readBytes); count > 0; count = source.read(bytes, 0, readBytes)) {
-    check.push(bytes.subarray(0, count));
-  }
-  return check.finish();
+  return new SnapshotCheck(new SnapshotInput(new FileSource(file), compressionOf(file))).finish();
 }
 
 /** Checks a backup, or any other snapshot file, and loads it into a tree. @throws {BadSnapshotError | DiskError} */
@@ -79,14 +72,4 @@ function applyTxn(tree: DataTree, body: TxnBody, clientId: bigint, zxid: Zxid, t
   encodeTxnHeader(writer, { clientId, cxid: 0, zxid, timeMs, type: body.type });
   encodeTxnBody(writer, body);
   tree.apply(writer.bytes, 0, writer.length, null, null);
-}
-
-function compressionOf(file: DiskFile): Compression {
-  const head = new Uint8Array(2);
-  file.readAt(head, 0);
-  return head[0] === 0x1f && head[1] === 0x8b
-    ? "gz"
-    : head[0] === 0x82 && head[1] === 0x53
-    ? "snappy"
-    : "none";
 }

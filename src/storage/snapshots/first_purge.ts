@@ -6,9 +6,8 @@
  * `.zoon.purge` in the data directory has the end of that hour, so that restarts do not put it off.
  */
 import { type Disk, DiskError } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { joinPath, parentOf } from "../file_names.ts";
 import { overwrite, readText } from "../small_files.ts";
 import { findPurgeable, type PurgeRules } from "./purge.ts";
@@ -19,7 +18,7 @@ const graceMs = 3_600_000;
 
 /** @returns Time until the first purge, in ms. */
 export function planFirstPurge(
-  { disk, dirs, logger }: { readonly disk: Disk; readonly dirs: DataDirs; readonly logger: Logger },
+  { disk, dirs, logger }: DataFiles,
   config: PurgeConfig,
   rules: PurgeRules,
 ): number {

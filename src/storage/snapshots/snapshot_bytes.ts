@@ -21,14 +21,13 @@ export class SnapshotBytes {
   readonly #partsAfterTree: () => readonly Uint8Array[];
   readonly #chunk = new JuteWriter(2 * chunkBytes);
   readonly #sum = new Adler32();
-  #summed = 0;
+  #isFirst = true;
   #isDone = false;
 
   /** @param partsAfterTree Called when the tree is written. Returns the parts after it, without their seals. */
   constructor(cursor: TreeSnapshotCursor, partsAfterTree: () => readonly Uint8Array[]) {
     this.#cursor = cursor;
     this.#partsAfterTree = partsAfterTree;
-    this.#chunk.raw(snapshotHeader as Uint8Array);
   }
 
   /** The snapshot has all txns up to this one. It may also have parts of later ones. */
@@ -44,12 +43,11 @@ export class SnapshotBytes {
   /** @returns The next bytes, valid until the next call. */
   next(): Uint8Array {
     const chunk = this.#chunk;
-    // The first chunk has the header already.
-    if (this.#summed > 0) chunk.reset(2 * chunkBytes);
-    this.#summed = 0;
+    chunk.reset(2 * chunkBytes);
+    if (this.#isFirst) chunk.raw(snapshotHeader as Uint8Array);
+    this.#isFirst = false;
     this.#isDone = this.#cursor.writeSome(chunk, chunkBytes);
-    this.#sum.update(chunk.bytes, this.#summed, chunk.length);
-    this.#summed = chunk.length;
+    this.#sum.update(chunk.bytes, 0, chunk.length);
     if (this.#isDone) writeEnd(chunk, this.#sum, this.#partsAfterTree());
     return chunk.view();
   }

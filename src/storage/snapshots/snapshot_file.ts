@@ -1,4 +1,4 @@
-import type { Disk, DiskError, DiskFile } from "../../base/disk.ts";
+import { type Disk, type DiskError, diskErrorOf, type DiskFile } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type Compression, joinPath, partialName, snapshotName } from "../file_names.ts";
 import { removeQuietly } from "../small_files.ts";
@@ -72,10 +72,11 @@ export class SnapshotFile {
     this.#target.disk.fsyncDirectory(this.#target.directory);
   }
 
-  /** The same; the fsync does not block. @throws {DiskError} */
+  /** The same; the fsync does not block. */
   publishLater(done: (error: DiskError | null) => void): void {
-    this.#rename();
-    this.#target.disk.fsyncDirectoryLater(this.#target.directory, done);
+    const error = diskErrorOf(() => this.#rename());
+    if (error === null) this.#target.disk.fsyncDirectoryLater(this.#target.directory, done);
+    else done(error);
   }
 
   /** Removes the unfinished file. */

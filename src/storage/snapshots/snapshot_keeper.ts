@@ -2,25 +2,21 @@ import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import type { Clock } from "../../base/clock.ts";
 import { untrustedZxid } from "../../consensus/vote.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
-import { type Disk, DiskError } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
+import { DiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import type { DataDirs } from "../data_dirs.ts";
+import type { DataFiles } from "../data_dirs.ts";
 import type { Compression } from "../file_names.ts";
 import { planFirstPurge } from "./first_purge.ts";
 import { purge, type PurgeRules } from "./purge.ts";
 import { SnapshotExport } from "./snapshot_export.ts";
 import { ReceivedSnapshot } from "./received_snapshot.ts";
-import type { SnapshotPacker } from "./snapshot_file.ts";
+import type { SnapshotPacker, SnapshotTarget } from "./snapshot_file.ts";
 import { SnapshotWriter } from "./snapshot_writer.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 
 /** What a {@link SnapshotKeeper} needs. */
-export interface SnapshotKeeperParts {
-  readonly disk: Disk;
-  readonly dirs: DataDirs;
+export interface SnapshotKeeperParts extends DataFiles {
   readonly tree: DataTree;
-  readonly logger: Logger;
   readonly clock: Clock;
   readonly metrics: ServerMetrics;
   readonly compression: Compression;
@@ -44,40 +40,32 @@ const purgeFilesMax = 100;
 
 /** Takes snapshots, one at a time, while the server serves, and removes old files. */
 export class SnapshotKeeper {
-  readonly #parts: SnapshotKeeperParts;
+  readonly #parts: SnapshotKeeperParts & SnapshotTarget;
   /** Why the last snapshot could not be written; null if it was written. */
   error: DiskError | null = null;
-  #writer: SnapshotWriter | null = null;
+  /** The newest complete snapshot since the start; undefined before the first. */
+  last: LastSnapshot | undefined;
+  #writing: { readonly writer: SnapshotWriter; onEnd(path: string | null): void } | null = null;
   #export: SnapshotExport | null = null;
-  /** To be called when the present snapshot is written. */
-  #onWritten: ((path: string | null) => void) | undefined = undefined;
-  #last: LastSnapshot | undefined = undefined;
 
   constructor(parts: SnapshotKeeperParts) {
-    this.#parts = parts;
-  }
-
-  /** The newest complete snapshot since the start; undefined before the first. */
-  get last(): LastSnapshot | undefined {
-    return this.#last;
+    this.#parts = { ...parts, directory: parts.dirs.snapshots };
   }
 
   /** Writes a snapshot, blocking: a new database needs one before its first txn. @throws {DiskError} */
   takeNow(): void {
-    const { disk, dirs } = this.#parts;
-    SnapshotWriter.writeNow({ ...this.#parts, disk, directory: dirs.snapshots });
-    this.#last = { zxid: this.#parts.tree.lastProcessedZxid, timeMs: this.#parts.clock.wallMs() };
+    this.#onWritten(SnapshotWriter.writeNow(this.#parts));
   }
 
   /** Begins a snapshot that takes the tree of a leader as it arrives. */
   receive(zxid: Zxid): ReceivedSnapshot {
-    return new ReceivedSnapshot({ ...this.#parts, directory: this.#parts.dirs.snapshots }, zxid);
+    return new ReceivedSnapshot(this.#parts, zxid);
   }
 
   /** Gives a complete snapshot of {@link receive} its name, blocking. @throws {DiskError} */
   publish(received: ReceivedSnapshot): void {
     received.publish();
-    this.#last = { zxid: received.zxid, timeMs: this.#parts.clock.wallMs() };
+    this.#onWritten(received.zxid);
   }
 
   /**
@@ -101,47 +89,34 @@ export class SnapshotKeeper {
   }
 
   /** Begins a snapshot, unless one is being written or there is no data to be trusted. @param onEnd Called with its path, or null if none was written. */
-  take(onEnd?: (path: string | null) => void): void {
-    const { logger, dirs, clock, metrics, tree } = this.#parts;
-    if (tree.lastProcessedZxid === untrustedZxid) {
-      onEnd?.(null);
-      return;
-    }
-    if (this.#writer !== null) {
+  take(onEnd: (path: string | null) => void = () => {}): void {
+    const { logger, clock, metrics, tree } = this.#parts;
+    if (tree.lastProcessedZxid === untrustedZxid) return onEnd(null);
+    if (this.#writing !== null) {
       logger.warn("Snapshot skipped, as the one before it is still being written", {
-        zxid: `0x${zxidToHex(this.#writer.zxid)}`,
+        zxid: `0x${zxidToHex(this.#writing.writer.zxid)}`,
       });
-      onEnd?.(null);
-      return;
+      return onEnd(null);
     }
     const beganMs = clock.monotonicMs();
-    const writer = this.#writer = new SnapshotWriter(
-      { ...this.#parts, directory: dirs.snapshots },
-      (error) => {
-        this.#writer = null;
-        this.error = error;
-        const ms = Math.round(clock.monotonicMs() - beganMs);
-        if (error === null) {
-          metrics.snapshotTime.record(ms);
-          this.#last = { zxid: writer.zxid, timeMs: clock.wallMs() };
-          logger.info("Snapshot written", {
-            zxid: `0x${zxidToHex(writer.zxid)}`,
-            file: writer.path,
-            ms,
-          });
-        } else {
-          logger.error(
-            "A snapshot could not be written; the next will be tried when it is due, and no log is purged",
-            {
-              error: error.code,
-              file: writer.path,
-            },
-          );
-        }
-        this.#tellWritten(error === null ? writer.path : null);
-      },
-    );
-    this.#onWritten = onEnd;
+    const writer = new SnapshotWriter(this.#parts, (error) => {
+      this.#writing = null;
+      this.error = error;
+      const { zxid, path: file } = writer;
+      if (error !== null) {
+        logger.error(
+          "A snapshot could not be written; the next will be tried when it is due, and no log is purged",
+          { error: error.code, file },
+        );
+        return onEnd(null);
+      }
+      const ms = Math.round(clock.monotonicMs() - beganMs);
+      metrics.snapshotTime.record(ms);
+      this.#onWritten(zxid);
+      logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
+      onEnd(file);
+    });
+    this.#writing = { writer, onEnd };
     writer.start();
   }
 
@@ -157,15 +132,14 @@ export class SnapshotKeeper {
   /** Stops snapshots that are being written or sent. */
   stop(): void {
     this.#export?.stop();
-    this.#writer?.abort();
-    this.#writer = null;
-    this.#tellWritten(null);
+    const writing = this.#writing;
+    this.#writing = null;
+    writing?.writer.abort();
+    writing?.onEnd(null);
   }
 
-  #tellWritten(path: string | null): void {
-    const tell = this.#onWritten;
-    this.#onWritten = undefined;
-    tell?.(path);
+  #onWritten(zxid: Zxid): void {
+    this.last = { zxid, timeMs: this.#parts.clock.wallMs() };
   }
 
   /** @returns Time until the first purge after the start, in ms. */

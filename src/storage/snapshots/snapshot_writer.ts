@@ -1,4 +1,4 @@
-import { DiskError } from "../../base/disk.ts";
+import { type DiskError, diskErrorOf } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
 import { partsAfterTree, SnapshotBytes, type SnapshotSource } from "./snapshot_bytes.ts";
@@ -42,19 +42,15 @@ export class SnapshotWriter {
   }
 
   start(): void {
-    try {
-      this.#file.open();
-    } catch (error) {
-      return this.#fail(error);
-    }
-    this.#writeChunk();
+    this.#goOn(diskErrorOf(() => this.#file.open()), this.#writeChunk);
   }
 
   /** Stops and removes the unfinished file. `onEnd` is not called. */
   abort(): void {
     if (this.#ended) return;
     this.#ended = true;
-    this.#discard();
+    this.#source.close();
+    this.#file.discard();
   }
 
   /** Writes a whole snapshot, blocking: for a server without clients. @throws {DiskError} */
@@ -77,48 +73,34 @@ export class SnapshotWriter {
   readonly #writeChunk = (): void => {
     if (this.#ended) return;
     const bytes = this.#source.next();
-    this.#file.appendLater(bytes, (error) => {
-      if (this.#ended) return;
-      if (error !== null) return this.#fail(error);
-      this.#unfsyncedBytes += bytes.length;
-      if (this.#source.isDone || this.#unfsyncedBytes >= fsyncEveryBytes) this.#fsyncAndContinue();
-      else this.#giveWay(this.#writeChunk);
-    });
+    this.#unfsyncedBytes += bytes.length;
+    this.#file.appendLater(bytes, (error) => this.#goOn(error, this.#onWritten));
   };
 
-  #fsyncAndContinue(): void {
+  readonly #onWritten = (): void => {
+    if (!this.#source.isDone && this.#unfsyncedBytes < fsyncEveryBytes) {
+      return this.#giveWay(this.#writeChunk);
+    }
     this.#unfsyncedBytes = 0;
-    this.#file.fsyncLater((error) => {
-      if (this.#ended) return;
-      if (error !== null) return this.#fail(error);
-      if (this.#source.isDone) this.#finish();
-      else this.#giveWay(this.#writeChunk);
-    });
-  }
+    this.#file.fsyncLater((error) => this.#goOn(error, this.#onFsynced));
+  };
 
-  #finish(): void {
-    try {
-      this.#file.publishLater((error) => {
-        if (this.#ended) return;
-        if (error !== null) return this.#fail(error);
+  readonly #onFsynced = (): void => {
+    if (!this.#source.isDone) return this.#giveWay(this.#writeChunk);
+    this.#file.publishLater((error) =>
+      this.#goOn(error, () => {
         this.#ended = true;
         this.#onEnd(null);
-      });
-    } catch (error) {
-      this.#fail(error);
-    }
-  }
+      })
+    );
+  };
 
-  #fail(error: unknown): void {
-    if (!(error instanceof DiskError)) throw error;
-    this.#ended = true;
-    this.#discard();
+  /** Takes the next step, unless the last one failed or the snapshot was aborted meanwhile. */
+  #goOn(error: DiskError | null, step: () => void): void {
+    if (this.#ended) return;
+    if (error === null) return step();
+    this.abort();
     this.#onEnd(error);
-  }
-
-  #discard(): void {
-    this.#source.close();
-    this.#file.discard();
   }
 }
 

@@ -58,8 +58,8 @@ export class LearnerDesk {
     this.bench.tree.lastProcessedZxid = this.#zxid = Math.max(this.#zxid, makeZxid(epoch, 0));
     this.role = becomeLearner(this.bench, this.link, {
       ...this.#kind,
-      log: {
-        append: (_bytes, _start, _end, zxid) => this.logged.push(show(zxid)),
+      database: {
+        log: { append: (_bytes, _start, _end, zxid) => this.logged.push(show(zxid)) },
         remember: ({ zxid }) => this.remembered.push(show(zxid)),
         snapshots: { stop: () => this.snapshotsStopped++ } as never,
       },

@@ -21,13 +21,7 @@ describe("truncating the log after a zxid", () => {
     "log.7": logFile([7, 8], 500),
   };
   const cut = (disk: MemoryDisk, afterZxid: number) =>
-    truncateLogs({
-      disk,
-      logDirectory: dirs.logs,
-      snapshotDirectory: dirs.snapshots,
-      afterZxid,
-      logger: silentLogger,
-    });
+    truncateLogs({ disk, dirs, logger: silentLogger }, afterZxid);
 
   for (let zxid = 2; zxid <= 8; zxid++) {
     test(`leaves every txn up to ${zxid} and nothing newer, in logs and snapshots`, () => {

@@ -168,8 +168,8 @@ describe("a database", () => {
     logTxns(open, zxids(["1.1"]));
     open.user.take();
     for (const { bytes, start, end, zxid } of zxids(["1.2-1.3"]).map(txn)) {
-      open.database.append(bytes, start, end, zxid);
-      open.database.onTurnEnd();
+      open.database.log.append(bytes, start, end, zxid);
+      open.database.log.onTurnEnd();
     }
     // The write of 1.3 fails, and so does the first attempt to cut it off.
     const failing = new Set(["write", "truncate"]);
@@ -188,9 +188,9 @@ describe("logNow()", () => {
     open.user.take();
     disk.capacityBytes = disk.usedBytes;
     const many = zxids(["1.4-1.2000"]).map(txn);
-    expect(() => open.database.logNow(many)).toThrow("ENOSPC");
+    expect(() => open.database.log.appendNow(many)).toThrow("ENOSPC");
     expect(open.user.take()).toEqual(["refused 1.4 ENOSPC"]);
-    expect([open.database.isLogBusy, open.database.hasFailed]).toEqual([false, false]);
+    expect([open.database.log.isBusy, open.database.log.hasFailed]).toEqual([false, false]);
     expect(open.database.diskError?.code).toBe("ENOSPC");
     disk.capacityBytes = Infinity;
     logTxns(open, zxids(["1.4-1.5"]));
@@ -205,12 +205,12 @@ describe("logNow()", () => {
     logTxns(open, zxids(["1.1-1.3"]));
     open.user.take();
     disk.fault = ({ operation }) => operation === "fsync" ? "EIO" : null;
-    expect(() => open.database.logNow([txn(zxid("1.4"))])).toThrow("EIO");
+    expect(() => open.database.log.appendNow([txn(zxid("1.4"))])).toThrow("EIO");
     expect(open.user.take()).toEqual(["fatal EIO"]);
-    expect(open.database.hasFailed).toBe(true);
+    expect(open.database.log.hasFailed).toBe(true);
     disk.fault = null;
-    open.database.append(txn(zxid("1.4")).bytes, 0, 9, zxid("1.4"));
-    open.database.onTurnEnd();
+    open.database.log.append(txn(zxid("1.4")).bytes, 0, 9, zxid("1.4"));
+    open.database.log.onTurnEnd();
     expect(open.user.take()).toEqual([]);
     expect(recovered(disk)).toBe(statesOf(zxids(["1.1-1.3"])).at(-1)!);
   });

@@ -1,9 +1,11 @@
-/** Snapshots that are checked as they arrive: Apache's, in pieces of any size, cut short and damaged. */
+/** Snapshots that are checked without a tree: Apache's, in pieces of any size, cut short and damaged. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { joined } from "../../../src/storage/byte_source.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { SnapshotCheck, type SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
+import { SnapshotInput } from "../../../src/storage/snapshots/snapshot_input.ts";
 import { loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/txns.ts";
@@ -12,9 +14,10 @@ const fixture = (version: string) =>
   new Uint8Array(readFileSync(join(import.meta.dir, "../tree/fixtures", `apache_${version}_snapshot.bin`)));
 
 function check(bytes: Uint8Array, pieceBytes = bytes.length): SnapshotSummary {
-  const snapshot = new SnapshotCheck();
-  for (let at = 0; at < bytes.length; at += pieceBytes) snapshot.push(bytes.subarray(at, at + pieceBytes));
-  return snapshot.finish();
+  function* pieces() {
+    for (let at = 0; at < bytes.length; at += pieceBytes) yield bytes.subarray(at, at + pieceBytes);
+  }
+  return new SnapshotCheck(new SnapshotInput(joined(pieces()), "none", 64)).finish();
 }
 
 test.each(["3_8", "3_9_5"])("a snapshot of Apache %s has what its tree has", (version) => {

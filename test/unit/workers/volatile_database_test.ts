@@ -42,8 +42,8 @@ test("a worker's database keeps epochs in memory, knows when it needs a snapshot
   expect(database.truncate()).toBe(false);
   expect(database.needsTree).toBe(true);
   expect(database.openHistory()).toBeNull();
-  database.onTurnEnd();
-  database.flush();
+  database.log.onTurnEnd();
+  database.log.flush();
   database.close();
   expect(disk.calls).toBe(0);
 });

@@ -1,0 +1,116 @@
+import type { DiskFile } from "../../base/disk.ts";
+import { digestVersion } from "../../protocol/txn.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { ZxidDigest } from "../../tree/digest_audit.ts";
+import { Adler32 } from "../adler32.ts";
+import { type ByteSource, joined } from "../byte_source.ts";
+import { BadSnapshotError } from "../errors.ts";
+import type { Compression } from "../file_names.ts";
+import { FileWindow } from "../file_window.ts";
+import { gunzip } from "./gunzip.ts";
+import {
+  checkMagic,
+  digestPartBytes,
+  lastZxidPartBytes,
+  sealBytes,
+  snapshotHeader,
+} from "./snapshot_format.ts";
+import { unsnappy } from "./unsnappy.ts";
+
+/** The parts of a snapshot after its znodes. Null for a part that an older version or a setting left out. */
+export interface SnapshotEnd {
+  /** Digest and zxid of the tree after the last znode was written. The zxid is 0 if there was no txn since the server's start. */
+  readonly digest: ZxidDigest | null;
+  /** The newest zxid after the last znode was written. */
+  readonly lastZxid: Zxid | null;
+}
+
+export const slash = 0x2f;
+
+/**
+ * Reads what surrounds the body of a snapshot, and checks the seals: see snapshot_format.ts. The caller reads the body, by {@link need} and
+ * {@link use}. All methods throw a {@link BadSnapshotError} if the file is cut short or damaged.
+ */
+export class SnapshotInput extends FileWindow {
+  readonly #sum = new Adler32();
+
+  /** Reads the header. */
+  constructor(packed: ByteSource, compression: Compression, windowBytes?: number) {
+    super(
+      compression === "none" ? packed : joined((compression === "gz" ? gunzip : unsnappy)(packed)),
+      windowBytes,
+    );
+    this.need(snapshotHeader.length);
+    checkMagic(this.bytes, this.at, this.at + this.available);
+    this.use(snapshotHeader.length);
+  }
+
+  /** Reads on until `count` bytes are available. */
+  need(count: number): void {
+    if (!this.has(count)) throw new BadSnapshotError("it ends too early", true);
+  }
+
+  /** Moves on by `count` bytes, which count in the next seal. */
+  use(count: number): void {
+    this.need(count);
+    this.#sum.update(this.bytes, this.at, this.at + count);
+    this.at += count;
+  }
+
+  longAt(at: number): number {
+    return this.view.getInt32(at) * 0x100000000 + this.view.getUint32(at + 4);
+  }
+
+  /** Reads all that follows the body. */
+  readEnd(): SnapshotEnd {
+    this.#checkSeal();
+    // With digests turned off, the part with the last zxid comes first. It is shorter than that with a digest.
+    const onlyLastZxid = lastZxidPartBytes + sealBytes;
+    const digest = this.has(onlyLastZxid + 1) ? this.#readDigest() : null;
+    if (!this.has(1)) return { digest, lastZxid: null };
+    this.need(onlyLastZxid);
+    const lastZxid = this.longAt(this.at);
+    this.use(lastZxidPartBytes);
+    this.#checkSeal();
+    return { digest, lastZxid };
+  }
+
+  /** @returns Null for a digest of version 1, which is a string and cannot be compared. */
+  #readDigest(): ZxidDigest | null {
+    const { at, view } = this;
+    const digest = {
+      zxid: this.longAt(at),
+      version: view.getInt32(at + 8),
+      digest: view.getBigInt64(at + 12),
+    };
+    const isString = digest.version < digestVersion;
+    const length = view.getInt32(at + 12);
+    if (isString && (length < -1 || length > 16)) throw new BadSnapshotError("its digest is no number");
+    this.use(isString ? 16 + Math.max(length, 0) : digestPartBytes);
+    this.#checkSeal();
+    return isString ? null : digest;
+  }
+
+  #checkSeal(): void {
+    this.need(sealBytes);
+    const { bytes, at, view } = this;
+    if (this.longAt(at) !== this.#sum.value) {
+      throw new BadSnapshotError("a checksum does not match its bytes");
+    }
+    if (view.getInt32(at + 8) !== 1 || bytes[at + 12] !== slash) {
+      throw new BadSnapshotError("a checksum lacks its end");
+    }
+    this.use(sealBytes);
+  }
+}
+
+/** @returns The compression that the first bytes of a file show. */
+export function compressionOf(file: DiskFile): Compression {
+  if (hasAt(file, 0, [0x1f, 0x8b])) return "gz";
+  return hasAt(file, 0, [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]) ? "snappy" : "none";
+}
+
+export function hasAt(file: DiskFile, position: number, expected: readonly number[]): boolean {
+  const bytes = new Uint8Array(expected.length);
+  return file.readAt(bytes, position) === bytes.length && expected.every((byte, at) => bytes[at] === byte);
+}
