@@ -61,8 +61,7 @@ export function givenUp(own: DataSummary, other: HistoryUpTo): { after: Zxid; up
 
 /** True if `other` went on from a decision that is not in `history`. */
 export function lacksDecision(history: History, other: History): boolean {
-  const decision = other.findLast((entry) => entry.decision !== undefined);
-  return decision !== undefined && !has(history, decision);
+  return other.some((entry) => entry.decision !== undefined && !has(history, entry));
 }
 
 /** @param history Says which txn `zxid` is, as another history may use the same epochs. */

@@ -31,6 +31,18 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     [["restore", 2], ["kill", 1], ["set back", 3]],
     null,
   ],
+  [
+    "a backup does not cover the writes of an ensemble that began after the restore",
+    "run",
+    [["wipe", 1], ["wipe", 2], ["wipe", 3], ["restore", 3]],
+    [1, 2, 3],
+  ],
+  [
+    "a restore on both sides does not hide that one has gone on alone",
+    "run",
+    [["recover quorum", 1], ["restore", 1], ["restore", 3], ["restore", 3]],
+    [2, 3, 1],
+  ],
 ];
 
 test.each(failed)("%s", (_what, first, steps, order) => {

@@ -86,7 +86,8 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
     throw new RecoveryError(`the epoch of this data is too high: ${epoch} of ${epochMax}`);
   }
   const newest = seen.reduce((one, other) => other.zxid > one.zxid ? other : one);
-  const before = upTo(newest.history, Math.max(from, newest.zxid));
+  // A backup tells no history, so it covers nothing: another ensemble may have used its zxids for other txns.
+  const before = upTo(newest.history, newest.zxid);
   // The same on every machine, so that servers recognize the same backup.
   const mark = markOf(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
   beginAnew(tree, epoch, wallMs, keepsSessions);
