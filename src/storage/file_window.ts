@@ -1,6 +1,9 @@
 import type { DiskFile } from "../base/disk.ts";
 import { type ByteSource, FileSource } from "./byte_source.ts";
 
+/** A window grows to this size while the file fills it. Most files that a start looks into are small. */
+const usualBytes = 256 * 1024;
+
 /**
  * A window into a file that is read from front to back. It grows if more bytes are needed at once. One window serves many
  * files.
@@ -16,7 +19,7 @@ export class FileWindow {
   #source: ByteSource | null;
 
   /** @param source Without it, {@link open} comes first. */
-  constructor(source: ByteSource | null = null, initialBytes = 256 * 1024) {
+  constructor(source: ByteSource | null = null, initialBytes = 4096) {
     this.#source = source;
     this.bytes = new Uint8Array(initialBytes);
     this.view = new DataView(this.bytes.buffer);
@@ -52,11 +55,12 @@ export class FileWindow {
   }
 
   #makeRoom(): void {
+    const wasFull = this.#filled === this.bytes.length;
     if (this.at > 0) this.bytes.copyWithin(0, this.at, this.#filled);
     this.#startOffset += this.at;
     this.#filled -= this.at;
     this.at = 0;
-    if (this.#filled < this.bytes.length) return;
+    if (this.#filled < this.bytes.length && !(wasFull && this.bytes.length < usualBytes)) return;
     // Only doubled, as the needed length may come from damaged bytes and be huge.
     const larger = new Uint8Array(2 * this.bytes.length);
     larger.set(this.bytes);
