@@ -8,7 +8,6 @@ import type { Trace } from "../base/trace.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { ChunkIntake } from "../jute/frame.ts";
 import { JuteReader } from "../jute/reader.ts";
-import { RunCopies } from "../jute/run_copies.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
 import type { WriteOp } from "../pipeline/op.ts";
@@ -27,6 +26,7 @@ import { ClientSessions } from "./client_sessions.ts";
 import { Connection } from "./connection.ts";
 import type { ConnectionHost } from "./connection_host.ts";
 import { ConnectionTable } from "./connection_table.ts";
+import { EventFrames } from "./event_frames.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
 import { FlowControl } from "./flow_control.ts";
 import { HeldClients } from "./held_clients.ts";
@@ -37,6 +37,7 @@ import type { HubWorkers, Role } from "./role.ts";
 import { WaitingClients } from "./waiting_clients.ts";
 import { WatchSweep } from "./watch_sweep.ts";
 import { WordAnswers } from "./word_answers.ts";
+import { WriteBodies } from "./write_bodies.ts";
 
 /** If `tick` comes this much too late, ms, the process did not run: it was stopped, or the machine slept. */
 const standstillMs = 1000;
@@ -89,13 +90,14 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly words: WordAnswers;
   readonly audit: AuditLog | null;
   readonly outBuffers: OutBuffers = new OutBuffers(limits.outBuffersFreeBytesMax);
+  readonly eventFrames: EventFrames = new EventFrames();
   readonly longReadMemory: LongReadMemory = new LongReadMemory();
   readonly frameReader: JuteReader = new JuteReader();
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
   workers: HubWorkers | undefined = undefined;
   batchWritesFrom = Infinity;
-  writeBodies: RunCopies | null = null;
+  writeBodies: WriteBodies | null = null;
   /** Is told the newest zxid that a client has seen, if the client is refused because there is no role. */
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #parts: ClientHubParts;
@@ -167,7 +169,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.#role = this.clients.role = role;
     this.#servesClients = servesClients;
     this.flow.bulk.onBacklog(false);
-    if (this.audit !== null || role.mode !== "standalone") this.writeBodies ??= new RunCopies();
+    if (this.audit !== null || role.mode !== "standalone") this.writeBodies ??= new WriteBodies();
     this.turn.readClock();
     this.clients.local.onServing(this.isReadOnly, this.turn.nowMs);
     if (servesClients && !this.isReadOnly) this.held.onServing(role);

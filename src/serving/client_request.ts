@@ -1,9 +1,8 @@
 import type { AuthId } from "../protocol/acl.ts";
-import type { JuteReader } from "../jute/reader.ts";
-import type { RunCopies } from "../jute/run_copies.ts";
 import type { Op } from "../pipeline/op.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
+import type { BodyBuffer } from "./write_bodies.ts";
 
 /** A pending request: a write whose txn is not applied yet, or any request that came after one on the same connection. */
 export class ClientRequest {
@@ -11,10 +10,12 @@ export class ClientRequest {
   readonly code: number;
   /** Null for what the connection answers itself: ping, auth, sasl, and a request that is refused. */
   op: Op | null;
-  /** A read's body, kept until its turn, or the token that answers a SASL request. For a write see {@link keepBody}. */
+  /** A read's body, kept until its turn, or the token that answers a SASL request. */
   body: Uint8Array | null;
-  #bodyStart = 0;
-  #bodyEnd = 0;
+  /** Set by `WriteBodies`. */
+  keptIn: BodyBuffer | null = null;
+  keptAt = 0;
+  keptBytes = 0;
   /** The client's authenticated identities when the request came. */
   readonly authIds: readonly AuthId[];
   /** Monotonic ms. */
@@ -46,22 +47,13 @@ export class ClientRequest {
     this.error = error;
   }
 
-  /** Copies the body of a write, for the audit log or for the next leader. */
-  keepBody({ bytes, dataView, position, end }: JuteReader, copies: RunCopies): void {
-    copies.copy(bytes, dataView, position, end);
-    this.body = copies.bytes;
-    this.#bodyStart = copies.start;
-    this.#bodyEnd = copies.end;
-  }
-
-  /** What {@link keepBody} has copied. */
   get keptBody(): Uint8Array {
-    return this.body!.subarray(this.#bodyStart, this.#bodyEnd);
+    return this.keptIn!.out.bytes.subarray(this.keptAt, this.keptAt + this.keptBytes);
   }
 
   /** A write that was pending gets this error when its turn comes. */
   refuse(error: number): void {
-    this.op = this.body = null;
+    this.op = null;
     this.error = error;
   }
 }

@@ -393,8 +393,8 @@ export class Connection
   }
 
   #sendEvent(type: EventType, path: string, zxid: Zxid): void {
-    this.#output.watchEvent(type, path, zxid);
-    if (this.#output.length + this.#output.heldBytes + this.unsentBytes > limits.outboundBytesMax) {
+    this.#output.watchEvent(this.host.eventFrames.of(type, path, zxid));
+    if (this.#output.length + this.unsentBytes > limits.outboundBytesMax) {
       this.host.admission.onTooSlow(this);
     }
   }

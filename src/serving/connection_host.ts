@@ -1,7 +1,6 @@
 import type { Access } from "../auth/access.ts";
 import type { ChunkIntake } from "../jute/frame.ts";
 import type { JuteReader } from "../jute/reader.ts";
-import type { RunCopies } from "../jute/run_copies.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
 import type { WriteOp } from "../pipeline/op.ts";
@@ -11,12 +10,14 @@ import type { WatchManager } from "../watch/watch_manager.ts";
 import type { Admission } from "./admission.ts";
 import type { AuditLog } from "./audit_log.ts";
 import type { ClientRequest } from "./client_request.ts";
+import type { EventFrames } from "./event_frames.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { FlowControl } from "./flow_control.ts";
 import type { LocalSessions } from "./local_sessions.ts";
 import type { LongReadMemory } from "./long_read.ts";
 import type { OutBuffers } from "./out_buffers.ts";
 import type { WordAnswers } from "./word_answers.ts";
+import type { WriteBodies } from "./write_bodies.ts";
 
 /** What a connection needs of its server. The connection passes itself as `Connection`. */
 export interface ConnectionHost<Connection> {
@@ -31,6 +32,7 @@ export interface ConnectionHost<Connection> {
   readonly clients: { readonly local: LocalSessions };
   readonly words: WordAnswers;
   readonly outBuffers: OutBuffers;
+  readonly eventFrames: EventFrames;
   readonly longReadMemory: LongReadMemory;
   /** Largest frame from a client, in bytes (`jute.maxbuffer`). */
   readonly frameBytesMax: number;
@@ -41,8 +43,8 @@ export interface ConnectionHost<Connection> {
   readonly isReadOnly: boolean;
   /** See `Role.asksForSync`. */
   readonly asksForSync: boolean;
-  /** Keeps the bodies of pending writes. Null for a standalone server without `audit.enable`, which never needs them again. */
-  readonly writeBodies: RunCopies | null;
+  /** Null for a standalone server without `audit.enable`, which never needs them again. */
+  readonly writeBodies: WriteBodies | null;
   /** Null without `audit.enable`. */
   readonly audit: AuditLog | null;
   /** Opens or continues a session: calls `onSessionReady` or `onSessionInvalid`, or closes the connection. */

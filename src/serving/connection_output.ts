@@ -1,7 +1,6 @@
-import { JuteWriter, setLongNumber } from "../jute/writer.ts";
+import { type JuteWriter, setLongNumber } from "../jute/writer.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { type ConnectResponse, encodeConnectResponse } from "../protocol/connect.ts";
-import { encodeWatchEvent, type EventType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ConnectionStats } from "./connection_stats.ts";
 import type { EventLoopTurn, Flushable } from "./event_loop_turn.ts";
@@ -24,12 +23,13 @@ export interface OutputHost {
 /**
  * Replies and watch events for one client. They are collected in a buffer, which the connection sends when the event-loop turn
  * ends.
+ *
+ * Watch events wait in a list until a reply follows or they are sent. So an event for 20,000 clients needs one frame, and not 20,000
+ * buffers.
  */
 export class ConnectionOutput {
   /** True if the connection is flushed at the end of the event-loop turn. */
   isQueued = false;
-  /** True if the connection is flushed for its watch events, in this turn or a later one. */
-  #hasEvents = false;
   readonly #connection: Flushable;
   readonly #turn: EventLoopTurn;
   readonly #metrics: ServerMetrics;
@@ -37,8 +37,11 @@ export class ConnectionOutput {
   readonly #stats: ConnectionStats;
   readonly #slice: TimeSlice;
   #buffer: JuteWriter | null = null;
-  /** Watch events that must come after a reply that is sent in portions. */
-  #heldEvents: JuteWriter | null = null;
+  /** Frames of watch events that follow the buffer's content. */
+  #events: Uint8Array[] | null = null;
+  #eventBytes = 0;
+  /** True while a reply is sent in portions. */
+  #holdsEvents = false;
 
   constructor(connection: Flushable, host: OutputHost, stats: ConnectionStats, slice: TimeSlice) {
     this.#connection = connection;
@@ -49,9 +52,9 @@ export class ConnectionOutput {
     this.#slice = slice;
   }
 
-  /** Bytes to send. */
+  /** Bytes that wait, also those of events that are held back. */
   get length(): number {
-    return this.#buffer === null ? 0 : this.#buffer.length;
+    return (this.#buffer === null ? 0 : this.#buffer.length) + this.#eventBytes;
   }
 
   get isLarge(): boolean {
@@ -64,7 +67,16 @@ export class ConnectionOutput {
 
   /** The buffer, for the body of a reply. */
   get writer(): JuteWriter {
+    if (this.#events !== null) this.#writeEvents();
     return this.#buffer ??= this.#buffers.take();
+  }
+
+  #writeEvents(): void {
+    if (this.#events === null || this.#holdsEvents) return;
+    const buffer = this.#buffer ??= this.#buffers.take();
+    for (const frame of this.#events) buffer.raw(frame);
+    this.#events = null;
+    this.#eventBytes = 0;
   }
 
   /** @returns What is to be sent, valid until {@link clear}. */
@@ -74,7 +86,7 @@ export class ConnectionOutput {
 
   /** Returns the buffer. */
   clear(): void {
-    this.isQueued = this.#hasEvents = false;
+    this.isQueued = false;
     if (this.#buffer === null) return;
     this.#buffers.give(this.#buffer);
     this.#buffer = null;
@@ -132,29 +144,24 @@ export class ConnectionOutput {
     this.#onMessage();
   }
 
-  watchEvent(type: EventType, path: string, zxid: Zxid): void {
-    const out = this.#heldEvents ?? this.writer;
-    const before = out.length;
-    encodeWatchEvent(out, type, path, zxid);
-    this.#metrics.watchBytes.add(out.length - before);
+  /** @param frame From `EventFrames`. */
+  watchEvent(frame: Uint8Array): void {
+    this.#eventBytes += frame.length;
+    this.#metrics.watchBytes.add(frame.length);
     this.#count();
-    if (this.isQueued || this.#hasEvents) return;
-    this.#hasEvents = true;
-    this.#turn.onWatchEvent(this.#connection);
+    if (this.#events !== null) return void this.#events.push(frame);
+    this.#events = [frame];
+    if (!this.isQueued) this.#turn.onWatchEvent(this.#connection);
   }
 
-  /** Keeps watch events back until {@link releaseEvents}. */
+  /** Keeps later watch events back until {@link releaseEvents}. */
   holdEvents(): void {
-    this.#heldEvents ??= new JuteWriter(64);
+    this.#writeEvents();
+    this.#holdsEvents = true;
   }
 
   releaseEvents(): void {
-    if (this.#heldEvents !== null) this.writer.rawOf(this.#heldEvents);
-    this.#heldEvents = null;
-  }
-
-  get heldBytes(): number {
-    return this.#heldEvents?.length ?? 0;
+    this.#holdsEvents = false;
   }
 
   /** Writes the answer to a four-letter word. */

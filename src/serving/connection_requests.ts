@@ -198,6 +198,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     const connection = this.#connection;
     // Before the next line: the change counts even if the client has disconnected.
     this.#host.audit?.onWriteDone(connection, request, error, body.view());
+    this.#host.writeBodies?.release(request);
     // The connection ends. Replies must not skip a request.
     if (!connection.isConnected) return;
     const oldest = this.#pending?.shift();
@@ -285,9 +286,8 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   }
 
   #onWrite(op: WriteOp, xid: number): void {
-    const { writeBodies } = this.#host;
     const request = this.#requestOf(op, xid, null);
-    if (writeBodies !== null) request.keepBody(this.#reader, writeBodies);
+    this.#host.writeBodies?.keep(request, this.#reader);
     const error = this.#submit(op, request, this.#reader);
     if (error === ErrorCode.ok) this.#wait(request);
     else this.#answer(xid, op.code, error);
@@ -304,6 +304,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     }
     if (error !== ErrorCode.ok) {
       this.#host.audit?.onWriteDone(this.#connection, request, error, new Uint8Array(0));
+      this.#host.writeBodies?.release(request);
     }
     return error;
   }
