@@ -2,6 +2,7 @@ import { assert } from "../base/assert.ts";
 import { Deque } from "../base/deque.ts";
 import { EventType, WatcherType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import { PathMap } from "./path_map.ts";
 import { type Watcher, WatcherPaths } from "./watcher_paths.ts";
 
 export type { Watcher, WatcherPaths };
@@ -48,10 +49,10 @@ export class WatchManager {
   eventCount = 0;
   /** Is told of the events in steps, also in the middle of a txn: one txn may fire a million watches. */
   onManyEvents: ((count: number) => void) | undefined = undefined;
-  readonly #data = new Map<string, Watchers>();
-  readonly #child = new Map<string, Watchers>();
+  readonly #data = new PathMap<Watchers>();
+  readonly #child = new PathMap<Watchers>();
   /** The recursive watches of the data table once more, so that a change need not look at other watches of its path's ancestors. */
-  readonly #recursive = new Map<string, Watchers>();
+  readonly #recursive = new PathMap<Watchers>();
   /** Number of paths with recursive watches, by length. Ancestors of other lengths need no lookup. */
   readonly #recursiveLengths = new Map<number, number>();
   readonly #watchers = new Set<WatcherPaths>();
@@ -201,7 +202,7 @@ export class WatchManager {
 
   #fireData(type: EventType, path: string, aclKey: number, zxid: Zxid): void {
     this.#fire(this.#data, dataStandard, type, path, aclKey, zxid);
-    if (this.#recursive.size === 0 || path.length === 1) return;
+    if (this.#recursiveLengths.size === 0 || path.length === 1) return;
     for (let slash = path.lastIndexOf("/"); slash >= 0; slash = path.lastIndexOf("/", slash - 1)) {
       const above = this.#recursiveLengths.has(slash)
         ? this.#recursive.get(slash === 0 ? "/" : path.slice(0, slash))
@@ -221,7 +222,7 @@ export class WatchManager {
 
   /** Sends an event to the watchers that a table has at exactly `path`, and removes their standard watches there. */
   #fire(
-    table: Map<string, Watchers>,
+    table: PathMap<Watchers>,
     standard: number,
     type: EventType,
     path: string,
@@ -248,7 +249,7 @@ export class WatchManager {
   /** Removes a standard watch. @returns True if the table still has the watcher at that path, for another mode. */
   #useUp(
     paths: WatcherPaths,
-    table: Map<string, Watchers>,
+    table: PathMap<Watchers>,
     standard: number,
     path: string,
   ): boolean {
@@ -285,7 +286,7 @@ export class WatchManager {
       paths.childPaths++;
     }
     if ((before & dataRecursive) === 0 && (after & dataRecursive) !== 0) {
-      if (!this.#recursive.has(path)) count(this.#recursiveLengths, lengthAbove(path), 1);
+      if (this.#recursive.get(path) === undefined) count(this.#recursiveLengths, lengthAbove(path), 1);
       link(this.#recursive, path, paths);
     }
   }
@@ -349,14 +350,14 @@ function watchersLeft(watchers: Set<WatcherPaths>, path: string, inTable: number
 }
 
 /** A client that comes back takes the place of its old connection, if the sweep has not come to that yet. */
-function link(table: Map<string, Watchers>, path: string, paths: WatcherPaths): void {
+function link(table: PathMap<Watchers>, path: string, paths: WatcherPaths): void {
   const watchers = table.get(path);
   if (watchers instanceof Set) watchers.add(paths);
   else table.set(path, watchers === undefined || watchers.isRemoved ? paths : new Set([watchers, paths]));
 }
 
 /** @returns True if that was the last watcher of the path. */
-function unlink(table: Map<string, Watchers>, path: string, paths: WatcherPaths): boolean {
+function unlink(table: PathMap<Watchers>, path: string, paths: WatcherPaths): boolean {
   const watchers = table.get(path);
   const isThere = watchers instanceof Set ? watchers.delete(paths) : watchers === paths;
   assert(isThere || paths.isRemoved, "a watcher's watch is in its table");

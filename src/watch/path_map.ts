@@ -1,0 +1,46 @@
+/** Entries of the first map. */
+const firstSizeMax = 32_768;
+const partCount = 61;
+
+/**
+ * A map by path that grows without a long pause. The runtime rebuilds a Map in one go, which takes 100 ms for a million entries. So
+ * once the first map has been full, new paths are spread over many maps, by their hash.
+ */
+export class PathMap<Value> {
+  readonly #first = new Map<string, Value>();
+  /** Empty until the first map is full. */
+  #parts: Map<string, Value>[] = [];
+
+  get size(): number {
+    return this.#parts.reduce((size, part) => size + part.size, this.#first.size);
+  }
+
+  get(path: string): Value | undefined {
+    return this.#first.get(path) ?? this.#partOf(path)?.get(path);
+  }
+
+  set(path: string, value: Value): void {
+    if (this.#parts.length === 0 && this.#first.size === firstSizeMax) {
+      this.#parts = Array.from({ length: partCount }, () => new Map());
+    }
+    const part = this.#partOf(path);
+    (part === undefined || this.#first.has(path) ? this.#first : part).set(path, value);
+  }
+
+  /** @returns False if it did not have the path. */
+  delete(path: string): boolean {
+    return this.#first.delete(path) || this.#partOf(path)?.delete(path) === true;
+  }
+
+  *[Symbol.iterator](): IterableIterator<[string, Value]> {
+    yield* this.#first;
+    for (const part of this.#parts) yield* part;
+  }
+
+  #partOf(path: string): Map<string, Value> | undefined {
+    if (this.#parts.length === 0) return undefined;
+    let hash = 0;
+    for (let at = 0; at < path.length; at++) hash = (Math.imul(hash, 31) + path.charCodeAt(at)) | 0;
+    return this.#parts[(hash >>> 0) % partCount];
+  }
+}

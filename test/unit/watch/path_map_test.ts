@@ -1,0 +1,15 @@
+import { expect, test } from "bun:test";
+import { PathMap } from "../../../src/watch/path_map.ts";
+
+test("it behaves as a Map, also when the first map is full or has room again", () => {
+  const [map, model] = [new PathMap<number>(), new Map<string, number>()];
+  const paths = Array.from({ length: 50_000 }, (_, at) => `/services/${at}/leader`);
+  const set = (path: string, value: number) => [map, model].forEach((one) => one.set(path, value));
+  paths.forEach(set);
+  const deleted = [...paths.filter((_, at) => at % 3 === 0), paths[0], "/other"];
+  expect(deleted.map((path) => map.delete(path))).toEqual(deleted.map((path) => model.delete(path)));
+  paths.filter((_, at) => at % 2 === 0).forEach((path) => set(path, -1));
+  expect(paths.map((path) => map.get(path))).toEqual(paths.map((path) => model.get(path)));
+  expect([...map].sort()).toEqual([...model].sort());
+  expect(map.size).toBe(model.size);
+});
