@@ -93,18 +93,17 @@ export class LeaderProtocol {
   /** @returns When a quorum was last heard. */
   quorumHeardMs(nowMs: number): number {
     const voters = this.#learners.all().filter((one) => one.phase === "broadcast" && this.#votes(one));
-    const times = [...this.#leftMs, ...voters.map(({ serverId, heardMs }) => [serverId, heardMs] as const)];
-    const heard = new Set<ServerId>();
-    for (
-      const [server, ms] of [
-        [this.#options.self, nowMs],
-        ...times.sort(([, one], [, other]) => other - one),
-      ]
-    ) {
-      if (this.#isQuorum(heard.add(server))) return Math.min(ms, nowMs);
+    const newestFirst = [...this.#leftMs, ...voters.map(({ serverId, heardMs }) => [serverId, heardMs])]
+      .sort(([, one], [, other]) => other - one);
+    const heard = new Set([this.#options.self]);
+    let sinceMs = nowMs;
+    // All together may be no quorum, if a membership was proposed whose voters have not come yet.
+    for (const [server, heardMs] of newestFirst) {
+      if (this.#isQuorum(heard)) break;
+      heard.add(server);
+      sinceMs = Math.min(sinceMs, heardMs);
     }
-    // A membership was proposed whose voters have not come yet.
-    return Math.min(nowMs, times.at(-1)?.[1] ?? nowMs);
+    return sinceMs;
   }
 
   /** Begins. An ensemble of one member is its own quorum. */

@@ -84,6 +84,10 @@ export interface LearnerProtocolEffects {
   onSynced(): void;
   /** Bulk writes have to wait for a slow follower, or may go on. */
   onBacklog(isFull: boolean): void;
+  /** BEAT: the leader will not be silent for longer than this. */
+  onBeat(promisedMs: number): void;
+  /** The leader leaves, and names the next one. */
+  onHandOver(successor: number): void;
   /** Disconnects from the leader: what it sent does not fit this server's data or the protocol. */
   leave(reason: string, cause: LeaveCause): void;
 }
@@ -408,6 +412,10 @@ export class LearnerProtocol {
         return this.#effects.onSynced();
       case PacketType.backlog:
         return this.#effects.onBacklog(zxid === 1);
+      case PacketType.beat:
+        return this.#effects.onBeat(zxid);
+      case PacketType.handOver:
+        return this.#effects.onHandOver(zxid);
       case PacketType.upToDate:
         // Apache's learners ignore a second one, too.
         return;

@@ -363,18 +363,18 @@ export interface LeaderInfo {
   readonly fieldBytesMax: number;
   /** It takes the writes of ClickHouse Keeper (protocol/keeper_requests.ts) from its learners. Older releases of Zoon do not. */
   readonly takesKeeperWrites: boolean;
-  /** It marks each move of a session in the history (session_move.ts), and knows HANDOVER. Older releases do neither. */
-  readonly marksMoves?: boolean;
+  /** Clients need not notice its end: it marks each move of a session (session_move.ts), and knows HANDOVER. False in older releases. */
+  readonly isSeamless?: boolean;
   /** Its data. Older releases do not tell. */
   readonly data?: DataSummary;
 }
 
 /** @returns The data of LEADERINFO. */
 export function encodeLeaderInfo(
-  { fieldBytesMax, takesKeeperWrites, marksMoves, data }: LeaderInfo,
+  { fieldBytesMax, takesKeeperWrites, isSeamless, data }: LeaderInfo,
 ): Uint8Array {
   const out = new JuteWriter(1024);
-  const flags = (takesKeeperWrites ? 1 : 0) | (marksMoves ? 2 : 0);
+  const flags = (takesKeeperWrites ? 1 : 0) | (isSeamless ? 2 : 0);
   for (const value of [learnerProtocolVersion, fieldBytesMax, flags]) out.int(value);
   if (data !== undefined) writeDataSummary(out, data);
   return out.view();
@@ -387,7 +387,7 @@ export function decodeLeaderInfo(packet: QuorumPacket): LeaderInfo | null {
   const data = packet.data();
   data.skip(4);
   const [fieldBytesMax, flags] = [data.int(), dataLength >= 12 ? data.int() : 0];
-  const info = { fieldBytesMax, takesKeeperWrites: (flags & 1) !== 0, marksMoves: (flags & 2) !== 0 };
+  const info = { fieldBytesMax, takesKeeperWrites: (flags & 1) !== 0, isSeamless: (flags & 2) !== 0 };
   const summary = readDataSummary(data);
   return summary === undefined ? info : { ...info, data: summary };
 }

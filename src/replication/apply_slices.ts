@@ -9,21 +9,29 @@ const txnWork = 256;
  * everybody's reads waiting until all their ephemerals are deleted.
  */
 export class ApplySlices {
-  /** The other txns are applied from {@link begin} on. */
+  /** The other txns are applied from {@link resume} on. */
   isPaused = false;
-  readonly #host: Pick<RoleHost, "mustYield" | "watches">;
+  readonly #host: Pick<RoleHost, "mustYield" | "watches" | "turn">;
   #beganMs = 0;
   #work = 0;
   #eventCount = 0;
 
-  constructor(host: Pick<RoleHost, "mustYield" | "watches">) {
+  constructor(host: Pick<RoleHost, "mustYield" | "watches" | "turn">) {
     this.#host = host;
   }
 
-  /** A slice begins. */
-  begin(nowMs: number): void {
-    this.#beganMs = nowMs;
+  /** Input has come that may let txns be applied. */
+  begin(): void {
+    if (!this.isPaused) this.#beganMs = this.#host.turn.nowMs;
+  }
+
+  /** An event-loop turn ends. @returns True if the next slice begins. Replies that are ready do not wait for it. */
+  resume(): boolean {
+    if (!this.isPaused) return false;
+    this.#host.turn.send();
     this.isPaused = false;
+    this.begin();
+    return true;
   }
 
   /** A txn of this size was applied; {@link isPaused} says whether the next one may be. */

@@ -6,6 +6,7 @@ import { JuteWriter } from "../jute/writer.ts";
 import {
   decodeLearnerInfo,
   isLearnerInfo,
+  type LeaderInfo,
   type PacketHandler,
   packetName,
   PacketSplitter,
@@ -77,8 +78,8 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** Bytes of the largest data that this server reads, and the other one. */
   readonly fieldBytesMax: number;
   peerFieldBytesMax: number;
-  /** The other side is a leader that takes the writes of ClickHouse Keeper. */
-  peerTakesKeeperWrites = false;
+  /** What the other side told in LEADERINFO. Null unless it is one of Zoon's leaders. */
+  leaderInfo: LeaderInfo | null = null;
   readonly #host: QuorumLinkHost;
   readonly #trace: Trace | undefined;
   readonly #splitter: PacketSplitter;

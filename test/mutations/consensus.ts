@@ -108,8 +108,8 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "a follower acks a proposal before its fsync",
     file: "src/replication/learner/learner_role.ts",
-    from: "next !== undefined && next <= zxid;",
-    to: "next !== undefined;",
+    from: " && this.#unacked.peek()! <= durable;",
+    to: ";",
     noticedBy: ["test/unit/replication/learner_role_test.ts", "seeds"],
   },
 ];

@@ -22,7 +22,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "clients are held after a leader that does not mark moves",
     file: followerPeer,
-    from: "this.#leaderMarksMoves ? this.#heardMs : null",
+    from: "this.#link?.leaderInfo?.isSeamless ? this.#heardMs : null",
     to: "this.#heardMs",
     noticedBy: ["test/unit/replication/follower_peer_test.ts"],
   },

@@ -344,7 +344,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     const info = encodeLeaderInfo({
       fieldBytesMax: link.fieldBytesMax,
       takesKeeperWrites: true,
-      marksMoves: true,
+      isSeamless: true,
       data: this.#parts.database.summaryIn(epoch),
     });
     link.send(PacketType.leaderInfo, makeZxid(epoch, 0), info);

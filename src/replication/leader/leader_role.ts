@@ -257,10 +257,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   onTurnEnd(): void {
     const { host, commits } = this.#parts;
-    if (this.#applySlices.isPaused) {
-      this.#applySlices.begin(host.turn.nowMs);
-      this.#applyReady();
-    }
+    if (this.#applySlices.resume()) this.#applyReady();
     if (this.#batchCount === 0) return;
     const inFlight = commits.outstandingCount - this.#batchCount;
     if (this.#batching.waits(this.#batchCount, inFlight, host.turn.nowMs, host.batchWritesFrom)) {
@@ -408,7 +405,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #onAck(from: ServerId, zxid: Zxid): void {
-    if (!this.#applySlices.isPaused) this.#applySlices.begin(this.#parts.host.turn.nowMs);
+    this.#applySlices.begin();
     this.#parts.commits.onAck(from, zxid, this);
   }
 

@@ -117,7 +117,6 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   readonly #connector: LeaderConnector;
   /** For txns that come during synchronization. Held clients may wait for them. */
   readonly #delivery: TxnDelivery;
-  #leaderMarksMoves = false;
   /** What the leader's last BEAT promised, ms; null before the first. */
   #promisedMs: number | null = null;
   #link: QuorumLink | null = null;
@@ -181,7 +180,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** When the leader was last heard; null if clients cannot be held after it, because it does not mark moves of sessions. */
   get holdsClientsFromMs(): number | null {
-    return this.#leaderMarksMoves ? this.#heardMs : null;
+    return this.#link?.leaderInfo?.isSeamless ? this.#heardMs : null;
   }
 
   /** Syncs of clients that are not answered, for `mntr`. */
@@ -220,8 +219,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Asks the leader for its leadership. @returns False if it would not understand. */
   askForLeadership(): boolean {
-    if (this.#leaderMarksMoves) this.#link!.send(PacketType.handOver, this.#parts.self, null);
-    return this.#leaderMarksMoves;
+    if (!this.#link?.leaderInfo?.isSeamless) return false;
+    this.#link.send(PacketType.handOver, this.#parts.self, null);
+    return true;
   }
 
   /** Disconnects from the leader. */
@@ -249,22 +249,10 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   onPacket(packet: QuorumPacket): void {
     if (this.#hasEnded) return;
     this.#heardMs = this.#parts.host.turn.nowMs;
-    if (packet.type === PacketType.beat && this.isUpToDate) {
-      const isFirst = this.#promisedMs === null;
-      this.#promisedMs = packet.zxid;
-      if (isFirst) this.beat();
-      return;
-    }
-    if (packet.type === PacketType.handOver && this.isUpToDate) {
-      this.#parts.peer.onHandedOver?.(packet.zxid);
-      return this.#end(`the leadership is handed over to server ${packet.zxid}`);
-    }
     if (packet.type === PacketType.leaderInfo) {
       const link = this.#link!;
-      const info = decodeLeaderInfo(packet);
-      link.peerFieldBytesMax = info?.fieldBytesMax ?? link.peerFieldBytesMax;
-      link.peerTakesKeeperWrites = info?.takesKeeperWrites === true;
-      this.#leaderMarksMoves = info?.marksMoves === true;
+      link.leaderInfo = decodeLeaderInfo(packet);
+      link.peerFieldBytesMax = link.leaderInfo?.fieldBytesMax ?? link.peerFieldBytesMax;
       this.#parts.peer.onLeaderInfo?.();
     }
     try {
@@ -439,6 +427,17 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   onBacklog(isFull: boolean): void {
     this.#parts.host.onBacklog(isFull);
+  }
+
+  onBeat(promisedMs: number): void {
+    const isFirst = this.#promisedMs === null;
+    this.#promisedMs = promisedMs;
+    if (isFirst) this.beat();
+  }
+
+  onHandOver(successor: ServerId): void {
+    this.#parts.peer.onHandedOver?.(successor);
+    this.#end(`the leadership is handed over to server ${successor}`);
   }
 
   leave(reason: string, cause: LeaveCause): void {

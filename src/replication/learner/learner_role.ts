@@ -129,11 +129,11 @@ export class LearnerRole implements Role {
   }
 
   get takesKeeperWrites(): boolean {
-    return this.#parts.link.peerTakesKeeperWrites;
+    return this.#parts.link.leaderInfo?.takesKeeperWrites === true;
   }
 
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {
-    if (!this.#parts.link.peerTakesKeeperWrites) {
+    if (!this.takesKeeperWrites) {
       const error = this.#translated.take(connection, op, request, body);
       if (error !== null) return error;
     }
@@ -197,24 +197,27 @@ export class LearnerRole implements Role {
   tick(): void {}
 
   onTurnEnd(): void {
-    if (!this.#applySlices.isPaused) return;
-    this.#applySlices.begin(this.#parts.host.turn.nowMs);
-    this.#applyReady();
+    if (this.#applySlices.resume()) this.#applyReady();
   }
 
   onDurable(zxid: Zxid): void {
     if (this.#hasEnded) return;
     this.#durable = Math.max(this.#durable, zxid);
-    for (let next = this.#unacked.peek(); next !== undefined && next <= zxid; next = this.#unacked.peek()) {
-      this.#unacked.shift();
-      this.#parts.link.send(PacketType.ack, next, null);
+    const { link } = this.#parts;
+    while (this.#owesAck(zxid)) {
+      const acked = this.#unacked.shift()!;
+      // Zoon's leaders take an ack for all earlier txns, too. Apache's count those of each txn.
+      if (link.leaderInfo === null || !this.#owesAck(zxid)) link.send(PacketType.ack, acked, null);
     }
     this.#continueApplying();
   }
 
+  #owesAck(durable: Zxid): boolean {
+    return this.#unacked.length > 0 && this.#unacked.peek()! <= durable;
+  }
+
   #continueApplying(): void {
-    if (this.#applySlices.isPaused) return;
-    this.#applySlices.begin(this.#parts.host.turn.nowMs);
+    this.#applySlices.begin();
     this.#applyReady();
   }
 

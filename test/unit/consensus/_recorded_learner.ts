@@ -125,6 +125,14 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(isFull ? "bulk writes wait" : "bulk writes go on");
   }
 
+  onBeat(promisedMs: number): void {
+    this.#do(`beat ${promisedMs}`);
+  }
+
+  onHandOver(successor: number): void {
+    this.#do(`server ${successor} leads next`);
+  }
+
   onSynced(): void {
     this.#do("the oldest sync is done");
   }

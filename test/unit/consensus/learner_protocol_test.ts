@@ -123,6 +123,8 @@ describe("a leader that breaks the protocol", () => {
       PacketType.sync,
       PacketType.upToDate,
       PacketType.backlog,
+      PacketType.beat,
+      PacketType.handOver,
     ],
   ];
 

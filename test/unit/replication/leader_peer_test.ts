@@ -125,7 +125,7 @@ describe("a leader and a follower", () => {
     leader.write("/b");
     await group.settle();
     expect(leader.takeSent()).toEqual(["PROPOSAL 10.1", "PROPOSAL 10.2", "COMMIT 10.1", "COMMIT 10.2"]);
-    expect(follower.takeSent()).toEqual(["ACK 10.1", "ACK 10.2"]);
+    expect(follower.takeSent()).toEqual(["ACK 10.2"]);
     expect([follower.has("/b"), follower.state]).toEqual([true, leader.state]);
   });
 

@@ -32,6 +32,14 @@ describe("a follower", () => {
     expect(desk.logged).toEqual(["5.1", "5.2", "5.3"]);
   });
 
+  test("sends one of Zoon's leaders one ack for all txns of an fsync", () => {
+    const desk = new LearnerDesk();
+    desk.link.leaderInfo = { fieldBytesMax: 1000, takesKeeperWrites: true };
+    const [, second] = ["/a", "/b", "/c"].map((path) => desk.propose(create(path)));
+    desk.role.onDurable(second);
+    expect(desk.sent()).toEqual(["ACK 5.2"]);
+  });
+
   test("applies txns that are committed and durable, whichever comes first", () => {
     const desk = new LearnerDesk();
     const [first, second, third] = ["/a", "/b", "/c"].map((path) => desk.propose(create(path)));
