@@ -48,7 +48,7 @@ export class SnapshotCheck {
   readonly #input: SnapshotInput;
   readonly #digest = new DigestSum();
   readonly #aclKeys = new Set([openAclKey]);
-  readonly #found = { zxid: 0, znodes: 0, dataBytes: 0, sessions: 0, ephemerals: 0, newestChangeMs: 0 };
+  readonly #found = { zxid: 0, sessions: 0, znodes: 0, dataBytes: 0, ephemerals: 0, newestChangeMs: 0 };
   #lacksAcl = false;
 
   /** Reads the sessions and the ACLs. */
