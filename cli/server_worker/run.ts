@@ -2,7 +2,6 @@ import { rmSync } from "node:fs";
 import { dirname } from "node:path";
 import { openStderrLog } from "../../src/io/log_sink.ts";
 import { processStatus } from "../../src/io/process_info.ts";
-import { machine } from "../../src/io/serve.ts";
 import {
   readOrders,
   serveAsWorker,
@@ -27,7 +26,7 @@ export async function runServerWorker(): Promise<void> {
   });
   const { logger: sink, drain } = openStderrLog(orders.logLevel, orders.logFormat);
   const logger = workerLogger(sink, orders.index);
-  const server = serveAsWorker(orders, machine(logger));
+  const server = serveAsWorker(orders, logger);
 
   const failure = await Promise.race([ended, server.failed]);
   if (failure instanceof Error) {

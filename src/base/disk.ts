@@ -1,22 +1,5 @@
-/** Why a disk call failed, as errno's name. Errors that are not listed here become EIO. */
-export type DiskErrorCode =
-  | "ENOENT"
-  | "EEXIST"
-  | "ENOSPC"
-  | "EDQUOT"
-  | "EACCES"
-  | "EPERM"
-  | "EROFS"
-  | "EMFILE"
-  | "ENOTDIR"
-  | "EXDEV"
-  | "EISDIR"
-  | "EINVAL"
-  | "ENOTSUP"
-  | "EIO";
-
-/** Explanations of the errors that an operator can correct. */
-const reasons: Partial<Record<DiskErrorCode, string>> = {
+/** The errors that Zoon tells apart, by errno's names. Those that an operator can correct have an explanation. */
+const reasons = {
   ENOENT: "there is no such file or directory",
   EACCES: "permission denied",
   EPERM: "permission denied",
@@ -27,7 +10,19 @@ const reasons: Partial<Record<DiskErrorCode, string>> = {
   EXDEV: "that is another file system",
   EISDIR: "it is a directory, not a file",
   EMFILE: "too many files are open",
+  EEXIST: undefined,
+  EINVAL: undefined,
+  ENOTSUP: undefined,
+  EIO: undefined,
 };
+
+/** Why a disk call failed. */
+export type DiskErrorCode = keyof typeof reasons;
+
+/** @returns The code for errno's name. Errors that Zoon does not tell apart become EIO. */
+export function diskErrorCodeOf(name = "EIO"): DiskErrorCode {
+  return Object.hasOwn(reasons, name) ? name as DiskErrorCode : "EIO";
+}
 
 /** A disk call failed. That is no bug of Zoon, so it must always be handled. */
 export class DiskError extends Error {

@@ -20,7 +20,7 @@ import {
   write,
   writeSync,
 } from "node:fs";
-import { type Disk, DiskError, type DiskErrorCode, type DiskFile, type OpenMode } from "../base/disk.ts";
+import { type Disk, DiskError, diskErrorCodeOf, type DiskFile, type OpenMode } from "../base/disk.ts";
 import { DriveFlush, fullFsync } from "./drive_flush.ts";
 
 const openFlags: Readonly<Record<OpenMode, string>> = {
@@ -29,23 +29,6 @@ const openFlags: Readonly<Record<OpenMode, string>> = {
   create: "w+",
   exclusive: "wx+",
 };
-
-const knownCodes: ReadonlySet<string> = new Set<DiskErrorCode>([
-  "ENOENT",
-  "EEXIST",
-  "ENOSPC",
-  "EDQUOT",
-  "EACCES",
-  "EPERM",
-  "EROFS",
-  "EMFILE",
-  "ENOTDIR",
-  "EXDEV",
-  "EISDIR",
-  "EINVAL",
-  "ENOTSUP",
-  "EIO",
-]);
 
 /** Follows each fsync where that leaves data in the drive's cache. */
 const driveFlush = process.platform === "darwin" ? new DriveFlush(fullFsync) : null;
@@ -224,6 +207,5 @@ function attempt<T>(path: string, what: string, call: () => T): T {
 }
 
 function diskError(error: Error, path: string, what: string): DiskError {
-  const code = (error as NodeJS.ErrnoException).code ?? "EIO";
-  return new DiskError(knownCodes.has(code) ? code as DiskErrorCode : "EIO", path, what);
+  return new DiskError(diskErrorCodeOf((error as NodeJS.ErrnoException).code), path, what);
 }

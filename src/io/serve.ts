@@ -1,22 +1,11 @@
-import { resolve } from "node:path";
 import type { Logger } from "../base/log.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { QuorumTlsConfig, TlsSettings } from "../config/tls_config.ts";
 import { serverOf } from "../quorum/membership.ts";
 import { type RunningServer, type ServerEnvironment, startServer } from "../server/server.ts";
-import { ZnodeStore } from "../tree/znode_store.ts";
-import { BunNetwork } from "./network/bun_network.ts";
+import { machine } from "./machine.ts";
 import { ExpiryWarnings } from "./tls/expiry_warnings.ts";
 import type { HttpPorts } from "./network/http_ports.ts";
-import { nodeDisk } from "./node_disk.ts";
-import { packerFor } from "./packers.ts";
-import { processIdentity } from "./process/process_identity.ts";
-import { kerberosAcceptor } from "./gssapi.ts";
-import { kerberosPeer } from "./kerberos_tickets.ts";
-import { processStatus } from "./process_info.ts";
-import { SystemClock } from "./system_clock.ts";
-import { systemHasher } from "./system_hasher.ts";
-import { systemRandom } from "./system_random.ts";
 import type { TlsIdentity } from "./tls/tls_identity.ts";
 import type { WorkersOptions } from "./workers/start_with_workers.ts";
 
@@ -40,28 +29,17 @@ export async function serve(
   onCut?: (setCut: (isCut: boolean) => void) => void,
 ): Promise<RunningServer> {
   const certificates = expiryOf(config, logger);
-  const network = new BunNetwork({
-    keepAlive: config.clientTcpKeepAlive,
-    // A server dials only other servers. One end of a connection is enough for keepalive.
-    dialKeepAlive: config.ensemble?.tcpKeepAlive,
-    openFilesMax: processStatus.openFilesMax(),
-    tls: config.tls && {
-      identity: await identityOf(config.tls, logger, certificates),
-      logger,
-      checksClientHosts: config.tls.checksClientHosts,
-    },
-  });
+  const identity = config.tls && await identityOf(config.tls, logger, certificates);
+  const here = machine(config, logger, identity);
   const peers = config.ensemble?.tls &&
     await peersOf(config, config.ensemble.tls, logger, certificates);
   const http = await httpOf(config, logger, certificates);
   const world: ServerEnvironment = {
-    ...machine(logger),
-    network,
+    ...here,
     peerNetwork: onCut === undefined
       ? peers
-      : (await import("./network/cuttable_network.ts")).cuttablePeers(peers ?? (() => network), onCut),
+      : (await import("./network/cuttable_network.ts")).cuttablePeers(peers ?? (() => here.network), onCut),
     certificates,
-    absolutePath: (path) => resolve(path),
     stopAsked,
   };
   // Loaded only with workers, as it makes a start slower.
@@ -123,22 +101,4 @@ async function peersOf(
   const { membership, tcpKeepAlive: keepAlive } = ensemble!;
   const ownHosts = serverOf(membership, serverId!)?.addresses.map(({ host }) => host) ?? [];
   return securePeers(tls, { keepAlive, ownHosts, logger, certificates });
-}
-
-/** The parts of this machine that the main process and the workers use alike. */
-export function machine(logger: Logger): Omit<ServerEnvironment, "network" | "absolutePath"> {
-  const random = systemRandom();
-  return {
-    clock: new SystemClock(),
-    disk: nodeDisk,
-    hasher: systemHasher,
-    kerberos: kerberosAcceptor,
-    kerberosClient: kerberosPeer,
-    random,
-    logger,
-    process: processStatus,
-    lockHolder: processIdentity,
-    makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),
-    packerFor,
-  };
 }

@@ -1,13 +1,11 @@
 import { RestoreError } from "../admin/http/restore_command.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { History } from "../protocol/data_summary.ts";
-import type { Zxid } from "../protocol/zxid.ts";
 import { loadBackup } from "../storage/snapshots/backup.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import { BadSnapshotError, RecoveryError } from "../storage/errors.ts";
 import { joinPath, partialName } from "../storage/file_names.ts";
-import { movedName } from "../storage/recovery/moved_files.ts";
-import { decide, findOldData, replaceData } from "../storage/recovery/restore.ts";
+import { decide, findOldData } from "../storage/recovery/restore.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 
 /** What a restore needs of the server. */
@@ -22,7 +20,7 @@ export interface OnlineRestore {
 /**
  * Receives a snapshot, checks it, and makes it the first state of a new epoch.
  *
- * @returns The history of the tree, for {@link writeRestored}.
+ * @returns The history of the tree, for `replaceData`.
  * @throws {RestoreError} If the snapshot is not complete and exact, or cannot be written to disk.
  */
 export async function readUploaded(
@@ -50,18 +48,6 @@ export async function readUploaded(
   } finally {
     if (disk.exists(path)) disk.remove(path);
   }
-}
-
-/** Writes a tree of {@link readUploaded} in place of the data of a server that is stopped. @throws {DiskError} */
-export function writeRestored({ disk, dirs, tree, wallMs }: OnlineRestore, history: History): Zxid {
-  replaceData(disk, {
-    dirs,
-    tree,
-    history,
-    old: findOldData(disk, dirs),
-    aside: movedName("before", wallMs),
-  });
-  return tree.lastProcessedZxid;
 }
 
 async function receive(disk: Disk, path: string, snapshot: AsyncIterable<Uint8Array>): Promise<void> {

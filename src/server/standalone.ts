@@ -1,6 +1,6 @@
 import { RestoreError } from "../admin/http/restore_command.ts";
 import type { AdminServiceParts } from "../admin/http/admin_service.ts";
-import { DiskError } from "../base/disk.ts";
+import { diskErrorOf } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { ServerMode } from "../admin/status_view.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
@@ -8,11 +8,13 @@ import { epochOf, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import { Majority } from "../quorum/majority.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import { orphansOf } from "../storage/recovery/recovery.ts";
+import { movedName } from "../storage/recovery/moved_files.ts";
+import { findOldData, replaceData } from "../storage/recovery/restore.ts";
 import { CommitTracker } from "../consensus/commit_tracker.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
 import { adminPartsOf } from "./admin_parts.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
-import { readUploaded, writeRestored } from "./restore_online.ts";
+import { readUploaded } from "./restore_online.ts";
 import { ServerCore } from "./server_core.ts";
 
 /** Id of a standalone server without `myid`. It is the top byte of its session ids. */
@@ -122,28 +124,24 @@ export class StandaloneServer implements RunningServer {
     this.#isRestoring = true;
     try {
       const { clock, disk, logger } = this.#world;
-      const restore = { disk, dirs: this.#dirs, tree: this.#core.makeTree(), wallMs: clock.wallMs() };
-      const { tree } = restore;
-      const history = await readUploaded(restore, snapshot);
+      const [dirs, tree, wallMs] = [this.#dirs, this.#core.makeTree(), clock.wallMs()];
+      const history = await readUploaded({ disk, dirs, tree, wallMs }, snapshot);
       if (this.#stopped) throw new RestoreError("the server stops");
       const { port } = this;
       this.#core.stop();
-      let failure: DiskError | undefined;
-      try {
-        const zxid = writeRestored(restore, history);
+      const failure = diskErrorOf(() => {
+        const aside = movedName("before", wallMs);
+        replaceData(disk, { dirs, tree, history, old: findOldData(disk, dirs), aside });
         logger.warn(
           "All data was replaced by a snapshot; the old files were moved to a directory beside it",
           {
-            zxid: `0x${zxidToHex(zxid)}`,
+            zxid: `0x${zxidToHex(tree.lastProcessedZxid)}`,
             znodes: tree.store.size,
           },
         );
-      } catch (error) {
-        if (!(error instanceof DiskError)) throw error;
-        failure = error;
-      }
+      });
       await this.#reopen(port);
-      if (failure !== undefined) throw new RestoreError(`cannot use ${failure.path}: ${failure.reason}`);
+      if (failure !== null) throw new RestoreError(`cannot use ${failure.path}: ${failure.reason}`);
       return tree.lastProcessedZxid;
     } finally {
       this.#isRestoring = false;

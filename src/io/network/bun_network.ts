@@ -1,4 +1,3 @@
-import type { Logger } from "../../base/log.ts";
 import {
   type HandshakeCounts,
   ignoringEvents,
@@ -11,53 +10,34 @@ import {
   type SocketEvents,
   type TlsUse,
 } from "../../base/network.ts";
-import { hostAndPort, isIpv4, normalAddress } from "./address.ts";
+import { hostAndPort } from "../../base/host.ts";
+import { isIpv4, normalAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
-import type { ClientHosts } from "../tls/client_hosts.ts";
-import type { PeerNames } from "../tls/peer_names.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
-import { certificateOf, TlsGate } from "../tls/tls_gate.ts";
-import type { TlsIdentity } from "../tls/tls_identity.ts";
+import { certificateOf, TlsGate, type TlsGateParts, type TlsPorts } from "../tls/tls_gate.ts";
 
-export interface TlsPorts {
-  readonly identity: TlsIdentity;
-  readonly logger: Logger;
-  /** Set for ports where other servers connect. */
-  readonly peers?: PeerNames;
-  /** A client's certificate must name the host that the client connects from. */
-  readonly checksClientHosts?: boolean;
+export interface BunNetworkOptions {
+  /** Turns on TCP keepalive for accepted connections. Default: off. */
+  readonly keepAlive?: boolean;
+  /** The same for connections that this process dials. */
+  readonly dialKeepAlive?: boolean;
+  /** File descriptors of this process (`ulimit -n`); -1 for no limit. */
+  readonly openFilesMax?: number;
+  /** Needed for ports with TLS. */
+  readonly tls?: TlsPorts;
+  /** Makes `dial` connect by TLS. */
+  readonly dialTls?: DialTls;
 }
 
 /** The machine's network, by Bun's sockets. Every connection has TCP_NODELAY. */
 export class BunNetwork implements Network {
-  readonly #keepAlive: boolean;
-  readonly #dialKeepAlive: boolean;
+  readonly #options: BunNetworkOptions;
   readonly #socketsMax: number;
-  readonly #tls: TlsPorts | undefined;
-  readonly #dialTls: DialTls | undefined;
   readonly handshakes: HandshakeCounts = { pending: 0, failed: 0, exceeded: 0 };
   #isFull = false;
 
-  /**
-   * @param options.keepAlive Turns on TCP keepalive for accepted connections. Default: off.
-   * @param options.dialKeepAlive The same for connections that this process dials.
-   * @param options.tls Needed for ports with TLS.
-   * @param options.dialTls Makes {@link dial} connect by TLS.
-   * @param options.openFilesMax File descriptors of this process (`ulimit -n`); -1 for no limit.
-   */
-  constructor(
-    options: {
-      readonly keepAlive?: boolean;
-      readonly dialKeepAlive?: boolean;
-      readonly openFilesMax?: number;
-      readonly tls?: TlsPorts;
-      readonly dialTls?: DialTls;
-    } = {},
-  ) {
-    this.#keepAlive = options.keepAlive ?? false;
-    this.#tls = options.tls;
-    this.#dialTls = options.dialTls;
-    this.#dialKeepAlive = options.dialKeepAlive ?? false;
+  constructor(options: BunNetworkOptions = {}) {
+    this.#options = options;
     const { openFilesMax = -1 } = options;
     this.#socketsMax = openFilesMax < 0 ? Infinity : Math.max(1, openFilesMax - filesReserved);
   }
@@ -75,13 +55,13 @@ export class BunNetwork implements Network {
     tls?: TlsUse,
   ): Promise<Listener> {
     const gate = tls === undefined ? undefined : new TlsGate({
-      ...this.#tls!,
-      clients: await this.#clientHosts(),
+      ...this.#options.tls!,
+      problemOfCaller: await this.#checkOfCallers(),
       counts: this.handshakes,
       use: tls,
       accept,
     });
-    const options = { keepAlive: this.#keepAlive, sharing, gate };
+    const options = { keepAlive: this.#options.keepAlive === true, sharing, gate };
     if (sharing === "first" && port !== 0) await mustBeFree(host, port);
     if (host !== "") return listenOn(await addressToBind(host, port), port, options, accept);
     try {
@@ -93,11 +73,13 @@ export class BunNetwork implements Network {
     }
   }
 
-  /** Loaded only where it is wanted, as the runtime's code for certificates makes a start slower. */
-  async #clientHosts(): Promise<ClientHosts | undefined> {
-    if (!this.#tls?.checksClientHosts) return undefined;
-    const { ClientHosts } = await import("../tls/client_hosts.ts");
-    return new ClientHosts((name) => this.resolve(name));
+  async #checkOfCallers(): Promise<TlsGateParts["problemOfCaller"]> {
+    const { peers, checksClientHosts } = this.#options.tls!;
+    if (peers !== undefined) return (certificate, address) => peers.problemOfCaller(certificate, address);
+    if (!checksClientHosts) return () => undefined;
+    // Loaded only where it is wanted, as the runtime's code for certificates makes a start slower.
+    const { problemOfClientHost } = await import("../tls/client_hosts.ts");
+    return (certificate, address) => problemOfClientHost(certificate, address, (name) => this.resolve(name));
   }
 
   async resolve(host: string): Promise<readonly string[]> {
@@ -114,6 +96,7 @@ export class BunNetwork implements Network {
     timeoutMs: number,
     open: (socket: Socket) => SocketEvents,
   ): Promise<Socket> {
+    const { dialKeepAlive: keepAlive = false, dialTls } = this.#options;
     const dueMs = performance.now() + timeoutMs;
     // A negative time would make the runtime print a warning.
     const addresses = await resolveInTime(host, port, Math.max(timeoutMs, 0));
@@ -122,12 +105,8 @@ export class BunNetwork implements Network {
       // Each address gets an equal share of the time left, as one that never answers would use up all of it.
       const shareMs = Math.max(dueMs - performance.now(), 0) / (addresses.length - index);
       try {
-        const options = {
-          timeoutMs: shareMs,
-          keepAlive: this.#dialKeepAlive,
-          secure: this.#dialTls && { ...this.#dialTls, host, ...await import("../tls/tls_dial.ts") },
-        };
-        return await connectTo(address, port, options, open);
+        const secure = dialTls && { ...dialTls, host, ...await import("../tls/tls_dial.ts") };
+        return await connectTo(address, port, { timeoutMs: shareMs, keepAlive, secure }, open);
       } catch (error) {
         failure = error as Error;
       }

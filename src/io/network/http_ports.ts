@@ -3,7 +3,7 @@ import type { Logger } from "../../base/log.ts";
 import { ListenError } from "../../base/network.ts";
 import type { HttpConfig, HttpPort } from "../../config/server_config.ts";
 import type { ExpiryWarnings } from "../tls/expiry_warnings.ts";
-import { type HttpListener, listenHttp, serveHttpPrivately } from "./http_listener.ts";
+import { type HttpListener, listenHttp } from "./http_listener.ts";
 import { listenHttps } from "./https_listener.ts";
 import { TlsIdentity } from "../tls/tls_identity.ts";
 
@@ -45,10 +45,14 @@ export class HttpPorts {
   async open(server: { readonly admin: AdminServiceParts }): Promise<() => void> {
     const listeners: HttpListener[] = [];
     for (const port of this.#ports) {
-      const { key, tls } = port;
+      const { key, tls, identity } = port;
       const host = port.host || "0.0.0.0";
       try {
-        const listener = await this.#listen(port, new AdminService(server, port.hasCommands));
+        const service = new AdminService(server, port.hasCommands);
+        const secure = identity && { identity, logger: this.#logger, takesPlain: tls!.takesPlain };
+        const listener = secure === undefined
+          ? listenHttp(port.host, port.port, service)
+          : await listenHttps(port.host, port.port, secure, service);
         listeners.push(listener);
         this.#logger.info("HTTP port open", {
           address: `${host}:${listener.port}`,
@@ -66,19 +70,5 @@ export class HttpPorts {
     return () => {
       for (const listener of listeners) listener.close();
     };
-  }
-
-  #listen(
-    { host, port, tls, identity }: WantedPort,
-    service: AdminService,
-  ): HttpListener | Promise<HttpListener> {
-    if (tls === undefined || identity === undefined) return listenHttp(host, port, service);
-    const options = { identity, logger: this.#logger, takesPlain: tls.takesPlain };
-    return listenHttps(
-      host,
-      port,
-      options,
-      (path, certificate) => serveHttpPrivately(path, service, certificate),
-    );
   }
 }

@@ -13,7 +13,7 @@ import type { Logger } from "../../base/log.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import type { HttpTlsConfig } from "../../config/tls_config.ts";
 import { BunNetwork } from "./bun_network.ts";
-import type { HttpListener } from "./http_listener.ts";
+import { type HttpListener, type HttpService, serveHttpPrivately } from "./http_listener.ts";
 import type { TlsIdentity } from "../tls/tls_identity.ts";
 import { dialPrivately, makePrivateSocket } from "./private_socket.ts";
 
@@ -29,15 +29,13 @@ const waitingBytesMax = 256 * 1024;
  * Opens a port that speaks TLS for an HTTP server.
  *
  * @param host "" listens on every address.
- * @param serve Starts an HTTP server on the Unix socket `path` and returns a function that stops it. With a `certificate`, all its
- *   requests are from the client that has it.
  * @throws {ListenError} If the port cannot be opened.
  */
 export async function listenHttps(
   host: string,
   port: number,
   { identity, logger, takesPlain }: HttpsOptions,
-  serve: (path: string, certificate?: Uint8Array) => () => void,
+  service: HttpService,
 ): Promise<HttpListener> {
   const inner = makePrivateSocket("http");
   const network = new BunNetwork({ tls: { identity, logger } });
@@ -46,13 +44,13 @@ export async function listenHttps(
     const { certificate } = outer;
     if (certificate === undefined) return relay(outer, inner.path);
     const path = `${inner.path}-${++served}`;
-    const stopOwn = serve(path, certificate);
+    const stopOwn = serveHttpPrivately(path, service, certificate);
     return relay(outer, path, () => {
       stopOwn();
       rmSync(path, { force: true });
     });
   };
-  const stopServer = serve(inner.path);
+  const stopServer = serveHttpPrivately(inner.path, service);
   const stop = () => {
     stopServer();
     inner.remove();

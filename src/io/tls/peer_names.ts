@@ -63,12 +63,10 @@ export class PeerNames {
 
   /** Checks a server that has connected to this one. @returns Why it is refused; undefined if it is accepted. */
   problemOfCaller(
-    certificate: Uint8Array | undefined,
+    certificate: Uint8Array,
     address: string,
   ): string | undefined | Promise<string | undefined> {
     const { config, memberHosts } = this.#parts;
-    // Without `clientAuth=need` a server may have none.
-    if (certificate === undefined) return undefined;
     const shown = new X509Certificate(certificate);
     // Other servers connect to each server, too, and refuse such a certificate there. So no server has one.
     if (!allows(shown, Usage.serverAuth)) {

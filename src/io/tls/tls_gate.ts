@@ -3,7 +3,6 @@ import type { HandshakeCounts, Socket, SocketEvents, TlsUse } from "../../base/n
 import { isTrial } from "../../protocol/port_trial.ts";
 import { normalAddress } from "../network/address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "../network/bun_socket.ts";
-import type { ClientHosts } from "./client_hosts.ts";
 import type { PeerNames } from "./peer_names.ts";
 import { PendingHandshakes } from "./pending_handshakes.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
@@ -47,6 +46,24 @@ export function upgradeToTls(raw: RawSocket, options: TlsUpgrade): RawSocket {
   return tls;
 }
 
+/** What the ports of a network need for TLS. */
+export interface TlsPorts {
+  readonly identity: TlsIdentity;
+  readonly logger: Logger;
+  /** Set for ports where other servers connect. */
+  readonly peers?: PeerNames;
+  /** A client's certificate must name the host that the client connects from. */
+  readonly checksClientHosts?: boolean;
+}
+
+export interface TlsGateParts extends TlsPorts {
+  readonly use: TlsUse;
+  readonly counts: HandshakeCounts;
+  readonly accept: (socket: Socket) => SocketEvents;
+  /** Checks a certificate beyond what TLS does. @returns Why the caller is refused; undefined if it is accepted. */
+  problemOfCaller(certificate: Uint8Array, address: string): string | undefined | Promise<string | undefined>;
+}
+
 /**
  * Takes the connections of a port with TLS:
  *
@@ -55,59 +72,36 @@ export function upgradeToTls(raw: RawSocket, options: TlsUpgrade): RawSocket {
  * 3. Only then the server gets the connection (`accept`).
  */
 export class TlsGate {
-  readonly #use: TlsUse;
-  readonly #identity: TlsIdentity;
-  readonly #logger: Logger;
-  readonly #accept: (socket: Socket) => SocketEvents;
-  readonly #counts: HandshakeCounts;
-  readonly #peers: PeerNames | undefined;
-  readonly #clients: ClientHosts | undefined;
+  readonly #parts: TlsGateParts;
   readonly #other: string;
   readonly #pending: PendingHandshakes;
   #loggedMs = -Infinity;
   #unlogged = 0;
 
-  /**
-   * @param options.peers Set on a port for other servers.
-   * @param options.clients Set if a client's certificate must name the client's host.
-   */
-  constructor(options: {
-    readonly use: TlsUse;
-    readonly identity: TlsIdentity;
-    readonly logger: Logger;
-    readonly counts: HandshakeCounts;
-    readonly peers?: PeerNames;
-    readonly clients?: ClientHosts;
-    readonly accept: (socket: Socket) => SocketEvents;
-  }) {
-    this.#use = options.use;
-    this.#identity = options.identity;
-    this.#logger = options.logger;
-    this.#counts = options.counts;
-    this.#peers = options.peers;
-    this.#clients = options.clients;
-    this.#other = options.peers === undefined ? "the client" : "the other server";
-    this.#accept = options.accept;
-    this.#pending = options.peers === undefined
+  constructor(parts: TlsGateParts) {
+    this.#parts = parts;
+    this.#other = parts.peers === undefined ? "the client" : "the other server";
+    this.#pending = parts.peers === undefined
       ? new PendingHandshakes(clientHandshakesMax, { replacesOldest: false })
       : new PendingHandshakes(peerHandshakesMax, { replacesOldest: true });
   }
 
   /** Takes a connection that has just been opened. */
   open(raw: RawSocket, remoteAddress: string, port: number): void {
+    const { use, identity, counts, accept, peers, problemOfCaller } = this.#parts;
     const address = normalAddress(remoteAddress);
     if (!this.#hasRoom(address)) return void raw.terminate();
-    this.#counts.pending++;
+    counts.pending++;
     let tls: RawSocket | null = null;
     const done = () => {
-      if (this.#pending.delete(handshake)) this.#counts.pending--;
+      if (this.#pending.delete(handshake)) counts.pending--;
       clearTimeout(timer);
     };
     /** A trial by one of Zoon's commands, which has shown no certificate. */
     let isQuiet = false;
     const refuse = (reason: string) => {
       if (this.#pending.has(handshake) && !isQuiet) {
-        this.#counts.failed++;
+        counts.failed++;
         this.#refuse(address, reason);
       }
       done();
@@ -119,14 +113,14 @@ export class TlsGate {
     raw.data = waiting((bytes) => {
       isQuiet = isTrial(bytes);
       if (bytes[0] !== handshakeRecord) {
-        if (this.#use === "required") return refuse(`${this.#other} does not speak TLS, and this port does`);
+        if (use === "required") return refuse(`${this.#other} does not speak TLS, and this port does`);
         done();
-        return BunSocket.open(raw, address, port, this.#accept).onRawData(bytes);
+        return BunSocket.open(raw, address, port, accept).onRawData(bytes);
       }
       const early: Uint8Array[] = [];
       let earlyBytes = 0;
       tls = upgradeToTls(raw, {
-        tls: this.#identity.options,
+        tls: identity.options,
         isServer: true,
         initialData: bytes,
         data: waiting((text) => {
@@ -135,7 +129,7 @@ export class TlsGate {
           if (earlyBytes > earlyBytesMax) refuse("it sent too much before its certificate was checked");
         }, () =>
           refuse(
-            this.#peers === undefined
+            peers === undefined
               ? "the connection ended in the handshake"
               : "the other server ended the handshake: its log tells why",
           )),
@@ -148,12 +142,13 @@ export class TlsGate {
               if (!this.#pending.has(handshake)) return;
               if (problem !== undefined) return refuse(problem);
               done();
-              const opened = BunSocket.open(socket, address, port, this.#accept, certificate);
-              this.#identity.watch(opened);
+              const opened = BunSocket.open(socket, address, port, accept, certificate);
+              identity.watch(opened);
               for (const text of early) opened.onRawData(text);
             };
-            const problem = this.#identity.problemOf(this.#other, certificate, error) ??
-              (this.#peers ?? this.#clients)?.problemOfCaller(certificate, address);
+            // Without `clientAuth=need` a caller may have no certificate.
+            const problem = identity.problemOf(this.#other, certificate, error) ??
+              (certificate && problemOfCaller(certificate, address));
             if (problem instanceof Promise) void problem.then(judge);
             else judge(problem);
           },
@@ -165,7 +160,7 @@ export class TlsGate {
   #hasRoom(address: string): boolean {
     const excess = this.#pending.excess(address);
     if (excess === null) return true;
-    this.#counts.exceeded++;
+    this.#parts.counts.exceeded++;
     const { reason, replaceable } = excess;
     if (replaceable === undefined) this.#refuse(address, reason);
     else replaceable.refuse(reason);
@@ -181,8 +176,8 @@ export class TlsGate {
     const more = this.#unlogged === 0 ? {} : { othersSince: this.#unlogged };
     this.#loggedMs = nowMs;
     this.#unlogged = 0;
-    this.#logger.warn(
-      this.#peers === undefined ? "TLS connection refused" : "TLS connection of another server refused",
+    this.#parts.logger.warn(
+      this.#parts.peers === undefined ? "TLS connection refused" : "TLS connection of another server refused",
       { address, reason, ...more },
     );
   }

@@ -1,13 +1,11 @@
-import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { z } from "zod";
 import type { Logger, LogLevel } from "../../base/log.ts";
 import type { Network } from "../../base/network.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
-import type { ServerEnvironment } from "../../server/environment.ts";
 import { WorkerServer } from "../../workers/worker_server.ts";
-import { BunNetwork } from "../network/bun_network.ts";
 import { dialPrivately } from "../network/private_socket.ts";
+import { machine } from "../machine.ts";
 import { TlsIdentity } from "../tls/tls_identity.ts";
 
 /** Settings of a worker. The main process sends them at the worker's start, as one line of JSON. */
@@ -53,19 +51,9 @@ export function readOrders(onEnd: () => void): Promise<WorkerOrders> {
 }
 
 /** Starts a worker. @throws {ConfigError} If a file for TLS cannot be read. */
-export function serveAsWorker(
-  { index, config, socketPath }: WorkerOrders,
-  world: Omit<ServerEnvironment, "network" | "absolutePath">,
-): WorkerServer {
-  const ports = new BunNetwork({
-    keepAlive: config.clientTcpKeepAlive,
-    openFilesMax: world.process.openFilesMax(),
-    tls: config.tls && {
-      identity: new TlsIdentity(config.tls, world.logger),
-      logger: world.logger,
-      checksClientHosts: config.tls.checksClientHosts,
-    },
-  });
+export function serveAsWorker({ index, config, socketPath }: WorkerOrders, logger: Logger): WorkerServer {
+  const world = machine(config, logger, config.tls && new TlsIdentity(config.tls, logger));
+  const ports = world.network;
   const network: Network = {
     get isFull() {
       return ports.isFull;
@@ -73,11 +61,7 @@ export function serveAsWorker(
     listen: (...args) => ports.listen(...args),
     dial: (_host, _port, _timeoutMs, open) => dialPrivately(socketPath, open),
   };
-  const server = new WorkerServer({
-    index,
-    config,
-    world: { ...world, network, absolutePath: (path) => resolve(path) },
-  });
+  const server = new WorkerServer({ index, config, world: { ...world, network } });
   server.start();
   return server;
 }

@@ -1,6 +1,7 @@
 import { isIPv4 } from "node:net";
 import { expect, test } from "bun:test";
-import { hostAndPort, isIpv4, normalAddress } from "../../../src/io/network/address.ts";
+import { hostAndPort } from "../../../src/base/host.ts";
+import { isIpv4, normalAddress } from "../../../src/io/network/address.ts";
 
 test("addresses are shown as Java shows them", () => {
   const shown = {

@@ -1,0 +1,46 @@
+import { resolve } from "node:path";
+import type { Logger } from "../base/log.ts";
+import type { ServerConfig } from "../config/server_config.ts";
+import type { ServerEnvironment } from "../server/environment.ts";
+import { ZnodeStore } from "../tree/znode_store.ts";
+import { BunNetwork } from "./network/bun_network.ts";
+import { nodeDisk } from "./node_disk.ts";
+import { packerFor } from "./packers.ts";
+import { processIdentity } from "./process/process_identity.ts";
+import { kerberosAcceptor } from "./gssapi.ts";
+import { kerberosPeer } from "./kerberos_tickets.ts";
+import { processStatus } from "./process_info.ts";
+import { SystemClock } from "./system_clock.ts";
+import { systemHasher } from "./system_hasher.ts";
+import { systemRandom } from "./system_random.ts";
+import type { TlsIdentity } from "./tls/tls_identity.ts";
+
+/** The parts of this machine that the main process and the workers use alike. @param identity For TLS on the client ports. */
+export function machine(
+  config: ServerConfig,
+  logger: Logger,
+  identity: TlsIdentity | undefined,
+): ServerEnvironment {
+  const random = systemRandom();
+  return {
+    clock: new SystemClock(),
+    disk: nodeDisk,
+    network: new BunNetwork({
+      keepAlive: config.clientTcpKeepAlive,
+      // A server dials only other servers. One end of a connection is enough for keepalive.
+      dialKeepAlive: config.ensemble?.tcpKeepAlive,
+      openFilesMax: processStatus.openFilesMax(),
+      tls: identity && { identity, logger, checksClientHosts: config.tls?.checksClientHosts },
+    }),
+    absolutePath: (path) => resolve(path),
+    hasher: systemHasher,
+    kerberos: kerberosAcceptor,
+    kerberosClient: kerberosPeer,
+    random,
+    logger,
+    process: processStatus,
+    lockHolder: processIdentity,
+    makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),
+    packerFor,
+  };
+}
