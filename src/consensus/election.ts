@@ -122,11 +122,6 @@ export class Election {
     return this.#elected?.vote;
   }
 
-  /** The vote of this server while it looks. */
-  get proposal(): Vote {
-    return this.#proposal;
-  }
-
   /** True if this server's vote said that the elected leader has all that it can have acknowledged. */
   get hasVouched(): boolean {
     return this.#hasVouched;
