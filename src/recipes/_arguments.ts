@@ -19,24 +19,23 @@ export function refuse(op: string, path: string | null, problem: string | null):
   if (problem !== null) throw badArguments(op, path, problem);
 }
 
-/**
- * Checks the arguments that most recipes begin with.
- *
- * @param isLasting The recipe takes `Sessions`, too.
- * @throws {BadArgumentsError} Says what to write instead.
- */
+/** The arguments that most recipes begin with. */
+export interface RecipeArguments<Source = unknown, Options = unknown> {
+  readonly source: Source;
+  readonly path: string;
+  readonly options?: Options;
+  /** The recipe takes `Sessions`, too. */
+  readonly isLasting?: boolean;
+}
+
+/** @param op Names the recipe in errors. @throws {BadArgumentsError} Says what to write instead. */
 export function checkRecipe(
   op: string,
-  { source, path, options, isLasting = false }: {
-    readonly source: unknown;
-    readonly path: unknown;
-    readonly options?: unknown;
-    readonly isLasting?: boolean | undefined;
-  },
+  { source, path, options, isLasting = false }: RecipeArguments,
   { checks, foreign }: OptionChecks = { checks: {} },
 ): void {
   refuse(op, null, sourceProblem(source, isLasting) ?? pathTypeProblem(path));
-  refuse(op, path as string, pathProblem(path as string) ?? valuesProblem(options, checks, foreign));
+  refuse(op, path, pathProblem(path) ?? valuesProblem(options, checks, foreign));
 }
 
 function sourceProblem(source: unknown, isLasting: boolean): string | null {

@@ -5,6 +5,7 @@
  * UUID: the client looks for it after another write, and creates the znode again only if it is missing. Each attempt has an object
  * and a UUID of its own, so late replies to an earlier attempt cannot disturb it.
  */
+import type { Timer } from "../base/clock.ts";
 import { ConnectionLossError, NoNodeError } from "../client/errors.ts";
 import type { DataInput, WatchEvent } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
@@ -33,6 +34,8 @@ export interface OwnNodeOptions {
   readonly acl?: readonly Acl[] | undefined;
 }
 
+const watchDelayMs = 50;
+
 /** See the head of this file. */
 export class OwnNode implements EndingNode {
   readonly #session: RecipeSession;
@@ -46,6 +49,7 @@ export class OwnNode implements EndingNode {
   #creating: Promise<unknown> = Promise.resolve();
   #removing: Promise<void> | null = null;
   #onGone: (() => void) | null = null;
+  #watchTimer: Timer | null = null;
   #isWatched = false;
   readonly #onOver = new Set<() => void>();
   /** True if somebody else deleted the znode, as far as the watch has told. */
@@ -89,17 +93,18 @@ export class OwnNode implements EndingNode {
   /**
    * Calls `onGone` when somebody else deletes the znode, or at once if that has happened. A later call replaces `onGone`.
    *
-   * Most locks are held for a shorter time than the watch would need. So the server is asked for it after some ms, or when
+   * Most locks are held for a shorter time than the watch would need. So the server is asked for it after {@linkcode watchDelayMs}, or when
    * {@linkcode watchNow} is called.
    */
   watch(onGone: () => void): void {
     this.#onGone = onGone;
+    this.#watchTimer?.cancel();
     if (this.isGone) this.#tellGone();
-    else if (!this.#isWatched) this.#session.soon.add(this.watchNow);
+    else if (!this.#isWatched) this.#watchTimer = this.#session.clock.setTimer(watchDelayMs, this.watchNow);
   }
 
   readonly watchNow = (): void => {
-    this.#session.soon.delete(this.watchNow);
+    this.#watchTimer?.cancel();
     if (this.#isWatched || this.#onGone === null) return;
     this.#isWatched = true;
     void this.#watch();
@@ -113,7 +118,7 @@ export class OwnNode implements EndingNode {
   /** From now on the caller deletes the znode, so its end is no loss. */
   unwatch(): void {
     this.#onGone = null;
-    this.#session.soon.delete(this.watchNow);
+    this.#watchTimer?.cancel();
   }
 
   /** The caller has deleted the znode. */

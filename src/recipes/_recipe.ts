@@ -1,6 +1,6 @@
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { Acl } from "../protocol/acl.ts";
-import { aclOption, checkRecipe, type OptionChecks } from "./_arguments.ts";
+import { aclOption, checkRecipe, type OptionChecks, type RecipeArguments } from "./_arguments.ts";
 import { type Deadline, type WaitOptions, withDeadline } from "./_deadline.ts";
 import type { RecipeSession } from "./_session.ts";
 import { sessionOf, type SessionSource } from "./sessions.ts";
@@ -17,25 +17,16 @@ export abstract class Recipe<Source extends SessionSource = ZooKeeper> {
   protected readonly source: Source;
   protected readonly acl: readonly Acl[] | undefined;
 
-  /**
-   * @param op Names the recipe in errors.
-   * @param isLasting The recipe takes `Sessions`, too.
-   * @throws {BadArgumentsError} Says what to write instead.
-   */
+  /** For the parameters see {@linkcode checkRecipe}. */
   protected constructor(
     op: string,
-    { source, path, options, isLasting }: {
-      readonly source: Source;
-      readonly path: string;
-      readonly options: AclOption;
-      readonly isLasting?: boolean | undefined;
-    },
+    given: RecipeArguments<Source, AclOption>,
     checks: OptionChecks = aclOption,
   ) {
-    checkRecipe(op, { source, path, options, isLasting }, checks);
-    this.path = path;
-    this.source = source;
-    this.acl = options.acl;
+    checkRecipe(op, given, checks);
+    this.path = given.path;
+    this.source = given.source;
+    this.acl = given.options?.acl;
   }
 
   /** Calls `work` with a deadline for all of its steps together. @throws {WaitTimeoutError} */

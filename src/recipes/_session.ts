@@ -1,4 +1,4 @@
-import type { Clock, Timer } from "../base/clock.ts";
+import type { Clock } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
 import { environmentOf } from "../client/environment.ts";
 import { ClientClosedError, NodeExistsError, NoNodeError, ThrottledOpError } from "../client/errors.ts";
@@ -12,42 +12,6 @@ import { isLostReply, SessionLease } from "./_session_lease.ts";
 export const busyPauseMs = 100;
 
 const sessions = new WeakMap<ZooKeeper, RecipeSession>();
-
-/** Delay of {@linkcode Soon}, in ms. */
-const soonMs = 50;
-
-/** Calls each callback after 50 ms, unless it is deleted before. One timer serves all, since most of them are deleted. */
-class Soon {
-  readonly #clock: Clock;
-  readonly #dueMs = new Map<() => void, number>();
-  #timer: Timer | null = null;
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  add(callback: () => void): void {
-    this.#dueMs.set(callback, this.#clock.monotonicMs() + soonMs);
-    this.#timer ??= this.#clock.setTimer(soonMs, this.#onTimer);
-  }
-
-  delete(callback: () => void): void {
-    this.#dueMs.delete(callback);
-  }
-
-  readonly #onTimer = (): void => {
-    this.#timer = null;
-    const nowMs = this.#clock.monotonicMs();
-    for (const [callback, dueMs] of this.#dueMs) {
-      if (dueMs > nowMs) {
-        this.#timer = this.#clock.setTimer(Math.ceil(dueMs - nowMs), this.#onTimer);
-        return;
-      }
-      this.#dueMs.delete(callback);
-      callback();
-    }
-  };
-}
 
 /** A znode of a recipe, for other recipes of the same client that wait for its end. */
 export interface EndingNode {
@@ -67,7 +31,6 @@ export class RecipeSession {
   readonly clock: Clock;
   readonly random: Random;
   readonly lease: SessionLease;
-  readonly soon: Soon;
   /** The znodes of this client's recipes, by path. Without those that it is deleting. */
   readonly ownNodes = new Map<string, EndingNode>();
   readonly #warn: ((message: string) => void) | undefined;
@@ -91,7 +54,6 @@ export class RecipeSession {
     this.random = random;
     this.#warn = warn;
     this.lease = new SessionLease(zk, clock);
-    this.soon = new Soon(clock);
     const digits = [0, 0, 0].map(() => random.uint32().toString(16).padStart(8, "0")).join("");
     this.#uuidStart = digits.replace(/^(.{8})(.{4}).(.{3})(.)(.{3}).*/, "$1-$2-4$3-a$5-");
   }
