@@ -226,7 +226,8 @@ export function listenerProblem(listener: unknown): string | null {
 
 /** @param options Those of a read, which may set a watch. */
 export function watchProblem(options: { readonly watch?: unknown } | undefined): string | null {
-  return optionsProblem(options, watchOptionNames) ?? listenerProblem(options?.watch);
+  if (options === undefined) return null;
+  return optionsProblem(options, watchOptionNames) ?? listenerProblem(options.watch);
 }
 
 export function aclProblem(acl: unknown): string | null {

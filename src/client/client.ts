@@ -1,3 +1,4 @@
+import type { JuteWriter } from "../jute/writer.ts";
 import { type Acl, encodeAcl, impossibleId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { writeMultiEnd, writeMultiHeader } from "../protocol/multi_header.ts";
@@ -48,6 +49,9 @@ const configPath = "/zookeeper/config";
 
 /** Children in one reply, if they are listed in parts. With names of up to 1,300 bytes they stay below the limit of 64 MB. */
 const childrenPerPart = 50_000;
+
+const withWatch = (writer: JuteWriter) => writer.bool(true);
+const withoutWatch = (writer: JuteWriter) => writer.bool(false);
 
 /** Implements {@linkcode ZooKeeper}: checks and encodes each operation, and hands it to its session. */
 export class Client extends ClientSession implements ZooKeeper {
@@ -252,7 +256,7 @@ export class Client extends ClientSession implements ZooKeeper {
   #read<T>(kind: RequestKind<T>, path: string, options?: types.WatchOption): Promise<T> {
     const problem = pathArgumentProblem(path) ?? watchProblem(options);
     const listener = options?.watch;
-    return this.request(kind, path, problem, (writer) => writer.bool(listener !== undefined), listener);
+    return this.request(kind, path, problem, listener === undefined ? withoutWatch : withWatch, listener);
   }
 
   #commit(steps: readonly Step[]): Promise<types.TransactionResult[]> {

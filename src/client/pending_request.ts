@@ -38,7 +38,8 @@ export class PendingRequest<T = unknown> {
   xid = 0;
   /** Of the reply. */
   zxid: Zxid = 0;
-  #settlers: { resolve(value: T | Promise<T>): void; reject(error: ZkError): void } | undefined;
+  #resolve: ((value: unknown) => void) | undefined;
+  #reject: ((error: ZkError) => void) | undefined;
 
   constructor(kind: RequestKind<T>, path: string | null = null, chroot = "", listener?: WatchListener) {
     this.kind = kind;
@@ -50,7 +51,10 @@ export class PendingRequest<T = unknown> {
 
   /** Settles with the reply. To be called once at most; requests of the client itself have no promise. */
   promise(): Promise<T> {
-    return new Promise<T>((resolve, reject) => this.#settlers = { resolve, reject });
+    return new Promise<T>((resolve, reject) => {
+      this.#resolve = resolve as (value: unknown) => void;
+      this.#reject = reject;
+    });
   }
 
   /** Settles the request with its reply. The header has been read already. */
@@ -63,29 +67,29 @@ export class PendingRequest<T = unknown> {
     if (code !== ErrorCode.ok) {
       const error = errorOf(code, { op: kind.op, path });
       const retried = kind.retry?.(error, this);
-      return retried === undefined ? this.#settlers?.reject(error) : this.#settlers?.resolve(retried);
+      return retried === undefined ? this.#reject?.(error) : this.#resolve?.(retried);
     }
     try {
       this.#succeed(kind.decode(reader, this), kind.watch, watches);
     } catch (error) {
-      if (error instanceof ZkError) return this.#settlers?.reject(error);
+      if (error instanceof ZkError) return this.#reject?.(error);
       if (!(error instanceof JuteError)) throw error;
       this.fail(ErrorCode.marshallingError, `the reply cannot be decoded: ${error.message}`, error);
     }
   }
 
   fail(code: number, reason: string, cause?: unknown): void {
-    this.#settlers?.reject(errorOf(code, { op: this.kind.op, path: this.path, reason, cause }));
+    this.#reject?.(errorOf(code, { op: this.kind.op, path: this.path, reason, cause }));
   }
 
   /** Fails with a `ConnectionLossError`. */
   lose(mayHaveHappened: boolean, reason: string): void {
     const details = { op: this.kind.op, path: this.path, reason };
-    this.#settlers?.reject(new ConnectionLossError(mayHaveHappened, details));
+    this.#reject?.(new ConnectionLossError(mayHaveHappened, details));
   }
 
   #succeed(value: T, list: WatchKind | undefined, watches: WatchRegistry): void {
     if (this.listener !== undefined && list !== undefined) watches.add(list, this.serverPath, this.listener);
-    this.#settlers?.resolve(value);
+    this.#resolve?.(value);
   }
 }
