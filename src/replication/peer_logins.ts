@@ -173,27 +173,9 @@ export class PeerLogins implements Network {
   }
 
   #judge(): LoginJudge {
-    return this.#beginContext === undefined ? this.#judgePassword() : this.#judgeTicket(this.#beginContext());
-  }
-
-  #judgePassword(): LoginJudge {
+    if (this.#beginContext !== undefined) return this.#judgeTicket(this.#beginContext());
     const { hasher, random } = this.#world;
-    const { passwords } = this.#options.sasl;
-    const passwordOf = (user: string) => Object.hasOwn(passwords, user) ? passwords[user] : undefined;
-    const server = new DigestServer(hasher, random, quorumRealm, passwordOf);
-    let isChallenged = false;
-    return {
-      step(token) {
-        if (!isChallenged) {
-          isChallenged = true;
-          return { kind: "continue", token: server.challenge() };
-        }
-        const outcome = server.judge(token);
-        return "token" in outcome
-          ? { kind: "done", token: outcome.token }
-          : { kind: "refused", reason: outcome.refusal };
-      },
-    };
+    return new DigestServer(hasher, random, quorumRealm, this.#options.sasl.passwords);
   }
 
   /** Everybody has a ticket in a realm. A server is who has a member's host in its principal (SaslQuorumServerCallbackHandler). */

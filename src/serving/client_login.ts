@@ -79,7 +79,7 @@ export class ClientLogin {
     if (received === null) return null;
     const step = (this.#sasl ??= provider.beginLogin()).step(received);
     if (step.kind !== "refused") {
-      if (step.ids.length > 0) this.#connection.authIds = [...authIds, ...step.ids];
+      if (step.kind === "done") this.#connection.authIds = [...authIds, ...step.ids];
       return { error: ErrorCode.ok, token: step.token };
     }
     this.#connection.onLoginRefused(step.reason);

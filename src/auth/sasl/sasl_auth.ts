@@ -9,7 +9,8 @@ import { type KerberosNames, userOfPrincipal } from "./kerberos_names.ts";
 
 /** The server's reply to one token of a login. */
 export type SaslStep =
-  | { readonly kind: "continue" | "done"; readonly token: Uint8Array | null; readonly ids: readonly AuthId[] }
+  | { readonly kind: "continue"; readonly token: Uint8Array }
+  | { readonly kind: "done"; readonly token: Uint8Array | null; readonly ids: readonly AuthId[] }
   | { readonly kind: "refused"; readonly reason: string };
 
 export interface SaslLogin {
@@ -25,7 +26,6 @@ export class SaslAuth extends AuthProvider {
   readonly #hasher: Hasher;
   readonly #random: Random;
   readonly #settings: SaslConfig;
-  readonly #passwords: ReadonlyMap<string, string>;
   readonly #beginContext: (() => GssContext) | undefined;
 
   /** @param beginContext Begins a login by Kerberos. Without it, users log in with passwords. */
@@ -35,7 +35,6 @@ export class SaslAuth extends AuthProvider {
     this.#random = random;
     this.#settings = settings;
     this.#beginContext = beginContext;
-    this.#passwords = new Map(Object.entries(settings.passwords));
     this.allowsFailed = settings.allowsFailed;
   }
 
@@ -51,37 +50,19 @@ export class SaslAuth extends AuthProvider {
     return {
       step: (token) => {
         const step = server.step(token);
-        if (step.kind === "continue") return { ...step, ids: [] };
-        if (step.kind === "refused") return step;
-        return {
-          kind: "done",
-          token: null,
-          ids: this.#idsOf(userOfPrincipal(step.principal, context.ownRealm ?? "", names)),
-        };
+        if (step.kind !== "done") return step;
+        const user = userOfPrincipal(step.principal, context.ownRealm ?? "", names);
+        return { kind: "done", token: null, ids: this.#idsOf(user) };
       },
     };
   }
 
   #withPassword(): SaslLogin {
-    const server = new DigestServer(
-      this.#hasher,
-      this.#random,
-      clientRealm,
-      (user) => this.#passwords.get(user),
-    );
-    let isChallenged = false;
-    let isOver = false;
+    const server = new DigestServer(this.#hasher, this.#random, clientRealm, this.#settings.passwords);
     return {
       step: (token) => {
-        if (isOver) return { kind: "refused", reason: "a token after the login" };
-        if (!isChallenged) {
-          isChallenged = true;
-          return { kind: "continue", token: server.challenge(), ids: [] };
-        }
-        isOver = true;
-        const outcome = server.judge(token);
-        if ("refusal" in outcome) return { kind: "refused", reason: outcome.refusal };
-        return { kind: "done", token: outcome.token, ids: this.#idsOf(outcome.user) };
+        const step = server.step(token);
+        return step.kind === "done" ? { kind: "done", token: step.token, ids: this.#idsOf(step.user) } : step;
       },
     };
   }

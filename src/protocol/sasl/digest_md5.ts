@@ -28,11 +28,10 @@ export const clientRealm: DigestRealm = { name: "zk-sasl-md5", service: "zookeep
 /** The realm of connections between servers. */
 export const quorumRealm: DigestRealm = { name: "zk-quorum-sasl-md5", service: "zookeeper-quorum" };
 
-/** The outcome of a login at the server. */
+/** The outcome of a login at the server. The reason of a refusal is for the log only: it is not sent to the client. */
 export type DigestOutcome =
-  | { readonly user: string; readonly token: Uint8Array }
-  /** The reason, for the log only: it is not sent to the client. */
-  | { readonly refusal: string };
+  | { readonly kind: "done"; readonly user: string; readonly token: Uint8Array }
+  | { readonly kind: "refused"; readonly reason: string };
 
 const nonceBytes = 30;
 const tokenBytesMax = 4096;
@@ -42,19 +41,27 @@ const utf8 = new TextEncoder();
 export class DigestServer {
   readonly #hasher: Hasher;
   readonly #realm: DigestRealm;
-  readonly #passwordOf: (user: string) => string | undefined;
+  readonly #passwords: Readonly<Record<string, string>>;
   readonly #nonce: string;
+  #tokens = 0;
 
+  /** @param passwords By user. */
   constructor(
     hasher: Hasher,
     random: Random,
     realm: DigestRealm,
-    passwordOf: (user: string) => string | undefined,
+    passwords: Readonly<Record<string, string>>,
   ) {
     this.#hasher = hasher;
     this.#realm = realm;
-    this.#passwordOf = passwordOf;
+    this.#passwords = passwords;
     this.#nonce = randomText(random);
+  }
+
+  /** Takes the client's next token. */
+  step(token: Uint8Array): DigestOutcome | { readonly kind: "continue"; readonly token: Uint8Array } {
+    if (++this.#tokens === 1) return { kind: "continue", token: this.challenge() };
+    return this.#tokens === 2 ? this.judge(token) : refused("a token after the login");
   }
 
   /** The first token. It does not depend on what the client sent. */
@@ -65,24 +72,23 @@ export class DigestServer {
 
   /** Checks the client's answer to the challenge. Call it once. */
   judge(response: Uint8Array): DigestOutcome {
-    if (response.length > tokenBytesMax) return { refusal: `a token of ${response.length} bytes` };
+    if (response.length > tokenBytesMax) return refused(`a token of ${response.length} bytes`);
     const fields = parseFields(new TextDecoder().decode(response));
-    if (fields === undefined) return { refusal: "a token that is no DIGEST-MD5 answer" };
+    if (fields === undefined) return refused("a token that is no DIGEST-MD5 answer");
     const user = fields.get("username");
     const { name, service } = this.#realm;
     const uri = `${service}/${name}`;
-    if (user === undefined) return { refusal: "no user name" };
+    if (user === undefined) return refused("no user name");
     const expected = { realm: name, nonce: this.#nonce, nc: "00000001", "digest-uri": uri };
     for (const [key, value] of Object.entries(expected)) {
-      if (fields.get(key) !== value) return { refusal: `user ${user}: ${key} is not ${value}` };
+      if (fields.get(key) !== value) return refused(`user ${user}: ${key} is not ${value}`);
     }
-    if ((fields.get("qop") ?? "auth") !== "auth") return { refusal: `user ${user}: qop is not auth` };
-    const password = this.#passwordOf(user);
-    if (password === undefined) return { refusal: `user ${user} has no password here` };
+    if ((fields.get("qop") ?? "auth") !== "auth") return refused(`user ${user}: qop is not auth`);
+    if (!Object.hasOwn(this.#passwords, user)) return refused(`user ${user} has no password here`);
     const login = {
       user,
       realm: name,
-      password,
+      password: this.#passwords[user],
       nonce: this.#nonce,
       cnonce: fields.get("cnonce") ?? "",
       uri,
@@ -92,10 +98,10 @@ export class DigestServer {
     for (const encode of [latin1OrUtf8, (text: string) => utf8.encode(text)]) {
       const { response: right, proof } = answerTo(this.#hasher, login, encode);
       if (isSame(fields.get("response") ?? "", right)) {
-        return { user, token: utf8.encode(`rspauth=${proof}`) };
+        return { kind: "done", user, token: utf8.encode(`rspauth=${proof}`) };
       }
     }
-    return { refusal: `user ${user}: wrong password` };
+    return refused(`user ${user}: wrong password`);
   }
 }
 
@@ -161,6 +167,10 @@ export class DigestClient implements LoginMechanism {
     const proof = parseFields(new TextDecoder().decode(token))?.get("rspauth");
     return proof !== undefined && this.#proof !== undefined && isSame(proof, this.#proof);
   }
+}
+
+function refused(reason: string): DigestOutcome {
+  return { kind: "refused", reason };
 }
 
 interface Login {

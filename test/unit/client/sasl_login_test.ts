@@ -29,7 +29,7 @@ function exchange(connection: ServerSide, answer: (token: Uint8Array) => Uint8Ar
 
 /** Serves a whole login by the server's own machine. */
 function serveLogin(connection: ServerSide): void {
-  const server = new DigestServer(systemHasher, seededRandom(3), clientRealm, () => sasl.password);
+  const server = new DigestServer(systemHasher, seededRandom(3), clientRealm, { bob: sasl.password });
   exchange(connection, (first) => {
     expect(first).toHaveLength(0);
     return server.challenge();
@@ -87,7 +87,7 @@ test("it does not trust a server that cannot prove that it knows the password", 
   for (const proof of [null, "rspauth=00000000000000000000000000000000"]) {
     const { world, server, client } = await begin();
     const error = failure(client.connected());
-    const digest = new DigestServer(systemHasher, seededRandom(3), clientRealm, () => undefined);
+    const digest = new DigestServer(systemHasher, seededRandom(3), clientRealm, {});
     exchange(server.connection, () => digest.challenge());
     exchange(server.connection, () => proof === null ? null : new TextEncoder().encode(proof));
     await world.settle();

@@ -27,7 +27,7 @@ const passwords: Record<string, string> = {
   'a"b\\': "x,y=z",
 };
 const server = (random: Random, realm: DigestRealm = clientRealm) =>
-  new DigestServer(systemHasher, random, realm, (user) => passwords[user]);
+  new DigestServer(systemHasher, random, realm, passwords);
 
 describe("a login as it went between Apache and its clients", () => {
   test("on the client port", () => {
@@ -40,7 +40,11 @@ describe("a login as it went between Apache and its clients", () => {
         'nc=00000001,cnonce="OA6MHXh6VqTrRk",digest-uri="zookeeper/zk-sasl-md5",maxbuf=65536,' +
         "response=3bab7e8023d62fa342cb0336a670d446,qop=auth",
     ));
-    expect(outcome).toEqual({ user: "bob", token: bytes("rspauth=bc3f568ba706b237531f18bf4e11b50d") });
+    expect(outcome).toEqual({
+      kind: "done",
+      user: "bob",
+      token: bytes("rspauth=bc3f568ba706b237531f18bf4e11b50d"),
+    });
   });
 });
 
@@ -61,8 +65,8 @@ describe("client and server of ours", () => {
   });
 
   test("a wrong password and an unknown user are refused, and the log says which it was", () => {
-    expect(login("bob", "bob").outcome).toEqual({ refusal: "user bob: wrong password" });
-    expect(login("eve", "x").outcome).toEqual({ refusal: "user eve has no password here" });
+    expect(login("bob", "bob").outcome).toEqual({ kind: "refused", reason: "user bob: wrong password" });
+    expect(login("eve", "x").outcome).toEqual({ kind: "refused", reason: "user eve has no password here" });
   });
 });
 
@@ -70,10 +74,10 @@ test("an answer to another challenge, realm or service is refused", () => {
   const client = new DigestClient(systemHasher, seededRandom(2), clientRealm, "bob", "bob secret");
   const answer = client.answer(server(seededRandom(1)).challenge())!;
   expect(server(seededRandom(3)).judge(answer)).toMatchObject({
-    refusal: expect.stringContaining("nonce is not"),
+    reason: expect.stringContaining("nonce is not"),
   });
   expect(server(seededRandom(1), quorumRealm).judge(answer)).toMatchObject({
-    refusal: expect.stringContaining("realm"),
+    reason: expect.stringContaining("realm"),
   });
 });
 
@@ -90,9 +94,12 @@ test("any input from a peer gives a verdict and no exception", () => {
     }
     const outcome = server(seededRandom(1)).judge(token.subarray(0, random.uint32() % (token.length + 1)));
     if ("user" in outcome) expect(outcome.user).toBe("bob");
-    else expect(outcome.refusal).not.toContain("bob secret");
+    else expect(outcome.reason).not.toContain("bob secret");
   }
-  expect(server(random).judge(new Uint8Array(100_000))).toEqual({ refusal: "a token of 100000 bytes" });
+  expect(server(random).judge(new Uint8Array(100_000))).toEqual({
+    kind: "refused",
+    reason: "a token of 100000 bytes",
+  });
 });
 
 test("a client is not confused by what a server sends", () => {
