@@ -1,5 +1,4 @@
 import { JuteError, type JuteReader } from "../jute/reader.ts";
-import { RunCopies } from "../jute/run_copies.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
@@ -15,6 +14,7 @@ import type { DataTree } from "../tree/data_tree.ts";
 import type { Access } from "../auth/access.ts";
 import { PendingChanges } from "./pending_changes.ts";
 import { RequestPath } from "./request_path.ts";
+import { TxnCopies } from "./txn_copies.ts";
 import { TxnParts } from "./txn_parts.ts";
 
 /** A buffer for txns that is larger than this is freed after use. */
@@ -121,7 +121,7 @@ export class Preparation {
   /** Largest txn in bytes. It is lower than in {@link settings} while a learner with a lower limit is connected. */
   entryBytesMax: number;
   /** The last txn: header, body and digest. */
-  readonly entry: RunCopies = new RunCopies();
+  readonly entry: TxnCopies = new TxnCopies();
 
   constructor(tree: DataTree, access: Access, settings: PreparationSettings, lastZxid: Zxid) {
     this.tree = tree;
@@ -276,6 +276,6 @@ export class Preparation {
       this.txn.int(digestVersion);
       this.txn.longHalves(this.pending.digestHigh, this.pending.digestLow);
     }
-    this.entry.copy(this.txn.bytes, this.txn.dataView, 0, this.txn.length);
+    this.entry.copy(this.zxid, this.txn.bytes, this.txn.dataView, 0, this.txn.length);
   }
 }

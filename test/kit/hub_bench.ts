@@ -24,7 +24,7 @@ import { environmentWithDisk } from "./server_environment.ts";
 import { SessionIds } from "../../src/session/session_ids.ts";
 import type { SessionTracker } from "../../src/session/session_tracker.ts";
 import { WatchManager } from "../../src/watch/watch_manager.ts";
-import type { LoggedEntry } from "../../src/consensus/committed_log.ts";
+import { CommittedLog, type LoggedEntry } from "../../src/consensus/committed_log.ts";
 import { CommitTracker } from "../../src/consensus/commit_tracker.ts";
 
 /** A client's end of a connection. Its requests arrive at once. Replies and events wait until {@link take}. */
@@ -171,6 +171,7 @@ export class HubBench {
       host: this.hub,
       learners: voters.length === 1 ? null : {
         broadcast: { onProposed: () => {}, checkBacklog: () => {}, onCommitted: () => {} },
+        committedLog: new CommittedLog(0, 0),
         whenConfirmed: () => this.mayWait,
         confirm: () => {
           const round = this.#confirmRound + 1;

@@ -1,3 +1,4 @@
+import { CommittedLog } from "../../src/consensus/committed_log.ts";
 import { silentLogger } from "../../src/base/log.ts";
 import type { Socket } from "../../src/base/network.ts";
 import { JuteReader } from "../../src/jute/reader.ts";
@@ -44,7 +45,12 @@ export function becomeLearner(
     tree,
     events: new WatchMeter(watches, metrics),
     link,
-    database: { log: { append() {} }, remember() {}, snapshots: { stop() {} } as never },
+    database: {
+      log: { append() {} },
+      remember() {},
+      committedLog: new CommittedLog(0, 0),
+      snapshots: { stop() {} } as never,
+    },
     isLogged: true,
     lastZxid: tree.lastProcessedZxid,
     requestNumbers: new RequestNumbers(2, 0, 0),

@@ -112,4 +112,11 @@ export const consensus: readonly Mutation[] = [
     to: ";",
     noticedBy: ["test/unit/replication/learner_role_test.ts", "seeds"],
   },
+  {
+    bug: "a leader writes over txns that it keeps for its learners",
+    file: "src/replication/leader/leader_role.ts",
+    from: "onApplied(zxid, learners?.committedLog)",
+    to: "onApplied(zxid, undefined)",
+    noticedBy: ["test/unit/replication/leader_peer_test.ts"],
+  },
 ];

@@ -100,6 +100,7 @@ export interface LeaderPeerParts {
  */
 export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkHost {
   readonly broadcast: LearnerBroadcast;
+  readonly committedLog: Database["committedLog"];
   readonly #parts: LeaderPeerParts;
   readonly #protocol: LeaderProtocol;
   readonly #learners = new Map<LinkId, LearnerLink>();
@@ -126,6 +127,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     this.#parts = parts;
     this.#quorums = parts.quorums;
     const { database, host } = parts;
+    this.committedLog = database.committedLog;
     this.#lastZxid = database.tree.lastProcessedZxid;
     this.#beganMs = host.turn.nowMs;
     this.#requests = new LearnerRequests({ ...parts, learners: this });

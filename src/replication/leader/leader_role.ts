@@ -430,11 +430,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #apply(proposal: Proposal): void {
-    const { tree, metrics, host, trace } = this.#parts;
+    const { tree, metrics, host, trace, preparation, learners } = this.#parts;
     const { zxid, bytes, start, end } = proposal;
     metrics.appendToSyncedTime.record(host.turn.nowMs - proposal.proposedMs);
     this.#deliver(proposal);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
+    preparation.entry.onApplied(zxid, learners?.committedLog);
   }
 
   /** The tree takes a txn, and its client is answered. */

@@ -1,6 +1,7 @@
 import type { Logger } from "../../base/log.ts";
 import type { Trace } from "../../base/trace.ts";
 import type { CommitTracker } from "../../consensus/commit_tracker.ts";
+import type { CommittedLog } from "../../consensus/committed_log.ts";
 import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -35,6 +36,8 @@ export interface Broadcast {
 /** The learners of a leader. Calls only queue work. */
 export interface Learners {
   readonly broadcast: Broadcast;
+  /** Has each txn from its commit on, for some time. */
+  readonly committedLog: CommittedLog;
   /**
    * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was called. Never runs
    * it if no quorum confirms.

@@ -5,10 +5,10 @@ import type { Logger } from "../../base/log.ts";
 import type { Trace } from "../../base/trace.ts";
 import { LastView } from "../../jute/byte_runs.ts";
 import type { JuteReader } from "../../jute/reader.ts";
-import { RunCopies } from "../../jute/run_copies.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
+import { TxnCopies } from "../../pipeline/txn_copies.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
@@ -39,7 +39,7 @@ export interface LearnerRoleParts {
   /** Hears of every change of the tree, in order. */
   readonly events: TreeEvents;
   readonly link: QuorumLink;
-  readonly database: Pick<Database, "snapshots" | "remember"> & {
+  readonly database: Pick<Database, "snapshots" | "remember" | "committedLog"> & {
     readonly log: Pick<Database["log"], "append">;
   };
   /** False for an observer that keeps no log (`syncEnabled=false`). */
@@ -81,7 +81,7 @@ export class LearnerRole implements Role {
   readonly sessions: LearnerSessions;
   readonly #parts: LearnerRoleParts;
   readonly #delivery: TxnDelivery;
-  readonly #copies = new RunCopies();
+  readonly #copies = new TxnCopies();
   readonly #received = new LastView();
   /** Proposed and not applied. */
   readonly #entries = new Deque<LoggedEntry>(1024);
@@ -313,7 +313,7 @@ export class LearnerRole implements Role {
 
   #keep({ zxid, bytes, start, end }: LoggedEntry): LoggedEntry {
     const copies = this.#copies;
-    copies.copy(bytes, this.#received.of(bytes), start, end);
+    copies.copy(zxid, bytes, this.#received.of(bytes), start, end);
     const kept = { zxid, bytes: copies.bytes, start: copies.start, end: copies.end };
     this.#entries.push(kept);
     return kept;
@@ -342,6 +342,7 @@ export class LearnerRole implements Role {
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
     host.workers?.onApplied(zxid, bytes, start, end);
     database.remember(entry);
+    this.#copies.onApplied(zxid, database.committedLog);
   }
 
   #passAnswers(): void {

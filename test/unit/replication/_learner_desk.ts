@@ -8,7 +8,7 @@ import { QuorumLink } from "../../../src/replication/quorum_link.ts";
 import { RequestNumbers } from "../../../src/replication/request_numbers.ts";
 import type { LearnerRole } from "../../../src/replication/learner/learner_role.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import type { LoggedEntry } from "../../../src/consensus/committed_log.ts";
+import { CommittedLog, type LoggedEntry } from "../../../src/consensus/committed_log.ts";
 import { entryOf } from "../../kit/txns.ts";
 import { packetsIn, show } from "../../kit/zab.ts";
 import { FakeOwner, FakeSocket } from "./_link_bench.ts";
@@ -60,6 +60,7 @@ export class LearnerDesk {
       ...this.#kind,
       database: {
         log: { append: (_bytes, _start, _end, zxid) => this.logged.push(show(zxid)) },
+        committedLog: new CommittedLog(0, 0),
         remember: ({ zxid }) => this.remembered.push(show(zxid)),
         snapshots: { stop: () => this.snapshotsStopped++ } as never,
       },

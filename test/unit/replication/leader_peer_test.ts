@@ -13,7 +13,7 @@ import {
   writePacket,
 } from "../../../src/protocol/quorum_packet.ts";
 import { containerOwner, noSession } from "../../../src/protocol/session_id.ts";
-import { txnTypeOf } from "../../../src/protocol/txn.ts";
+import { txnTypeOf, txnZxidOf } from "../../../src/protocol/txn.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import type { LeaderPeer } from "../../../src/replication/leader/leader_peer.ts";
 import { packetsIn, showPacket, zxid } from "../../kit/zab.ts";
@@ -127,6 +127,18 @@ describe("a leader and a follower", () => {
     expect(leader.takeSent()).toEqual(["PROPOSAL 10.1", "PROPOSAL 10.2", "COMMIT 10.1", "COMMIT 10.2"]);
     expect(follower.takeSent()).toEqual(["ACK 10.2"]);
     expect([follower.has("/b"), follower.state]).toEqual([true, leader.state]);
+  });
+
+  test("keep the newest committed txns unchanged while they use their buffers again", async () => {
+    const { group, leader, follower } = await ensemble(["commitLogCount=500"]);
+    for (let count = 0; count < 1500; count++) {
+      leader.write("/a", new Uint8Array(1000));
+      if (count % 50 === 49) await group.settle();
+    }
+    for (const { core: { database: { committedLog } } } of [leader, follower]) {
+      const entries = Array.from({ length: 500 }, (_, at) => committedLog.at(at));
+      expect(entries.filter(({ zxid, bytes, start }) => txnZxidOf(bytes, start) !== zxid)).toEqual([]);
+    }
   });
 
   test("accept writes that both can read, and only what Apache's server reads while one is among them", async () => {
