@@ -25,10 +25,11 @@ export type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
  * The leader counts in each quorum from the start. Each step has to end within initLimit, or the leader steps down.
  */
 export class LeaderProtocol {
+  /** Asks whether a quorum still follows, and reports that by {@link LeaderProtocolEffects.confirmed}. */
+  readonly check: QuorumCheck;
   readonly #options: LeaderProtocolOptions;
   readonly #effects: LeaderProtocolEffects;
   readonly #learners: LearnerConnections;
-  readonly #check: QuorumCheck;
   /** W1. */
   readonly #choice: EpochChoice;
   /** Voters of W2 and W3. */
@@ -56,8 +57,8 @@ export class LeaderProtocol {
     this.#dueMs = options.nowMs + this.#initMs;
     this.#pingMs = options.nowMs + options.tickMs / 2;
     this.#learners = new LearnerConnections(options, (learner) => this.#votes(learner));
-    this.#check = new QuorumCheck({
-      followers: () => this.#learners.all().filter((one) => one.phase === "broadcast" && this.#votes(one)),
+    this.check = new QuorumCheck({
+      followers: () => this.#followers,
       ping: (follower) => this.#ping(follower),
       isQuorumWith: (followers) => !this.#isOver && this.#isQuorum(idsOf(followers)),
       confirmed: (round) => effects.confirmed(round),
@@ -92,8 +93,10 @@ export class LeaderProtocol {
 
   /** @returns When a quorum was last heard. */
   quorumHeardMs(nowMs: number): number {
-    const voters = this.#learners.all().filter((one) => one.phase === "broadcast" && this.#votes(one));
-    const newestFirst = [...this.#leftMs, ...voters.map(({ serverId, heardMs }) => [serverId, heardMs])]
+    const newestFirst = [
+      ...this.#leftMs,
+      ...this.#followers.map(({ serverId, heardMs }) => [serverId, heardMs]),
+    ]
       .sort(([, one], [, other]) => other - one);
     const heard = new Set([this.#options.self]);
     let sinceMs = nowMs;
@@ -246,25 +249,10 @@ export class LeaderProtocol {
     this.#onTurnFree(learner);
   }
 
-  /**
-   * Asks whether a quorum still follows; see {@link QuorumCheck}.
-   *
-   * @returns The round that will answer with {@link LeaderProtocolEffects.confirmed}. A leader that needs no follower has
-   *   been answered already.
-   */
-  confirm(): number {
-    return this.#check.start();
-  }
-
-  /** The round that {@link confirm} would return now. */
-  get nextConfirmRound(): number {
-    return this.#check.nextRound;
-  }
-
   /** A learner answered a PING. */
   onPong(learner: LearnerProgress): void {
     learner.onPong();
-    this.#check.onAnswer();
+    this.check.onAnswer();
   }
 
   #ping(learner: LearnerProgress): void {
@@ -377,6 +365,11 @@ export class LeaderProtocol {
     return this.#quorums.every((quorum) => quorum.contains(all));
   }
 
+  /** Voters that are up to date. */
+  get #followers(): LearnerProgress[] {
+    return this.#learners.all().filter((one) => one.phase === "broadcast" && this.#votes(one));
+  }
+
   #votes(learner: LearnerProgress): boolean {
     return !learner.isObserver && votesInAny(this.#quorums, learner.serverId);
   }
@@ -427,7 +420,7 @@ export class LeaderProtocol {
     this.onHeard(learner, nowMs);
     learner.phase = "broadcast";
     this.#effects.sendUpToDate(learner);
-    this.#check.onFollower(learner);
+    this.check.onFollower(learner);
   }
 
   /** Without `nowMs` a non-member waits for the next {@link onTimer}. */

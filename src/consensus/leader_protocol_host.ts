@@ -56,7 +56,7 @@ export interface LeaderProtocolEffects {
   sendUpToDate(learner: LearnerProgress): void;
   /** Sends PING. A learner that gets none for syncLimit leaves, so those that wait for UPTODATE get it, too. */
   ping(learner: LearnerProgress): void;
-  /** A quorum still followed when this round of {@link LeaderProtocol.confirm} started. */
+  /** A quorum still followed when this round of `QuorumCheck` started. */
   confirmed(round: number): void;
   /** Ends a learner's connection. */
   drop(learner: LearnerProgress, reason: string): void;

@@ -1,3 +1,4 @@
+import { limits } from "../base/limits.ts";
 import type { LearnerProgress } from "./learner_progress.ts";
 
 export interface QuorumCheckHost {
@@ -21,23 +22,30 @@ export class QuorumCheck {
   #round = 0;
   #isRunning = false;
   #isNextWanted = false;
+  /** What waits for the round that is running, and for the next one. Dropped when the leader steps down. */
+  #answers: (() => void)[] = [];
+  readonly #nextAnswers: (() => void)[] = [];
 
   constructor(host: QuorumCheckHost) {
     this.#host = host;
   }
 
-  /** The round that {@link start} would return now. */
-  get nextRound(): number {
-    return this.#round + 1;
+  /** Runs `answer` after a round that starts from now on. @returns False if too many wait already; then `answer` is dropped. */
+  whenConfirmed(answer: () => void): boolean {
+    if (this.#answers.length + this.#nextAnswers.length >= limits.unconfirmedAnswersMax) return false;
+    this.#nextAnswers.push(answer);
+    this.start();
+    return true;
   }
 
   /** @returns The round that will answer. A leader that needs no follower has been answered already. */
   start(): number {
-    const round = this.nextRound;
+    const round = this.#round + 1;
     this.#isNextWanted = this.#isRunning;
     if (this.#isRunning) return round;
     this.#isRunning = true;
     this.#round = round;
+    this.#answers = this.#nextAnswers.splice(0);
     for (const follower of this.#host.followers()) {
       follower.beginCheck();
       this.#host.ping(follower);
@@ -57,9 +65,9 @@ export class QuorumCheck {
     const following = [...this.#host.followers()].filter((follower) => follower.isConfirmed);
     if (!this.#host.isQuorumWith(following)) return;
     this.#isRunning = false;
-    this.#host.confirmed(this.#round);
-    if (!this.#isNextWanted) return;
-    this.#isNextWanted = false;
-    this.start();
+    const round = this.#round;
+    for (const answer of this.#answers.splice(0)) answer();
+    this.#host.confirmed(round);
+    if (this.#isNextWanted) this.start();
   }
 }

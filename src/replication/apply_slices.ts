@@ -1,4 +1,4 @@
-import type { RoleHost } from "../serving/role_host.ts";
+import type { ClientHub } from "../serving/client_hub.ts";
 
 /** Work done between two looks at the clock: bytes of txns, {@link txnWork} for each, and that again for each watch event. */
 const workPerClockRead = 64 * 1024;
@@ -11,12 +11,12 @@ const txnWork = 256;
 export class ApplySlices {
   /** The other txns are applied from {@link resume} on. */
   isPaused = false;
-  readonly #host: Pick<RoleHost, "mustYield" | "watches" | "turn">;
+  readonly #host: ClientHub;
   #beganMs = 0;
   #work = 0;
   #eventCount = 0;
 
-  constructor(host: Pick<RoleHost, "mustYield" | "watches" | "turn">) {
+  constructor(host: ClientHub) {
     this.#host = host;
   }
 

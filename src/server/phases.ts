@@ -203,7 +203,6 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
     return {
       self,
       database: core.database,
-      events: core.events,
       tickMs: core.config.tickMs,
       initLimitTicks: ensemble.initLimitTicks,
       syncLimitTicks: ensemble.syncLimitTicks,

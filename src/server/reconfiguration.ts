@@ -16,7 +16,8 @@ import {
 } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { FollowerMembership } from "../replication/learner/follower_peer.ts";
-import type { LeaderMembership, LeaderPeer } from "../replication/leader/leader_peer.ts";
+import type { LeaderPeer } from "../replication/leader/leader_peer.ts";
+import type { LeaderMembership } from "../replication/leader/leader_peer_parts.ts";
 import type { MembershipKeeper } from "../replication/membership_keeper.ts";
 import type { Proposal } from "../replication/proposal.ts";
 import type { ServerCore } from "./server_core.ts";

@@ -24,7 +24,6 @@ import { ClientHub } from "../serving/client_hub.ts";
 import type { ServerEnvironment } from "./environment.ts";
 import { batchedWritesMin } from "../replication/leader/proposal_batching.ts";
 import { RequestNumbers } from "../replication/request_numbers.ts";
-import { WatchMeter } from "../serving/watch_meter.ts";
 
 /** What the kinds of server (standalone, member of an ensemble, worker) do differently. */
 export interface ServerCoreOptions {
@@ -62,8 +61,6 @@ export class ServerCore {
   readonly database: Database;
   readonly hub: ClientHub;
   readonly requestNumbers: RequestNumbers;
-  /** Sends watch events. To be told each change of the tree. */
-  readonly events: WatchMeter;
   readonly ports: ClientPorts;
   /** Monotonic ms. */
   readonly startedMs: number;
@@ -85,8 +82,6 @@ export class ServerCore {
       emulate353Ttl: config.tree.emulate353Ttl,
     };
     this.tree = this.makeTree();
-    const watches = new WatchManager();
-    this.events = new WatchMeter(watches, this.metrics);
     this.access = new Access(authProviders(config, world, this.metrics), config.auth.skipAcl);
     const sessionIdShare = options.sessionIdShare ?? world.workers?.sessionIds;
     this.requestNumbers = new RequestNumbers(options.serverId, sessionIdShare?.index ?? 0, clock.wallMs());
@@ -95,7 +90,7 @@ export class ServerCore {
       clock,
       logger,
       tree: this.tree,
-      watches,
+      watches: new WatchManager(this.metrics),
       sessionIds: new SessionIds(options.serverId, clock.wallMs(), sessionIdShare),
       access: this.access,
       metrics: this.metrics,

@@ -92,7 +92,6 @@ export class StandaloneServer implements RunningServer {
       new LeaderRole({
         serverId,
         tree,
-        events: core.events,
         preparation,
         commits: new CommitTracker(new Majority([serverId]), recovered.lastZxid),
         log: core.database.log,

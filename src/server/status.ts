@@ -76,7 +76,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     globalSessions: () => tree.sessions,
     sessionExpirySets: () => expirySets(clients.global, clock),
     localSessionExpirySets: () =>
-      clients.local.areEnabled || hub.isReadOnly ? expirySets(clients.local, clock) : undefined,
+      clients.opensLocal || hub.isReadOnly ? expirySets(clients.local, clock) : undefined,
     *ephemeralsBySession() {
       for (const session of tree.ephemerals.sessions()) yield [session, tree.ephemerals.of(session)];
     },

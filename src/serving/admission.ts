@@ -1,12 +1,10 @@
-import type { Clock } from "../base/clock.ts";
 import { LimitedLog } from "../base/limited_log.ts";
-import type { Logger } from "../base/log.ts";
 import type { Socket } from "../base/network.ts";
-import type { ServerConfig } from "../config/server_config.ts";
-import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
 import { foreignProtocol } from "./foreign_protocol.ts";
+import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ConnectionTable } from "./connection_table.ts";
 
 /** A client that is refused something. */
 export interface RefusedClient {
@@ -18,21 +16,11 @@ export interface RefusedClient {
   drop(): void;
 }
 
-/** What an {@link Admission} is made of. */
-export interface AdmissionParts {
-  readonly config: ServerConfig;
-  readonly logger: Logger;
-  readonly clock: Clock;
-  readonly metrics: ServerMetrics;
-  readonly connections: { readonly size: number; refusal(address: string): string | null };
-  /** @returns True if the process has no file descriptors for further connections. */
-  isNetworkFull(): boolean;
-}
-
 /** Refuses connections and requests that are over a limit or malformed, and logs why. */
 export class Admission {
   isStopping = false;
-  readonly #parts: AdmissionParts;
+  readonly #parts: ClientHubParts;
+  readonly #connections: ConnectionTable<RefusedClient>;
   /** For what clients can cause at will. */
   readonly #log: LimitedLog;
   #wasFull = false;
@@ -42,8 +30,9 @@ export class Admission {
   /** Larger requests count as large (`largeRequestThreshold`). */
   readonly #largeFrom: number;
 
-  constructor(parts: AdmissionParts) {
+  constructor(parts: ClientHubParts, connections: ConnectionTable<RefusedClient>) {
     this.#parts = parts;
+    this.#connections = connections;
     this.#log = new LimitedLog(parts.logger, parts.clock);
     this.#enforcedSchemes = parts.config.auth.enforcedSchemes;
     this.#largeFrom = parts.config.limits.largeRequestBytes ?? Infinity;
@@ -60,7 +49,7 @@ export class Admission {
     }
     const reason = this.isStopping
       ? "the server is stopping"
-      : this.#parts.connections.refusal(socket.remoteAddress);
+      : this.#connections.refusal(socket.remoteAddress);
     if (reason === null) {
       if (socket.certificate === undefined) {
         const { localWithoutCertificate, remoteWithoutCertificate } = metrics;
@@ -79,7 +68,7 @@ export class Admission {
     if (isFull === this.#wasFull) return isFull;
     this.#wasFull = isFull;
     const { logger } = this.#parts;
-    const connections = this.#parts.connections.size;
+    const connections = this.#connections.size;
     if (isFull) {
       logger.error(
         "Out of file descriptors: new connections are refused until others end. Raise the limit (ulimit -n)",

@@ -1,11 +1,7 @@
 import type { Access } from "../auth/access.ts";
-import type { Clock } from "../base/clock.ts";
 import type { DiskError } from "../base/disk.ts";
 import { limits } from "../base/limits.ts";
-import type { Logger } from "../base/log.ts";
 import { ignoringEvents, type Socket, type SocketEvents } from "../base/network.ts";
-import type { Trace } from "../base/trace.ts";
-import type { ServerConfig } from "../config/server_config.ts";
 import { ChunkIntake } from "../jute/frame.ts";
 import { JuteReader } from "../jute/reader.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
@@ -15,14 +11,15 @@ import { createsTtl } from "../pipeline/ttl_creation.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
-import type { SessionIds } from "../session/session_ids.ts";
 import type { DatabaseUser } from "../storage/database.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
 import { Admission } from "./admission.ts";
+import { Alarm } from "./alarm.ts";
 import { AuditLog } from "./audit_log.ts";
+import type { ClientHubParts } from "./client_hub_parts.ts";
 import type { ClientRequest } from "./client_request.ts";
-import { ClientSessions } from "./client_sessions.ts";
+import { ClientSessions, needsGlobalSession } from "./client_sessions.ts";
 import { Connection } from "./connection.ts";
 import type { ConnectionHost } from "./connection_host.ts";
 import { ConnectionTable } from "./connection_table.ts";
@@ -30,12 +27,10 @@ import { EventFrames } from "./event_frames.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
 import { FlowControl } from "./flow_control.ts";
 import { HeldClients } from "./held_clients.ts";
-import { needsGlobalSession } from "./local_sessions.ts";
 import { LongReadMemory } from "./long_read.ts";
 import { OutBuffers } from "./out_buffers.ts";
 import type { HubWorkers, Role } from "./role.ts";
 import { WaitingClients } from "./waiting_clients.ts";
-import { WatchSweep } from "./watch_sweep.ts";
 import { WordAnswers } from "./word_answers.ts";
 import { WriteBodies } from "./write_bodies.ts";
 
@@ -45,24 +40,9 @@ const standstillMs = 1000;
 /** Clients wait for the end of an election for at most this part of a tick: 200 ms with the usual `tickTime`. */
 const electionWaitTicks = 0.1;
 
-/** What a {@link ClientHub} is made of. */
-export interface ClientHubParts {
-  readonly config: ServerConfig;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly tree: DataTree;
-  readonly watches: WatchManager;
-  readonly sessionIds: SessionIds;
-  readonly access: Access;
-  readonly metrics: ServerMetrics;
-  readonly trace?: Trace;
-  /** @returns True if the process has no file descriptors for further connections. */
-  isNetworkFull(): boolean;
-  /** An event-loop turn ends: the log writes and fsyncs what it has. */
-  flushLog(): void;
-  /** The process must stop: its state can no longer be trusted. */
-  onFatal(error: Error): void;
-}
+/** Watches of a disconnected client that are removed in one go, and ms until the next: 100,000 at once would take 57 ms. */
+const sweptAtOnce = 2000;
+const sweepPauseMs = 2;
 
 /**
  * Connects the clients of a server with its role. The role (leader, follower, …) decides what becomes of a write; reads are
@@ -96,12 +76,13 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
   workers: HubWorkers | undefined = undefined;
+  /** Concurrent writes from which on they are batched, see `ProposalBatching`; Infinity for never. */
   batchWritesFrom = Infinity;
   writeBodies: WriteBodies | null = null;
   /** Is told the newest zxid that a client has seen, if the client is refused because there is no role. */
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #parts: ClientHubParts;
-  readonly #watchSweep: WatchSweep;
+  readonly #watchSweep: Alarm;
   readonly #waiting: WaitingClients;
   #role: Role | null = null;
   #servesClients = true;
@@ -129,18 +110,16 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     });
     this.turn = new EventLoopTurn(clock, () => this.#onTurnEnd());
     this.connections = new ConnectionTable(config.limits);
-    this.admission = new Admission({ ...parts, connections: this.connections });
-    this.clients = new ClientSessions({ ...parts, turn: this.turn });
-    this.held = new HeldClients({ ...parts, clients: this.clients });
+    this.admission = new Admission(parts, this.connections);
+    this.clients = new ClientSessions(parts, this.turn);
+    this.held = new HeldClients(parts, this.clients);
     this.audit = config.audit ? new AuditLog(parts.logger, parts.access) : null;
-    this.flow = new FlowControl({
-      clock,
-      pendingRequestsMax: config.limits.outstandingRequestsMax,
-      waits: this.metrics.throttleWaits,
-      onOutOfMemory: (connection) => this.admission.onTooSlow(connection as Connection),
-    });
+    this.flow = new FlowControl(parts, (connection) => this.admission.onTooSlow(connection as Connection));
     this.words = new WordAnswers(this, clock);
-    this.#watchSweep = new WatchSweep(parts.watches, clock);
+    this.#watchSweep = new Alarm(clock, sweepPauseMs, () => {
+      this.watches.sweep(sweptAtOnce);
+      this.#sweepSoon();
+    });
     this.#waiting = new WaitingClients(clock, (connection, request) => {
       this.turn.begin();
       this.#connect(connection, request);
@@ -171,7 +150,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.flow.bulk.onBacklog(false);
     if (this.audit !== null || role.mode !== "standalone") this.writeBodies ??= new WriteBodies();
     this.turn.readClock();
-    this.clients.local.onServing(this.isReadOnly, this.turn.nowMs);
+    this.clients.onServing(this.isReadOnly);
     if (servesClients && !this.isReadOnly) this.held.onServing(role);
     else this.held.closeAll("the new role does not serve them");
     if (servesClients) this.workers?.onServing(role);
@@ -221,7 +200,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       });
       this.clients.touchAll();
     }
-    this.#role?.tick(this.turn.nowMs);
+    this.#role?.tick();
     this.workers?.tick(lateMs);
     if (this.#role !== null) this.clients.expireLocalSessions();
     for (const connection of this.connections.all()) {
@@ -243,8 +222,8 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.admission.isStopping = true;
     this.held.closeAll("the server stops");
     this.clients.stop();
-    this.turn.stop();
-    this.#watchSweep.stop();
+    this.turn.soon.cancel();
+    this.#watchSweep.cancel();
     this.#onTurnEnd();
     this.workers?.close();
     for (const connection of [...this.connections.all()]) {
@@ -300,13 +279,22 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
 
   onDisconnected(connection: Connection): void {
     this.watches.removeAll(connection);
-    this.#watchSweep.start();
+    this.#sweepSoon();
     this.connections.remove(connection);
     this.flow.leaveQueue(connection);
     this.flow.bulk.leave(connection);
     this.clients.onDisconnected(connection);
   }
 
+  #sweepSoon(): void {
+    if (this.watches.needsSweep && !this.admission.isStopping) this.#watchSweep.set();
+  }
+
+  /**
+   * True if clients' reads must have their turn before more txns are applied; the role's `onTurnEnd` follows then.
+   *
+   * @param sinceMs When the first of these txns was applied.
+   */
   mustYield(sinceMs: number): boolean {
     // Without a role no onTurnEnd() would follow.
     if (this.#role === null) return false;
@@ -314,6 +302,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     return this.flow.isSliceOver(this.turn.nowMs - sinceMs);
   }
 
+  /** A follower lacks too much, or does no longer; see `BulkWrites`. */
   onBacklog(isFull: boolean): void {
     this.flow.bulk.onBacklog(isFull);
     this.workers?.onBacklog(isFull);

@@ -1,19 +1,14 @@
-import type { Clock, Timer } from "../base/clock.ts";
-import type { Logger } from "../base/log.ts";
-import type { ServerConfig } from "../config/server_config.ts";
-import { JuteReader } from "../jute/reader.ts";
-import type { ServerMetrics } from "../metrics/server_metrics.ts";
+import { JuteError, type JuteReader } from "../jute/reader.ts";
+import type { WriteOp } from "../pipeline/op.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
 import { looksLikeTtl } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { type SessionId, sessionIdToHex, sessionPassword } from "../protocol/session_id.ts";
-import type { SessionIds } from "../session/session_ids.ts";
-import { grantSessionTimeout } from "../session/session_timeout.ts";
 import { type Session, SessionTracker } from "../session/session_tracker.ts";
-import type { DataTree } from "../tree/data_tree.ts";
+import { Alarm } from "./alarm.ts";
+import type { ClientHubParts } from "./client_hub_parts.ts";
 import { Connection } from "./connection.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
-import { LocalSessions } from "./local_sessions.ts";
 import type { Role } from "./role.ts";
 import { isSessionOwner, type SessionClaimant } from "./session_claimant.ts";
 
@@ -26,52 +21,56 @@ const expiryPauseMs = 2;
  * claim it.
  */
 const disconnected = {};
-const noBytes = new Uint8Array(0);
-
-/** What {@link ClientSessions} are made of. */
-export interface ClientSessionsParts {
-  readonly config: ServerConfig;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: ServerMetrics;
-  readonly tree: DataTree;
-  readonly sessionIds: SessionIds;
-  readonly turn: EventLoopTurn;
-}
 
 /** The sessions of a server's clients: opens them, finds their connection, and ends them. */
 export class ClientSessions {
   /** Sessions that the whole ensemble knows. The leader ends those that expire. */
   global: SessionTracker;
-  readonly local: LocalSessions;
+  /**
+   * Sessions that only this server knows: no txn created them, and they own no ephemerals (LocalSessionTracker). They outlive a change
+   * of the leader. A client that reconnects to this server keeps its session; at another server it gets a new one.
+   */
+  readonly local: SessionTracker;
+  /** New sessions are local (`localSessionsEnabled`). Otherwise only a read-only server has local sessions. */
+  readonly opensLocal: boolean;
   /** Set by the hub; null while no clients are served. */
   role: Role | null = null;
-  readonly #parts: ClientSessionsParts;
-  #expiryTimer: Timer | null = null;
-  readonly #noBody = new JuteReader();
+  readonly #parts: ClientHubParts;
+  readonly #turn: EventLoopTurn;
+  readonly #expireMore: Alarm;
 
-  constructor(parts: ClientSessionsParts) {
+  constructor(parts: ClientHubParts, turn: EventLoopTurn) {
     this.#parts = parts;
-    const { tickMs, ensemble } = parts.config;
-    this.global = new SessionTracker({ tickMs });
-    this.local = new LocalSessions({
-      areEnabled: ensemble?.localSessions === true,
-      mayUpgrade: ensemble?.localSessionsUpgrade === true,
-      tickMs,
+    this.#turn = turn;
+    this.global = new SessionTracker(parts.config.tickMs);
+    this.local = new SessionTracker(parts.config.tickMs);
+    this.opensLocal = parts.config.ensemble?.localSessions === true;
+    this.#expireMore = new Alarm(parts.clock, expiryPauseMs, () => {
+      turn.begin();
+      this.role?.tick();
+      this.expireLocalSessions();
     });
   }
 
   /** Before a server leads: loads the sessions from the tree. They count as heard now. */
   load(): void {
-    const { tree, turn } = this.#parts;
-    turn.readClock();
+    this.#turn.readClock();
     this.clear();
-    for (const [id, timeoutMs] of tree.sessions) this.global.add(id, timeoutMs, turn.nowMs);
+    for (const [id, timeoutMs] of this.#parts.tree.sessions) this.global.add(id, timeoutMs, this.#turn.nowMs);
   }
 
   /** Before a server follows: it learns of each session when its client connects here. */
   clear(): void {
-    this.global = new SessionTracker({ tickMs: this.#parts.config.tickMs });
+    this.global = new SessionTracker(this.#parts.config.tickMs);
+  }
+
+  /**
+   * The server begins to serve clients. Local sessions count as heard now, since nobody could be heard before. When a read-only server
+   * stops being one, they end, unless `localSessionsEnabled` is set.
+   */
+  onServing(isReadOnly: boolean): void {
+    if (isReadOnly || this.opensLocal) return this.local.touchAll(this.#turn.nowMs);
+    for (const { id } of [...this.local.sessions()]) this.local.remove(id);
   }
 
   /** @returns The session with these signed halves of its id, if it is known here. */
@@ -84,21 +83,19 @@ export class ClientSessions {
     const known = this.global.get(id);
     if (known !== undefined) return known;
     const timeoutMs = this.#parts.tree.sessions.get(id);
-    return timeoutMs === undefined ? undefined : this.global.add(id, timeoutMs, this.#parts.turn.nowMs);
+    return timeoutMs === undefined ? undefined : this.global.add(id, timeoutMs, this.#turn.nowMs);
   }
 
   /** Answers a connect request: opens a new session, or continues the client's own. */
   open(connection: Connection, request: ConnectRequest, role: Role): void {
-    const { config, metrics, sessionIds, turn: { nowMs } } = this.#parts;
-    const timeoutMs = grantSessionTimeout(request.timeoutMs, {
-      minMs: config.minSessionTimeoutMs,
-      maxMs: config.maxSessionTimeoutMs,
-    });
+    const { config: { minSessionTimeoutMs, maxSessionTimeoutMs }, metrics, sessionIds } = this.#parts;
+    const { nowMs } = this.#turn;
+    const timeoutMs = Math.min(Math.max(request.timeoutMs, minSessionTimeoutMs), maxSessionTimeoutMs);
     if (request.sessionId === 0n) {
-      if (role.mode === "read-only" || this.local.areEnabled) {
-        return this.#attach(connection, this.local.open(sessionIds.next(), timeoutMs, nowMs));
-      }
-      const session = this.global.add(sessionIds.next(), timeoutMs, nowMs);
+      const isLocal = role.mode === "read-only" || this.opensLocal;
+      const session = (isLocal ? this.local : this.global).add(sessionIds.next(), timeoutMs, nowMs);
+      session.isLocal = isLocal;
+      if (isLocal) return this.#attach(connection, session);
       session.owner = connection;
       if (!role.createSession(session, connection)) this.onSessionRefused(session, connection);
       return;
@@ -116,7 +113,7 @@ export class ClientSessions {
 
   /** The session is open: the client continues it. */
   reattach(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void {
-    this.#attach(claimant, this.global.add(id, timeoutMs, this.#parts.turn.nowMs));
+    this.#attach(claimant, this.global.add(id, timeoutMs, this.#turn.nowMs));
   }
 
   /** Gives a connection from before the present role its session again, or closes it if the history does not have that session. */
@@ -124,7 +121,7 @@ export class ClientSessions {
     if (!connection.isConnected || connection.session!.isLocal) return;
     const { id, timeoutMs } = connection.session!;
     if (!this.#parts.tree.sessions.has(id)) return connection.close();
-    connection.session = this.global.add(id, timeoutMs, this.#parts.turn.nowMs);
+    connection.session = this.global.add(id, timeoutMs, this.#turn.nowMs);
     connection.session.owner = connection;
   }
 
@@ -136,7 +133,7 @@ export class ClientSessions {
 
   /** At the leader: the session belongs to `owner` from now on. If its client had a connection to this server, that is closed. */
   move(session: Session, timeoutMs: number, owner: unknown): void {
-    this.global.setTimeout(session, timeoutMs, this.#parts.turn.nowMs);
+    this.global.setTimeout(session, timeoutMs, this.#turn.nowMs);
     this.#detach(session, owner);
     session.owner = owner;
   }
@@ -169,9 +166,9 @@ export class ClientSessions {
    * createSession txn. @returns 0 or an error.
    */
   upgrade(connection: Connection, role: Role): number {
-    if (!this.local.mayUpgrade) return ErrorCode.ephemeralOnLocalSession;
+    if (!this.#parts.config.ensemble?.localSessionsUpgrade) return ErrorCode.ephemeralOnLocalSession;
     const { id, timeoutMs } = connection.session!;
-    const session = this.global.add(id, timeoutMs, this.#parts.turn.nowMs);
+    const session = this.global.add(id, timeoutMs, this.#turn.nowMs);
     session.owner = connection;
     if (!role.createSession(session, null)) {
       this.global.remove(id);
@@ -196,29 +193,21 @@ export class ClientSessions {
 
   /** Ends expired global sessions, as the leader decides: up to 500 now and the others in some ms. */
   expireSessions(): void {
-    const areMore = this.global.expire(this.#parts.turn.nowMs, (session) => {
+    const areMore = this.global.expire(this.#turn.nowMs, (session) => {
       // On a full disk it expires at each tick.
       if (!this.global.isRetry(session)) this.#logExpired(session);
       this.#close(session);
     }, expiriesAtOnceMax);
-    if (areMore) this.#expireMoreSoon();
+    if (areMore) this.#expireMore.set();
   }
 
   expireLocalSessions(): void {
-    const areMore = this.local.expire(this.#parts.turn.nowMs, (session) => {
+    const areMore = this.local.expire(this.#turn.nowMs, (session) => {
+      this.local.remove(session.id);
       this.#logExpired(session);
       if (session.owner instanceof Connection) session.owner.close();
     }, expiriesAtOnceMax);
-    if (areMore) this.#expireMoreSoon();
-  }
-
-  #expireMoreSoon(): void {
-    this.#expiryTimer ??= this.#parts.clock.setTimer(expiryPauseMs, () => {
-      this.#expiryTimer = null;
-      this.#parts.turn.begin();
-      this.role?.tick(this.#parts.turn.nowMs);
-      this.expireLocalSessions();
-    });
+    if (areMore) this.#expireMore.set();
   }
 
   #logExpired({ id, timeoutMs }: Session): void {
@@ -230,13 +219,12 @@ export class ClientSessions {
   }
 
   #close(session: Session): void {
-    this.#noBody.reset(noBytes);
-    if (this.role?.closeSession(session, this.#noBody) !== true) this.onSessionCloseRefused(session);
+    if (this.role?.closeSession(session) !== true) this.onSessionCloseRefused(session);
   }
 
   /** Deletes ephemerals without a session. A crash during recovery can leave them. */
   closeOrphans(orphans: readonly SessionId[]): void {
-    const { config, logger, tree, turn } = this.#parts;
+    const { config, logger, tree } = this.#parts;
     for (const id of orphans) {
       if (looksLikeTtl(id)) {
         logger.warn(
@@ -245,7 +233,7 @@ export class ClientSessions {
         );
         continue;
       }
-      const session = this.global.add(id, config.minSessionTimeoutMs, turn.nowMs);
+      const session = this.global.add(id, config.minSessionTimeoutMs, this.#turn.nowMs);
       session.closing = true;
       this.#close(session);
     }
@@ -273,19 +261,36 @@ export class ClientSessions {
 
   /** The disk did not take the closeSession txn: the session expires again at the next tick. */
   onSessionCloseRefused(session: Session): void {
-    this.global.retryClosing(session, this.#parts.turn.nowMs);
+    this.global.retryClosing(session, this.#turn.nowMs);
   }
 
   /** For some time the process could not hear its clients: their sessions count as heard now. */
   touchAll(): void {
-    const { nowMs } = this.#parts.turn;
+    const { nowMs } = this.#turn;
     this.global.touchAll(nowMs);
     this.local.touchAll(nowMs);
   }
 
   stop(): void {
-    this.#expiryTimer?.cancel();
-    this.#expiryTimer = null;
+    this.#expireMore.cancel();
+  }
+}
+
+/**
+ * The position of the reader does not change.
+ *
+ * @returns True if the write creates an ephemeral, which only a global session may. False if the body cannot be decoded: the
+ *   preparation of the write reports that.
+ */
+export function needsGlobalSession(op: WriteOp, body: JuteReader): boolean {
+  const { position } = body;
+  try {
+    return op.makesEphemeral?.(body) === true;
+  } catch (error) {
+    if (!(error instanceof JuteError)) throw error;
+    return false;
+  } finally {
+    body.position = position;
   }
 }
 

@@ -1,5 +1,6 @@
-import type { Clock, Timer } from "../base/clock.ts";
+import type { Clock } from "../base/clock.ts";
 import { Deque } from "../base/deque.ts";
+import { Alarm } from "./alarm.ts";
 
 /** A turn that is longer than this serves only reads, of clients that ask for little. */
 const longTurnMs = 20;
@@ -22,6 +23,8 @@ export class EventLoopTurn {
   nowMs: number;
   /** Wall time at the beginning of the turn. */
   wallMs: number;
+  /** Begins a turn in about 1 ms, even if there is no input. */
+  readonly soon: Alarm;
   readonly #clock: Clock;
   #beganMs = 0;
   #isRunning = false;
@@ -29,7 +32,6 @@ export class EventLoopTurn {
   /** Connections with watch events only. */
   readonly #watchers = new Deque<Flushable>();
   #links: Flushable[] = [];
-  #timer: Timer | null = null;
   readonly #end: () => void;
 
   /** @param onEnd All input is handled. */
@@ -37,6 +39,7 @@ export class EventLoopTurn {
     this.#clock = clock;
     this.nowMs = clock.monotonicMs();
     this.wallMs = clock.wallMs();
+    this.soon = new Alarm(clock, soonMs, () => this.begin());
     this.#end = () => {
       this.#isRunning = false;
       onEnd();
@@ -60,14 +63,6 @@ export class EventLoopTurn {
     this.#beganMs = this.nowMs;
     this.wallMs = this.#clock.wallMs();
     this.#clock.endOfTurn(this.#end);
-  }
-
-  /** Begins a turn in about 1 ms, even if there is no input. */
-  beginSoon(): void {
-    this.#timer ??= this.#clock.setTimer(soonMs, () => {
-      this.#timer = null;
-      this.begin();
-    });
   }
 
   get isLong(): boolean {
@@ -119,10 +114,5 @@ export class EventLoopTurn {
         return this.begin();
       }
     }
-  }
-
-  stop(): void {
-    this.#timer?.cancel();
-    this.#timer = null;
   }
 }

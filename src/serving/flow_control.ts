@@ -1,7 +1,6 @@
-import type { Clock } from "../base/clock.ts";
 import { limits } from "../base/limits.ts";
-import type { Counter } from "../metrics/counter.ts";
 import { BulkWrites } from "./bulk_writes.ts";
+import type { ClientHubParts } from "./client_hub_parts.ts";
 
 /** Longest time for which one client is served before the next has its turn, ms. */
 const sliceMs = 10;
@@ -12,17 +11,6 @@ export interface FlowControlled {
   readonly unsentBytes: number;
   /** Reads and answers requests again, unless the connection itself has a reason not to. */
   continueReading(): void;
-}
-
-/** What a {@link FlowControl} is made of. */
-export interface FlowControlParts {
-  readonly clock: Clock;
-  /** Requests without a reply in the whole server (`globalOutstandingLimit`). */
-  readonly pendingRequestsMax: number;
-  /** Counts connections that have to wait. */
-  readonly waits: Counter;
-  /** Replies to slow clients fill the memory: this one holds most of it and must be closed. */
-  onOutOfMemory(connection: FlowControlled): void;
 }
 
 /**
@@ -38,7 +26,10 @@ export interface FlowControlParts {
  */
 export class FlowControl {
   readonly bulk: BulkWrites = new BulkWrites();
-  readonly #parts: FlowControlParts;
+  readonly #parts: ClientHubParts;
+  /** Requests without a reply in the whole server (`globalOutstandingLimit`). */
+  readonly #pendingMax: number;
+  readonly #onOutOfMemory: (connection: FlowControlled) => void;
   /** Longest waiting first. */
   readonly #queue = new Set<FlowControlled>();
   /** Somebody in the queue waits for nothing but time. */
@@ -51,8 +42,11 @@ export class FlowControl {
   readonly #slowReaders = new Set<FlowControlled>();
   #unsentBytes = 0;
 
-  constructor(parts: FlowControlParts) {
+  /** @param onOutOfMemory Replies to slow clients fill the memory: this one holds most of it and must be closed. */
+  constructor(parts: ClientHubParts, onOutOfMemory: (connection: FlowControlled) => void) {
     this.#parts = parts;
+    this.#pendingMax = parts.config.limits.outstandingRequestsMax;
+    this.#onOutOfMemory = onOutOfMemory;
   }
 
   /** Requests of all clients that have no reply yet. */
@@ -94,10 +88,9 @@ export class FlowControl {
    * end, and to stop reading and start again would cost more.
    */
   get #isFull(): boolean {
-    const { pendingRequestsMax } = this.#parts;
-    if (this.#pendingCount <= pendingRequestsMax) return false;
-    return this.#pendingBefore > pendingRequestsMax ||
-      this.#pendingCount > pendingRequestsMax * limits.turnRequestsFactor;
+    if (this.#pendingCount <= this.#pendingMax) return false;
+    return this.#pendingBefore > this.#pendingMax ||
+      this.#pendingCount > this.#pendingMax * limits.turnRequestsFactor;
   }
 
   /** True if a client has to take its replies before it is read again. @param unsentBytes Bytes that it has not taken. */
@@ -115,12 +108,12 @@ export class FlowControl {
     if (unsentBytes <= before || this.#unsentBytes <= limits.allOutboundBytesMax) return;
     let slowest = connection;
     for (const one of this.#slowReaders) if (one.unsentBytes > slowest.unsentBytes) slowest = one;
-    this.#parts.onOutOfMemory(slowest);
+    this.#onOutOfMemory(slowest);
   }
 
   /** The connection is not read and waits for its turn. */
   queue(connection: FlowControlled): void {
-    if (!this.#queue.has(connection)) this.#parts.waits.add(1);
+    if (!this.#queue.has(connection)) this.#parts.metrics.throttleWaits.add(1);
     this.#queue.add(connection);
   }
 
@@ -143,10 +136,10 @@ export class FlowControl {
    */
   serveQueue(): boolean {
     if (this.#queue.size === 0 || this.#isFull) return false;
-    const { clock, pendingRequestsMax } = this.#parts;
+    const { clock } = this.#parts;
     const beganMs = clock.monotonicMs();
     let left = this.#queue.size;
-    this.#share = Math.max(1, Math.floor(pendingRequestsMax / left));
+    this.#share = Math.max(1, Math.floor(this.#pendingMax / left));
     this.#isTimeNeeded = false;
     for (const connection of this.#queue) {
       const hadRoom = !this.#isFull;

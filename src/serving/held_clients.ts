@@ -15,16 +15,14 @@
  * If the tree is cut back or replaced, or no leader comes in time, the connections are closed without their buffers.
  */
 import { assert } from "../base/assert.ts";
-import type { Clock, Timer } from "../base/clock.ts";
-import type { Logger } from "../base/log.ts";
-import type { Trace } from "../base/trace.ts";
+import type { Timer } from "../base/clock.ts";
 import { epochOf } from "../protocol/zxid.ts";
 import { noSession } from "../protocol/session_id.ts";
-import type { DataTree } from "../tree/data_tree.ts";
 import { ownSync } from "./client_request.ts";
 import type { ClientSessions } from "./client_sessions.ts";
 import type { Connection } from "./connection.ts";
 import type { Role } from "./role.ts";
+import type { ClientHubParts } from "./client_hub_parts.ts";
 
 /**
  * A client is held for this part of its session timeout, counted from when the leader was last heard. It gets no answers to its pings
@@ -34,16 +32,9 @@ const timeoutPart = 0.3;
 /** And for this long at most, ms: it may do better at another server. */
 const holdMsMax = 2000;
 
-export interface HeldClientsParts {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly tree: DataTree;
-  readonly clients: ClientSessions;
-  readonly trace?: Trace;
-}
-
 export class HeldClients {
-  readonly #parts: HeldClientsParts;
+  readonly #parts: ClientHubParts;
+  readonly #clients: ClientSessions;
   /** Each held connection, and when it is closed, monotonic ms. */
   readonly #held = new Map<Connection, number>();
   /** Of the role that ended last. Its leader marked every move of a session. */
@@ -53,8 +44,9 @@ export class HeldClients {
   #sinceMs = 0;
   #timer: Timer | null = null;
 
-  constructor(parts: HeldClientsParts) {
+  constructor(parts: ClientHubParts, clients: ClientSessions) {
     this.#parts = parts;
+    this.#clients = clients;
   }
 
   get isHolding(): boolean {
@@ -82,7 +74,7 @@ export class HeldClients {
     const epoch = epochOf(this.#parts.tree.lastProcessedZxid);
     // The leader of an epoch between the two may have moved sessions without a mark.
     if (epoch !== this.#epoch && epoch !== this.#epoch + 1) return this.closeAll("an epoch was missed");
-    for (const connection of this.#held.keys()) this.#parts.clients.adopt(connection);
+    for (const connection of this.#held.keys()) this.#clients.adopt(connection);
     if (epoch !== this.#epoch) return this.#release();
     this.#syncing = role;
     const onSyncDone = () => this.#syncing === role && this.#release();

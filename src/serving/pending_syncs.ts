@@ -7,7 +7,7 @@ interface PendingSync<Asker> {
   readonly upTo: Zxid;
   /** The newest txn that was proposed when the sync came. */
   readonly proposed: Zxid;
-  /** The round of confirmations (`LeaderProtocol.confirm`) that began after it. */
+  /** The round of confirmations (`QuorumCheck`) that began after it. */
   readonly round: number;
 }
 

@@ -3,12 +3,9 @@ import type { DiskError } from "../base/disk.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { SessionId } from "../protocol/session_id.ts";
+import type { ClientHub } from "./client_hub.ts";
 import type { Role } from "./role.ts";
 import type { SessionClaimant } from "./session_claimant.ts";
-import type { RoleHost } from "./role_host.ts";
-
-/** What a read-only server's role asks of the server around it. */
-export type ReadOnlyRoleHost = Pick<RoleHost, "clients">;
 
 /**
  * The role of a server without a leader (`readonlymode.enabled`). It answers reads from its tree, to clients that accept a
@@ -22,9 +19,9 @@ export class ReadOnlyRole implements Role {
   readonly asksForSync = false;
   readonly takesKeeperWrites = true;
   readonly outstandingCount = 0;
-  readonly #host: ReadOnlyRoleHost;
+  readonly #host: ClientHub;
 
-  constructor(host: ReadOnlyRoleHost) {
+  constructor(host: ClientHub) {
     this.#host = host;
   }
 

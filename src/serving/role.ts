@@ -12,16 +12,12 @@ import type { ClientRequest } from "./client_request.ts";
 import type { Connection } from "./connection.ts";
 import type { WordRelay } from "./word_answers.ts";
 
-/** What a role tells the worker processes of its server (`--workers`). */
-export interface WorkersOfRole {
+/** What the hub and the role tell the worker processes of their server (`--workers`). */
+export interface HubWorkers extends WordRelay {
   /** The txn `bytes[start, end)` was applied. The bytes are valid during the call only. */
   onApplied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void;
   /** The disk did not take a request that a worker forwarded: no txn follows. */
   onRefused(from: unknown, request: RefusedRequest): void;
-}
-
-/** What the hub tells the worker processes of its server. */
-export interface HubWorkers extends WorkersOfRole, WordRelay {
   /** The server serves clients in this role from now on. */
   onServing(role: Role): void;
   /** The server serves no clients until the next {@link onServing}. @param heardMs See `ClientHub.becomeIdle`. */
@@ -30,7 +26,7 @@ export interface HubWorkers extends WorkersOfRole, WordRelay {
   collectStatus(word: FourLetterWord, done: (view: StatusView) => void): void;
   /** The content of /zookeeper/config, which no txn carries. */
   setConfig(config: ConfigZnode): void;
-  /** See `RoleHost.onBacklog`. */
+  /** See `ClientHub.onBacklog`. */
   onBacklog(isFull: boolean): void;
   /** @param lateMs For how long the process did not run, ms. */
   tick(lateMs: number): void;
@@ -59,7 +55,7 @@ export interface Role {
   /** Creates a session in the whole ensemble. @param connection Its client, if it waits for that. @returns False if not possible now. */
   createSession(session: Session, connection: Connection | null): boolean;
   /** Ends an expired session. @returns False if not possible now. */
-  closeSession(session: Session, emptyBody: JuteReader): boolean;
+  closeSession(session: Session): boolean;
   /** Takes a write of the server itself, such as the deletion of an empty container. @returns False if not possible now. */
   submitOwn(op: WriteOp, body: JuteReader): boolean;
   /** A client with the right password wants to continue its session. The claimant gets the answer, now or later. */
@@ -67,7 +63,7 @@ export interface Role {
   /** `sync`: `SyncClaimant.onSyncDone` follows when all that is committed by now is applied. Only if {@link asksForSync}. */
   sync(claimant: SyncClaimant, request: ClientRequest): void;
   /** Called about once a tick. A leader ends expired sessions. */
-  tick(nowMs: number): void;
+  tick(): void;
   /** All input of this event-loop turn is handled; output is sent and the log is flushed next. */
   onTurnEnd(): void;
   /** The log is durable up to `zxid`. */

@@ -44,11 +44,6 @@ export interface SessionBucket {
   first: Session | null;
 }
 
-export interface SessionTrackerOptions {
-  /** Sessions expire at multiples of this (`tickTime`). */
-  readonly tickMs: number;
-}
-
 /**
  * The sessions of a server and when they expire (SessionTrackerImpl, ExpiryQueue).
  *
@@ -65,10 +60,10 @@ export class SessionTracker {
   #earliestMs = Infinity;
   #size = 0;
 
-  /** @throws {AssertionError} If the tick is not positive. */
-  constructor(options: SessionTrackerOptions) {
-    assert(options.tickMs > 0, "a tick lasts some time");
-    this.#tickMs = options.tickMs;
+  /** @param tickMs Sessions expire at multiples of this (`tickTime`). */
+  constructor(tickMs: number) {
+    assert(tickMs > 0, "a tick lasts some time");
+    this.#tickMs = tickMs;
   }
 
   /** Number of sessions, those that are closing included. */
@@ -106,7 +101,7 @@ export class SessionTracker {
   setTimeout(session: Session, timeoutMs: number, nowMs: number): void {
     session.timeoutMs = timeoutMs;
     session.heardMs = nowMs;
-    if (session.bucket !== null && this.deadlineOf(session) < session.bucket.timeMs) this.#replace(session);
+    if (session.bucket !== null && this.deadlineOf(session) < session.bucket.timeMs) this.#place(session);
   }
 
   /** @returns When the session expires if nothing more is heard from its client. */
@@ -169,7 +164,6 @@ export class SessionTracker {
     assert(session.closing, "only a closing session is tried again");
     session.closing = false;
     session.heardMs = session.retriedMs = nowMs - session.timeoutMs;
-    if (session.bucket !== null) this.#unplace(session);
     this.#place(session);
   }
 
@@ -203,7 +197,9 @@ export class SessionTracker {
     return new Map([...sets].sort(([one], [other]) => one - other));
   }
 
+  /** Moves a session to the bucket of its deadline. */
   #place(session: Session): void {
+    if (session.bucket !== null) this.#unplace(session);
     const timeMs = this.deadlineOf(session);
     let bucket = this.#buckets.get(timeMs);
     if (bucket === undefined) {
@@ -227,11 +223,6 @@ export class SessionTracker {
     session.before = null;
     session.after = null;
     if (bucket.first === null) this.#drop(bucket);
-  }
-
-  #replace(session: Session): void {
-    this.#unplace(session);
-    this.#place(session);
   }
 
   #drop(bucket: SessionBucket): void {

@@ -1,5 +1,7 @@
 import { assert } from "../base/assert.ts";
 import { Deque } from "../base/deque.ts";
+import type { Summary } from "../metrics/histogram.ts";
+import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { EventType, WatcherType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { PathMap } from "./path_map.ts";
@@ -43,12 +45,11 @@ const manyEvents = 4096;
  * not exist and are not checked.
  */
 export class WatchManager {
-  /** Number of events sent since the start, by {@link EventType}. */
-  readonly eventsSent: number[] = [0, 0, 0, 0, 0];
-  /** Their sum. */
+  /** Number of events sent since the start. */
   eventCount = 0;
   /** Is told of the events in steps, also in the middle of a txn: one txn may fire a million watches. */
   onManyEvents: ((count: number) => void) | undefined = undefined;
+  readonly #metrics: ServerMetrics;
   readonly #data = new PathMap<Watchers>();
   readonly #child = new PathMap<Watchers>();
   /** The recursive watches of the data table once more, so that a change need not look at other watches of its path's ancestors. */
@@ -62,8 +63,13 @@ export class WatchManager {
   #dataWatches = 0;
   #childWatches = 0;
   #dataWatchers = 0;
-  /** Number of the change that is being reported. */
-  #change = 0;
+  /** Number of the change that is being reported, and {@link eventCount} before it. */
+  #change = 1;
+  #eventsBefore = 0;
+
+  constructor(metrics: ServerMetrics) {
+    this.#metrics = metrics;
+  }
 
   /** True without any watch. The tree then reports no changes. */
   get idle(): boolean {
@@ -161,25 +167,25 @@ export class WatchManager {
 
   /** A znode was created: NodeCreated for its path, NodeChildrenChanged for the parent. */
   onCreated(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void {
-    this.#change++;
     this.#fireData(EventType.nodeCreated, path, aclKey, zxid);
-    this.#change++;
+    this.#endChange(this.#metrics.nodeCreatedWatches);
     this.#fireChild(EventType.nodeChildrenChanged, parentPath, parentAclKey, zxid);
+    this.#endChange(this.#metrics.nodeChildrenWatches);
   }
 
   /** A znode was deleted: NodeDeleted for its path, once per watcher of either table; NodeChildrenChanged for the parent. */
   onDeleted(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void {
-    this.#change++;
     this.#fireData(EventType.nodeDeleted, path, aclKey, zxid);
     this.#fireChild(EventType.nodeDeleted, path, aclKey, zxid);
-    this.#change++;
+    this.#endChange(this.#metrics.nodeDeletedWatches);
     this.#fireChild(EventType.nodeChildrenChanged, parentPath, parentAclKey, zxid);
+    this.#endChange(this.#metrics.nodeChildrenWatches);
   }
 
   /** A znode's data was set: NodeDataChanged for its path. */
   onDataChanged(path: string, aclKey: number, zxid: Zxid): void {
-    this.#change++;
     this.#fireData(EventType.nodeDataChanged, path, aclKey, zxid);
+    this.#endChange(this.#metrics.nodeChangedWatches);
   }
 
   /** Watchers and their paths in the data table (`wchc`). */
@@ -198,6 +204,13 @@ export class WatchManager {
       const left = here.filter((paths) => !paths.isRemoved).map((paths) => paths.watcher);
       if (left.length > 0) yield [path, left];
     }
+  }
+
+  /** @param fired Records how many watches the change has fired (`zk_*_node_watch_count`). */
+  #endChange(fired: Summary): void {
+    if (this.eventCount > this.#eventsBefore) fired.record(this.eventCount - this.#eventsBefore);
+    this.#eventsBefore = this.eventCount;
+    this.#change++;
   }
 
   #fireData(type: EventType, path: string, aclKey: number, zxid: Zxid): void {
@@ -262,7 +275,6 @@ export class WatchManager {
 
   #notify(paths: WatcherPaths, type: EventType, path: string, aclKey: number, zxid: Zxid): void {
     if (paths.lastChange === this.#change || paths.isRemoved) return;
-    this.eventsSent[type]++;
     if (++this.eventCount % manyEvents === 0) this.onManyEvents?.(manyEvents);
     paths.lastChange = this.#change;
     paths.watcher.onWatch(type, path, aclKey, zxid);

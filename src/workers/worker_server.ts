@@ -118,7 +118,6 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
       connectLimitTicks: 10,
       redialMs: returnMs,
       database: this.#database,
-      events: core.events,
       network: this.#world.network,
       clock: this.#world.clock,
       requestNumbers: core.requestNumbers,

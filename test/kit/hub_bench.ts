@@ -16,7 +16,6 @@ import { encodeConnectRequest } from "../../src/protocol/connect.ts";
 import { Majority } from "../../src/quorum/majority.ts";
 import { ClientHub } from "../../src/serving/client_hub.ts";
 import { LeaderRole } from "../../src/replication/leader/leader_role.ts";
-import { WatchMeter } from "../../src/serving/watch_meter.ts";
 import { readStatus } from "../../src/server/status.ts";
 import { emptyDisk, openDatabase } from "./databases.ts";
 import { dirs } from "./log_files.ts";
@@ -98,8 +97,8 @@ export class HubBench {
   readonly clock = new ManualClock();
   readonly tree = makeTree();
   readonly hub: ClientHub;
-  readonly watches = new WatchManager();
   readonly metrics = new ServerMetrics();
+  readonly watches = new WatchManager(this.metrics);
   /** The hub's first role: a leader that is its own quorum. */
   readonly role: LeaderRole;
 
@@ -157,7 +156,6 @@ export class HubBench {
     const role = this.role = new LeaderRole({
       serverId: 1,
       tree: this.tree,
-      events: new WatchMeter(watches, metrics),
       preparation: makePreparation(this.tree, access),
       commits: new CommitTracker(new Majority(voters), 0),
       log: {

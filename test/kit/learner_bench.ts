@@ -15,7 +15,6 @@ import {
 import { QuorumLink } from "../../src/replication/quorum_link.ts";
 import { RequestNumbers } from "../../src/replication/request_numbers.ts";
 import { LearnerRole, type LearnerRoleParts } from "../../src/replication/learner/learner_role.ts";
-import { WatchMeter } from "../../src/serving/watch_meter.ts";
 import type { LoggedEntry } from "../../src/consensus/committed_log.ts";
 import { HubBench } from "./hub_bench.ts";
 import { makePreparation, testAccess } from "./pipeline.ts";
@@ -35,7 +34,7 @@ export function secondServer(settings: readonly string[] = []): HubBench {
 
 /** Ends the role of the second server and makes it a learner. Default: a follower whose log keeps nothing. */
 export function becomeLearner(
-  { hub, tree, watches, metrics }: HubBench,
+  { hub, tree, metrics }: HubBench,
   link: QuorumLink,
   options: Partial<LearnerRoleParts> = {},
 ): LearnerRole {
@@ -43,7 +42,6 @@ export function becomeLearner(
   const role = new LearnerRole({
     mode: "follower",
     tree,
-    events: new WatchMeter(watches, metrics),
     link,
     database: {
       log: { append() {} },

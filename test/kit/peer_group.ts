@@ -20,11 +20,8 @@ import {
   type FollowerPeerHost,
 } from "../../src/replication/learner/follower_peer.ts";
 import type { LeaderRole } from "../../src/replication/leader/leader_role.ts";
-import {
-  type LeaderMembership,
-  LeaderPeer,
-  type LeaderPeerHost,
-} from "../../src/replication/leader/leader_peer.ts";
+import { LeaderPeer } from "../../src/replication/leader/leader_peer.ts";
+import type { LeaderMembership, LeaderPeerHost } from "../../src/replication/leader/leader_peer_parts.ts";
 import type { LearnerRole } from "../../src/replication/learner/learner_role.ts";
 import type { ServerEnvironment } from "../../src/server/server.ts";
 import { ServerCore } from "../../src/server/server_core.ts";
@@ -214,7 +211,6 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
     return {
       self: this.id,
       database: core.database,
-      events: core.events,
       tickMs,
       initLimitTicks: 10,
       syncLimitTicks: 5,

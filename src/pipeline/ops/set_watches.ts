@@ -1,8 +1,8 @@
 import { JuteError, type JuteReader } from "../../jute/reader.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
+import { EventType } from "../../protocol/watch_event.ts";
 import { noZnode } from "../../tree/znode_store.ts";
-import { catchUp, type NodeZxids } from "../../watch/catch_up.ts";
 import type { ReadContext, ReadOp } from "../op.ts";
 
 /** setWatches: sent by a client that has reconnected. Sets its standard watches again, and sends the events that it missed. */
@@ -19,30 +19,45 @@ export const setWatches2: ReadOp = {
   execute: (context, body) => restoreWatches(context, body, true),
 };
 
-const neverChanged: NodeZxids = { mzxid: 0, pzxid: 0 };
+const neverChanged = { mzxid: 0, pzxid: 0 };
 
+/**
+ * A standard watch that would have fired meanwhile gets its event, whatever the ACL says, and is used up. Persistent and recursive
+ * watches get no events for the past (DataTree.setWatches).
+ */
 function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: boolean): number {
-  const relativeZxid = body.longNumber();
-  const lists = {
-    data: decodePaths(body),
-    exist: decodePaths(body),
-    child: decodePaths(body),
-    persistent: withPersistent ? decodePaths(body) : [],
-    recursive: withPersistent ? decodePaths(body) : [],
-  };
-  const { store } = context.tree;
-  const { watchManager, watcher } = context;
-  const nodeAt = (path: string): NodeZxids | null => {
+  const seenZxid = body.longNumber();
+  // Watched by getData, or by exists while the znode was there.
+  const data = decodePaths(body);
+  // Watched by exists while there was no znode.
+  const exist = decodePaths(body);
+  const child = decodePaths(body);
+  const persistent = withPersistent ? decodePaths(body) : [];
+  const recursive = withPersistent ? decodePaths(body) : [];
+  const { tree: { store }, watchManager, watcher } = context;
+  const nodeAt = (path: string) => {
     const ref = store.findPath(path);
     if (ref === noZnode) return context.keeperZnodes.has(path) ? neverChanged : null;
     return { mzxid: store.mzxidOf(ref), pzxid: store.pzxidOf(ref) };
   };
-  catchUp(lists, relativeZxid, nodeAt, {
-    tell: (type, path) => context.tell(type, path),
-    watch: (kind, path) => watchManager.add(watcher, kind, path),
-    watchPersistent: (path) => watchManager.addPersistent(watcher, path),
-    watchRecursive: (path) => watchManager.addRecursive(watcher, path),
-  });
+  for (const path of data) {
+    const node = nodeAt(path);
+    if (node === null) context.tell(EventType.nodeDeleted, path);
+    else if (node.mzxid > seenZxid) context.tell(EventType.nodeDataChanged, path);
+    else watchManager.add(watcher, "data", path);
+  }
+  for (const path of exist) {
+    if (nodeAt(path) !== null) context.tell(EventType.nodeCreated, path);
+    else watchManager.add(watcher, "data", path);
+  }
+  for (const path of child) {
+    const node = nodeAt(path);
+    if (node === null) context.tell(EventType.nodeDeleted, path);
+    else if (node.pzxid > seenZxid) context.tell(EventType.nodeChildrenChanged, path);
+    else watchManager.add(watcher, "child", path);
+  }
+  for (const path of persistent) watchManager.addPersistent(watcher, path);
+  for (const path of recursive) watchManager.addRecursive(watcher, path);
   return ErrorCode.ok;
 }
 

@@ -9,7 +9,7 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { ofGlobalSession, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { containerOwner, noSession, type SessionId } from "../../protocol/session_id.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import { needsGlobalSession } from "../../serving/local_sessions.ts";
+import { needsGlobalSession } from "../../serving/client_sessions.ts";
 import type { Session, SessionTracker } from "../../session/session_tracker.ts";
 
 /** A client's request that a learner forwarded (REQUEST). */

@@ -2,8 +2,8 @@ import { noPromise } from "../../consensus/heartbeat.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { LeaderRole } from "./leader_role.ts";
-import type { LeaderRoleHost } from "./leader_role_parts.ts";
 import type { LearnerLink } from "./learner_link.ts";
+import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 
 /** A follower that could lead. */
 export interface Successor {
@@ -14,13 +14,10 @@ export interface Successor {
   readonly sinceMs: number;
 }
 
-export interface LeaderFollowersParts {
-  readonly self: ServerId;
+export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "host" | "mayLead"> {
   readonly role: LeaderRole;
-  readonly host: Pick<LeaderRoleHost, "turn">;
   learners(): Iterable<LearnerLink>;
   quorums(): readonly Quorum[];
-  mayLead(id: ServerId): boolean;
 }
 
 /** What an established leader does with learners that know more than Apache's protocol: beats and hand-overs. */

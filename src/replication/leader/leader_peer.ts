@@ -1,17 +1,12 @@
 import { assert } from "../../base/assert.ts";
 import type { LeaderStatus } from "../../admin/status_view.ts";
-import type { Clock } from "../../base/clock.ts";
 import { DiskError } from "../../base/disk.ts";
 import { limits } from "../../base/limits.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Trace } from "../../base/trace.ts";
 import { CommitTracker } from "../../consensus/commit_tracker.ts";
 import { noPromise } from "../../consensus/heartbeat.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/leader_protocol.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
 import type { Vote } from "../../consensus/vote.ts";
-import type { ServerMetrics } from "../../metrics/server_metrics.ts";
-import type { Preparation } from "../../pipeline/preparation.ts";
 import {
   decodeLearnerInfo,
   encodeLeaderInfo,
@@ -23,76 +18,20 @@ import {
 import { counterOf, epochOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { Database } from "../../storage/database.ts";
-import type { TreeEvents } from "../../tree/tree_observer.ts";
 import { LeaderFollowers } from "./leader_followers.ts";
+import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 import { LeaderRole } from "./leader_role.ts";
-import type { LeaderRoleHost, Learners } from "./leader_role_parts.ts";
-import { type BroadcastMembership, LearnerBroadcast } from "./learner_broadcast.ts";
+import type { Learners } from "./leader_role_parts.ts";
+import { LearnerBroadcast } from "./learner_broadcast.ts";
 import { LearnerLink, type LearnerLinkHost } from "./learner_link.ts";
 import { LearnerRequests } from "./learner_requests.ts";
 import { onActiveSessions } from "../learner/learner_sessions.ts";
 import { sendMissingHistory } from "./learner_sync.ts";
 import { dropSlowNonMembers } from "./non_member_limits.ts";
-import { QuorumConfirmations } from "./quorum_confirmations.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 
 /** Bound of the servers that are remembered because they could not join. */
 const refusedMax = 64;
-
-/** What a {@link LeaderPeer} asks of the server around it. */
-export interface LeaderPeerHost {
-  /** A quorum follows: clients are served from now on. */
-  onEstablished(role: LeaderRole, epoch: number): void;
-  /** The leadership has ended. The server cleans up at the end of the event-loop turn. */
-  onLeadershipEnded(reason: string): void;
-  /** The disk did not take an epoch or a txn. */
-  onDiskFailed(): void;
-  /** What this server's beats promise. */
-  readonly promisedMs?: number;
-  /** Work of about this time, ms, follows in this event-loop turn. */
-  announceWork?(ms: number): void;
-  /** A follower asks for the leadership. */
-  onLeadershipAsked?(follower: ServerId): void;
-}
-
-export interface LeaderMembership extends BroadcastMembership {
-  /** The configuration that learners get with NEWLEADER, as text. */
-  configText(): string;
-}
-
-export interface LeaderPeerParts {
-  readonly self: ServerId;
-  readonly database: Database;
-  readonly events: TreeEvents;
-  readonly quorums: readonly Quorum[];
-  readonly configVersion: Zxid;
-  readonly tickMs: number;
-  readonly initLimitTicks: number;
-  readonly syncLimitTicks: number;
-  /** After this time without followers the leader steps down if a voter looks for a leader, ms. */
-  readonly epochWaitMs: number;
-  /** See LeaderProtocolOptions. */
-  readonly concurrentSnapshotSyncsMax: number;
-  readonly concurrentDiffSyncsMax: number;
-  /** See EnsembleConfig. */
-  readonly zxidCounterMax: number;
-  readonly localSessions: boolean;
-  readonly clock: Clock;
-  readonly metrics: ServerMetrics;
-  readonly logger: Logger;
-  readonly host: LeaderRoleHost;
-  readonly peer: LeaderPeerHost;
-  readonly membership: LeaderMembership;
-  readonly trace?: Trace;
-  /** @returns True for members of the committed membership and of the one proposed last. */
-  isMember(id: ServerId): boolean;
-  /** See LeaderProtocolOptions. */
-  mayLead(id: ServerId): boolean;
-  /** Called once the leadership is established: from then on requests become txns. */
-  makePreparation(lastZxid: Zxid): Preparation;
-  /** The epoch is durably accepted, so files may be named after it. @throws {DiskError} */
-  onEpochAccepted(epoch: number): void;
-}
 
 /**
  * A leader among its peers: accepts learners, brings them to its own state, and once a quorum follows it carries proposals,
@@ -105,7 +44,6 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   readonly #protocol: LeaderProtocol;
   readonly #learners = new Map<LinkId, LearnerLink>();
   readonly #requests: LearnerRequests;
-  readonly #confirmations = new QuorumConfirmations();
   /** Votes of servers that look for a leader and propose themselves: they tell how new the data of these servers are. */
   readonly #ownVotes = new Map<ServerId, Vote>();
   /** Newest zxid in the log when this leadership began. */
@@ -130,8 +68,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     this.committedLog = database.committedLog;
     this.#lastZxid = database.tree.lastProcessedZxid;
     this.#beganMs = host.turn.nowMs;
-    this.#requests = new LearnerRequests({ ...parts, learners: this });
-    this.broadcast = new LearnerBroadcast({ ...parts, requests: this.#requests });
+    this.#requests = new LearnerRequests(parts, this);
+    this.broadcast = new LearnerBroadcast(parts, this.#requests);
     this.#protocol = new LeaderProtocol({
       ...parts,
       acceptedEpoch: database.acceptedEpoch,
@@ -355,14 +293,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   synchronize(progress: LearnerProgress): void {
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
-    const { host, membership } = this.#parts;
-    sendMissingHistory(learner, this.#role, {
-      ...this.#parts,
-      newLeaderZxid: makeZxid(this.epoch, 0),
-      configText: () => membership.configText(),
-      beforeReadingLog: () => this.#parts.peer.announceWork?.(Infinity),
-      onProgress: () => this.#protocol.onHeard(progress, host.turn.nowMs),
-    });
+    const onProgress = () => this.#protocol.onHeard(progress, this.#parts.host.turn.nowMs);
+    sendMissingHistory(this.#parts, learner, this.#role, makeZxid(this.epoch, 0), onProgress);
     learner.syncedUpTo = this.#role?.lastCommitted ?? makeZxid(this.epoch, 0);
     this.broadcast.add(learner);
   }
@@ -411,7 +343,6 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   }
 
   confirmed(round: number): void {
-    this.#confirmations.onConfirmed(round);
     const role = this.#role!;
     this.#requests.onConfirmed(round, role.lastCommitted);
     role.onConfirmed(round);
@@ -434,13 +365,11 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   // Learners: what the role asks of them.
 
   whenConfirmed(answer: () => void): boolean {
-    if (!this.#confirmations.add(this.#protocol.nextConfirmRound, answer)) return false;
-    this.confirm();
-    return true;
+    return this.#protocol.check.whenConfirmed(answer);
   }
 
   confirm(): number {
-    return this.#protocol.confirm();
+    return this.#protocol.check.start();
   }
 
   #onLearnerInfo(learner: LearnerLink, packet: QuorumPacket): void {

@@ -4,7 +4,7 @@ import { Deque } from "../../base/deque.ts";
 import type { DiskError } from "../../base/disk.ts";
 import { limits } from "../../base/limits.ts";
 import type { CommitTrackerEffects } from "../../consensus/commit_tracker.ts";
-import { JuteError, type JuteReader } from "../../jute/reader.ts";
+import { JuteError, JuteReader } from "../../jute/reader.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
 import { WriteReplyBuilder } from "../../pipeline/write_reply.ts";
@@ -27,6 +27,8 @@ import type { LeaderRoleParts } from "./leader_role_parts.ts";
 import { Proposal } from "../proposal.ts";
 import { ProposalBatching } from "./proposal_batching.ts";
 import { RefusedWrites } from "./refused_writes.ts";
+
+const noBody = new JuteReader();
 
 /**
  * The role of a leader, and of a standalone server, which is the leader of an ensemble of one.
@@ -80,7 +82,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.asksForSync = parts.learners !== null;
     this.#reply = new WriteReplyBuilder(parts.tree.store);
     this.#applySlices = new ApplySlices(parts.host);
-    this.#refused = new RefusedWrites(parts.host, parts.tree);
+    this.#refused = new RefusedWrites(parts.host);
     this.#durable = parts.commits.lastProposed;
   }
 
@@ -188,8 +190,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return true;
   }
 
-  closeSession(session: Session, emptyBody: JuteReader): boolean {
-    return this.#proposeOwn(closeSession, session.id, emptyBody, session);
+  closeSession(session: Session): boolean {
+    return this.#proposeOwn(closeSession, session.id, noBody, session);
   }
 
   submitOwn(op: WriteOp, body: JuteReader): boolean {
@@ -251,7 +253,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#answerSyncs();
   }
 
-  tick(_nowMs: number): void {
+  tick(): void {
     this.#parts.host.clients.expireSessions();
   }
 
@@ -261,7 +263,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (this.#batchCount === 0) return;
     const inFlight = commits.outstandingCount - this.#batchCount;
     if (this.#batching.waits(this.#batchCount, inFlight, host.turn.nowMs, host.batchWritesFrom)) {
-      host.turn.beginSoon();
+      host.turn.soon.set();
     } else this.sendBatch();
   }
 
@@ -440,11 +442,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** The tree takes a txn, and its client is answered. */
   #deliver(proposal: Proposal): void {
-    const { tree, events, preparation, host } = this.#parts;
+    const { tree, preparation, host } = this.#parts;
     const { zxid, bytes, start, end, request, op, session } = proposal;
     const reply = this.#reply;
     reply.begin(op?.reply ?? "nothing");
-    tree.apply(bytes, start, end, request === null ? null : reply, events);
+    tree.apply(bytes, start, end, request === null ? null : reply, host.watches);
     reply.end();
     host.workers?.onApplied(zxid, bytes, start, end);
     preparation.onApplied(zxid);

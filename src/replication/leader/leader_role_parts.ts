@@ -1,21 +1,11 @@
-import type { Logger } from "../../base/log.ts";
-import type { Trace } from "../../base/trace.ts";
 import type { CommitTracker } from "../../consensus/commit_tracker.ts";
 import type { CommittedLog } from "../../consensus/committed_log.ts";
-import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { RoleHost } from "../../serving/role_host.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
-import type { TreeEvents } from "../../tree/tree_observer.ts";
 import type { Proposal } from "../proposal.ts";
-
-/** What a leader's role uses of its server. */
-export interface LeaderRoleHost extends RoleHost {
-  /** Concurrent writes from which on they are batched, see `ProposalBatching`; Infinity for never. */
-  readonly batchWritesFrom: number;
-}
+import type { RoleParts } from "../peer_parts.ts";
 
 /** The leader's own log. Answers each txn by `onDurable` or `onRefused`. */
 export interface ProposalLog {
@@ -51,22 +41,16 @@ export interface Learners {
   stepDown(reason: string): void;
 }
 
-export interface LeaderRoleParts {
+export interface LeaderRoleParts extends RoleParts {
   readonly serverId: ServerId;
   readonly tree: DataTree;
-  /** Hears of every change of the tree, in order. */
-  readonly events: TreeEvents;
   readonly preparation: Preparation;
   readonly commits: CommitTracker;
   readonly log: ProposalLog;
-  readonly metrics: ServerMetrics;
-  readonly logger: Logger;
-  readonly host: LeaderRoleHost;
   /** Null when standalone. */
   readonly learners: Learners | null;
   /** The last counter of an epoch's zxids. There the leader of an ensemble steps down. */
   readonly zxidCounterMax: number;
   /** Learners may have local sessions (`localSessionsEnabled`). */
   readonly localSessions: boolean;
-  readonly trace?: Trace;
 }

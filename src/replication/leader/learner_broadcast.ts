@@ -1,36 +1,13 @@
-import type { Clock, Timer } from "../../base/clock.ts";
-import type { Logger } from "../../base/log.ts";
+import type { Timer } from "../../base/clock.ts";
 import { doublingMs } from "../../consensus/follower_backlog.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
-import type { ServerId } from "../../quorum/quorum.ts";
-import type { RoleHost } from "../../serving/role_host.ts";
-import type { Database } from "../../storage/database.ts";
 import type { Broadcast } from "./leader_role_parts.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import type { LearnerRequests } from "./learner_requests.ts";
 import type { Proposal } from "../proposal.ts";
-
-export interface BroadcastMembership {
-  /** A new membership was proposed: it counts from now on, beside the old one. */
-  onReconfigProposed(proposal: Proposal): void;
-  /**
-   * A new membership is committed.
-   *
-   * @returns The server that leads from now on.
-   */
-  onReconfigCommitted(proposal: Proposal): ServerId;
-}
-
-export interface LearnerBroadcastParts {
-  readonly host: Pick<RoleHost, "turn" | "onBacklog">;
-  readonly clock: Clock;
-  readonly database: Pick<Database, "remember">;
-  readonly requests: LearnerRequests;
-  readonly membership: BroadcastMembership;
-  readonly logger: Logger;
-}
+import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 
 /**
  * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part in the decision: it
@@ -39,7 +16,8 @@ export interface LearnerBroadcastParts {
  * While a follower lacks too much (`FollowerBacklog`), all servers hold the bulk writes of their clients back (`BulkWrites`).
  */
 export class LearnerBroadcast implements Broadcast {
-  readonly #parts: LearnerBroadcastParts;
+  readonly #parts: LeaderPeerParts;
+  readonly #requests: LearnerRequests;
   /** Learners that are synchronized, or being so. */
   #receivers: LearnerLink[] = [];
   /** Null while this leader makes no txns yet. */
@@ -48,8 +26,9 @@ export class LearnerBroadcast implements Broadcast {
   /** Runs while the backlog is full, as a follower that has stopped causes no event. */
   #timer: Timer | null = null;
 
-  constructor(parts: LearnerBroadcastParts) {
+  constructor(parts: LeaderPeerParts, requests: LearnerRequests) {
     this.#parts = parts;
+    this.#requests = requests;
   }
 
   /** The learner gets all txns from now on. */
@@ -104,10 +83,9 @@ export class LearnerBroadcast implements Broadcast {
   }
 
   onCommitted(proposal: Proposal): void {
-    const { database, requests } = this.#parts;
     const { zxid, bytes, start, end } = proposal;
-    database.remember(proposal.entry);
-    requests.onCommitting(zxid);
+    this.#parts.database.remember(proposal.entry);
+    this.#requests.onCommitting(zxid);
     if (proposal.membership !== null) this.#sendReconfig(proposal);
     else {
       for (const { link, progress } of this.#receivers) {
@@ -115,7 +93,7 @@ export class LearnerBroadcast implements Broadcast {
         else link.send(PacketType.commit, zxid, null);
       }
     }
-    requests.onCommitted(zxid);
+    this.#requests.onCommitted(zxid);
   }
 
   /** Commits a new membership. The packets begin with the server that leads from now on. */

@@ -1,7 +1,5 @@
 import { Deque } from "../../base/deque.ts";
-import type { Logger } from "../../base/log.ts";
 import { JuteWriter } from "../../jute/writer.ts";
-import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdToHex } from "../../protocol/session_id.ts";
@@ -9,22 +7,16 @@ import type { Zxid } from "../../protocol/zxid.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
 import { forwardedRequest } from "./forwarded_request.ts";
 import type { LeaderRole } from "./leader_role.ts";
-import type { LeaderRoleHost, Learners } from "./leader_role_parts.ts";
+import type { Learners } from "./leader_role_parts.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import { NonMemberLimits } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
-
-export interface LearnerRequestsParts {
-  readonly host: LeaderRoleHost;
-  readonly metrics: ServerMetrics;
-  readonly logger: Logger;
-  /** Asks the followers whether they still follow. */
-  readonly learners: Pick<Learners, "confirm" | "whenConfirmed">;
-}
+import type { RoleParts } from "../peer_parts.ts";
 
 /** Answers what learners ask the leader on behalf of their clients: writes, syncs and the state of sessions. */
 export class LearnerRequests {
-  readonly #parts: LearnerRequestsParts;
+  readonly #parts: RoleParts;
+  readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
   /** Marks of moves that are not committed. The answer follows its commit at once, so that no later mark comes between. */
   readonly #moves = new Deque<{ readonly zxid: Zxid; readonly link: QuorumLink; readonly id: SessionId }>();
@@ -35,8 +27,9 @@ export class LearnerRequests {
     },
   );
 
-  constructor(parts: LearnerRequestsParts) {
+  constructor(parts: RoleParts, learners: Learners) {
     this.#parts = parts;
+    this.#learners = learners;
   }
 
   get pendingSyncs(): number {
@@ -56,14 +49,14 @@ export class LearnerRequests {
 
   /** REVALIDATE: a client wants to continue its session at this learner. See `LeaderRole.revalidate`. @throws {JuteError} */
   onRevalidate(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
-    const { host, metrics, learners } = this.#parts;
+    const { host, metrics } = this.#parts;
     metrics.revalidations.add(1);
     const reader = packet.data();
     const id = reader.long();
     const timeoutMs = reader.int();
     if (host.clients.global.get(id)?.closing === false) return this.#revalidate(learner, id, timeoutMs, role);
     const isMember = learner.progress.isMember;
-    const waits = learners.whenConfirmed(() => {
+    const waits = this.#learners.whenConfirmed(() => {
       if (!isMember) this.#limits.onAnswered();
       this.#revalidate(learner, id, timeoutMs, role);
     });
@@ -105,7 +98,7 @@ export class LearnerRequests {
     // Noted now: the membership may change before the answer.
     const isMember = progress.isMember;
     if (!isMember) this.#limits.onAsked(link);
-    this.#syncs.push({ link, isMember }, lastProposed, lastProposed, this.#parts.learners.confirm());
+    this.#syncs.push({ link, isMember }, lastProposed, lastProposed, this.#learners.confirm());
     this.#syncs.answer(lastCommitted, lastCommitted);
   }
 

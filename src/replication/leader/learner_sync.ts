@@ -1,28 +1,11 @@
-import type { Logger } from "../../base/log.ts";
-import type { Trace } from "../../base/trace.ts";
 import { planSync } from "../../consensus/sync_plan.ts";
 import { JuteWriter } from "../../jute/writer.ts";
-import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import type { Database } from "../../storage/database.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { LearnerLink } from "./learner_link.ts";
-
-/** What {@link sendMissingHistory} needs. */
-export interface LearnerSyncParts {
-  readonly database: Database;
-  readonly metrics: ServerMetrics;
-  readonly logger: Logger;
-  readonly trace?: Trace;
-  readonly newLeaderZxid: Zxid;
-  configText(): string;
-  /** That may take long. */
-  beforeReadingLog(): void;
-  /** Another piece of a snapshot, or of many txns, was sent. */
-  onProgress(): void;
-}
+import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 
 /** Apache's learners write a received snapshot to the disk before they answer, at this speed or faster. */
 const writtenBytesPerMs = 50_000;
@@ -35,13 +18,15 @@ const znodeBytes = 76;
  * from now on must follow on the same link.
  *
  * @param role Null while no quorum follows yet: then nothing is proposed.
+ * @param onProgress Another piece of a snapshot, or of many txns, was sent.
  */
 export function sendMissingHistory(
+  { database, logger, trace, metrics, peer, membership }: LeaderPeerParts,
   { link, progress, features }: LearnerLink,
   role: LeaderRole | null,
-  parts: LearnerSyncParts,
+  newLeaderZxid: Zxid,
+  onProgress: () => void,
 ): void {
-  const { database, logger, trace, metrics } = parts;
   // Proposals that no learner has yet would otherwise be sent twice.
   role?.sendBatch();
   const txns = new JuteWriter(16 * 1024);
@@ -50,7 +35,7 @@ export function sendMissingHistory(
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
     openHistory(zxid) {
-      parts.beforeReadingLog();
+      peer.announceWork?.(Infinity);
       return database.openHistory(zxid, (features & LearnerFeature.holdsClients) !== 0);
     },
   }, txns);
@@ -59,7 +44,7 @@ export function sendMissingHistory(
   // Apache counts TRUNC among the diffs.
   (isSnapshot ? metrics.snapshotsSent : metrics.diffsSent).add(1);
   const sendNewLeader = () =>
-    link.send(PacketType.newLeader, parts.newLeaderZxid, new TextEncoder().encode(parts.configText()));
+    link.send(PacketType.newLeader, newLeaderZxid, new TextEncoder().encode(membership.configText()));
 
   let sentUpTo = plan.queuedUpTo;
   if (isSnapshot) {
@@ -70,7 +55,7 @@ export function sendMissingHistory(
     // A snapshot shows some txns that are applied while it is sent. All of them must arrive before NEWLEADER, or the learner
     // would serve a state that never was. So NEWLEADER is sent when the snapshot has been.
     link.sendTree(cursor, {
-      onPiece: () => parts.onProgress(),
+      onPiece: onProgress,
       onSent() {
         const { approximateBytes, size } = database.tree.store;
         progress.forgive(Math.floor((approximateBytes + size * znodeBytes) / writtenBytesPerMs));
@@ -80,7 +65,7 @@ export function sendMissingHistory(
   } else {
     role?.onLearnerResynced(progress.serverId, Math.min(plan.zxid, progress.zxid));
     link.send(plan.how === "DIFF" ? PacketType.diff : PacketType.trunc, plan.zxid, null);
-    link.sendPackets(txns.view(), () => parts.onProgress());
+    link.sendPackets(txns.view(), onProgress);
   }
   const zxid = isSnapshot ? sentUpTo : plan.zxid;
   trace?.({ kind: "sync", how: plan.how, zxid, peer: progress.serverId });

@@ -1,8 +1,7 @@
 import { int32At, int64At } from "../../jute/int_at.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
-import type { RoleHost } from "../../serving/role_host.ts";
-import type { DataTree } from "../../tree/data_tree.ts";
+import type { ClientHub } from "../../serving/client_hub.ts";
 import type { ForwardedRequest } from "./forwarded_request.ts";
 import { Proposal } from "../proposal.ts";
 
@@ -11,15 +10,13 @@ import { Proposal } from "../proposal.ts";
  * because replies leave in the order of the requests.
  */
 export class RefusedWrites {
-  readonly #host: Pick<RoleHost, "clients" | "workers">;
-  readonly #tree: DataTree;
+  readonly #host: ClientHub;
   /** A reply with an error has no body. */
   readonly #noBody = new JuteWriter(0);
   readonly #writes: (Proposal | ForwardedRequest)[] = [];
 
-  constructor(host: Pick<RoleHost, "clients" | "workers">, tree: DataTree) {
+  constructor(host: ClientHub) {
     this.#host = host;
-    this.#tree = tree;
   }
 
   /** @param write A proposal that the disk refused, or a worker's request that came after it. */
@@ -36,7 +33,7 @@ export class RefusedWrites {
   }
 
   #answerProposal({ session, op, client, connection, request, bytes, start, from }: Proposal): void {
-    const { clients } = this.#host;
+    const { clients, tree } = this.#host;
     if (from !== null) {
       // A txn begins with the session and the number of its request.
       this.#tellWorker({ from, sessionId: int64At(bytes, start), cxid: int32At(bytes, start + 8) });
@@ -44,12 +41,7 @@ export class RefusedWrites {
     if (session !== null && op === null) return clients.onSessionRefused(session, client);
     if (session !== null) clients.onSessionCloseRefused(session);
     if (request === null) return;
-    connection.requests.onWriteDone(
-      request,
-      this.#tree.lastProcessedZxid,
-      ErrorCode.systemError,
-      this.#noBody,
-    );
+    connection.requests.onWriteDone(request, tree.lastProcessedZxid, ErrorCode.systemError, this.#noBody);
   }
 
   #tellWorker({ from, sessionId, cxid }: Pick<ForwardedRequest, "from" | "sessionId" | "cxid">): void {

@@ -1,10 +1,5 @@
-import type { ServerMetrics } from "../../metrics/server_metrics.ts";
-import type { Clock } from "../../base/clock.ts";
 import { DiskError } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Network, Socket } from "../../base/network.ts";
-import type { Trace } from "../../base/trace.ts";
-import type { Preparation } from "../../pipeline/preparation.ts";
+import type { Socket } from "../../base/network.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import {
   decodeLeaderInfo,
@@ -15,10 +10,8 @@ import {
   writeLearnerInfo,
 } from "../../protocol/quorum_packet.ts";
 import { counterOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import type { EnsembleAddress } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { CorruptLogError, RecoveryError } from "../../storage/errors.ts";
-import type { TreeEvents } from "../../tree/tree_observer.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { noPromise } from "../../consensus/heartbeat.ts";
@@ -27,12 +20,10 @@ import {
   type LearnerProtocolEffects,
   type LeaveCause,
 } from "../../consensus/learner_protocol.ts";
-import type { Database } from "../../storage/database.ts";
 import type { ReceivedSnapshot } from "../../storage/snapshots/received_snapshot.ts";
-import { QuorumLink, type QuorumLinkHost, type QuorumLinkOwner } from "../quorum_link.ts";
+import { QuorumLink, type QuorumLinkOwner } from "../quorum_link.ts";
 import type { RequestNumbers } from "../request_numbers.ts";
-import type { RoleHost } from "../../serving/role_host.ts";
-import { LeaderConnector } from "./leader_connector.ts";
+import { LeaderConnector, type LeaderConnectorParts } from "./leader_connector.ts";
 import { LearnerRole } from "./learner_role.ts";
 import { SnapshotReceiver } from "./snapshot_receiver.ts";
 import { TxnDelivery } from "./txn_delivery.ts";
@@ -70,9 +61,7 @@ export interface FollowerMembership {
   onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void;
 }
 
-export interface FollowerPeerParts {
-  readonly self: ServerId;
-  readonly leader: ServerId;
+export interface FollowerPeerParts extends LeaderConnectorParts {
   readonly isObserver: boolean;
   /** False for an observer that keeps no log (`syncEnabled=false`). */
   readonly isLogged: boolean;
@@ -83,28 +72,9 @@ export interface FollowerPeerParts {
   /** See LearnerProtocolOptions. */
   readonly hasVouched?: boolean;
   readonly data?: DataSummary;
-  readonly addresses: readonly EnsembleAddress[];
-  readonly configVersion: Zxid;
-  readonly tickMs: number;
-  readonly initLimitTicks: number;
-  readonly syncLimitTicks: number;
-  /** Time for connecting to the leader, in ticks (`connectToLearnerMasterLimit`). */
-  readonly connectLimitTicks: number;
-  /** Wait between attempts to connect, ms. */
-  readonly redialMs: number;
-  readonly database: Database;
-  readonly events: TreeEvents;
-  readonly network: Network;
-  readonly clock: Clock;
   readonly requestNumbers: RequestNumbers;
-  /** See LearnerRoleParts. */
-  makePreparation(lastZxid: Zxid): Preparation;
-  readonly metrics: ServerMetrics;
-  readonly logger: Logger;
-  readonly host: RoleHost & QuorumLinkHost;
   readonly peer: FollowerPeerHost;
   readonly membership: FollowerMembership;
-  readonly trace?: Trace;
 }
 
 /**
@@ -134,25 +104,19 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   constructor(parts: FollowerPeerParts) {
     this.#parts = parts;
-    const { database, host, tickMs, connectLimitTicks } = parts;
+    const { database, host } = parts;
     this.#heardMs = host.turn.nowMs;
-    this.#delivery = new TxnDelivery(database.tree, parts.events, host.clients, null);
-    this.#connector = new LeaderConnector({
-      ...parts,
-      beganMs: host.turn.nowMs,
-      limitMs: tickMs * connectLimitTicks,
+    this.#delivery = new TxnDelivery(host, null);
+    this.#connector = new LeaderConnector(parts, {
       isLeaderRunning: () => parts.peer.isLinked(parts.leader),
       onConnected: (socket) => this.#onConnected(socket),
       onFailed: (reason) => this.#end(reason),
     });
     this.#protocol = new LearnerProtocol({
-      isObserver: parts.isObserver,
+      ...parts,
       acceptedEpoch: database.acceptedEpoch,
       currentEpoch: database.currentEpoch,
       lastZxid: database.tree.lastProcessedZxid,
-      wantsSnapshot: parts.wantsSnapshot,
-      hasVouched: parts.hasVouched,
-      data: parts.data,
     }, this);
   }
 
@@ -388,7 +352,6 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
       mode: isObserver ? "observer" : "follower",
       tree: database.tree,
       link: this.#link!,
-      database,
       lastZxid: database.tree.lastProcessedZxid,
     });
     trace?.({ kind: "upToDate", epoch, peer: leader });

@@ -1,21 +1,20 @@
-import type { Clock, Timer } from "../../base/clock.ts";
-import type { Logger } from "../../base/log.ts";
+import type { Timer } from "../../base/clock.ts";
 import { ignoringEvents, type Network, type Socket, type SocketEvents } from "../../base/network.ts";
 import type { EnsembleAddress } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
+import type { PeerParts } from "../peer_parts.ts";
 
-export interface LeaderConnectorParts {
+export interface LeaderConnectorParts extends PeerParts {
   readonly leader: ServerId;
   readonly addresses: readonly EnsembleAddress[];
   readonly network: Network;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Monotonic ms of the election. */
-  readonly beganMs: number;
-  /** Time for all attempts together, ms. */
-  readonly limitMs: number;
+  /** Time for all attempts to connect, in ticks (`connectToLearnerMasterLimit`). */
+  readonly connectLimitTicks: number;
   /** Wait between attempts after the first few, ms. */
   readonly redialMs: number;
+}
+
+export interface LeaderConnectorOwner {
   /** @returns True if the leader is connected on the election port, so that it runs. */
   isLeaderRunning(): boolean;
   /** There is a connection. @returns Who handles its events. */
@@ -40,13 +39,18 @@ const slowLeaderMs = 3000;
  */
 export class LeaderConnector {
   readonly #parts: LeaderConnectorParts;
+  readonly #owner: LeaderConnectorOwner;
+  /** Monotonic ms of the election. */
+  readonly #beganMs: number;
   #attempts = 0;
   #timer: Timer | null = null;
   /** True once there is a connection, or none is wanted any more. */
   #isDone = false;
 
-  constructor(parts: LeaderConnectorParts) {
+  constructor(parts: LeaderConnectorParts, owner: LeaderConnectorOwner) {
     this.#parts = parts;
+    this.#owner = owner;
+    this.#beganMs = parts.host.turn.nowMs;
   }
 
   start(): void {
@@ -61,9 +65,10 @@ export class LeaderConnector {
 
   /** Tries all addresses at once. */
   async #connect(): Promise<void> {
-    const { leader, addresses, network, clock, logger, beganMs, limitMs, redialMs } = this.#parts;
+    const { leader, addresses, network, clock, logger, tickMs, connectLimitTicks, redialMs } = this.#parts;
+    const limitMs = tickMs * connectLimitTicks;
     let reason = "the membership has no address for it";
-    const leftMs = beganMs + limitMs - clock.monotonicMs();
+    const leftMs = this.#beganMs + limitMs - clock.monotonicMs();
     try {
       await Promise.any(
         addresses.map(({ host, quorumPort }) =>
@@ -81,12 +86,12 @@ export class LeaderConnector {
     if (this.#isDone) return;
     this.#attempts++;
     logger.debug("The leader cannot be reached yet", { server: leader, reason });
-    const triedMs = clock.monotonicMs() - beganMs;
+    const triedMs = clock.monotonicMs() - this.#beganMs;
     const mayListenSoon = this.#attempts < attemptsMax ||
-      (triedMs < slowLeaderMs && this.#parts.isLeaderRunning());
+      (triedMs < slowLeaderMs && this.#owner.isLeaderRunning());
     if (triedMs >= limitMs || !mayListenSoon) {
       this.#isDone = true;
-      return this.#parts.onFailed(`the leader cannot be reached: ${reason}`);
+      return this.#owner.onFailed(`the leader cannot be reached: ${reason}`);
     }
     const waitMs = this.#attempts <= quickAttempts ? quickRedialMs * this.#attempts : redialMs;
     this.#timer = clock.setTimer(waitMs, () => void this.#connect());
@@ -99,6 +104,6 @@ export class LeaderConnector {
       return ignoringEvents;
     }
     this.#isDone = true;
-    return this.#parts.onConnected(socket);
+    return this.#owner.onConnected(socket);
   }
 }

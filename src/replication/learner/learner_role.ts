@@ -1,13 +1,9 @@
-import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import { Deque } from "../../base/deque.ts";
 import type { DiskError } from "../../base/disk.ts";
-import type { Logger } from "../../base/log.ts";
-import type { Trace } from "../../base/trace.ts";
 import { LastView } from "../../jute/byte_runs.ts";
 import type { JuteReader } from "../../jute/reader.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { WriteOp } from "../../pipeline/op.ts";
-import type { Preparation } from "../../pipeline/preparation.ts";
 import { TxnCopies } from "../../pipeline/txn_copies.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
@@ -18,7 +14,6 @@ import type { RefusedRequest } from "../../protocol/worker_packet.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { Session } from "../../session/session_tracker.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
-import type { TreeEvents } from "../../tree/tree_observer.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import type { ClientRequest } from "../../serving/client_request.ts";
 import type { Connection } from "../../serving/connection.ts";
@@ -31,13 +26,11 @@ import { TranslatedWrites } from "./translated_writes.ts";
 import { TxnDelivery } from "./txn_delivery.ts";
 import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
-import type { RoleHost } from "../../serving/role_host.ts";
+import type { PeerParts, RoleParts } from "../peer_parts.ts";
 
-export interface LearnerRoleParts {
+export interface LearnerRoleParts extends RoleParts, Pick<PeerParts, "makePreparation"> {
   readonly mode: "follower" | "observer";
   readonly tree: DataTree;
-  /** Hears of every change of the tree, in order. */
-  readonly events: TreeEvents;
   readonly link: QuorumLink;
   readonly database: Pick<Database, "snapshots" | "remember" | "committedLog"> & {
     readonly log: Pick<Database["log"], "append">;
@@ -47,12 +40,6 @@ export interface LearnerRoleParts {
   /** Newest zxid in the tree, all of it durable. */
   readonly lastZxid: Zxid;
   readonly requestNumbers: RequestNumbers;
-  /** See LeaderPeerParts. Here it tries out writes that the leader does not know. */
-  makePreparation(lastZxid: Zxid): Preparation;
-  readonly metrics: ServerMetrics;
-  readonly logger: Logger;
-  readonly host: RoleHost;
-  readonly trace?: Trace;
 }
 
 /** Session id, number and type, before the request in a REQUEST. */
@@ -114,7 +101,7 @@ export class LearnerRole implements Role {
       forward: (...write) => this.#forward(...write),
       sync: (claimant, request) => this.sync(claimant, request),
     });
-    this.#delivery = new TxnDelivery(parts.tree, parts.events, parts.host.clients, this.#translated);
+    this.#delivery = new TxnDelivery(parts.host, this.#translated);
     this.#committed = parts.lastZxid;
     this.#durable = parts.lastZxid;
   }

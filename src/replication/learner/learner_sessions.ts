@@ -2,7 +2,7 @@ import { JuteWriter } from "../../jute/writer.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import type { SessionId } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import type { RoleHost } from "../../serving/role_host.ts";
+import type { ClientHub } from "../../serving/client_hub.ts";
 import type { SessionClaimant } from "../../serving/session_claimant.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 
@@ -17,7 +17,7 @@ interface Revalidation {
  * sessions live, and only the servers of the clients know which of them are active.
  */
 export class LearnerSessions {
-  readonly #host: Pick<RoleHost, "clients" | "turn">;
+  readonly #host: ClientHub;
   readonly #link: QuorumLink;
   /** Clients that wait for the leader's answer, by session, oldest first. */
   readonly #revalidating = new Map<SessionId, Revalidation[]>();
@@ -25,7 +25,7 @@ export class LearnerSessions {
   #reportedMs = -Infinity;
   readonly #out = new JuteWriter(256);
 
-  constructor(host: Pick<RoleHost, "clients" | "turn">, link: QuorumLink) {
+  constructor(host: ClientHub, link: QuorumLink) {
     this.#host = host;
     this.#link = link;
   }
@@ -97,7 +97,7 @@ export class LearnerSessions {
  */
 export function onActiveSessions(
   packet: QuorumPacket,
-  { clients, turn }: Pick<RoleHost, "clients" | "turn">,
+  { clients, turn }: ClientHub,
 ): void {
   const reader = packet.data();
   // Without sessions a PING has empty data. Null data ends the connection, as in Apache (LearnerHandler.run).

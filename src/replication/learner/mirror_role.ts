@@ -1,6 +1,7 @@
 import type { DiskError } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { ReadOnlyRole, type ReadOnlyRoleHost } from "../../serving/read_only_role.ts";
+import type { ClientHub } from "../../serving/client_hub.ts";
+import { ReadOnlyRole } from "../../serving/read_only_role.ts";
 import type { LearnerRole } from "./learner_role.ts";
 
 /**
@@ -10,7 +11,7 @@ import type { LearnerRole } from "./learner_role.ts";
 export class MirrorRole extends ReadOnlyRole {
   readonly #learner: LearnerRole;
 
-  constructor(host: ReadOnlyRoleHost, learner: LearnerRole) {
+  constructor(host: ClientHub, learner: LearnerRole) {
     super(host);
     this.#learner = learner;
   }

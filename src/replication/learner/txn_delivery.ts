@@ -7,6 +7,7 @@ import { isMoveMark } from "../../protocol/session_move.ts";
 import { txnTypeOf } from "../../protocol/txn.ts";
 import type { RefusedRequest } from "../../protocol/worker_packet.ts";
 import { sessionIdHalves } from "../../protocol/session_id.ts";
+import type { ClientHub } from "../../serving/client_hub.ts";
 import type { ClientRequest } from "../../serving/client_request.ts";
 import type { ClientSessions } from "../../serving/client_sessions.ts";
 import { Connection } from "../../serving/connection.ts";
@@ -25,14 +26,9 @@ export class TxnDelivery {
   readonly #translated: TranslatedWrites | null;
   readonly #reply: WriteReplyBuilder;
 
-  constructor(
-    tree: DataTree,
-    events: TreeEvents,
-    clients: ClientSessions,
-    translated: TranslatedWrites | null,
-  ) {
+  constructor({ tree, watches, clients }: ClientHub, translated: TranslatedWrites | null) {
     this.#tree = tree;
-    this.#events = events;
+    this.#events = watches;
     this.#clients = clients;
     this.#translated = translated;
     this.#reply = new WriteReplyBuilder(tree.store);

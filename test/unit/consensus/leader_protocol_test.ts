@@ -189,7 +189,7 @@ test("a leader does what leader_protocol.txt says", () => {
           for (const name of [link, ...rest]) leader.protocol.onHeard(leader.learner(name), leader.nowMs);
           break;
         case "confirm":
-          leader.protocol.confirm();
+          leader.protocol.check.start();
           break;
         case "pong":
           leader.protocol.onPong(leader.learner(link));

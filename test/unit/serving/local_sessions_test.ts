@@ -5,7 +5,7 @@ import { decodeConnectResponse } from "../../../src/protocol/connect.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
-import { needsGlobalSession } from "../../../src/serving/local_sessions.ts";
+import { needsGlobalSession } from "../../../src/serving/client_sessions.ts";
 import { opOf } from "../../../src/pipeline/op_table.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";

@@ -10,7 +10,7 @@ function expiredAt(tracker: SessionTracker, nowMs: number): bigint[] {
 
 describe("SessionTracker", () => {
   test("an expired session is closing and known until it is removed", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     const session = tracker.add(7n, 100, 0);
     expiredAt(tracker, 1000);
     expect(session.closing).toBe(true);
@@ -22,7 +22,7 @@ describe("SessionTracker", () => {
   });
 
   test("hearing from the client does not reopen a closing session", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     const session = tracker.add(7n, 100, 0);
     session.closing = true;
     session.heardMs = 150;
@@ -32,7 +32,7 @@ describe("SessionTracker", () => {
   });
 
   test("a session whose closeSession txn failed expires again at the next tick", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     const session = tracker.add(7n, 5000, 0);
     expect(expiredAt(tracker, 5100)).toEqual([7n]);
     expect(tracker.isRetry(session)).toBe(false);
@@ -44,7 +44,7 @@ describe("SessionTracker", () => {
   });
 
   test("a client that is heard after a failed closeSession txn keeps its session", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     const session = tracker.add(7n, 5000, 0);
     session.closing = true;
     tracker.retryClosing(session, 1000);
@@ -55,7 +55,7 @@ describe("SessionTracker", () => {
   });
 
   test("adding a known session sets its timeout and counts as hearing from it", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     const session = tracker.add(7n, 500, 0);
     expect(tracker.add(7n, 900, 100)).toBe(session);
     expect(tracker.size).toBe(1);
@@ -67,7 +67,7 @@ describe("SessionTracker", () => {
     const ids = [0x0100000012345678n, 0x0200000012345678n, -0x7effffffedcba988n, 0x12345678n];
     expect(ids.map((id) => BigInt.asUintN(32, id))).toEqual(ids.map(() => 0x12345678n));
     for (let first = 0; first < ids.length; first++) {
-      const tracker = new SessionTracker({ tickMs: 100 });
+      const tracker = new SessionTracker(100);
       for (const id of ids) tracker.add(id, 1000, 0);
       for (const id of ids) expect(tracker.get(id)!.id).toBe(id);
       const order = [...ids.slice(first), ...ids.slice(0, first)];
@@ -86,14 +86,14 @@ describe("SessionTracker", () => {
     ) {
       const session = new Session(id, 1, 0);
       expect((BigInt(session.idHigh) << 32n) | BigInt.asUintN(32, BigInt(session.idLow))).toBe(id);
-      const tracker = new SessionTracker({ tickMs: 1 });
+      const tracker = new SessionTracker(1);
       const tracked = tracker.add(id, 1, 0);
       expect(tracker.find(session.idHigh, session.idLow)).toBe(tracked);
     }
   });
 
   test("sets() groups the open sessions by the time they expire, earliest first", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     tracker.add(1n, 1000, 0);
     tracker.add(2n, 500, 0);
     const touched = tracker.add(3n, 500, 0);
@@ -104,7 +104,7 @@ describe("SessionTracker", () => {
   });
 
   test("expire() reports at most as many sessions as asked; the others stay open", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     const sessions = [1n, 2n, 3n, 4n, 5n].map((id) => tracker.add(id, id === 5n ? 200 : 100, 0));
     const expired: Session[] = [];
     expect(tracker.expire(1000, (session) => expired.push(session), 2)).toBe(true);
@@ -118,7 +118,7 @@ describe("SessionTracker", () => {
   });
 
   test("sessions may be removed while they expire", () => {
-    const tracker = new SessionTracker({ tickMs: 100 });
+    const tracker = new SessionTracker(100);
     for (let id = 1n; id <= 10n; id++) tracker.add(id, 500, 0);
     const seen: bigint[] = [];
     tracker.expire(600, (session) => {
@@ -135,7 +135,7 @@ describe("SessionTracker", () => {
     for (let seed = 1; seed <= 30; seed++) {
       const random = seededRandom(seed);
       const tickMs = 1 + randomBelow(random, 50);
-      const tracker = new SessionTracker({ tickMs });
+      const tracker = new SessionTracker(tickMs);
       const deadlines = new Map<bigint, number>();
       const deadline = (nowMs: number, timeoutMs: number) =>
         (Math.floor((nowMs + timeoutMs) / tickMs) + 1) * tickMs;

@@ -3,6 +3,7 @@ import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { type Watcher, type WatcherPaths, WatchManager } from "../../../src/watch/watch_manager.ts";
+import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 
 class RecordingWatcher implements Watcher {
   watches: WatcherPaths | null = null;
@@ -21,7 +22,7 @@ const nodeAcl = 11;
 const parentAcl = 22;
 
 class World {
-  readonly manager = new WatchManager();
+  readonly manager = new WatchManager(new ServerMetrics());
   readonly log: string[] = [];
   zxid = 0;
 
@@ -111,7 +112,7 @@ describe("a watcher that is removed", () => {
   });
 
   test("a watcher may remove itself or another during an event", () => {
-    const manager = new WatchManager();
+    const manager = new WatchManager(new ServerMetrics());
     const told: number[] = [];
     const watchers: Watcher[] = [];
     for (let index = 0; index < 6; index++) {

@@ -1,0 +1,46 @@
+import type { LeaderProtocolOptions } from "../../consensus/leader_protocol_host.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import type { PeerParts } from "../peer_parts.ts";
+import type { Proposal } from "../proposal.ts";
+import type { LeaderRole } from "./leader_role.ts";
+import type { LeaderRoleParts } from "./leader_role_parts.ts";
+
+/** What a `LeaderPeer` asks of the server around it. */
+export interface LeaderPeerHost {
+  /** A quorum follows: clients are served from now on. */
+  onEstablished(role: LeaderRole, epoch: number): void;
+  /** The leadership has ended. The server cleans up at the end of the event-loop turn. */
+  onLeadershipEnded(reason: string): void;
+  /** The disk did not take an epoch or a txn. */
+  onDiskFailed(): void;
+  /** What this server's beats promise. */
+  readonly promisedMs?: number;
+  /** Work of about this time, ms, follows in this event-loop turn. */
+  announceWork?(ms: number): void;
+  /** A follower asks for the leadership. */
+  onLeadershipAsked?(follower: ServerId): void;
+}
+
+export interface LeaderMembership {
+  /** The configuration that learners get with NEWLEADER, as text. */
+  configText(): string;
+  /** A new membership was proposed: it counts from now on, beside the old one. */
+  onReconfigProposed(proposal: Proposal): void;
+  /** A new membership is committed. @returns The server that leads from now on. */
+  onReconfigCommitted(proposal: Proposal): ServerId;
+}
+
+/** The options of a leader's protocol and role that the server decides. The others follow from its data. */
+type Settings =
+  & Omit<LeaderProtocolOptions, "acceptedEpoch" | "currentEpoch" | "lastZxid" | "nowMs">
+  & Pick<LeaderRoleParts, "zxidCounterMax" | "localSessions">;
+
+/** What a `LeaderPeer` and its helpers are made of. */
+export interface LeaderPeerParts extends PeerParts, Settings {
+  /** After this time without followers the leader steps down if a voter looks for a leader, ms. */
+  readonly epochWaitMs: number;
+  readonly peer: LeaderPeerHost;
+  readonly membership: LeaderMembership;
+  /** The epoch is durably accepted, so files may be named after it. @throws {DiskError} */
+  onEpochAccepted(epoch: number): void;
+}

@@ -1,0 +1,31 @@
+import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/log.ts";
+import type { Trace } from "../base/trace.ts";
+import type { ServerMetrics } from "../metrics/server_metrics.ts";
+import type { Preparation } from "../pipeline/preparation.ts";
+import type { Zxid } from "../protocol/zxid.ts";
+import type { ServerId } from "../quorum/quorum.ts";
+import type { ClientHub } from "../serving/client_hub.ts";
+import type { Database } from "../storage/database.ts";
+
+/** What the roles of leader and learner both use of their server. */
+export interface RoleParts {
+  readonly host: ClientHub;
+  readonly metrics: ServerMetrics;
+  readonly logger: Logger;
+  readonly trace?: Trace;
+}
+
+/** What leader and learner both need among their peers. */
+export interface PeerParts extends RoleParts {
+  readonly self: ServerId;
+  readonly database: Database;
+  readonly clock: Clock;
+  /** Of the committed membership. */
+  readonly configVersion: Zxid;
+  readonly tickMs: number;
+  readonly initLimitTicks: number;
+  readonly syncLimitTicks: number;
+  /** A leader makes txns of requests with it, once it is established. A learner tries out writes that its leader does not know. */
+  makePreparation(lastZxid: Zxid): Preparation;
+}

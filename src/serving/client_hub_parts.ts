@@ -1,0 +1,28 @@
+import type { Access } from "../auth/access.ts";
+import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/log.ts";
+import type { Trace } from "../base/trace.ts";
+import type { ServerConfig } from "../config/server_config.ts";
+import type { ServerMetrics } from "../metrics/server_metrics.ts";
+import type { SessionIds } from "../session/session_ids.ts";
+import type { DataTree } from "../tree/data_tree.ts";
+import type { WatchManager } from "../watch/watch_manager.ts";
+
+/** What a `ClientHub` and its helpers are made of. */
+export interface ClientHubParts {
+  readonly config: ServerConfig;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly tree: DataTree;
+  readonly watches: WatchManager;
+  readonly sessionIds: SessionIds;
+  readonly access: Access;
+  readonly metrics: ServerMetrics;
+  readonly trace?: Trace;
+  /** @returns True if the process has no file descriptors for further connections. */
+  isNetworkFull(): boolean;
+  /** An event-loop turn ends: the log writes and fsyncs what it has. */
+  flushLog(): void;
+  /** The process must stop: its state can no longer be trusted. */
+  onFatal(error: Error): void;
+}
