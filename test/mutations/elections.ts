@@ -57,7 +57,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a held connection keeps the session object of the last role",
     file: held,
-    from: "    for (const connection of this.#held.keys()) this.#parts.clients.adopt(connection);\n",
+    from: "    for (const connection of this.#held.keys()) this.#clients.adopt(connection);\n",
     to: "",
     noticedBy: ["writes-in-flight"],
   },

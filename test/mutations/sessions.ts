@@ -63,9 +63,9 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a deletion does not fire the watches on the parent's children",
     file: watches,
-    from: "this.#fireChild(EventType.nodeDeleted, path, aclKey, zxid);\n" +
-      "    this.#change++;\n    this.#fireChild(EventType.nodeChildrenChanged, parentPath, parentAclKey, zxid);",
-    to: "this.#fireChild(EventType.nodeDeleted, path, aclKey, zxid);",
+    from: "this.#endChange(this.#metrics.nodeDeletedWatches);\n" +
+      "    this.#fireChild(EventType.nodeChildrenChanged, parentPath, parentAclKey, zxid);",
+    to: "this.#endChange(this.#metrics.nodeDeletedWatches);",
     noticedBy: ["test/unit/watch/watch_manager_test.ts"],
   },
   {

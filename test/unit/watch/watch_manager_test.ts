@@ -262,3 +262,22 @@ test("under random use the events are those of a simple list of watches", () => 
     expect(world.manager.dataWatcherCount).toBe(0);
   }
 });
+
+test("each change that fires watches is counted in the metric of its kind", () => {
+  const metrics = new ServerMetrics();
+  const manager = new WatchManager(metrics);
+  const [one, other] = [1, 2].map((): Watcher => ({ watches: null, onWatch() {} }));
+  manager.addPersistent(one, "/a");
+  manager.addRecursive(other, "/");
+  manager.add(other, "child", "/");
+  manager.onCreated("/a", 0, "/", 0, 1);
+  manager.onDataChanged("/b", 0, 2);
+  // No watch on the parent's children is left.
+  manager.onDeleted("/a", 0, "/", 0, 3);
+  expect(metrics).toMatchObject({
+    nodeCreatedWatches: { count: 1, sum: 2 },
+    nodeChildrenWatches: { count: 1, sum: 1 },
+    nodeChangedWatches: { count: 1, sum: 1 },
+    nodeDeletedWatches: { count: 1, sum: 2 },
+  });
+});
