@@ -1,12 +1,10 @@
-/**
- * The two sides of a login by SASL between servers. Each holds a new connection until the login is over, and then passes
- * everything on to its owner. (SaslQuorumAuthLearner, SaslQuorumAuthServer)
- */
-import type { Clock, Timer } from "../base/clock.ts";
+/** The two sides of a login by SASL between servers (SaslQuorumAuthLearner, SaslQuorumAuthServer). */
+import type { Clock } from "../base/clock.ts";
 import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import { decodeQuorumAuth, encodeQuorumAuth, QuorumAuthStatus } from "../protocol/sasl/quorum_auth_packet.ts";
 import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
+import { Opening } from "./opening.ts";
 
 /** A packet of the login, from the other side. */
 interface Packet {
@@ -17,72 +15,39 @@ interface Packet {
 /** Bytes that may arrive while a token is made. Behind the last one the other side may go on with a notification. */
 const earlyBytesMax = 2 * limits.electionMessageBytesMax;
 
-/** Hands a connection over to its owner. */
-export type Owner = (socket: Socket) => SocketEvents;
+/** How a login ended. One of these is called, once. */
+export interface LoginEnd {
+  /** @returns Who owns the connection from now on. */
+  done(): SocketEvents;
+  /** @param reason Follows the other side's name. */
+  failed(reason: string): void;
+}
 
-/** What both sides have in common: the input, and the connection's later owner. */
-abstract class LoginSteps implements SocketEvents {
-  protected readonly socket: Socket;
-  readonly #owner: Owner;
-  #events: SocketEvents | null = null;
-  #bytes = new Uint8Array(0);
-  #isOver = false;
-  /** The next packet waits until the last one is dealt with. */
-  #isBusy = false;
-  #timer: Timer | null = null;
+/** What both sides have in common: they take the packets of a login one by one. */
+abstract class LoginSteps<End extends LoginEnd> extends Opening {
+  protected readonly end: End;
+  /** This side has not made its next token yet. The next packet waits for that. */
+  protected isBusy = false;
 
-  constructor(socket: Socket, owner: Owner) {
-    this.socket = socket;
-    this.#owner = owner;
+  constructor(socket: Socket, end: End) {
+    super(socket);
+    this.end = end;
   }
 
-  /** This side has not made its next token yet. */
-  protected get isBusy(): boolean {
-    return this.#isBusy;
-  }
-
-  get answersLater(): boolean {
-    return this.#events?.answersLater === true;
-  }
-
-  onData(bytes: Uint8Array): void {
-    if (this.#events !== null) return this.#events.onData(bytes);
-    if (this.#isOver) return;
-    const all = new Uint8Array(this.#bytes.length + bytes.length);
-    all.set(this.#bytes);
-    all.set(bytes, this.#bytes.length);
-    this.#bytes = all;
-    if (this.#isBusy && all.length > earlyBytesMax) return this.fail("sent too much during the login");
+  protected onBytes(): void {
+    if (this.isBusy && this.bytes.length > earlyBytesMax) return this.fail("sent too much during the login");
     this.#read();
   }
 
   #read(): void {
-    while (!this.#isOver && !this.#isBusy && this.#bytes.length > 0) {
-      const result = decodeQuorumAuth(this.#bytes);
+    while (!this.isOver && !this.isBusy && this.bytes.length > 0) {
+      const result = decodeQuorumAuth(this.bytes);
       if (result.kind === "more") return;
       if (result.kind === "bad") return this.fail(`sent ${result.reason}`);
       if (result.kind === "other") return this.onOther();
-      this.#bytes = this.#bytes.slice(result.size);
+      this.bytes = this.bytes.slice(result.size);
       this.onPacket(result);
     }
-  }
-
-  onDrain(): void {
-    this.#events?.onDrain();
-  }
-
-  onClose(error: Error | null): void {
-    if (this.#events !== null) return this.#events.onClose(error);
-    if (this.#isOver) return;
-    this.onEnd();
-    // The login of a server that may do without one ends here, too, and the connection's owner hears of the end.
-    (this.#events as SocketEvents | null)?.onClose(error);
-  }
-
-  /** Calls `run` once if the login is not over by then. A later call replaces an earlier one. */
-  protected after(clock: Clock, delayMs: number, run: () => void): void {
-    this.#timer?.cancel();
-    this.#timer = clock.setTimer(delayMs, run);
   }
 
   /** Goes on with what `work` returns, at once if that is no promise. If it throws, the login ends. */
@@ -95,10 +60,10 @@ abstract class LoginSteps implements SocketEvents {
       return fail(error);
     }
     if (!(value instanceof Promise)) return next(value);
-    this.#isBusy = true;
+    this.isBusy = true;
     void value.then((result) => {
-      this.#isBusy = false;
-      if (this.#isOver) return;
+      this.isBusy = false;
+      if (this.isOver) return;
       next(result);
       this.#read();
     }, fail);
@@ -106,52 +71,28 @@ abstract class LoginSteps implements SocketEvents {
 
   /** Ends login and connection. What was written before still arrives. */
   fail(reason: string): void {
-    if (this.#isOver) return;
-    this.#finish();
+    if (this.isOver) return;
+    this.finish();
     this.socket.end();
-    this.onFailed(reason);
+    this.end.failed(reason);
   }
 
-  /** The owner takes over, and gets what arrived behind the login. */
-  protected handOver(): void {
-    const rest = this.#bytes;
-    this.#finish();
-    this.onDone();
-    this.#events = this.#owner(this.socket);
-    if (rest.length > 0) this.#events.onData(rest);
-  }
-
-  #finish(): void {
-    this.#isOver = true;
-    this.#bytes = new Uint8Array(0);
-    this.#timer?.cancel();
+  protected succeed(): void {
+    this.handOver(() => this.end.done());
   }
 
   protected abstract onPacket(packet: Packet): void;
   /** Something else than a packet of a login arrived. */
   protected abstract onOther(): void;
-  /** The connection ended during the login. */
-  protected abstract onEnd(): void;
-  protected abstract onDone(): void;
-  protected abstract onFailed(reason: string): void;
-}
-
-/** How a login ended. One of these is called, once. */
-export interface LoginEnd {
-  done(): void;
-  /** @param reason Follows the other side's name. */
-  failed(reason: string): void;
 }
 
 /** The side that connected: logs in. */
-export class OutgoingLogin extends LoginSteps {
+export class OutgoingLogin extends LoginSteps<LoginEnd> {
   readonly #mechanism: LoginExchange;
-  readonly #end: LoginEnd;
 
-  constructor(socket: Socket, mechanism: LoginExchange, owner: Owner, end: LoginEnd) {
-    super(socket, owner);
+  constructor(socket: Socket, mechanism: LoginExchange, end: LoginEnd) {
+    super(socket, end);
     this.#mechanism = mechanism;
-    this.#end = end;
   }
 
   begin(clock: Clock, limitMs: number): void {
@@ -171,7 +112,7 @@ export class OutgoingLogin extends LoginSteps {
     if (status === QuorumAuthStatus.error) return this.fail("refused the login, check name and password");
     this.goOn(() => this.#mechanism.next(token), (step) => {
       if (step.kind === "failed") this.fail(step.reason);
-      else if (step.kind === "done") this.handOver();
+      else if (step.kind === "done") this.succeed();
       else this.#send(step.token);
     });
   }
@@ -182,14 +123,6 @@ export class OutgoingLogin extends LoginSteps {
 
   protected onEnd(): void {
     this.fail(this.isBusy ? noTicket : `closed the connection during the login, ${remedy}`);
-  }
-
-  protected onDone(): void {
-    this.#end.done();
-  }
-
-  protected onFailed(reason: string): void {
-    this.#end.failed(`${reason} (${this.#mechanism.description})`);
   }
 }
 
@@ -221,23 +154,15 @@ export interface LoginJudge {
 }
 
 /** The side that accepted the connection: lets the other one log in. */
-export class IncomingLogin extends LoginSteps {
+export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
   readonly #judge: LoginJudge;
   readonly #rules: IncomingLoginRules;
-  readonly #end: IncomingLoginEnd;
   #hasBegun = false;
 
-  constructor(
-    socket: Socket,
-    judge: LoginJudge,
-    rules: IncomingLoginRules,
-    owner: Owner,
-    end: IncomingLoginEnd,
-  ) {
-    super(socket, owner);
+  constructor(socket: Socket, judge: LoginJudge, rules: IncomingLoginRules, end: IncomingLoginEnd) {
+    super(socket, end);
     this.#judge = judge;
     this.#rules = rules;
-    this.#end = end;
   }
 
   begin(): void {
@@ -246,7 +171,7 @@ export class IncomingLogin extends LoginSteps {
     if (isRequired) return this.after(clock, limitMs, giveUp);
     this.after(clock, silenceMs, () => {
       if (this.#hasBegun) this.after(clock, limitMs, giveUp);
-      else this.handOver();
+      else this.succeed();
     });
   }
 
@@ -256,34 +181,22 @@ export class IncomingLogin extends LoginSteps {
     if (step.kind === "refused") {
       this.socket.write(encodeQuorumAuth(QuorumAuthStatus.error, new Uint8Array(0)));
       if (this.#rules.isRequired) return this.fail(step.reason);
-      this.#end.tolerated(step.reason);
-      return this.handOver();
+      this.end.tolerated(step.reason);
+      return this.succeed();
     }
     const isDone = step.kind === "done";
     const status = isDone ? QuorumAuthStatus.success : QuorumAuthStatus.inProgress;
     this.socket.write(encodeQuorumAuth(status, step.token));
-    if (isDone) this.handOver();
-  }
-
-  protected onOther(): void {
-    this.#withoutLogin();
+    if (isDone) this.succeed();
   }
 
   protected onEnd(): void {
-    this.#withoutLogin();
+    this.onOther();
   }
 
-  protected onDone(): void {
-    this.#end.done();
-  }
-
-  protected onFailed(reason: string): void {
-    this.#end.failed(reason);
-  }
-
-  #withoutLogin(): void {
+  protected onOther(): void {
     if (this.#hasBegun) this.fail("did not finish its login");
     else if (this.#rules.isRequired) this.fail("did not log in, which quorum.auth.serverRequireSasl demands");
-    else this.handOver();
+    else this.succeed();
   }
 }

@@ -23,7 +23,10 @@ import {
   type GssContext,
 } from "../protocol/sasl/gssapi.ts";
 import type { LoginExchange } from "../protocol/sasl/mechanism.ts";
-import { IncomingLogin, type LoginJudge, OutgoingLogin, type Owner } from "./login_steps.ts";
+import { IncomingLogin, type LoginJudge, OutgoingLogin } from "./login_steps.ts";
+
+/** Hands a connection over to its owner. */
+type Owner = (socket: Socket) => SocketEvents;
 
 export interface PeerLoginWorld {
   readonly network: Network;
@@ -99,8 +102,11 @@ export class PeerLogins implements Network {
     const { clock, log } = this.#world;
     const { sasl: { demandsLogin }, limitMs } = this.#options;
     const rules = { clock, isRequired: demandsLogin, limitMs };
-    const login: IncomingLogin = new IncomingLogin(socket, this.#judge(), rules, owner, {
-      done: () => this.#pending.delete(login),
+    const login: IncomingLogin = new IncomingLogin(socket, this.#judge(), rules, {
+      done: () => {
+        this.#pending.delete(login);
+        return owner(socket);
+      },
       failed: (reason) => {
         this.#pending.delete(login);
         this.refusedCount++;
@@ -147,13 +153,15 @@ export class PeerLogins implements Network {
         login.resolve();
         return ignoringEvents;
       }
-      if (!logsIn) {
+      const done = () => {
         login.resolve();
         return open(socket);
-      }
-      const outgoing = new OutgoingLogin(socket, this.#exchangeWith(host), open, {
-        done: login.resolve,
-        failed: (reason) => login.reject(new Error(`${host}:${port} ${reason}`)),
+      };
+      if (!logsIn) return done();
+      const exchange = this.#exchangeWith(host);
+      const outgoing = new OutgoingLogin(socket, exchange, {
+        done,
+        failed: (reason) => login.reject(new Error(`${host}:${port} ${reason} (${exchange.description})`)),
       });
       outgoing.begin(clock, Math.max(1, endMs - clock.monotonicMs()));
       return outgoing;

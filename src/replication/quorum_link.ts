@@ -42,19 +42,19 @@ export interface QuorumLinkOwner {
   onLinkClosed(reason: string): void;
 }
 
-/** Something that is too large to be written at once. */
-interface Pieces {
-  /** Writes about that number of bytes. @returns True if they were the last. */
-  writeSome(out: JuteWriter, bytes: number): boolean;
-  close(): void;
-}
-
 /** Hears of the progress of {@link QuorumLink.sendTree} and {@link QuorumLink.sendPackets}, at the end of an event-loop turn. */
 export interface TreeSending {
   /** The network took the last piece, and the next one was written. */
   onPiece(): void;
   /** The last piece was written. Packets that waited follow it. */
   onSent(): void;
+}
+
+/** Something that is too large to be written at once. */
+interface Pieces {
+  /** Writes about {@link pieceBytes}. @returns True if they were the last. */
+  writeSome(out: JuteWriter): boolean;
+  close(): void;
 }
 
 /**
@@ -88,9 +88,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** Input from before there was an owner. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
-  #pieces: Pieces | null = null;
-  #pieceOut: JuteWriter | null = null;
-  #sending: TreeSending | null = null;
+  #transfer: { pieces: Pieces; sending: TreeSending; out: JuteWriter } | null = null;
   #unsentBytes = 0;
   /** The present read has completed a packet. */
   #hasPacket = false;
@@ -167,7 +165,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   onDrain(): void {
     this.#host.turn.begin();
     this.#unsentBytes = 0;
-    if (this.#pieces !== null) this.#markDirty();
+    if (this.#transfer !== null) this.#markDirty();
   }
 
   onClose(error: Error | null): void {
@@ -240,8 +238,8 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** Sends a tree in pieces, then its signature. Packets sent from now on follow it. */
   sendTree(cursor: TreeSnapshotCursor, sending: TreeSending): void {
     this.#sendPieces({
-      writeSome(out, bytes) {
-        const isDone = cursor.writeSome(out, bytes);
+      writeSome(out) {
+        const isDone = cursor.writeSome(out, pieceBytes);
         if (isDone) out.string(snapshotSignature);
         return isDone;
       },
@@ -254,8 +252,8 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     if (packets.length <= pieceBytes) return this.write((out) => out.raw(packets));
     let at = 0;
     this.#sendPieces({
-      writeSome(out, bytes) {
-        out.raw(packets.subarray(at, at += bytes));
+      writeSome(out) {
+        out.raw(packets.subarray(at, at += pieceBytes));
         return at >= packets.length;
       },
       close() {},
@@ -264,11 +262,9 @@ export class QuorumLink implements SocketEvents, PacketHandler {
 
   #sendPieces(pieces: Pieces, sending: TreeSending): void {
     if (this.#closed) return pieces.close();
-    this.#sending = sending;
     this.#unsentBytes = this.socket.write(this.#out.view());
     this.#out.reset();
-    this.#pieces = pieces;
-    this.#pieceOut = new JuteWriter(2 * pieceBytes);
+    this.#transfer = { pieces, sending, out: new JuteWriter(2 * pieceBytes) };
     this.#markDirty();
   }
 
@@ -276,7 +272,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   flush(): void {
     this.#dirty = false;
     if (this.#closed) return;
-    if (this.#pieces !== null) return this.#pumpPieces();
+    if (this.#transfer !== null) return this.#pumpPieces();
     if (this.#out.length === 0) return;
     this.#unsentBytes = this.socket.write(this.#out.view());
     this.#out.reset(outBytesKept);
@@ -286,27 +282,23 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   /** Closes the connection and tells the owner. Bytes that the network does not take at once are lost. */
   close(reason: string): void {
     if (this.#closed) return;
-    if (this.#pieces === null && this.#out.length > 0) this.socket.write(this.#out.view());
+    if (this.#transfer === null && this.#out.length > 0) this.socket.write(this.#out.view());
     this.socket.destroy();
     this.#end(reason);
   }
 
   #pumpPieces(): void {
-    const pieces = this.#pieces!;
-    const out = this.#pieceOut!;
+    const { pieces, sending, out } = this.#transfer!;
     if (this.#unsentBytes > 0) {
       if (this.#out.length > limits.learnerOutboundBytesMax) this.close("it does not read what it is sent");
       return;
     }
     out.reset();
-    const done = pieces.writeSome(out, pieceBytes);
+    const done = pieces.writeSome(out);
     this.#unsentBytes = this.socket.write(out.view());
-    const sending = this.#sending!;
     sending.onPiece();
     if (done) {
-      this.#pieces = null;
-      this.#pieceOut = null;
-      this.#sending = null;
+      this.#transfer = null;
       sending.onSent();
     }
     if (done || this.#unsentBytes === 0) this.#markDirty();
@@ -322,10 +314,8 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     if (this.#closed) return;
     this.#closed = true;
     this.#splitter.stop();
-    this.#pieces?.close();
-    this.#pieces = null;
-    this.#pieceOut = null;
-    this.#sending = null;
+    this.#transfer?.pieces.close();
+    this.#transfer = null;
     this.#early = [];
     this.#host.turn.begin();
     this.#owner?.onLinkClosed(reason);

@@ -17,7 +17,7 @@ export function adminPartsOf(core: ServerCore, restore?: RestoreAccess["restore"
   };
   return {
     status: (isWhole, done) => {
-      if (isWhole && hub.workers !== undefined) hub.workers.collectStatus("mntr", done);
+      if (isWhole && hub.workers !== undefined) hub.workers.words.collect("mntr", done);
       else done(hub.words.status());
     },
     settings: hub.words.settings,

@@ -121,7 +121,8 @@ export class ServerCore {
       logger,
       tickMs: config.tickMs,
     });
-    hub.workers = hub.words.relay = workers;
+    hub.workers = workers;
+    hub.words.relay = workers?.words;
     this.ports = new ClientPorts({
       network: world.network,
       tls: config.tls,

@@ -2,6 +2,7 @@ import { JuteError, JuteReader } from "../jute/reader.ts";
 import { type Acl, decodeAcl } from "../protocol/acl.ts";
 import { CreateFlag } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
+import { readMultiHeader } from "../protocol/multi_header.ts";
 import { statBytes } from "../protocol/stat.ts";
 import { OpCode } from "../protocol/op_code.ts";
 
@@ -45,9 +46,7 @@ const znodeTypes: ReadonlyMap<number, string> = new Map([
 /** @returns True if a request was done. A multi that fails is answered without an error, by the errors of its parts. */
 export function wasDone(code: number, error: number, reply: Uint8Array): boolean {
   if (error !== ErrorCode.ok || code !== OpCode.multi) return error === ErrorCode.ok;
-  const reader = new JuteReader();
-  reader.reset(reply);
-  return reader.int() !== OpCode.error;
+  return new JuteReader(reply).int() !== OpCode.error;
 }
 
 /**
@@ -63,21 +62,17 @@ export function auditedChanges(
   reply: Uint8Array,
 ): AuditedChange[] {
   try {
-    const reader = new JuteReader();
-    reader.reset(body);
+    const reader = new JuteReader(body);
     const created = isDone ? createdPaths(code, reply) : [];
     if (code !== OpCode.multi) return readChange(code, reader, created[0]);
     // As a whole it failed: which parts there were does not matter any more.
     if (!isDone) return [{ operation: "multiOperation" }];
     const changes: AuditedChange[] = [];
-    for (let part = 0;;) {
-      const type = reader.int();
-      const isLast = reader.bool();
-      reader.int();
-      if (isLast) return changes;
+    for (let type = readMultiHeader(reader); type !== null; type = readMultiHeader(reader)) {
       const isCreate = operations.get(type) === "create";
-      changes.push(...readChange(type, reader, isCreate ? created[part++] : undefined));
+      changes.push(...readChange(type, reader, isCreate ? created.shift() : undefined));
     }
+    return changes;
   } catch (thrown) {
     if (!(thrown instanceof JuteError)) throw thrown;
     return [{ operation: operations.get(code) ?? "multiOperation" }];
@@ -111,19 +106,15 @@ function readChange(code: number, reader: JuteReader, created: string | undefine
 
 /** @returns The paths that the creates of a request got. */
 function createdPaths(code: number, reply: Uint8Array): string[] {
-  const reader = new JuteReader();
-  reader.reset(reply);
+  const reader = new JuteReader(reply);
   if (operations.get(code) === "create") return [reader.string() ?? ""];
   if (code !== OpCode.multi) return [];
   const paths: string[] = [];
-  for (;;) {
-    const type = reader.int();
-    const isLast = reader.bool();
-    reader.int();
-    if (isLast) return paths;
+  for (let type = readMultiHeader(reader); type !== null; type = readMultiHeader(reader)) {
     if (type === OpCode.create || type === OpCode.create2) paths.push(reader.string() ?? "");
     if (type === OpCode.create2 || type === OpCode.setData) reader.skip(statBytes);
   }
+  return paths;
 }
 
 function readAcl(reader: JuteReader): Acl[] {

@@ -200,7 +200,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       });
       this.clients.touchAll();
     }
-    this.#role?.tick();
+    this.#role?.tick?.();
     this.workers?.tick(lateMs);
     if (this.#role !== null) this.clients.expireLocalSessions();
     for (const connection of this.connections.all()) {
@@ -214,7 +214,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   /** Proposes a write of the server itself. @returns False if not possible now. */
   submitOwn(op: WriteOp, body: JuteReader): boolean {
     this.turn.begin();
-    return this.#role?.submitOwn(op, body) === true;
+    return this.#role?.submitOwn?.(op, body) === true;
   }
 
   /** Refuses new clients and disconnects the others. Their sessions live on. */

@@ -47,7 +47,7 @@ export class ClientSessions {
     this.opensLocal = parts.config.ensemble?.localSessions === true;
     this.#expireMore = new Alarm(parts.clock, expiryPauseMs, () => {
       turn.begin();
-      this.role?.tick();
+      this.role?.tick?.();
       this.expireLocalSessions();
     });
   }
@@ -219,7 +219,7 @@ export class ClientSessions {
   }
 
   #close(session: Session): void {
-    if (this.role?.closeSession(session) !== true) this.onSessionCloseRefused(session);
+    if (this.role?.closeSession?.(session) !== true) this.onSessionCloseRefused(session);
   }
 
   /** Deletes ephemerals without a session. A crash during recovery can leave them. */

@@ -1,5 +1,6 @@
 import { fourLetterCommand, type FourLetterWord } from "../admin/four_letter_words.ts";
 import type { Access } from "../auth/access.ts";
+import { concatBytes } from "../base/bytes.ts";
 import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import { type FrameHandler, FrameSplitter } from "../jute/frame.ts";
@@ -281,19 +282,13 @@ export class Connection
 
   /** Tells a four-letter word from the first frame. */
   #onFirstBytes(bytes: Uint8Array): void {
-    let first = bytes;
-    if (this.#head !== null) {
-      first = new Uint8Array(this.#head.length + bytes.length);
-      first.set(this.#head);
-      first.set(bytes, this.#head.length);
-    }
+    const first = this.#head === null ? bytes : concatBytes([this.#head, bytes]);
     if (first.length < 4) {
       this.#head = first;
       return;
     }
     this.#head = null;
-    const code = (first[0] << 24) | (first[1] << 16) | (first[2] << 8) | first[3];
-    const word = fourLetterCommand(code);
+    const word = fourLetterCommand(int32At(first, 0));
     if (word !== undefined) return this.#onWord(word, first.subarray(4));
     this.#phase = "sessionless";
     this.#splitter.push(first, this);

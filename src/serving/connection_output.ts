@@ -2,6 +2,7 @@ import { type JuteWriter, setLongNumber } from "../jute/writer.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { type ConnectResponse, encodeConnectResponse } from "../protocol/connect.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import type { ConnectionHost } from "./connection_host.ts";
 import type { ConnectionStats } from "./connection_stats.ts";
 import type { EventLoopTurn, Flushable } from "./event_loop_turn.ts";
 import type { OutBuffers } from "./out_buffers.ts";
@@ -12,13 +13,6 @@ const largeBytes = 256 * 1024;
 
 /** Of a reply: length, xid, zxid, error. */
 const replyHeaderBytes = 20;
-
-/** What a {@link ConnectionOutput} uses of its server. */
-export interface OutputHost {
-  readonly turn: EventLoopTurn;
-  readonly metrics: ServerMetrics;
-  readonly outBuffers: OutBuffers;
-}
 
 /**
  * Replies and watch events for one client. They are collected in a buffer, which the connection sends when the event-loop turn
@@ -43,7 +37,12 @@ export class ConnectionOutput {
   /** True while a reply is sent in portions. */
   #holdsEvents = false;
 
-  constructor(connection: Flushable, host: OutputHost, stats: ConnectionStats, slice: TimeSlice) {
+  constructor(
+    connection: Flushable,
+    host: ConnectionHost<unknown>,
+    stats: ConnectionStats,
+    slice: TimeSlice,
+  ) {
     this.#connection = connection;
     this.#turn = host.turn;
     this.#metrics = host.metrics;

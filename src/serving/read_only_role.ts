@@ -33,14 +33,6 @@ export class ReadOnlyRole implements Role {
     return false;
   }
 
-  closeSession(): boolean {
-    return false;
-  }
-
-  submitOwn(): boolean {
-    return false;
-  }
-
   revalidate(claimant: SessionClaimant, id: SessionId): void {
     if (this.#host.clients.hasEnded(id)) this.#host.clients.refuseSession(claimant, id, "expired or closed");
     else claimant.close();
@@ -49,8 +41,6 @@ export class ReadOnlyRole implements Role {
   sync(): void {
     assert(false, "sync is refused before it comes here");
   }
-
-  tick(): void {}
 
   onTurnEnd(): void {}
 

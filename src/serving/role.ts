@@ -13,7 +13,11 @@ import type { Connection } from "./connection.ts";
 import type { WordRelay } from "./word_answers.ts";
 
 /** What the hub and the role tell the worker processes of their server (`--workers`). */
-export interface HubWorkers extends WordRelay {
+export interface HubWorkers {
+  readonly words: WordRelay & {
+    /** Calls back with what all processes of this server know that a four-letter word tells. */
+    collect(word: FourLetterWord, done: (view: StatusView) => void): void;
+  };
   /** The txn `bytes[start, end)` was applied. The bytes are valid during the call only. */
   onApplied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void;
   /** The disk did not take a request that a worker forwarded: no txn follows. */
@@ -22,8 +26,6 @@ export interface HubWorkers extends WordRelay {
   onServing(role: Role): void;
   /** The server serves no clients until the next {@link onServing}. @param heardMs See `ClientHub.becomeIdle`. */
   onIdle(heardMs: number | null): void;
-  /** Calls back with what all processes of this server know that a four-letter word tells. */
-  collectStatus(word: FourLetterWord, done: (view: StatusView) => void): void;
   /** The content of /zookeeper/config, which no txn carries. */
   setConfig(config: ConfigZnode): void;
   /** See `ClientHub.onBacklog`. */
@@ -54,20 +56,23 @@ export interface Role {
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number;
   /** Creates a session in the whole ensemble. @param connection Its client, if it waits for that. @returns False if not possible now. */
   createSession(session: Session, connection: Connection | null): boolean;
-  /** Ends an expired session. @returns False if not possible now. */
-  closeSession(session: Session): boolean;
-  /** Takes a write of the server itself, such as the deletion of an empty container. @returns False if not possible now. */
-  submitOwn(op: WriteOp, body: JuteReader): boolean;
   /** A client with the right password wants to continue its session. The claimant gets the answer, now or later. */
   revalidate(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void;
   /** `sync`: `SyncClaimant.onSyncDone` follows when all that is committed by now is applied. Only if {@link asksForSync}. */
   sync(claimant: SyncClaimant, request: ClientRequest): void;
-  /** Called about once a tick. A leader ends expired sessions. */
-  tick(): void;
   /** All input of this event-loop turn is handled; output is sent and the log is flushed next. */
   onTurnEnd(): void;
   /** The log is durable up to `zxid`. */
   onDurable(zxid: Zxid): void;
   /** The disk did not take `firstZxid` and what follows. */
   onRefused(firstZxid: Zxid, error: DiskError): void;
+
+  // Only a leader and a standalone server have the following.
+
+  /** Called about once a tick: ends expired sessions. */
+  tick?(): void;
+  /** Ends an expired session. @returns False if not possible now. */
+  closeSession?(session: Session): boolean;
+  /** Takes a write of the server itself, such as the deletion of an empty container. @returns False if not possible now. */
+  submitOwn?(op: WriteOp, body: JuteReader): boolean;
 }

@@ -1,5 +1,4 @@
-import type { Epochs } from "../storage/recovery/epoch_files.ts";
-import type { EpochName } from "../storage/recovery/epoch_files.ts";
+import type { EpochName, Epochs } from "../storage/recovery/epoch_files.ts";
 import { Database } from "../storage/database.ts";
 
 /**

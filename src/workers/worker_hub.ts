@@ -1,5 +1,3 @@
-import type { FourLetterWord } from "../admin/four_letter_words.ts";
-import type { StatusView } from "../admin/status_view.ts";
 import type { Listener, Socket, SocketEvents } from "../base/network.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import {
@@ -10,12 +8,7 @@ import {
   PacketType,
   type QuorumPacket,
 } from "../protocol/quorum_packet.ts";
-import {
-  type ConfigZnode,
-  encodeConfigZnode,
-  type RefusedRequest,
-  WorkerPacketType,
-} from "../protocol/worker_packet.ts";
+import { type ConfigZnode, type RefusedRequest, WorkerPacketType } from "../protocol/worker_packet.ts";
 import { epochOf, makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import { TreeSnapshotCursor } from "../tree/tree_snapshot.ts";
@@ -26,9 +19,9 @@ import { LearnerRole } from "../replication/learner/learner_role.ts";
 import { onActiveSessions } from "../replication/learner/learner_sessions.ts";
 import type { ServerWorkers, WorkerSupport } from "../server/environment.ts";
 import type { Role } from "../serving/role.ts";
-import { WorkerLink, type WorkerLinkHost } from "./worker_link.ts";
+import { WorkerLink } from "./worker_link.ts";
 import { sessionIdsOf } from "./worker_limits.ts";
-import { WorkerRequests } from "./worker_requests.ts";
+import { type MainRole, onRequest, onRevalidate } from "./worker_requests.ts";
 import { WorkerWords } from "./worker_words.ts";
 
 /** How the main process reaches its workers. */
@@ -52,17 +45,16 @@ const silentMsMin = 5000;
 
 /**
  * The main process's side of `zoon server --workers N`. Workers follow the main process as observers follow a leader, and each
- * serves a part of the clients. They forward writes to it ({@link WorkerRequests}), and get each txn after it was applied here:
+ * serves a part of the clients. They forward writes to it (worker_requests.ts), and get each txn after it was applied here:
  * a worker may lag behind the main process, and is never ahead of it.
  */
-export class WorkerHub implements WorkerLinkHost, ServerWorkers {
+export class WorkerHub implements ServerWorkers {
+  readonly words: WorkerWords;
   readonly #parts: WorkerHubParts;
-  readonly #requests: WorkerRequests;
-  readonly #words: WorkerWords;
   readonly #workers = new Set<WorkerLink>();
   /** The workers that get every txn. */
   #receivers: WorkerLink[] = [];
-  #role: LeaderRole | LearnerRole | null = null;
+  #role: MainRole | null = null;
   #listener: Listener | null = null;
   #closed = false;
   /** See {@link serveAt}; null before the first call. */
@@ -71,27 +63,28 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
 
   constructor(parts: WorkerHubParts) {
     this.#parts = parts;
-    this.#requests = new WorkerRequests(parts.hub);
-    this.#words = new WorkerWords({
-      clock: parts.clock,
-      status: () => parts.hub.words.status(),
-      settings: () => parts.hub.words.settings,
-      workers: () => [...this.#workers].filter((worker) => worker.phase === "serving"),
-    });
+    this.words = new WorkerWords(parts.hub.words, parts.clock, () => this.#serving);
+  }
+
+  get #serving(): WorkerLink[] {
+    return [...this.#workers].filter((worker) => worker.phase === "serving");
   }
 
   async serveAt(client: ClientAddress | undefined): Promise<void> {
     if (this.#listener === null) await this.#open();
     this.#client = client;
-    for (const worker of this.#workers) if (worker.phase === "serving") worker.tellServe(client);
+    for (const worker of this.#serving) worker.tellServe(client);
   }
 
   async #open(): Promise<void> {
     this.#listener = await this.#parts.door.listen((socket) => {
       const { hub } = this.#parts;
       const link = new QuorumLink(hub, socket, undefined);
-      const worker = new WorkerLink(this, link, this.#parts.clock.monotonicMs());
-      link.setOwner(worker);
+      const worker = new WorkerLink(link, this.#parts.clock.monotonicMs());
+      link.setOwner({
+        onPacket: (packet) => this.#onPacket(worker, packet),
+        onLinkClosed: (reason) => this.#onLinkClosed(worker, reason),
+      });
       if (this.#closed) link.close("the server stops");
       else this.#workers.add(worker);
       return link;
@@ -128,13 +121,11 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
   /** The main process has written /zookeeper/config, which no txn carries. */
   setConfig(config: ConfigZnode): void {
     this.#config = config;
-    for (const worker of this.#workers) if (worker.phase === "serving") this.#sendConfig(worker, config);
+    for (const worker of this.#serving) worker.tellConfig(config);
   }
 
   onBacklog(isFull: boolean): void {
-    for (const { phase, link } of this.#workers) {
-      if (phase === "serving") link.send(PacketType.backlog, isFull ? 1 : 0, null);
-    }
+    for (const { link } of this.#serving) link.send(PacketType.backlog, isFull ? 1 : 0, null);
   }
 
   /**
@@ -159,14 +150,6 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
     }
   }
 
-  collectStatus(word: FourLetterWord, done: (view: StatusView) => void): void {
-    this.#words.collect(word, done);
-  }
-
-  answerWord(word: FourLetterWord, rest: Uint8Array, done: (text: string) => void): void {
-    this.#words.answer(word, rest, done);
-  }
-
   onApplied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     const told = this.#receivers;
     for (let index = 0; index < told.length; index++) {
@@ -180,7 +163,7 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
     if (from instanceof WorkerLink) from.tellRefused(request);
   }
 
-  onPacket(worker: WorkerLink, packet: QuorumPacket): void {
+  #onPacket(worker: WorkerLink, packet: QuorumPacket): void {
     worker.heardMs = this.#parts.hub.turn.nowMs;
     switch (worker.phase) {
       case "hello":
@@ -199,10 +182,10 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
     worker.link.close(`it sent ${packetName(packet.type)} where another packet was due`);
   }
 
-  onLinkClosed(worker: WorkerLink, reason: string): void {
+  #onLinkClosed(worker: WorkerLink, reason: string): void {
     this.#workers.delete(worker);
     this.#receivers = this.#receivers.filter((one) => one !== worker);
-    this.#words.onClosed(worker);
+    this.words.onClosed(worker);
     if (worker.phase === "serving" && this.#role !== null) {
       this.#parts.logger.info("Worker disconnected", { worker: worker.index, reason });
     }
@@ -270,32 +253,26 @@ export class WorkerHub implements WorkerLinkHost, ServerWorkers {
   #bringUp(worker: WorkerLink): void {
     worker.phase = "serving";
     worker.link.send(PacketType.upToDate, -1, null);
-    if (this.#config !== null) this.#sendConfig(worker, this.#config);
+    if (this.#config !== null) worker.tellConfig(this.#config);
     if (this.#client !== null) worker.tellServe(this.#client);
     this.#parts.logger.info("A worker serves", { worker: worker.index });
-  }
-
-  #sendConfig(worker: WorkerLink, config: ConfigZnode): void {
-    const out = new JuteWriter(512);
-    encodeConfigZnode(out, config);
-    worker.link.send(WorkerPacketType.config, -1, out.view());
   }
 
   #onServingPacket(worker: WorkerLink, packet: QuorumPacket): void {
     switch (packet.type) {
       case PacketType.request:
-        return this.#requests.onRequest(worker, packet, this.#role!);
+        return onRequest(this.#parts.hub, this.#role!, worker, packet);
       case PacketType.ping:
         return onActiveSessions(packet, this.#parts.hub);
       case PacketType.revalidate:
-        return this.#requests.onRevalidate(worker, packet, this.#role!);
+        return onRevalidate(this.#role!, worker, packet);
       case PacketType.ack:
         // The ack of UPTODATE.
         return;
       case WorkerPacketType.answer:
-        return this.#words.onAnswer(worker, packet.data());
+        return this.words.onAnswer(worker, packet.data());
       case WorkerPacketType.ask:
-        return this.#words.onAsk(worker, packet.data());
+        return this.words.onAsk(worker, packet.data());
       default:
         worker.link.close(`it sent ${packetName(packet.type)}, which no worker sends`);
     }

@@ -1,7 +1,8 @@
 import { JuteWriter } from "../jute/writer.ts";
-import type { QuorumPacket } from "../protocol/quorum_packet.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import {
+  type ConfigZnode,
+  encodeConfigZnode,
   encodeRefused,
   noOrdinaryPort,
   type RefusedRequest,
@@ -10,18 +11,11 @@ import {
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import type { Session } from "../session/session_tracker.ts";
-import type { QuorumLink, QuorumLinkOwner } from "../replication/quorum_link.ts";
+import type { QuorumLink } from "../replication/quorum_link.ts";
 import type { SessionOwner } from "../serving/session_claimant.ts";
-import { sendPieces } from "./pieces.ts";
-
-/** Handles what workers send. */
-export interface WorkerLinkHost {
-  onPacket(worker: WorkerLink, packet: QuorumPacket): void;
-  onLinkClosed(worker: WorkerLink, reason: string): void;
-}
 
 /** The main process's end of the connection to a worker. */
-export class WorkerLink implements QuorumLinkOwner, SessionOwner {
+export class WorkerLink implements SessionOwner {
   readonly link: QuorumLink;
   /** The number of the worker, from 1 on; -1 until it has introduced itself. */
   index = -1;
@@ -42,21 +36,11 @@ export class WorkerLink implements QuorumLinkOwner, SessionOwner {
   sentUpTo: Zxid = -1;
   heardMs: number;
   holdsClients = false;
-  readonly #host: WorkerLinkHost;
   readonly #out = new JuteWriter(256);
 
-  constructor(host: WorkerLinkHost, link: QuorumLink, nowMs: number) {
-    this.#host = host;
+  constructor(link: QuorumLink, nowMs: number) {
     this.link = link;
     this.heardMs = nowMs;
-  }
-
-  onPacket(packet: QuorumPacket): void {
-    this.#host.onPacket(this, packet);
-  }
-
-  onLinkClosed(reason: string): void {
-    this.#host.onLinkClosed(this, reason);
   }
 
   onSessionTaken(session: Session): void {
@@ -68,6 +52,12 @@ export class WorkerLink implements QuorumLinkOwner, SessionOwner {
     const out = this.#begin();
     out.long(id);
     this.link.send(WorkerPacketType.taken, -1, out.view());
+  }
+
+  tellConfig(config: ConfigZnode): void {
+    const out = this.#begin();
+    encodeConfigZnode(out, config);
+    this.link.send(WorkerPacketType.config, -1, out.view());
   }
 
   tellRefused(request: RefusedRequest): void {
@@ -97,10 +87,6 @@ export class WorkerLink implements QuorumLinkOwner, SessionOwner {
     out.int(number);
     out.string(word);
     this.link.send(WorkerPacketType.ask, -1, out.view());
-  }
-
-  answer(number: number, text: string): void {
-    sendPieces(this.link, number, text);
   }
 
   #begin(): JuteWriter {

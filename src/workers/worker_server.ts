@@ -11,7 +11,6 @@ import {
 } from "../protocol/worker_packet.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import { Connection } from "../serving/connection.ts";
-import type { DatabaseUser } from "../storage/database.ts";
 import { agingChore, Housekeeping } from "../server/housekeeping.ts";
 import type { WordRelay } from "../serving/word_answers.ts";
 import {
@@ -52,7 +51,7 @@ const tickMsMin = 1000;
  * - All processes listen on the same port, and the operating system spreads the clients over them.
  * - It listens only while it is up to date. Otherwise clients reach the other processes.
  */
-export class WorkerServer implements FollowerPeerHost, FollowerMembership, DatabaseUser, WordRelay {
+export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordRelay {
   /** Resolves if the worker fails and the process must end. Never rejects. */
   readonly failed: Promise<Error>;
   readonly #index: number;
@@ -85,7 +84,6 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
       sessionIdShare: sessionIdsOf(index),
       portSharing: "joins",
       makeDatabase: (parts, user) => database = new VolatileDatabase(parts, user),
-      databaseUser: this,
       onFatal: (error) => this.onFatal(error),
     });
     this.#database = database;
@@ -175,8 +173,6 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, Datab
 
   // A worker has no disk, no vote and no membership.
 
-  onDurable(): void {}
-  onRefused(): void {}
   onDiskFailed(): void {}
   onTreeLoaded(): void {}
   onLeaderConfig(): void {}

@@ -1,14 +1,10 @@
-import {
-  answerFourLetter,
-  type FourLetterSettings,
-  type FourLetterWord,
-  fourLetterWords,
-} from "../admin/four_letter_words.ts";
+import { answerFourLetter, type FourLetterWord, fourLetterWords } from "../admin/four_letter_words.ts";
 import { decodeStatusShare, groupStatus, groupWords, type StatusShare } from "./group_status.ts";
 import type { StatusView } from "../admin/status_view.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { JuteReader } from "../jute/reader.ts";
-import { Pieces } from "./pieces.ts";
+import type { WordAnswers } from "../serving/word_answers.ts";
+import { Pieces, sendPieces } from "./pieces.ts";
 import type { WorkerLink } from "./worker_link.ts";
 
 /** Longest wait for a worker's part of an answer, ms; after it the answer is given without. */
@@ -22,37 +18,34 @@ interface PendingWord {
   finish(): void;
 }
 
-export interface WorkerWordsParts {
-  readonly clock: Clock;
-  /** The status of the main process alone. */
-  status(): StatusView;
-  settings(): FourLetterSettings;
-  /** The workers that serve clients. */
-  workers(): readonly WorkerLink[];
-}
-
 /** Answers four-letter words for a server with workers. Words about connections or watches need a part from each worker. */
 export class WorkerWords {
-  readonly #parts: WorkerWordsParts;
+  /** Knows the main process alone. */
+  readonly #own: WordAnswers;
+  readonly #clock: Clock;
+  readonly #workers: () => readonly WorkerLink[];
   readonly #open = new Map<number, PendingWord>();
   #lastNumber = 0;
 
-  constructor(parts: WorkerWordsParts) {
-    this.#parts = parts;
+  /** @param workers Returns those that serve clients. */
+  constructor(own: WordAnswers, clock: Clock, workers: () => readonly WorkerLink[]) {
+    this.#own = own;
+    this.#clock = clock;
+    this.#workers = workers;
   }
 
   /** Calls `done` once, now or within {@link shareMs}. */
-  answer(word: FourLetterWord, rest: Uint8Array, done: (text: string) => void): void {
-    const settings = this.#parts.settings();
+  answerWord(word: FourLetterWord, rest: Uint8Array, done: (text: string) => void): void {
+    const { status, settings } = this.#own;
     const answer = (view: StatusView) => done(answerFourLetter(word, view, settings, rest));
     if (groupWords.has(word) && settings.enabled.has(word)) this.collect(word, answer);
-    else answer(this.#parts.status());
+    else answer(status());
   }
 
   /** Collects what all processes of the server know that `word` tells. Calls `done` once, now or within {@link shareMs}. */
   collect(word: FourLetterWord, done: (view: StatusView) => void): void {
-    const { clock, status } = this.#parts;
-    const workers = this.#parts.workers();
+    const { status } = this.#own;
+    const workers = this.#workers();
     if (workers.length === 0) return done(status());
     const number = ++this.#lastNumber & 0x7fffffff;
     const shares: StatusShare[] = [];
@@ -63,7 +56,7 @@ export class WorkerWords {
       done(word === "srst" || word === "crst" ? status() : groupStatus(status(), shares));
     };
     const waitingFor = new Map(workers.map((worker) => [worker, new Pieces()]));
-    const pending: PendingWord = { waitingFor, shares, timer: clock.setTimer(shareMs, finish), finish };
+    const pending: PendingWord = { waitingFor, shares, timer: this.#clock.setTimer(shareMs, finish), finish };
     this.#open.set(number, pending);
     for (const worker of workers) worker.ask(number, word);
   }
@@ -74,7 +67,11 @@ export class WorkerWords {
     const name = reader.string();
     const word = fourLetterWords.find((one) => one === name);
     if (word === undefined) return worker.link.close(`it asks for "${name}", which is no four-letter word`);
-    this.answer(word, reader.buffer() ?? new Uint8Array(0), (text) => worker.answer(number, text));
+    this.answerWord(
+      word,
+      reader.buffer() ?? new Uint8Array(0),
+      (text) => sendPieces(worker.link, number, text),
+    );
   }
 
   /** ANSWER of a worker. @throws {JuteError | SyntaxError} */

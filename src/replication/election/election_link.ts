@@ -1,7 +1,8 @@
-import type { Clock, Timer } from "../../base/clock.ts";
+import type { Clock } from "../../base/clock.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import { type FrameHandler, FrameSplitter } from "../../jute/frame.ts";
 import { decodeHandshake, type Handshake, handshakeBytesMax } from "../../protocol/notification.ts";
+import { Opening } from "../opening.ts";
 
 export interface ElectionLinkOwner {
   onMessage(bytes: Uint8Array): void;
@@ -73,72 +74,45 @@ export class ElectionLink implements SocketEvents, FrameHandler {
 export interface IncomingOwner {
   /** The handshake arrived, or never will. */
   done(): void;
-  /** @returns Who owns the connection from now on, or null if it is closed. */
-  introduced(handshake: Handshake): SocketEvents | null;
+  /** @returns Who owns the connection from now on. */
+  introduced(handshake: Handshake): SocketEvents;
   refused(reason: string): void;
 }
 
-/** An accepted connection: first its handshake, then its later owner. */
-export class IncomingElectionLink implements SocketEvents {
-  readonly #socket: Socket;
-  readonly #owner: IncomingOwner;
-  #bytes = new Uint8Array(0);
-  #state: "open" | "closed" | SocketEvents = "open";
-  #timer: Timer | null = null;
+/** An accepted connection, until its handshake has arrived. */
+export class IncomingElectionLink extends Opening {
+  readonly #port: IncomingOwner;
 
-  constructor(socket: Socket, owner: IncomingOwner) {
-    this.#socket = socket;
-    this.#owner = owner;
+  constructor(socket: Socket, port: IncomingOwner) {
+    super(socket);
+    this.#port = port;
   }
 
   giveUpAfter(clock: Clock, delayMs: number): void {
-    this.#timer = clock.setTimer(delayMs, () => this.#refuse(`no handshake within ${delayMs} ms`));
+    this.after(clock, delayMs, () => this.#refuse(`no handshake within ${delayMs} ms`));
   }
 
   drop(): void {
-    this.#done();
-    this.#socket.destroy();
+    this.onEnd();
+    this.socket.destroy();
   }
 
-  onData(bytes: Uint8Array): void {
-    if (this.#state !== "open") {
-      if (this.#state !== "closed") this.#state.onData(bytes);
-      return;
-    }
-    const all = new Uint8Array(this.#bytes.length + bytes.length);
-    all.set(this.#bytes);
-    all.set(bytes, this.#bytes.length);
-    const result = decodeHandshake(all.subarray(0, handshakeBytesMax));
+  protected onBytes(): void {
+    const result = decodeHandshake(this.bytes.subarray(0, handshakeBytesMax));
+    if (result.kind === "more") return;
     if (result.kind === "bad") return this.#refuse(result.reason);
-    if (result.kind === "more") {
-      this.#bytes = all;
-      return;
-    }
-    this.#done();
-    const link = this.#owner.introduced(result.handshake);
-    if (link === null) return;
-    this.#state = link;
-    if (all.length > result.size) link.onData(all.subarray(result.size));
+    this.bytes = this.bytes.subarray(result.size);
+    this.#port.done();
+    this.handOver(() => this.#port.introduced(result.handshake));
   }
 
-  onDrain(): void {
-    if (typeof this.#state !== "string") this.#state.onDrain();
-  }
-
-  onClose(error: Error | null): void {
-    if (typeof this.#state !== "string") this.#state.onClose(error);
-    else this.#done();
+  protected onEnd(): void {
+    this.finish();
+    this.#port.done();
   }
 
   #refuse(reason: string): void {
-    this.#owner.refused(reason);
+    this.#port.refused(reason);
     this.drop();
-  }
-
-  #done(): void {
-    this.#state = "closed";
-    this.#bytes = new Uint8Array(0);
-    this.#timer?.cancel();
-    this.#owner.done();
   }
 }

@@ -32,7 +32,8 @@ export class ElectionPeer {
   mutesInARow = 0;
   /** The last attempt to connect was made because it was silent, not because it closed the connection. */
   wasSilent = false;
-  #silenceMs = silenceMsMin;
+  /** How long it may be silent now, ms. */
+  silenceMs = silenceMsMin;
   #timer: Timer | null = null;
   #silenceTimer: Timer | null = null;
 
@@ -51,11 +52,6 @@ export class ElectionPeer {
     return this.#silenceTimer !== null;
   }
 
-  /** How long it may be silent now, ms. */
-  get silenceMs(): number {
-    return this.#silenceMs;
-  }
-
   setSilenceTimer(timer: Timer | null): void {
     this.#silenceTimer?.cancel();
     this.#silenceTimer = timer;
@@ -63,7 +59,7 @@ export class ElectionPeer {
 
   /** It did not answer in time. */
   onSilent(): void {
-    this.#silenceMs = Math.min(this.#silenceMs * 2, silenceMsMax);
+    this.silenceMs = Math.min(this.silenceMs * 2, silenceMsMax);
     this.silentLink = this.link;
     this.wasSilent = true;
   }
@@ -78,6 +74,6 @@ export class ElectionPeer {
   onHeard(): void {
     this.setSilenceTimer(null);
     this.silentLink = null;
-    this.#silenceMs = silenceMsMin;
+    this.silenceMs = silenceMsMin;
   }
 }

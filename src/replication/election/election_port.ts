@@ -169,13 +169,11 @@ export class ElectionPort {
       done: () => this.#incoming.delete(incoming),
       introduced: (handshake) => {
         const { logins } = this.#world;
-        if (logins === undefined) return this.#onHandshake(socket, handshake);
+        const open = () => this.#onHandshake(socket, handshake) ?? ignoringEvents;
         const from = `server ${handshake.sid ?? "without an id"} at ${socket.remoteAddress}`;
-        return logins.accept(socket, from, () => this.#onHandshake(socket, handshake) ?? ignoringEvents);
+        return logins === undefined ? open() : logins.accept(socket, from, open);
       },
-      refused: (reason) => {
-        this.#log.warn("Closed an election connection", { from: socket.remoteAddress, reason });
-      },
+      refused: (reason) => this.#warnClosed({ from: socket.remoteAddress, reason }),
     });
     if (this.#closed) {
       socket.destroy();
@@ -194,15 +192,11 @@ export class ElectionPort {
   /** @returns The link that the connection becomes, or null if it is closed. */
   #onHandshake(socket: Socket, { sid: given, addresses }: Handshake): ElectionLink | null {
     const sid = given ?? this.#nextAnonymous--;
-    if (sid === this.#options.self) {
-      this.#log.warn("Closed an election connection", {
-        from: socket.remoteAddress,
-        reason: `it claims this server's own id ${sid}`,
-      });
-      socket.destroy();
-      return null;
+    const isSelf = sid === this.#options.self;
+    if (isSelf) {
+      this.#warnClosed({ from: socket.remoteAddress, reason: `it claims this server's own id ${sid}` });
     }
-    const peer = this.#peer(sid);
+    const peer = isSelf ? undefined : this.#peer(sid);
     if (peer === undefined) {
       socket.destroy();
       return null;
@@ -225,6 +219,7 @@ export class ElectionPort {
     const { network, logins } = this.#world;
     const greet = (socket: Socket) => this.#greet(peer, socket);
     const open = (socket: Socket) => this.#onConnected(peer, socket);
+    const greetAndOpen = (socket: Socket) => greet(socket) ? open(socket) : ignoringEvents;
     peer.setTimer(null);
     peer.isConnecting = true;
     const addresses = [...reported];
@@ -238,8 +233,7 @@ export class ElectionPort {
       try {
         const limitMs = this.#options.connectMs / addresses.length;
         if (logins !== undefined) await logins.dial(host, port, limitMs, open, greet);
-        else {await network.dial(host, port, limitMs, (socket) =>
-            greet(socket) ? open(socket) : ignoringEvents);}
+        else await network.dial(host, port, limitMs, greetAndOpen);
         peer.isConnecting = false;
         return;
       } catch (error) {
@@ -297,12 +291,7 @@ export class ElectionPort {
         }
         this.#events.onMessage(peer.sid, bytes);
       },
-      onBadLength: (length) => {
-        this.#log.warn("Closed an election connection", {
-          server: peer.sid,
-          reason: `a message of ${length} bytes`,
-        });
-      },
+      onBadLength: (length) => this.#warnClosed({ server: peer.sid, reason: `a message of ${length} bytes` }),
       onClose: () => {
         if (peer.link === link) this.#onBroken(peer);
       },
@@ -380,6 +369,10 @@ export class ElectionPort {
     } else {
       this.#forgetUnknown(peer);
     }
+  }
+
+  #warnClosed(fields: Record<string, string | number>): void {
+    this.#log.warn("Closed an election connection", fields);
   }
 
   /** @returns Undefined if there are too many servers. */

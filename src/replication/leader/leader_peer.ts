@@ -5,17 +5,11 @@ import { limits } from "../../base/limits.ts";
 import { CommitTracker } from "../../consensus/commit_tracker.ts";
 import { noPromise } from "../../consensus/heartbeat.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/leader_protocol.ts";
+import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
 import type { Vote } from "../../consensus/vote.ts";
-import {
-  decodeLearnerInfo,
-  encodeLeaderInfo,
-  isLearnerInfo,
-  packetName,
-  PacketType,
-  type QuorumPacket,
-} from "../../protocol/quorum_packet.ts";
-import { counterOf, epochOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import { encodeLeaderInfo, PacketType } from "../../protocol/quorum_packet.ts";
+import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { Database } from "../../storage/database.ts";
 import { LeaderFollowers } from "./leader_followers.ts";
@@ -25,7 +19,6 @@ import type { Learners } from "./leader_role_parts.ts";
 import { LearnerBroadcast } from "./learner_broadcast.ts";
 import { LearnerLink, type LearnerLinkHost } from "./learner_link.ts";
 import { LearnerRequests } from "./learner_requests.ts";
-import { onActiveSessions } from "../learner/learner_sessions.ts";
 import { sendMissingHistory } from "./learner_sync.ts";
 import { dropSlowNonMembers } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
@@ -40,17 +33,18 @@ const refusedMax = 64;
 export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkHost {
   readonly broadcast: LearnerBroadcast;
   readonly committedLog: Database["committedLog"];
+  readonly requests: LearnerRequests;
+  /** Null until a quorum follows. */
+  role: LeaderRole | null = null;
+  hasEnded = false;
   readonly #parts: LeaderPeerParts;
   readonly #protocol: LeaderProtocol;
   readonly #learners = new Map<LinkId, LearnerLink>();
-  readonly #requests: LearnerRequests;
   /** Votes of servers that look for a leader and propose themselves: they tell how new the data of these servers are. */
   readonly #ownVotes = new Map<ServerId, Vote>();
   /** Newest zxid in the log when this leadership began. */
   readonly #lastZxid: Zxid;
   readonly #beganMs: number;
-  /** Null until a quorum follows. */
-  #role: LeaderRole | null = null;
   #followers: LeaderFollowers | null = null;
   /** The newest txn on this server's disk, and when that was last good enough. */
   #durable: Zxid = -1;
@@ -59,7 +53,6 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   readonly #refused = new Set<ServerId>();
   #nextLink = 1;
   #quorums: readonly Quorum[];
-  #hasEnded = false;
 
   constructor(parts: LeaderPeerParts) {
     this.#parts = parts;
@@ -68,8 +61,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     this.committedLog = database.committedLog;
     this.#lastZxid = database.tree.lastProcessedZxid;
     this.#beganMs = host.turn.nowMs;
-    this.#requests = new LearnerRequests(parts, this);
-    this.broadcast = new LearnerBroadcast(parts, this.#requests);
+    this.requests = new LearnerRequests(parts, this);
+    this.broadcast = new LearnerBroadcast(parts, this.requests);
     this.#protocol = new LeaderProtocol({
       ...parts,
       acceptedEpoch: database.acceptedEpoch,
@@ -81,7 +74,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   /** When {@link onTimer} is due. */
   get deadlineMs(): number {
-    return this.#hasEnded ? Infinity : this.#protocol.deadlineMs;
+    return this.hasEnded ? Infinity : this.#protocol.deadlineMs;
   }
 
   get epoch(): number {
@@ -106,7 +99,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       syncedFollowers: synced.filter((learner) => !learner.isObserver).length,
       syncedNonVotingFollowers: synced.filter((learner) => !learner.isObserver && !votes(learner)).length,
       syncedObservers: synced.filter((learner) => learner.isObserver).length,
-      pendingSyncs: this.#requests.pendingSyncs,
+      pendingSyncs: this.requests.pendingSyncs,
       uptimeMs: this.#parts.host.turn.nowMs - this.#beganMs,
     };
   }
@@ -118,16 +111,16 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   /** Takes a connection of the quorum port. */
   accept(link: QuorumLink): void {
     const progress = this.#protocol.onConnected(this.#nextLink++, this.#parts.host.turn.nowMs);
-    const learner = new LearnerLink(this, link, progress);
+    const learner = new LearnerLink(this.#parts, this, this.#protocol, link, progress);
     link.packetBytesMax = limits.learnerGreetingBytesMax;
     this.#learners.set(progress.link, learner);
     link.setOwner(learner);
   }
 
   onTimer(nowMs: number): void {
-    if (this.#hasEnded) return;
+    if (this.hasEnded) return;
     dropSlowNonMembers(this.#learners.values());
-    const role = this.#role;
+    const role = this.role;
     const ownZxid = role === null ? 0 : Math.max(role.lastCommitted, role.ackedBy(this.#parts.self));
     this.#catchDiskErrors(() => this.#protocol.onTimer(nowMs, ownZxid));
     if (role !== null) this.#checkDisk(role, nowMs);
@@ -185,29 +178,29 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   /** See {@link LeaderProtocol.checkQuorum}. */
   checkQuorum(nowMs: number): void {
-    if (!this.#hasEnded) this.#protocol.checkQuorum(nowMs);
+    if (!this.hasEnded) this.#protocol.checkQuorum(nowMs);
   }
 
   /** Null before a quorum follows, and once the leadership has ended. */
   get followers(): LeaderFollowers | null {
-    return this.#hasEnded ? null : this.#followers;
+    return this.hasEnded ? null : this.#followers;
   }
 
   /** @returns The newest zxid that a server has acked; -1 for a server without a vote. */
   ackedBy(server: ServerId): Zxid {
-    return this.#role?.ackedBy(server) ?? -1;
+    return this.role?.ackedBy(server) ?? -1;
   }
 
   /** A membership was proposed or committed. */
   setMembership(quorums: readonly Quorum[], configVersion: Zxid): void {
     this.#quorums = quorums;
     this.#protocol.setMembership(quorums, configVersion);
-    this.#requests.onMembershipChanged();
+    this.requests.onMembershipChanged();
   }
 
   /** Disconnects every learner. Nothing more is proposed or committed. */
   close(reason: string): void {
-    this.#hasEnded = true;
+    this.hasEnded = true;
     for (const { link } of [...this.#learners.values()]) link.close(reason);
   }
 
@@ -215,47 +208,32 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   finish(): void {
     const { database } = this.#parts;
     const { tree } = database;
-    this.#role?.finish(database);
+    this.role?.finish(database);
     // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server votes with its log.
     if (counterOf(tree.lastProcessedZxid) === 0 && epochOf(tree.lastProcessedZxid) === this.epoch) {
       tree.lastProcessedZxid = this.#lastZxid;
     }
   }
 
-  onPacket(learner: LearnerLink, packet: QuorumPacket): void {
-    if (this.#hasEnded) return;
-    this.#protocol.onHeard(learner.progress, this.#parts.host.turn.nowMs);
-    try {
-      if (learner.progress.phase === "hello") this.#onLearnerInfo(learner, packet);
-      else this.#onLearnerPacket(learner, packet);
-    } catch (error) {
-      this.#onThrown(error);
-    }
-  }
-
-  onAcked(learner: LearnerLink): void {
-    const { progress, ackedUpTo } = learner;
-    learner.ackedUpTo = -1;
-    if (this.#hasEnded) return;
-    progress.onAck(ackedUpTo, this.#parts.host.turn.nowMs);
-    this.#role!.onLearnerAck(progress.serverId, ackedUpTo);
-    this.broadcast.checkBacklog();
-  }
-
-  onPartOfPacket({ progress }: LearnerLink): void {
-    if (progress.phase !== "broadcast") return;
-    const { nowMs } = this.#parts.host.turn;
-    this.#protocol.onHeard(progress, nowMs);
-    progress.onProgress(nowMs);
+  onIntroduced({ link, progress }: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void {
+    const { serverId, isObserver, acceptedEpoch } = info;
+    const { logger, trace, host } = this.#parts;
+    logger[this.#logLevelOf(serverId)]("Learner connected", {
+      server: serverId,
+      role: isObserver ? "observer" : "follower",
+      address: link.address,
+    });
+    trace?.({ kind: "learnerInfo", peer: serverId, link: progress.link, epoch: acceptedEpoch });
+    this.#protocol.onInfo(progress, { ...info, isBehind: this.#isBehind(serverId) }, host.turn.nowMs);
   }
 
   onLinkClosed(learner: LearnerLink, reason: string): void {
     const { progress } = learner;
     if (!this.#learners.delete(progress.link)) return;
     this.broadcast.remove(learner);
-    this.#requests.onClosed(learner);
+    this.requests.onClosed(learner);
     this.#parts.trace?.({ kind: "learnerLeft", peer: progress.serverId, link: progress.link });
-    if (!this.#hasEnded) this.#protocol.onClosed(progress);
+    if (!this.hasEnded) this.#protocol.onClosed(progress);
     const { serverId, phase } = progress;
     const level = this.#logLevelOf(serverId);
     if (phase === "synced" || phase === "broadcast") this.#refused.delete(serverId);
@@ -294,8 +272,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
     const onProgress = () => this.#protocol.onHeard(progress, this.#parts.host.turn.nowMs);
-    sendMissingHistory(this.#parts, learner, this.#role, makeZxid(this.epoch, 0), onProgress);
-    learner.syncedUpTo = this.#role?.lastCommitted ?? makeZxid(this.epoch, 0);
+    sendMissingHistory(this.#parts, learner, this.role, makeZxid(this.epoch, 0), onProgress);
+    learner.syncedUpTo = this.role?.lastCommitted ?? makeZxid(this.epoch, 0);
     this.broadcast.add(learner);
   }
 
@@ -309,7 +287,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     database.tree.lastProcessedZxid = start;
     const preparation = this.#parts.makePreparation(start);
     this.broadcast.begin(preparation);
-    this.#role = new LeaderRole({
+    this.role = new LeaderRole({
       ...this.#parts,
       serverId: self,
       tree: database.tree,
@@ -321,12 +299,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     });
     this.#followers = new LeaderFollowers({
       ...this.#parts,
-      role: this.#role,
+      role: this.role,
       learners: () => this.#learners.values(),
       quorums: () => this.#quorums,
     });
     trace?.({ kind: "established", epoch });
-    peer.onEstablished(this.#role, epoch);
+    peer.onEstablished(this.role, epoch);
   }
 
   sendUpToDate(progress: LearnerProgress): void {
@@ -339,12 +317,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   }
 
   ping(progress: LearnerProgress): void {
-    this.#linkOf(progress)?.send(PacketType.ping, this.#role?.lastProposed ?? this.#lastZxid, null);
+    this.#linkOf(progress)?.send(PacketType.ping, this.role?.lastProposed ?? this.#lastZxid, null);
   }
 
   confirmed(round: number): void {
-    const role = this.#role!;
-    this.#requests.onConfirmed(round, role.lastCommitted);
+    const role = this.role!;
+    this.requests.onConfirmed(round, role.lastCommitted);
     role.onConfirmed(round);
   }
 
@@ -357,8 +335,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   }
 
   stepDown(reason: string): void {
-    if (this.#hasEnded) return;
-    this.#hasEnded = true;
+    if (this.hasEnded) return;
+    this.hasEnded = true;
     this.#parts.peer.onLeadershipEnded(reason);
   }
 
@@ -372,88 +350,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return this.#protocol.check.start();
   }
 
-  #onLearnerInfo(learner: LearnerLink, packet: QuorumPacket): void {
-    const { link, progress } = learner;
-    if (!isLearnerInfo(packet)) {
-      return link.close(`its first packet is ${packetName(packet.type)}, not FOLLOWERINFO or OBSERVERINFO`);
-    }
-    const isObserver = packet.type === PacketType.observerInfo;
-    const { serverId, configVersion, fieldBytesMax, features = 0 } = decodeLearnerInfo(packet);
-    learner.features = features;
-    link.peer = serverId;
-    if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;
-    this.#parts.logger[this.#logLevelOf(serverId)]("Learner connected", {
-      server: serverId,
-      role: isObserver ? "observer" : "follower",
-      address: link.address,
-    });
-    const acceptedEpoch = Math.max(0, epochOf(packet.zxid));
-    const { link: number } = progress;
-    this.#parts.trace?.({ kind: "learnerInfo", peer: serverId, link: number, epoch: acceptedEpoch });
-    this.#protocol.onInfo(progress, {
-      serverId,
-      isObserver,
-      acceptedEpoch,
-      configVersion,
-      isBehind: this.#isBehind(serverId),
-    }, this.#parts.host.turn.nowMs);
-  }
-
   /** @returns True if the server is known to have no txn that this leader lacks: it would lose an election. */
   #isBehind(server: ServerId): boolean {
     const vote = this.#ownVotes.get(server);
     if (vote === undefined) return false;
     return vote.peerEpoch < this.epoch ||
-      (vote.peerEpoch === this.epoch && vote.zxid <= (this.#role?.lastProposed ?? this.#lastZxid));
-  }
-
-  #onLearnerPacket(learner: LearnerLink, packet: QuorumPacket): void {
-    const { progress, link } = learner;
-    switch (packet.type) {
-      case PacketType.ackEpoch: {
-        const { zxid } = packet;
-        const epoch = packet.data().int();
-        this.#parts.trace?.({ kind: "ackEpoch", peer: progress.serverId, zxid, epoch });
-        return this.#protocol.onAckEpoch(progress, zxid, epoch, this.#parts.host.turn.nowMs);
-      }
-      case PacketType.ack:
-        return this.#onAck(learner, packet.zxid);
-    }
-    if (progress.phase !== "broadcast") {
-      return link.close(`it sent ${packetName(packet.type)} before it was up to date`);
-    }
-    switch (packet.type) {
-      case PacketType.ping:
-        onActiveSessions(packet, this.#parts.host);
-        return this.#protocol.onPong(progress);
-      case PacketType.beat:
-        progress.promisedMs = packet.zxid > 0 ? packet.zxid : Infinity;
-        return;
-      case PacketType.handOver:
-        return this.#parts.peer.onLeadershipAsked?.(progress.serverId);
-      case PacketType.revalidate:
-        return this.#requests.onRevalidate(learner, packet, this.#role!);
-      case PacketType.request:
-        return this.#requests.onRequest(learner, packet, this.#role!);
-      default:
-        link.close(`it sent ${packetName(packet.type)}, which no learner sends`);
-    }
-  }
-
-  #onAck(learner: LearnerLink, zxid: Zxid): void {
-    const { progress, link } = learner;
-    if (progress.phase === "syncing") {
-      return this.#protocol.onNewLeaderAck(progress, zxid, this.#parts.host.turn.nowMs);
-    }
-    if (progress.phase !== "broadcast") {
-      return link.close(`it acked 0x${zxidToHex(zxid)} before it was up to date`);
-    }
-    if (zxid > this.#role!.lastProposed) {
-      return link.close(`it acked 0x${zxidToHex(zxid)}, which was never proposed`);
-    }
-    // The ack of UPTODATE, or of a part of a large proposal.
-    if (counterOf(zxid) === 0) return progress.onProgress(this.#parts.host.turn.nowMs);
-    if (!progress.isObserver) learner.ackedUpTo = Math.max(learner.ackedUpTo, zxid);
+      (vote.peerEpoch === this.epoch && vote.zxid <= (this.role?.lastProposed ?? this.#lastZxid));
   }
 
   #logLevelOf(server: ServerId): "info" | "debug" {
@@ -468,12 +370,11 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     try {
       run();
     } catch (error) {
-      this.#onThrown(error);
+      this.onThrown(error);
     }
   }
 
-  /** An epoch that cannot be written ends the leadership, not the server. */
-  #onThrown(error: unknown): void {
+  onThrown(error: unknown): void {
     if (!(error instanceof DiskError)) throw error;
     this.#parts.database.onSyncFailed(error);
     this.#parts.peer.onDiskFailed();

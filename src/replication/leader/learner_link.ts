@@ -1,33 +1,61 @@
+import type { LeaderProtocol } from "../../consensus/leader_protocol.ts";
+import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress } from "../../consensus/learner_progress.ts";
-import type { QuorumPacket } from "../../protocol/quorum_packet.ts";
-import type { Zxid } from "../../protocol/zxid.ts";
+import {
+  decodeLearnerInfo,
+  isLearnerInfo,
+  packetName,
+  PacketType,
+  type QuorumPacket,
+} from "../../protocol/quorum_packet.ts";
+import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import { onActiveSessions } from "../learner/learner_sessions.ts";
 import type { QuorumLink, QuorumLinkOwner } from "../quorum_link.ts";
+import type { LeaderPeerParts } from "./leader_peer_parts.ts";
+import type { LeaderRole } from "./leader_role.ts";
+import type { Broadcast } from "./leader_role_parts.ts";
 
-/** Handles what learners send. */
+/** What a {@link LearnerLink} uses of its leader. */
 export interface LearnerLinkHost {
-  onPacket(learner: LearnerLink, packet: QuorumPacket): void;
-  /** The learner has acked up to {@link LearnerLink.ackedUpTo}. */
-  onAcked(learner: LearnerLink): void;
-  onPartOfPacket(learner: LearnerLink): void;
+  readonly role: LeaderRole | null;
+  readonly hasEnded: boolean;
+  readonly broadcast: Broadcast;
+  readonly requests: {
+    onRequest(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void;
+    onRevalidate(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void;
+  };
+  onIntroduced(learner: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void;
+  /** An epoch that cannot be written ends the leadership, not the server. Other errors are thrown again. */
+  onThrown(error: unknown): void;
   onLinkClosed(learner: LearnerLink, reason: string): void;
 }
 
-/** The leader's end of a learner's connection. */
+/** The leader's end of a learner's connection: decodes its packets, and closes it at one that is out of place. */
 export class LearnerLink implements QuorumLinkOwner {
   readonly link: QuorumLink;
   readonly progress: LearnerProgress;
-  /** The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one counts. */
-  ackedUpTo: Zxid = -1;
   /** Bits of `LearnerFeature`. */
   features = 0;
   /** What was committed when it was synchronized. Its ack of NEWLEADER stands for all of that. */
   syncedUpTo: Zxid = -1;
   /** When it was sent UPTODATE, monotonic ms. */
   upToDateMs = Infinity;
-  readonly #host: LearnerLinkHost;
+  /** The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one counts. */
+  #ackedUpTo: Zxid = -1;
+  readonly #parts: LeaderPeerParts;
+  readonly #leader: LearnerLinkHost;
+  readonly #protocol: LeaderProtocol;
 
-  constructor(host: LearnerLinkHost, link: QuorumLink, progress: LearnerProgress) {
-    this.#host = host;
+  constructor(
+    parts: LeaderPeerParts,
+    leader: LearnerLinkHost,
+    protocol: LeaderProtocol,
+    link: QuorumLink,
+    progress: LearnerProgress,
+  ) {
+    this.#parts = parts;
+    this.#leader = leader;
+    this.#protocol = protocol;
     this.link = link;
     this.progress = progress;
   }
@@ -43,18 +71,96 @@ export class LearnerLink implements QuorumLinkOwner {
   }
 
   onPacket(packet: QuorumPacket): void {
-    this.#host.onPacket(this, packet);
+    if (this.#leader.hasEnded) return;
+    this.#protocol.onHeard(this.progress, this.#parts.host.turn.nowMs);
+    try {
+      if (this.progress.phase === "hello") this.#onFirstPacket(packet);
+      else this.#onLaterPacket(packet);
+    } catch (error) {
+      this.#leader.onThrown(error);
+    }
   }
 
   onInputEnd(): void {
-    if (this.ackedUpTo >= 0) this.#host.onAcked(this);
+    const zxid = this.#ackedUpTo;
+    if (zxid < 0 || this.#leader.hasEnded) return;
+    this.#ackedUpTo = -1;
+    this.progress.onAck(zxid, this.#parts.host.turn.nowMs);
+    this.#leader.role!.onLearnerAck(this.progress.serverId, zxid);
+    this.#leader.broadcast.checkBacklog();
   }
 
   onPartOfPacket(): void {
-    this.#host.onPartOfPacket(this);
+    if (this.progress.phase !== "broadcast") return;
+    const { nowMs } = this.#parts.host.turn;
+    this.#protocol.onHeard(this.progress, nowMs);
+    this.progress.onProgress(nowMs);
   }
 
   onLinkClosed(reason: string): void {
-    this.#host.onLinkClosed(this, reason);
+    this.#leader.onLinkClosed(this, reason);
+  }
+
+  #onFirstPacket(packet: QuorumPacket): void {
+    const { link } = this;
+    if (!isLearnerInfo(packet)) {
+      return link.close(`its first packet is ${packetName(packet.type)}, not FOLLOWERINFO or OBSERVERINFO`);
+    }
+    const isObserver = packet.type === PacketType.observerInfo;
+    const { serverId, configVersion, fieldBytesMax, features = 0 } = decodeLearnerInfo(packet);
+    this.features = features;
+    link.peer = serverId;
+    if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;
+    const acceptedEpoch = Math.max(0, epochOf(packet.zxid));
+    this.#leader.onIntroduced(this, { serverId, isObserver, acceptedEpoch, configVersion });
+  }
+
+  #onLaterPacket(packet: QuorumPacket): void {
+    const { progress, link } = this;
+    switch (packet.type) {
+      case PacketType.ackEpoch: {
+        const { zxid } = packet;
+        const epoch = packet.data().int();
+        this.#parts.trace?.({ kind: "ackEpoch", peer: progress.serverId, zxid, epoch });
+        return this.#protocol.onAckEpoch(progress, zxid, epoch, this.#parts.host.turn.nowMs);
+      }
+      case PacketType.ack:
+        return this.#onAck(packet.zxid);
+    }
+    if (progress.phase !== "broadcast") {
+      return link.close(`it sent ${packetName(packet.type)} before it was up to date`);
+    }
+    switch (packet.type) {
+      case PacketType.ping:
+        onActiveSessions(packet, this.#parts.host);
+        return this.#protocol.onPong(progress);
+      case PacketType.beat:
+        progress.promisedMs = packet.zxid > 0 ? packet.zxid : Infinity;
+        return;
+      case PacketType.handOver:
+        return this.#parts.peer.onLeadershipAsked?.(progress.serverId);
+      case PacketType.revalidate:
+        return this.#leader.requests.onRevalidate(this, packet, this.#leader.role!);
+      case PacketType.request:
+        return this.#leader.requests.onRequest(this, packet, this.#leader.role!);
+      default:
+        link.close(`it sent ${packetName(packet.type)}, which no learner sends`);
+    }
+  }
+
+  #onAck(zxid: Zxid): void {
+    const { progress, link } = this;
+    if (progress.phase === "syncing") {
+      return this.#protocol.onNewLeaderAck(progress, zxid, this.#parts.host.turn.nowMs);
+    }
+    if (progress.phase !== "broadcast") {
+      return link.close(`it acked 0x${zxidToHex(zxid)} before it was up to date`);
+    }
+    if (zxid > this.#leader.role!.lastProposed) {
+      return link.close(`it acked 0x${zxidToHex(zxid)}, which was never proposed`);
+    }
+    // The ack of UPTODATE, or of a part of a large proposal.
+    if (counterOf(zxid) === 0) return progress.onProgress(this.#parts.host.turn.nowMs);
+    if (!progress.isObserver) this.#ackedUpTo = Math.max(this.#ackedUpTo, zxid);
   }
 }

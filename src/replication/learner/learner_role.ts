@@ -155,15 +155,6 @@ export class LearnerRole implements Role {
     return true;
   }
 
-  /** Only the leader ends sessions. */
-  closeSession(): boolean {
-    return false;
-  }
-
-  submitOwn(): boolean {
-    return false;
-  }
-
   revalidate(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void {
     this.sessions.revalidate(claimant, id, timeoutMs);
   }
@@ -180,8 +171,6 @@ export class LearnerRole implements Role {
   relay(packet: QuorumPacket): void {
     this.#parts.link.relay(packet);
   }
-
-  tick(): void {}
 
   onTurnEnd(): void {
     if (this.#applySlices.resume()) this.#applyReady();

@@ -1,0 +1,58 @@
+import { concatBytes } from "../base/bytes.ts";
+import type { Clock, Timer } from "../base/clock.ts";
+import type { Socket, SocketEvents } from "../base/network.ts";
+
+/** Holds a new connection between servers during its handshake or its login, and then passes everything on to its owner. */
+export abstract class Opening implements SocketEvents {
+  protected readonly socket: Socket;
+  /** What has arrived and is not used yet. */
+  protected bytes: Uint8Array = new Uint8Array(0);
+  protected isOver = false;
+  #owner: SocketEvents | null = null;
+  #timer: Timer | null = null;
+
+  constructor(socket: Socket) {
+    this.socket = socket;
+  }
+
+  onData(bytes: Uint8Array): void {
+    if (this.isOver) return this.#owner?.onData(bytes);
+    this.bytes = concatBytes([this.bytes, bytes]);
+    this.onBytes();
+  }
+
+  onDrain(): void {
+    this.#owner?.onDrain();
+  }
+
+  onClose(error: Error | null): void {
+    // This may still hand the connection over, if it can do without a login.
+    if (!this.isOver) this.onEnd();
+    this.#owner?.onClose(error);
+  }
+
+  /** Calls `run` once if the opening is not over by then. A later call replaces an earlier one. */
+  protected after(clock: Clock, delayMs: number, run: () => void): void {
+    this.#timer?.cancel();
+    this.#timer = clock.setTimer(delayMs, run);
+  }
+
+  /** The owner takes over, and gets the bytes that were not used. */
+  protected handOver(makeOwner: () => SocketEvents): void {
+    const rest = this.bytes;
+    this.finish();
+    this.#owner = makeOwner();
+    if (rest.length > 0) this.#owner.onData(rest);
+  }
+
+  protected finish(): void {
+    this.isOver = true;
+    this.bytes = new Uint8Array(0);
+    this.#timer?.cancel();
+  }
+
+  /** There are more {@link bytes}. */
+  protected abstract onBytes(): void;
+  /** The connection ended during the opening. */
+  protected abstract onEnd(): void;
+}
