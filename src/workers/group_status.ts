@@ -1,6 +1,6 @@
 import { type MetricsShare, ServerMetrics } from "../metrics/server_metrics.ts";
 import type { FourLetterWord } from "../admin/four_letter_words.ts";
-import type { ConnectionExpirySet, ConnectionStatus, StatusView, WatchCounts } from "../admin/status_view.ts";
+import type { ConnectionStatus, StatusView } from "../admin/status_view.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 
 /**
@@ -67,96 +67,57 @@ export function decodeStatusShare(text: string): StatusShare {
   );
 }
 
-/** @returns The status of a server with several processes: that of the main process, with {@link SharedStatus} in place of its own part. */
+/** @returns The status of a server with several processes: that of the main process, and what the others contribute. */
 export function groupStatus(main: StatusView, shares: readonly StatusShare[]): StatusView {
-  const shared = new SharedStatus(main, shares);
-  return new Proxy(main, {
-    get(_target, name) {
-      const source = name in shared ? shared : main;
-      const value: unknown = Reflect.get(source, name);
-      return typeof value === "function" ? value.bind(source) : value;
+  const metrics = new ServerMetrics();
+  metrics.copy(main.metrics);
+  for (const share of shares) metrics.add(share.metrics);
+  const sum = (name: Count) => shares.reduce((total, share) => total + share[name], 0);
+  const dataWatchesBySession = () => [
+    ...main.dataWatchesBySession(),
+    ...shares.flatMap((share) => share.dataWatchesBySession),
+  ];
+  return {
+    ...main,
+    metrics,
+    outstandingRequests: main.outstandingRequests + sum("outstandingRequests"),
+    watchCount: main.watchCount + sum("watchCount"),
+    connectionCount: main.connectionCount + sum("connectionCount"),
+    connections: () => [...main.connections(), ...shares.flatMap((share) => share.connections)],
+    connectionExpirySets() {
+      const others = shares.flatMap((share) => share.connectionExpirySets)
+        .map(([expiresAtMs, connections]) => ({ expiresAtMs, connections }));
+      return [...main.connectionExpirySets(), ...others].sort((one, other) =>
+        one.expiresAtMs - other.expiresAtMs
+      );
     },
-  });
+    dataWatchCounts() {
+      const { connections, watches } = main.dataWatchCounts();
+      const paths = new Set(dataWatchesBySession().flatMap(([, own]) => [...own])).size;
+      return { connections: connections + sum("dataWatchers"), paths, watches: watches + sum("dataWatches") };
+    },
+    dataWatchesBySession,
+    watchesByPath: (kind) => watchesByPath(main, shares, kind),
+  };
 }
 
-/** What all processes have a part in: the main process and the others together. */
-class SharedStatus implements Partial<StatusView> {
-  readonly metrics = new ServerMetrics();
-  readonly #main: StatusView;
-  readonly #shares: readonly StatusShare[];
+type Count = "outstandingRequests" | "watchCount" | "connectionCount" | "dataWatchers" | "dataWatches";
 
-  constructor(main: StatusView, shares: readonly StatusShare[]) {
-    this.#main = main;
-    this.#shares = shares;
-    this.metrics.copy(main.metrics);
-    for (const share of shares) this.metrics.add(share.metrics);
-  }
-
-  get outstandingRequests(): number {
-    return this.#sum(this.#main.outstandingRequests, (share) => share.outstandingRequests);
-  }
-
-  get watchCount(): number {
-    return this.#sum(this.#main.watchCount, (share) => share.watchCount);
-  }
-
-  get connectionCount(): number {
-    return this.#sum(this.#main.connectionCount, (share) => share.connectionCount);
-  }
-
-  *connections(): Iterable<ConnectionStatus> {
-    yield* this.#main.connections();
-    for (const share of this.#shares) yield* share.connections;
-  }
-
-  connectionExpirySets(): Iterable<ConnectionExpirySet> {
-    const sets = [...this.#main.connectionExpirySets()];
-    for (const share of this.#shares) {
-      for (const [expiresAtMs, connections] of share.connectionExpirySets) {
-        sets.push({ expiresAtMs, connections });
-      }
+function watchesByPath(main: StatusView, shares: readonly StatusShare[], kind: "data" | "child") {
+  const byPath = new Map<string, SessionId[]>();
+  const add = (path: string, session: SessionId) => {
+    const sessions = byPath.get(path);
+    if (sessions === undefined) byPath.set(path, [session]);
+    else sessions.push(session);
+  };
+  for (const [path, sessions] of main.watchesByPath(kind)) byPath.set(path, [...sessions]);
+  // One of the lists is empty: the word asks for the other.
+  for (const { childWatchesByPath, dataWatchesBySession } of shares) {
+    if (kind === "child") {
+      for (const [path, sessions] of childWatchesByPath) for (const session of sessions) add(path, session);
+    } else {
+      for (const [session, paths] of dataWatchesBySession) for (const path of paths) add(path, session);
     }
-    return sets.sort((one, other) => one.expiresAtMs - other.expiresAtMs);
   }
-
-  dataWatchCounts(): WatchCounts {
-    const { connections, watches } = this.#main.dataWatchCounts();
-    const paths = new Set<string>();
-    for (const [, own] of this.dataWatchesBySession()) for (const path of own) paths.add(path);
-    return {
-      connections: this.#sum(connections, (share) => share.dataWatchers),
-      paths: paths.size,
-      watches: this.#sum(watches, (share) => share.dataWatches),
-    };
-  }
-
-  *dataWatchesBySession(): Iterable<readonly [sessionId: SessionId, paths: Iterable<string>]> {
-    yield* this.#main.dataWatchesBySession();
-    for (const share of this.#shares) yield* share.dataWatchesBySession;
-  }
-
-  watchesByPath(
-    kind: "data" | "child",
-  ): Iterable<readonly [path: string, sessionIds: Iterable<SessionId>]> {
-    const byPath = new Map<string, SessionId[]>();
-    const add = (path: string, session: SessionId) => {
-      const sessions = byPath.get(path);
-      if (sessions === undefined) byPath.set(path, [session]);
-      else sessions.push(session);
-    };
-    for (const [path, sessions] of this.#main.watchesByPath(kind)) byPath.set(path, [...sessions]);
-    // One of the lists is empty: the word asks for the other.
-    for (const { childWatchesByPath, dataWatchesBySession } of this.#shares) {
-      if (kind === "child") {
-        for (const [path, sessions] of childWatchesByPath) for (const session of sessions) add(path, session);
-      } else {
-        for (const [session, paths] of dataWatchesBySession) for (const path of paths) add(path, session);
-      }
-    }
-    return byPath;
-  }
-
-  #sum(own: number, of: (share: StatusShare) => number): number {
-    return this.#shares.reduce((sum, share) => sum + of(share), own);
-  }
+  return byPath;
 }
