@@ -133,7 +133,7 @@ export class Standing {
     return isLooking && !hasOwnVote && this.#voters(membership, "whole", "damaged").some(standsAgainst);
   }
 
-  /** Each quorum of a membership has a server of its latest epoch. So a later epoch under a list without this server is elsewhere. */
+  /** True if an ensemble that does not list this server has reached a later epoch, or has a decision that `data` lacks. */
   #isLeftBehind(epoch: number, data: HistoryUpTo | undefined, nowMs: number): boolean {
     if (this.#elsewhere === null || nowMs >= this.#elsewhere.untilMs) return false;
     const { peerEpoch, data: there } = this.#elsewhere.vote;
