@@ -2,8 +2,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Hasher } from "../base/hash.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import type { Random } from "../base/random.ts";
-import { ErrorCode } from "../protocol/error_code.ts";
-import { BadArgumentsError } from "./errors.ts";
+import { badArguments } from "./errors.ts";
 import type { TlsOptions } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
@@ -79,9 +78,5 @@ export function onClosing(zk: ZooKeeper, listener: () => void): () => void {
 export function environmentOf(zk: ZooKeeper): Pick<ClientEnvironment, "clock" | "random" | "warn"> {
   const environment = (zk as { readonly [environmentKey]?: ClientEnvironment })[environmentKey];
   if (environment !== undefined) return environment;
-  throw new BadArgumentsError(ErrorCode.badArguments, {
-    op: null,
-    path: null,
-    reason: "this object has no clock: it was not made by connect() or openClient()",
-  });
+  throw badArguments(null, null, "this object has no clock: it was not made by connect() or openClient()");
 }

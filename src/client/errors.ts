@@ -211,78 +211,84 @@ export class MultiError extends ZkError {
 
 type ErrorClass = new (code: number, details: ZkErrorDetails) => ZkError;
 
-const classes = new Map<number, ErrorClass>([
-  [ErrorCode.noNode, NoNodeError],
-  [ErrorCode.nodeExists, NodeExistsError],
-  [ErrorCode.badVersion, BadVersionError],
-  [ErrorCode.noAuth, NoAuthError],
-  [ErrorCode.notEmpty, NotEmptyError],
-  [ErrorCode.noChildrenForEphemerals, NoChildrenForEphemeralsError],
-  [ErrorCode.invalidACL, InvalidAclError],
-  [ErrorCode.quotaExceeded, QuotaExceededError],
-  [ErrorCode.authFailed, AuthFailedError],
-  [ErrorCode.badArguments, BadArgumentsError],
-  [ErrorCode.marshallingError, MarshallingError],
-  [ErrorCode.unimplemented, UnimplementedError],
-  [ErrorCode.notReadOnly, NotReadOnlyError],
-  [ErrorCode.ephemeralOnLocalSession, EphemeralOnLocalSessionError],
-  [ErrorCode.noWatcher, NoWatcherError],
-  [ErrorCode.reconfigDisabled, ReconfigDisabledError],
-  [ErrorCode.reconfigInProgress, ReconfigInProgressError],
-  [ErrorCode.newConfigNoQuorum, NewConfigNoQuorumError],
-  [ErrorCode.sessionClosedRequireSaslAuth, SaslRequiredError],
-  [ErrorCode.sessionMoved, SessionMovedError],
-  [ErrorCode.systemError, SystemError],
-  [ErrorCode.throttledOp, ThrottledOpError],
-  [ErrorCode.runtimeInconsistency, RuntimeInconsistencyError],
-  [ErrorCode.sessionExpired, SessionExpiredError],
-  [clientClosedCode, ClientClosedError],
-  [watchOverflowCode, WatchOverflowError],
+/** The class of each code, and what the code means. */
+const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string]>([
+  [ErrorCode.noNode, [NoNodeError, "there is no such znode"]],
+  [ErrorCode.nodeExists, [NodeExistsError, "the znode exists already"]],
+  [ErrorCode.badVersion, [
+    BadVersionError,
+    "the version is not the current one, the znode was changed in between",
+  ]],
+  [ErrorCode.noAuth, [NoAuthError, "the ACL does not allow it to any id of this session"]],
+  [ErrorCode.notEmpty, [NotEmptyError, "the znode has children"]],
+  [ErrorCode.noChildrenForEphemerals, [
+    NoChildrenForEphemeralsError,
+    "its parent is ephemeral, and ephemeral znodes have no children",
+  ]],
+  [ErrorCode.invalidACL, [
+    InvalidAclError,
+    "an ACL entry is not valid: unknown scheme, or an id the scheme does not accept",
+  ]],
+  [ErrorCode.quotaExceeded, [QuotaExceededError, "a quota would be exceeded"]],
+  [ErrorCode.authFailed, [AuthFailedError, "the credentials were refused"]],
+  [ErrorCode.badArguments, [BadArgumentsError, "the server does not accept the arguments"]],
+  [ErrorCode.marshallingError, [MarshallingError, "the server could not decode the request"]],
+  [ErrorCode.unimplemented, [
+    UnimplementedError,
+    "the server does not know this operation or has it switched off",
+  ]],
+  [ErrorCode.notReadOnly, [NotReadOnlyError, "the server is read-only at the moment"]],
+  [ErrorCode.ephemeralOnLocalSession, [
+    EphemeralOnLocalSessionError,
+    "a local session cannot own ephemeral znodes",
+  ]],
+  [ErrorCode.noWatcher, [NoWatcherError, "there is no such watch"]],
+  [ErrorCode.reconfigDisabled, [ReconfigDisabledError, "reconfiguration is switched off (reconfigEnabled)"]],
+  [ErrorCode.reconfigInProgress, [ReconfigInProgressError, "another reconfiguration is pending"]],
+  [ErrorCode.newConfigNoQuorum, [
+    NewConfigNoQuorumError,
+    "the new members have no quorum that is up to date",
+  ]],
+  [ErrorCode.sessionClosedRequireSaslAuth, [SaslRequiredError, "the ensemble requires a login by SASL"]],
+  [ErrorCode.sessionMoved, [SessionMovedError, "the session moved to another server"]],
+  [ErrorCode.systemError, [
+    SystemError,
+    "the server cannot write to its disk, which may be full; its log says why",
+  ]],
+  [ErrorCode.throttledOp, [ThrottledOpError, "too many requests are waiting, it was not executed"]],
+  [ErrorCode.runtimeInconsistency, [RuntimeInconsistencyError, "another operation of the same multi failed"]],
+  [ErrorCode.sessionExpired, [SessionExpiredError, "the session has expired"]],
+  [clientClosedCode, [ClientClosedError, "the client is closed"]],
+  [watchOverflowCode, [WatchOverflowError]],
 ]);
 
 /** @param reason Says which argument is wrong, and why. */
-export function badArguments(op: string, path: string | null, reason: string): BadArgumentsError {
+export function badArguments(op: string | null, path: string | null, reason: string): BadArgumentsError {
   return new BadArgumentsError(ErrorCode.badArguments, { op, path, reason });
 }
 
 /** @returns The error of the class that belongs to `code`; a plain {@linkcode ZkError} for unknown ones. */
 export function errorOf(code: number, details: ZkErrorDetails): ZkError {
   if (code === ErrorCode.connectionLoss) return new ConnectionLossError(true, details);
-  return new (classes.get(code) ?? ZkError)(code, details);
+  return new (kinds.get(code)?.[0] ?? ZkError)(code, details);
 }
 
-const meanings = new Map<number, string>([
-  [ErrorCode.noNode, "there is no such znode"],
-  [ErrorCode.nodeExists, "the znode exists already"],
-  [ErrorCode.badVersion, "the version is not the current one, the znode was changed in between"],
-  [ErrorCode.noAuth, "the ACL does not allow it to any id of this session"],
-  [ErrorCode.notEmpty, "the znode has children"],
-  [ErrorCode.noChildrenForEphemerals, "its parent is ephemeral, and ephemeral znodes have no children"],
-  [ErrorCode.invalidACL, "an ACL entry is not valid: unknown scheme, or an id the scheme does not accept"],
-  [ErrorCode.quotaExceeded, "a quota would be exceeded"],
-  [ErrorCode.authFailed, "the credentials were refused"],
-  [ErrorCode.badArguments, "the server does not accept the arguments"],
-  [ErrorCode.marshallingError, "the server could not decode the request"],
-  [ErrorCode.unimplemented, "the server does not know this operation or has it switched off"],
-  [ErrorCode.notReadOnly, "the server is read-only at the moment"],
-  [ErrorCode.ephemeralOnLocalSession, "a local session cannot own ephemeral znodes"],
-  [ErrorCode.noWatcher, "there is no such watch"],
-  [ErrorCode.reconfigDisabled, "reconfiguration is switched off (reconfigEnabled)"],
-  [ErrorCode.reconfigInProgress, "another reconfiguration is pending"],
-  [ErrorCode.newConfigNoQuorum, "the new members have no quorum that is up to date"],
-  [ErrorCode.sessionClosedRequireSaslAuth, "the ensemble requires a login by SASL"],
-  [ErrorCode.systemError, "the server cannot write to its disk, which may be full; its log says why"],
-  [ErrorCode.sessionMoved, "the session moved to another server"],
-  [ErrorCode.throttledOp, "too many requests are waiting, it was not executed"],
-  [ErrorCode.runtimeInconsistency, "another operation of the same multi failed"],
-  [ErrorCode.sessionExpired, "the session has expired"],
-  [ErrorCode.connectionLoss, "the connection was lost"],
-  [clientClosedCode, "the client is closed"],
-]);
+/** For `catch`: gives null if the znode exists already, and throws other errors again. */
+export function ifExists(error: unknown): null {
+  if (error instanceof NodeExistsError) return null;
+  throw error;
+}
+
+/** For `catch`: gives null if the znode is missing, and throws other errors again. */
+export function ifMissing(error: unknown): null {
+  if (error instanceof NoNodeError) return null;
+  throw error;
+}
 
 function meaningOf(code: number, op: string | null): string {
   if (code === ErrorCode.noNode && op === "create") return "its parent does not exist";
-  return meanings.get(code) ?? "the server refused";
+  if (code === ErrorCode.connectionLoss) return "the connection was lost";
+  return kinds.get(code)?.[1] ?? "the server refused";
 }
 
 function sentence(code: number, { op, path, reason }: ZkErrorDetails): string {

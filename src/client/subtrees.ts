@@ -1,6 +1,6 @@
 /** Operations that take several requests: a create with missing parents, and a recursive delete. */
 import { childPath, parentPath } from "../protocol/path.ts";
-import { badArguments, NodeExistsError, NoNodeError, NotEmptyError } from "./errors.ts";
+import { badArguments, ifExists, ifMissing, NoNodeError, NotEmptyError } from "./errors.ts";
 import type { Created } from "./types.ts";
 import type { ZooKeeper } from "./zookeeper.ts";
 
@@ -28,7 +28,7 @@ export async function withParents(
       // If the root is missing, it is the chroot. A misspelt one must not be created.
       if (!(error instanceof NoNodeError) || path.lastIndexOf("/") === 0 || tries === triesMax) throw error;
     }
-    await zk.create(parentPath(path), null, { parents: true }).catch(ignoring(NodeExistsError));
+    await zk.create(parentPath(path), null, { parents: true }).catch(ifExists);
   }
 }
 
@@ -39,7 +39,7 @@ export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<vo
     try {
       if (tries === 1) return await zk.delete(root);
       const paths = await pathsFrom(zk, root);
-      return await inBatches(paths.reverse(), (path) => zk.delete(path).catch(ignoring(NoNodeError)));
+      return await inBatches(paths.reverse(), (path) => zk.delete(path).catch(ifMissing));
     } catch (error) {
       if (!(error instanceof NotEmptyError) || tries === triesMax) throw error;
     }
@@ -50,23 +50,17 @@ export async function deleteRecursively(zk: ZooKeeper, root: string): Promise<vo
 async function pathsFrom(zk: ZooKeeper, root: string): Promise<string[]> {
   const paths = [root];
   await inBatches(paths, async (path) => {
-    const listed = await zk.getChildren(path).catch(ignoring(NoNodeError));
+    const listed = await zk.getChildren(path).catch(ifMissing);
     for (const name of listed?.children ?? []) paths.push(childPath(path, name));
   });
   return paths;
 }
 
 /** @param paths May grow meanwhile. */
-async function inBatches(paths: readonly string[], work: (path: string) => Promise<void>): Promise<void> {
+async function inBatches(paths: readonly string[], work: (path: string) => Promise<unknown>): Promise<void> {
   for (let done = 0; done < paths.length;) {
     const batch = paths.slice(done, done + batchSize);
     done += batch.length;
     await Promise.all(batch.map(work));
   }
-}
-
-function ignoring(expected: typeof NoNodeError): (error: unknown) => undefined {
-  return (error) => {
-    if (!(error instanceof expected)) throw error;
-  };
 }

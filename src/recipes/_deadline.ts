@@ -57,7 +57,7 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
  * Ends all steps of a call together: when its time is up, or when the caller's signal aborts. A request cannot be cancelled, so a
  * step continues in the background after the deadline. The code that started it must handle its result.
  */
-export class Deadline {
+export class Deadline implements Disposable {
   protected readonly op: string;
   protected readonly path: string;
   readonly #stopListening: () => void;
@@ -112,8 +112,8 @@ export class Deadline {
     this.#waiters.clear();
   }
 
-  /** Must be called when the call has ended. Removes timer and listener. */
-  stop(): void {
+  /** Removes timer and listener. */
+  [Symbol.dispose](): void {
     this.#timer?.cancel();
     this.#stopListening();
   }
@@ -127,10 +127,6 @@ export async function withDeadline<T>(
   path: string,
   work: (deadline: Deadline) => Promise<T>,
 ): Promise<T> {
-  const deadline = new Deadline(clock, options, op, path);
-  try {
-    return await deadline.race(work(deadline));
-  } finally {
-    deadline.stop();
-  }
+  using deadline = new Deadline(clock, options, op, path);
+  return await deadline.race(work(deadline));
 }

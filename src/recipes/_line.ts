@@ -186,21 +186,15 @@ export async function takeTurn(line: Line, deadline: LockDeadline, waits: boolea
   if (!waits && !isFree(await deadline.race(session.freshChildren(parent)), claim)) return null;
   for (;;) {
     deadline.check();
-    const node = new OwnNode(session, parent, line.node);
-    try {
-      const names = await deadline.race(node.create());
-      const isFirst = placesBefore(names, node.name)?.count === 0;
-      if (isFirst || waits && await untilFirst(line, node, names, deadline)) {
-        // During a long wait the session may have expired without the client knowing it yet.
-        await deadline.race(session.lease.ensure());
-        node.hadTurn = true;
-        return node;
-      }
-    } catch (error) {
-      void node.remove();
-      throw error;
+    using node = new OwnNode(session, parent, line.node);
+    const names = await deadline.race(node.create());
+    const isFirst = placesBefore(names, node.name)?.count === 0;
+    if (isFirst || waits && await untilFirst(line, node, names, deadline)) {
+      // During a long wait the session may have expired without the client knowing it yet.
+      await deadline.race(session.lease.ensure());
+      node.hadTurn = true;
+      return node.keep();
     }
-    void node.remove();
     if (!waits) return null;
   }
 }
@@ -218,7 +212,7 @@ async function untilFirst(
   const { lease } = session;
   const watch = (name: string): Watching => watchData(session, deadline, childPath(parent, name));
   let last: { readonly name: string; readonly watching: Watching } | null = null;
-  const stopKeeping = lease.keep();
+  using _kept = lease.keep();
   node.watch(() => {});
   try {
     for (;;) {
@@ -252,21 +246,18 @@ async function untilFirst(
     }
   } finally {
     if (last !== null) forget(last.watching);
-    stopKeeping();
   }
 }
 
 /** Waits until this client gives up its other place in the line, or until the session ends. */
 async function untilOver(own: EndingNode, { lease }: RecipeSession, deadline: Deadline): Promise<void> {
-  let stops: (() => void)[] = [];
-  const over = new Promise<void>((resolve) => stops = [own.onOver(resolve), lease.keep(resolve)]);
-  try {
-    await deadline.race(over);
-  } finally {
-    for (const stop of stops) stop();
-  }
+  let wake!: () => void;
+  const over = new Promise<void>((resolve) => wake = resolve);
+  using _listening = own.onOver(wake);
+  using _kept = lease.keep(wake);
+  await deadline.race(over);
 }
 
 function forget(watching: Watching): void {
-  watching.then((watched) => watched?.forget(), () => {});
+  watching.then((watched) => watched?.[Symbol.dispose](), () => {});
 }

@@ -1,7 +1,8 @@
+import { ifMissing } from "../client/errors.ts";
 import type { NodeChildren, NodeContent, WatcherType, WatchEvent, WatchListener } from "../client/types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { Deadline } from "./_deadline.ts";
-import { ifMissing, type RecipeSession } from "./_session.ts";
+import type { RecipeSession } from "./_session.ts";
 
 /** A read that sets a watch. */
 export interface WatchedRead<T> {
@@ -10,19 +11,17 @@ export interface WatchedRead<T> {
   read(watch: WatchListener): Promise<T>;
 }
 
-/** What was read, and its watch. */
-export interface Watched<T> {
+/** What was read, and its watch. To dispose of it removes the watch, unless it has fired. */
+export interface Watched<T> extends Disposable {
   readonly value: T;
   /** Waits for the watch's event. @throws The reason of the deadline. */
   next(): Promise<WatchEvent>;
   /** The client's `lastZxid` when the event came; 0 until then. A txn with a higher zxid was answered after the event. */
   readonly lastZxidAtEvent: Zxid;
-  /** Removes the watch, unless it has fired. */
-  forget(): void;
 }
 
 /**
- * Reads with a watch. Call `forget()` in the end, or the watch stays in the memory of client and server.
+ * Reads with a watch. Dispose of the result, or the watch stays in the memory of client and server.
  *
  * @throws {ZkError} The read's error; no watch is set. @throws The reason of the deadline.
  */
@@ -55,7 +54,7 @@ export async function readWatched<T>(
       get lastZxidAtEvent() {
         return lastZxidAtEvent;
       },
-      forget,
+      [Symbol.dispose]: forget,
     };
   } catch (error) {
     reading.then(forget, () => {});
@@ -85,12 +84,8 @@ export function watchChildren(
 
 /** Waits until a znode is changed or deleted. @param watched Null if it is missing. @returns True if it is deleted for certain. */
 export async function untilChanged(watched: Watched<unknown> | null): Promise<boolean> {
-  if (watched === null) return true;
-  try {
-    return (await watched.next()).type === "NodeDeleted";
-  } finally {
-    watched.forget();
-  }
+  using watch = watched;
+  return watch === null || (await watch.next()).type === "NodeDeleted";
 }
 
 /** Waits until a znode is deleted. */

@@ -37,7 +37,7 @@ export interface OwnNodeOptions {
 const watchDelayMs = 50;
 
 /** See the head of this file. */
-export class OwnNode implements EndingNode {
+export class OwnNode implements EndingNode, Disposable {
   readonly #session: RecipeSession;
   readonly #parent: string;
   readonly #options: OwnNodeOptions;
@@ -51,6 +51,7 @@ export class OwnNode implements EndingNode {
   #onGone: (() => void) | null = null;
   #watchTimer: Timer | null = null;
   #isWatched = false;
+  #isKept = false;
   readonly #onOver = new Set<() => void>();
   /** True if somebody else deleted the znode, as far as the watch has told. */
   isGone = false;
@@ -110,9 +111,9 @@ export class OwnNode implements EndingNode {
     void this.#watch();
   };
 
-  onOver(callback: () => void): () => void {
+  onOver(callback: () => void): Disposable {
     this.#onOver.add(callback);
-    return () => this.#onOver.delete(callback);
+    return { [Symbol.dispose]: () => this.#onOver.delete(callback) };
   }
 
   /** From now on the caller deletes the znode, so its end is no loss. */
@@ -136,6 +137,16 @@ export class OwnNode implements EndingNode {
     this.#removing ??= this.#remove();
     this.#tellOver();
     return this.#removing;
+  }
+
+  /** The attempt has succeeded, so the znode outlives the `using` block that made it. */
+  keep(): this {
+    this.#isKept = true;
+    return this;
+  }
+
+  [Symbol.dispose](): void {
+    if (!this.#isKept) void this.remove();
   }
 
   async #create(): Promise<string[]> {

@@ -1,11 +1,11 @@
-import { NodeExistsError, SessionExpiredError, ZkError } from "../client/errors.ts";
+import { ifMissing, NodeExistsError, SessionExpiredError, ZkError } from "../client/errors.ts";
 import type { DataInput, StateChange } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { childPath } from "../protocol/path.ts";
 import type { Deadline } from "./_deadline.ts";
 import { type RecipeEvent, tell } from "./_events.ts";
 import { OwnNode } from "./_own_node.ts";
-import { ifMissing, type RecipeSession } from "./_session.ts";
+import type { RecipeSession } from "./_session.ts";
 import { LockLostError, type LossReason } from "./errors.ts";
 import { hasNext, inAnySession, type SessionSource } from "./sessions.ts";
 

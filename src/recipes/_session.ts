@@ -1,7 +1,13 @@
 import type { Clock } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
 import { environmentOf } from "../client/environment.ts";
-import { ClientClosedError, NodeExistsError, NoNodeError, ThrottledOpError } from "../client/errors.ts";
+import {
+  ClientClosedError,
+  ifMissing,
+  NodeExistsError,
+  NoNodeError,
+  ThrottledOpError,
+} from "../client/errors.ts";
 import type { CreateOptions, DataInput, NodeContent } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { Acl } from "../protocol/acl.ts";
@@ -17,12 +23,8 @@ const sessions = new WeakMap<ZooKeeper, RecipeSession>();
 export interface EndingNode {
   /** True if it held a lock: nobody was before it in the line. */
   readonly hadTurn: boolean;
-  /**
-   * Calls `callback` when this client begins to delete the znode, or hears that somebody else did.
-   *
-   * @returns A function that removes the callback.
-   */
-  onOver(callback: () => void): () => void;
+  /** Calls `callback` when this client begins to delete the znode, or hears that somebody else did; until the result is disposed of. */
+  onOver(callback: () => void): Disposable;
 }
 
 /** The parts that all recipes of one client share. */
@@ -113,7 +115,7 @@ export class RecipeSession {
 
   /** @returns Names of a znode's children; none if it is missing. */
   children(path: string): Promise<string[]> {
-    return this.insist(() => this.zk.getChildren(path).then(({ children }) => children, noChildren));
+    return this.insist(() => this.#list(path));
   }
 
   /**
@@ -123,11 +125,11 @@ export class RecipeSession {
    */
   freshChildren(path: string): Promise<string[]> {
     // Both must go over one connection, since the next server may lag behind. If it breaks, both are repeated.
-    return this.insist(async () => {
-      const synced = this.zk.sync(path);
-      const listed = this.zk.getChildren(path).then(({ children }) => children, noChildren);
-      return (await Promise.all([listed, synced]))[0];
-    });
+    return this.insist(() => Promise.all([this.zk.sync(path), this.#list(path)]).then(([, names]) => names));
+  }
+
+  #list(path: string): Promise<string[]> {
+    return this.zk.getChildren(path).then(({ children }) => children, (error) => ifMissing(error) ?? []);
   }
 
   /** Creates a znode. If its parent is missing, it creates that instead, and the caller must try again. */
@@ -155,15 +157,4 @@ export class RecipeSession {
   async makeContainers(path: string, acl: readonly Acl[] | undefined): Promise<void> {
     while (await this.create(path, null, { mode: "container", acl }) === "again");
   }
-}
-
-function noChildren(error: unknown): string[] {
-  if (error instanceof NoNodeError) return [];
-  throw error;
-}
-
-/** For `catch`: gives null if the znode is missing, and throws other errors again. */
-export function ifMissing(error: unknown): null {
-  if (error instanceof NoNodeError) return null;
-  throw error;
 }

@@ -85,15 +85,14 @@ export class SessionLease {
   }
 
   /**
-   * Keeps the session confirmed while a recipe waits.
+   * Keeps the session confirmed while a recipe waits, until the result is disposed of.
    *
    * @param onLeaseEnd Called if the session ends.
-   * @returns A function that ends that.
    */
-  keep(onLeaseEnd: () => void = () => {}): () => void {
+  keep(onLeaseEnd: () => void = () => {}): Disposable {
     const user: LeaseUser = { graceMs: Infinity, strict: false, onLeaseEnd };
     this.add(user);
-    return () => this.delete(user);
+    return { [Symbol.dispose]: () => this.delete(user) };
   }
 
   #listen(): void {

@@ -1,8 +1,8 @@
+import { ifMissing } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { untilGone } from "./_next_event.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
-import { ifMissing } from "./_session.ts";
 
 /**
  * Clients wait at a barrier until somebody removes it. Compatible with Curator's `DistributedBarrier` and kazoo's `Barrier`.

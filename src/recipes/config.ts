@@ -1,10 +1,11 @@
+import { ifMissing } from "../client/errors.ts";
 import type { NodeData, WatchListener } from "../client/types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { Deadline, type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
 import { tell } from "./_events.ts";
 import { Readers } from "./_inbox.ts";
 import { readWatched } from "./_next_event.ts";
-import { ifMissing, type RecipeSession } from "./_session.ts";
+import type { RecipeSession } from "./_session.ts";
 import { InvalidDataError } from "./errors.ts";
 import { inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, refuse } from "./_arguments.ts";
@@ -125,14 +126,12 @@ export class Config<T> implements AsyncDisposable {
 
   async #follow(opened: () => void, failed: (error: unknown) => void): Promise<void> {
     const { clock } = sessionOf(this.#source);
-    const deadline = new Deadline(clock, { signal: this.#closing.signal }, "config", this.path);
+    using deadline = new Deadline(clock, { signal: this.#closing.signal }, "config", this.path);
     try {
       await inAnySession(this.#source, (session) => this.#followIn(session, deadline, opened));
     } catch (error) {
       failed(error);
       this.#finish(error);
-    } finally {
-      deadline.stop();
     }
   }
 
@@ -142,19 +141,15 @@ export class Config<T> implements AsyncDisposable {
     const read = async (watch: WatchListener): Promise<NodeData | null> =>
       await zk.exists(path, { watch }) === null ? null : await zk.getData(path).catch(ifMissing);
     for (;;) {
-      const watched = await readWatched(session, deadline, { path, type: "data", read });
+      using watched = await readWatched(session, deadline, { path, type: "data", read });
       const { data = null, stat } = watched.value ?? {};
-      try {
-        // The next session reads what the last one may have read already.
-        if (stat?.mzxid !== this.#mzxid || !this.#isOpen) await this.#take(data);
-        this.#mzxid = stat?.mzxid;
-        if (!this.#isOpen && this.#problem !== null) throw this.#problem;
-        this.#isOpen = true;
-        opened();
-        await watched.next();
-      } finally {
-        watched.forget();
-      }
+      // The next session reads what the last one may have read already.
+      if (stat?.mzxid !== this.#mzxid || !this.#isOpen) await this.#take(data);
+      this.#mzxid = stat?.mzxid;
+      if (!this.#isOpen && this.#problem !== null) throw this.#problem;
+      this.#isOpen = true;
+      opened();
+      await watched.next();
     }
   }
 

@@ -1,5 +1,5 @@
+import { ifExists } from "../client/errors.ts";
 import { kindOf } from "../client/arguments.ts";
-import { NodeExistsError } from "../client/errors.ts";
 import type { WatchListener } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
@@ -42,24 +42,14 @@ export class DoubleBarrier extends Recipe {
   /** Enters, and waits until all members have. @throws {WaitTimeoutError} Some did not come in time. This member has left. */
   async enter(options: WaitOptions = {}): Promise<Round> {
     const session = RecipeSession.of(this.source);
-    const deadline = new Deadline(session.clock, options, "double barrier", this.path);
-    try {
-      for (;;) {
-        await this.#untilLastRoundIsOver(session, deadline);
-        const node = new OwnNode(session, this.path, { label: session.uuid(), acl: this.acl });
-        try {
-          if (await this.#untilReady(session, deadline, node)) {
-            return new MemberRound(session, this.path, node);
-          }
-        } catch (error) {
-          void node.remove();
-          throw error;
-        }
-        // There were enough members without this one, and a round began. It waits for the next round.
-        await deadline.race(node.remove());
-      }
-    } finally {
-      deadline.stop();
+    using deadline = new Deadline(session.clock, options, "double barrier", this.path);
+    for (;;) {
+      await this.#untilLastRoundIsOver(session, deadline);
+      using node = new OwnNode(session, this.path, { label: session.uuid(), acl: this.acl });
+      const isCounted = await this.#untilReady(session, deadline, node);
+      if (isCounted) return new MemberRound(session, this.path, node.keep());
+      // There were enough members without this one, and a round began. It waits for the next round.
+      await deadline.race(node.remove());
     }
   }
 
@@ -90,20 +80,16 @@ export class DoubleBarrier extends Recipe {
   async #untilReady(session: RecipeSession, deadline: Deadline, node: OwnNode): Promise<boolean> {
     const read = (watch: WatchListener) => this.source.exists(this.#ready, { watch });
     for (;;) {
-      const watched = await readWatched(session, deadline, { path: this.#ready, type: "data", read });
-      try {
-        const isCounted = node.path !== "";
-        if (watched.value !== null) return isCounted && watched.value.czxid > node.czxid;
-        const names = await deadline.race(isCounted ? session.children(this.path) : node.create());
-        if (!names.includes(readyName) && membersOf(names).length >= this.memberCount) {
-          const created = session.insist(() => this.source.create(this.#ready, null, { acl: this.acl }));
-          await deadline.race(created.then(() => {}, ifExists));
-        }
-        const { type } = await watched.next();
-        if (type === "NodeCreated") return watched.lastZxidAtEvent >= node.czxid;
-      } finally {
-        watched.forget();
+      using watched = await readWatched(session, deadline, { path: this.#ready, type: "data", read });
+      const isCounted = node.path !== "";
+      if (watched.value !== null) return isCounted && watched.value.czxid > node.czxid;
+      const names = await deadline.race(isCounted ? session.children(this.path) : node.create());
+      if (!names.includes(readyName) && membersOf(names).length >= this.memberCount) {
+        const created = session.insist(() => this.source.create(this.#ready, null, { acl: this.acl }));
+        await deadline.race(created.catch(ifExists));
       }
+      const { type } = await watched.next();
+      if (type === "NodeCreated") return watched.lastZxidAtEvent >= node.czxid;
     }
   }
 }
@@ -122,7 +108,7 @@ class MemberRound implements Round {
 
   async leave(options: WaitOptions = {}): Promise<void> {
     const session = this.#session;
-    const deadline = new Deadline(session.clock, options, "double barrier", this.#path);
+    using deadline = new Deadline(session.clock, options, "double barrier", this.#path);
     try {
       // Members of the next round may come before all of this round have left. They do not count.
       const round = membersOf(await deadline.race(session.children(this.#path)));
@@ -143,7 +129,6 @@ class MemberRound implements Round {
       }
     } finally {
       void this.#node.remove();
-      deadline.stop();
     }
   }
 
@@ -154,8 +139,4 @@ class MemberRound implements Round {
 
 function membersOf(names: readonly string[]): string[] {
   return names.filter((name) => name !== readyName).sort();
-}
-
-function ifExists(error: unknown): void {
-  if (!(error instanceof NodeExistsError)) throw error;
 }

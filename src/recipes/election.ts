@@ -1,4 +1,4 @@
-import { SessionExpiredError } from "../client/errors.ts";
+import { ifMissing, SessionExpiredError } from "../client/errors.ts";
 import type { NodeData, WatchListener } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { childPath } from "../protocol/path.ts";
@@ -7,7 +7,7 @@ import { Deadline, onAbort, restOf, type SignalOption, type WaitOptions, withDea
 import { tell } from "./_events.ts";
 import { lineOf } from "./_line.ts";
 import { readWatched, watchData, type Watched } from "./_next_event.ts";
-import { ifMissing, type RecipeSession } from "./_session.ts";
+import type { RecipeSession } from "./_session.ts";
 import { LockLostError } from "./errors.ts";
 import { type HoldOptions, type Lock, type LockOptions, untilDone } from "./lock.ts";
 import { LineLock } from "./mutex.ts";
@@ -153,25 +153,17 @@ export class Election {
     session: RecipeSession,
     options: WaitOptions,
   ): AsyncGenerator<Candidate | null, void, void> {
-    const deadline = new Deadline(session.clock, options, "election", this.path);
-    try {
-      for (;;) {
-        const [first] = lineOf(await deadline.race(session.children(this.path)));
-        // To watch only the leader's znode avoids a wake-up for every candidate.
-        const path = first === undefined ? null : childPath(this.path, first.name);
-        const watched = path === null
-          ? await this.#watchForSome(session, deadline)
-          : await watchData(session, deadline, path);
-        if (watched === null) continue;
-        try {
-          yield path === null ? null : candidateOf(path, watched.value as NodeData);
-          await watched.next();
-        } finally {
-          watched.forget();
-        }
-      }
-    } finally {
-      deadline.stop();
+    using deadline = new Deadline(session.clock, options, "election", this.path);
+    for (;;) {
+      const [first] = lineOf(await deadline.race(session.children(this.path)));
+      // To watch only the leader's znode avoids a wake-up for every candidate.
+      const path = first === undefined ? null : childPath(this.path, first.name);
+      using watched = path === null
+        ? await this.#watchForSome(session, deadline)
+        : await watchData(session, deadline, path);
+      if (watched === null) continue;
+      yield path === null ? null : candidateOf(path, watched.value as NodeData);
+      await watched.next();
     }
   }
 
@@ -188,7 +180,7 @@ export class Election {
     };
     const watched = await readWatched(session, deadline, { path, type: "children", read }).catch(ifMissing);
     if (watched?.value === false) return { ...watched, value: null };
-    watched?.forget();
+    watched?.[Symbol.dispose]();
     return null;
   }
 }

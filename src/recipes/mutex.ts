@@ -23,13 +23,9 @@ export class LineLock extends Lockable {
     checkHoldOptions(session, this.path, this.options);
     const { layout = "curator", data, acl } = this.options;
     const node = { label: labelOf(layout, this.#role), data, acl };
-    const deadline = new LockDeadline(session, this.path, options);
-    try {
-      const own = await takeTurn({ session, parent: this.path, claim: this.claim, node }, deadline, waits);
-      return own && new Holding(session, own, this.options);
-    } finally {
-      deadline.stop();
-    }
+    using deadline = new LockDeadline(session, this.path, options);
+    const own = await takeTurn({ session, parent: this.path, claim: this.claim, node }, deadline, waits);
+    return own && new Holding(session, own, this.options);
   }
 }
 

@@ -1,8 +1,9 @@
 import {
   badArguments,
   ConnectionLossError,
+  ifExists,
+  ifMissing,
   MultiError,
-  NodeExistsError,
   NoNodeError,
 } from "../client/errors.ts";
 import type { DataInput, NodeContent } from "../client/types.ts";
@@ -14,7 +15,7 @@ import { watchChildren } from "./_next_event.ts";
 import { commitOnce } from "./_once.ts";
 import { OwnNode } from "./_own_node.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
-import { ifMissing, RecipeSession } from "./_session.ts";
+import { RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 import { NotHeldError, WaitTimeoutError } from "./errors.ts";
 import { Mutex } from "./mutex.ts";
@@ -114,16 +115,8 @@ export class Queue extends Recipe {
       if (rest().timeoutMs === 0) throw timeoutError();
       // Only one of all waiting clients watches the queue, so that a new item wakes one client.
       const line = new Mutex(this.source, childPath(this.path, "waiting"), { acl: this.acl });
-      const turn = await line.acquire(rest());
-      try {
-        return await this.within(
-          "take",
-          rest(),
-          (_session, deadline) => this.#waitForItem(session, deadline),
-        );
-      } finally {
-        void turn.release();
-      }
+      await using _turn = await line.acquire(rest());
+      return await this.within("take", rest(), (_session, deadline) => this.#waitForItem(session, deadline));
     } catch (error) {
       const isTimeout = error instanceof WaitTimeoutError || error instanceof ConnectionLossError;
       throw isTimeout && session.zk.state === "connected" ? timeoutError() : error;
@@ -138,12 +131,8 @@ export class Queue extends Recipe {
     options: SignalOption = {},
   ): AsyncGenerator<QueueItem, void, void> {
     for (;;) {
-      const item = await this.take(options);
-      try {
-        yield item;
-      } finally {
-        void item.release();
-      }
+      await using item = await this.take(options);
+      yield item;
     }
   }
 
@@ -173,7 +162,7 @@ export class Queue extends Recipe {
         // Until an item is added or returned.
         await Promise.race(watches.map((watched) => watched?.next()));
       } finally {
-        for (const watched of watches) watched?.forget();
+        for (const watched of watches) watched?.[Symbol.dispose]();
       }
     }
   }
@@ -187,23 +176,15 @@ export class Queue extends Recipe {
     const claimed = new Set(taken);
     const free = entries.filter((name) => !claimed.has(name) && entryName.test(name)).sort(compareEntries);
     for (const name of free) {
-      const claim = new OwnNode(session, this.#taken, { label: name, acl: this.acl });
+      using claim = new OwnNode(session, this.#taken, { label: name, acl: this.acl });
+      if (await claim.create().catch(ifExists) === null) continue;
       const path = childPath(this.#entries, name);
-      try {
-        await claim.create();
-        const entry = await session.read(path);
-        // Without it, another consumer has finished the item meanwhile.
-        if (entry !== null) {
-          await session.lease.ensure();
-          deadline.check();
-          return new ClaimedItem(session, claim, path, entry);
-        }
-      } catch (error) {
-        if (error instanceof NodeExistsError) continue;
-        void claim.remove();
-        throw error;
-      }
-      void claim.remove();
+      const entry = await session.read(path);
+      // Without it, another consumer has finished the item meanwhile.
+      if (entry === null) continue;
+      await session.lease.ensure();
+      deadline.check();
+      return new ClaimedItem(session, claim.keep(), path, entry);
     }
     return null;
   }

@@ -56,32 +56,22 @@ export class ReadWriteLock {
       const reason = `${writeLock.path} is no write lock of ${this.path}`;
       throw badArguments("lock", this.path, reason);
     }
-    if (!writeLock.held) {
-      throw new NotHeldError(writeLock.path, "it was lost, so it cannot become a read lock");
-    }
+    const lost = () => new NotHeldError(writeLock.path, "it was lost, so it cannot become a read lock");
+    if (!writeLock.held) throw lost();
     const session = RecipeSession.of(this.#zk);
     const { layout = "curator", data, acl } = this.#options;
     // With the writer's number the reader has the writer's place in line, as in Curator.
     const label = nameOf(labelOf(layout, "read"), session.uuid()) + number;
-    const reader = new OwnNode(session, this.path, { label, data, acl });
-    const deadline = new LockDeadline(session, this.path, options);
-    try {
-      deadline.check();
-      // If the write lock's znode still exists after this one was created, nobody else had the lock in between.
-      const names = await deadline.race(reader.create());
-      if (!names.includes(writer)) {
-        throw new NotHeldError(writeLock.path, "it was lost, so it cannot become a read lock");
-      }
-      await deadline.race(session.lease.ensure());
-    } catch (error) {
-      void reader.remove();
-      throw error;
-    } finally {
-      deadline.stop();
-    }
+    using deadline = new LockDeadline(session, this.path, options);
+    using reader = new OwnNode(session, this.path, { label, data, acl });
+    deadline.check();
+    // If the write lock's znode still exists after this one was created, nobody else had the lock in between.
+    const names = await deadline.race(reader.create());
+    if (!names.includes(writer)) throw lost();
+    await deadline.race(session.lease.ensure());
     // It keeps the write lock's token. That of the new znode could be higher than those of clients that wait already, and each
     // later holder must have a higher one.
-    const readLock = new Holding(session, reader, this.#options, writeLock.token);
+    const readLock = new Holding(session, reader.keep(), this.#options, writeLock.token);
     void writeLock.release();
     return readLock;
   }

@@ -5,7 +5,7 @@ import { childPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
 import { checkHoldOptions, Holding } from "./_held_lock.ts";
 import { type Claim, labelOf, type Line, LockDeadline, takeTurn } from "./_line.ts";
-import { untilChanged, watchChildren } from "./_next_event.ts";
+import { watchChildren } from "./_next_event.ts";
 import { type NodeLabel, OwnNode } from "./_own_node.ts";
 import { RecipeSession } from "./_session.ts";
 import { SelfDeadlockError } from "./errors.ts";
@@ -43,21 +43,17 @@ export class Semaphore extends Lockable {
     checkHoldOptions(session, this.path, this.options);
     const node = { label: labelOf("curator", "lock"), acl: this.options.acl };
     const line: Line = { session, parent: childPath(this.path, "locks"), claim: "exclusive", node };
-    const deadline = new LockDeadline(session, this.path, options);
+    using deadline = new LockDeadline(session, this.path, options);
+    if (!waits && (await deadline.race(session.freshChildren(this.#leases))).length >= this.holdersMax) {
+      return null;
+    }
+    // Only the first in a line waits for a free place, so that a release wakes one client.
+    const turn = await takeTurn(line, deadline, waits);
+    if (turn === null) return null;
     try {
-      if (!waits && (await deadline.race(session.freshChildren(this.#leases))).length >= this.holdersMax) {
-        return null;
-      }
-      // Only the first in a line waits for a free place, so that a release wakes one client.
-      const turn = await takeTurn(line, deadline, waits);
-      if (turn === null) return null;
-      try {
-        return await this.#takePlace(session, deadline, waits);
-      } finally {
-        void turn.remove();
-      }
+      return await this.#takePlace(session, deadline, waits);
     } finally {
-      deadline.stop();
+      void turn.remove();
     }
   }
 
@@ -75,26 +71,16 @@ export class Semaphore extends Lockable {
 
   async #takePlace(session: RecipeSession, deadline: LockDeadline, waits: boolean): Promise<Lock | null> {
     const { data, acl } = this.options;
-    const stopKeeping = session.lease.keep();
-    try {
-      for (;;) {
-        const node = new OwnNode(session, this.#leases, { label: leaseLabel, data, acl });
-        try {
-          const present = await deadline.race(node.create());
-          const names = waits ? await this.#untilFree(session, present, deadline) : present;
-          await deadline.race(session.lease.ensure());
-          if (names.length <= this.holdersMax && names.includes(node.name)) {
-            return new Holding(session, node, this.options);
-          }
-        } catch (error) {
-          void node.remove();
-          throw error;
-        }
-        void node.remove();
-        if (!waits) return null;
+    using _kept = session.lease.keep();
+    for (;;) {
+      using node = new OwnNode(session, this.#leases, { label: leaseLabel, data, acl });
+      const present = await deadline.race(node.create());
+      const names = waits ? await this.#untilFree(session, present, deadline) : present;
+      await deadline.race(session.lease.ensure());
+      if (names.length <= this.holdersMax && names.includes(node.name)) {
+        return new Holding(session, node.keep(), this.options);
       }
-    } finally {
-      stopKeeping();
+      if (!waits) return null;
     }
   }
 
@@ -102,10 +88,9 @@ export class Semaphore extends Lockable {
   async #untilFree(session: RecipeSession, names: string[], deadline: LockDeadline): Promise<string[]> {
     while (names.length > this.holdersMax) {
       deadline.ahead = names.length - this.holdersMax;
-      const watched = await watchChildren(session, deadline, this.#leases);
+      using watched = await watchChildren(session, deadline, this.#leases);
       names = watched.value.children;
-      if (names.length > this.holdersMax) await untilChanged(watched);
-      else watched.forget();
+      if (names.length > this.holdersMax) await watched.next();
     }
     return names;
   }
