@@ -143,5 +143,5 @@ async function showProgress(server: RunningServer, json: boolean): Promise<never
 const stepOf = ({ phase, leader }: MirrorReport) => `${phase} ${leader}`;
 
 async function stateOf(server: RunningServer): Promise<MirrorReport> {
-  return reportOf(await new Promise<StatusView>((done) => server.admin.status(false, done)));
+  return reportOf(await new Promise<StatusView>((done) => server.admin.status(undefined, done)));
 }

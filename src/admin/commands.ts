@@ -7,7 +7,7 @@ import { apiv, ftfl, lgif, rqld, ydld } from "./words/keeper.ts";
 import { mntr, monitor } from "./words/mntr.ts";
 import { digests, dirs, envi, hash, isro, setTraceMask, traceMaskFrom } from "./words/small.ts";
 import { serverStats, srvr, stat } from "./words/stat.ts";
-import { watches, watchesByPath, watchSummary, wchc, wchl, wchp, wchs } from "./words/watches.ts";
+import { byPath, watches, watchesByPath, watchSummary, wchc, wchs } from "./words/watches.ts";
 
 /**
  * All four-letter words (Apache's FourLetterCommands) and HTTP commands (Commands.java). To add one, write its functions in
@@ -106,10 +106,10 @@ export const adminCommands = [
   { name: "voting_view", fields: votingView },
   { word: "wchs", text: wchs, name: "watch_summary", fields: watchSummary },
   { word: "wchc", text: wchc, name: "watches", fields: watches },
-  { word: "wchp", text: wchp, name: "watches_by_path", fields: watchesByPath },
+  { word: "wchp", text: (view) => byPath(view, "data"), name: "watches_by_path", fields: watchesByPath },
   { name: "zabstate", answersUnserved: "http", fields: zabState },
   // Apache has no such words.
-  { word: "wchl", text: wchl },
+  { word: "wchl", text: (view) => byPath(view, "child") },
   { word: "apiv", text: apiv },
   { word: "ftfl", text: ftfl },
   { word: "lgif", text: lgif },

@@ -1,5 +1,6 @@
+import { KeyedCounter } from "../metrics/counter.ts";
 import { javaDouble } from "./java_text.ts";
-import type { StatusView } from "./status_view.ts";
+import type { QuotaStatus, StatusView } from "./status_view.ts";
 import { nodeCount } from "./words/stat.ts";
 
 /** A current value with Apache's name: `mntr` adds `zk_` before it, Prometheus does not. */
@@ -40,7 +41,7 @@ export function gaugesOf(view: StatusView): Gauge[] {
     ["max_client_response_size", metrics.clientResponseSize.maximum],
     ["min_client_response_size", metrics.clientResponseSize.minimum],
     ["auth_failed_count", metrics.authFailed.value],
-    ["outstanding_tls_handshake", metrics.pendingHandshakes],
+    ["outstanding_tls_handshake", metrics.pendingHandshakes.value],
     // Apache can refuse a share of new connections (connectionMaxTokens). Zoon does not.
     ["connection_drop_probability", javaDouble(0)],
     ...ensembleGauges(view),
@@ -71,27 +72,18 @@ function ensembleGauges({ ensemble, metrics }: StatusView): Gauge[] {
  *   (QuotaMetricsUtils).
  */
 export function namespaceFigures(view: StatusView): KeyedFigures[] {
-  const countLimit = new Map<string, number>(), bytesLimit = new Map<string, number>();
-  const countUsage = new Map<string, number>(), bytesUsage = new Map<string, number>();
-  for (const quota of view.quotas()) {
-    addTo(countLimit, quota.namespace, quota.countLimit);
-    addTo(bytesLimit, quota.namespace, quota.bytesLimit);
-    addTo(countUsage, quota.namespace, quota.countUsage);
-    addTo(bytesUsage, quota.namespace, quota.bytesUsage);
-  }
+  const quotas = [...view.quotas()];
+  const sums = (field: Exclude<keyof QuotaStatus, "namespace">) => {
+    const counter = new KeyedCounter();
+    for (const quota of quotas) counter.add(quota.namespace, quota[field]);
+    return counter.values;
+  };
+  const exceeded = view.metrics.quotaExceeded.values;
   return [
-    { name: "quota_count_limit_per_namespace", kind: "gauge", values: countLimit },
-    { name: "quota_bytes_limit_per_namespace", kind: "gauge", values: bytesLimit },
-    { name: "quota_count_usage_per_namespace", kind: "gauge", values: countUsage },
-    { name: "quota_bytes_usage_per_namespace", kind: "gauge", values: bytesUsage },
-    {
-      name: "quota_exceeded_error_per_namespace",
-      kind: "counter",
-      values: view.metrics.quotaExceeded.values,
-    },
+    { name: "quota_count_limit_per_namespace", kind: "gauge", values: sums("countLimit") },
+    { name: "quota_bytes_limit_per_namespace", kind: "gauge", values: sums("bytesLimit") },
+    { name: "quota_count_usage_per_namespace", kind: "gauge", values: sums("countUsage") },
+    { name: "quota_bytes_usage_per_namespace", kind: "gauge", values: sums("bytesUsage") },
+    { name: "quota_exceeded_error_per_namespace", kind: "counter", values: exceeded },
   ];
-}
-
-function addTo(sums: Map<string, number>, key: string, amount: number): void {
-  sums.set(key, (sums.get(key) ?? 0) + amount);
 }

@@ -38,17 +38,8 @@ export interface ConnectionStatus {
   readonly maxLatencyMs: number;
 }
 
-/** Sessions that expire at the same time. */
-export interface SessionExpirySet {
-  readonly expiresAtMs: number;
-  readonly sessionIds: Iterable<SessionId>;
-}
-
-/** Connections with the same deadline: those that send nothing until then are closed. */
-export interface ConnectionExpirySet {
-  readonly expiresAtMs: number;
-  readonly connections: Iterable<ConnectionStatus>;
-}
+/** Sessions or connections that expire at the same wall time, unless they send something until then. */
+export type ExpirySet<Member> = readonly [expiresAtMs: number, members: readonly Member[]];
 
 /** Numbers of data watches. Apache's `wchs` counts no others. */
 export interface WatchCounts {
@@ -199,13 +190,13 @@ export interface StatusView {
 
   connections(): Iterable<ConnectionStatus>;
   /** Global sessions by expiry time, in order. Only a leader or standalone server knows them. */
-  sessionExpirySets(): Iterable<SessionExpirySet>;
+  sessionExpirySets(): readonly ExpirySet<SessionId>[];
   /** Local sessions by expiry time, in order; undefined if they are turned off. */
-  localSessionExpirySets(): Iterable<SessionExpirySet> | undefined;
+  localSessionExpirySets(): readonly ExpirySet<SessionId>[] | undefined;
   /** In no particular order. */
   globalSessions(): Iterable<readonly [sessionId: SessionId, timeoutMs: number]>;
   /** Connections by deadline, in order. */
-  connectionExpirySets(): Iterable<ConnectionExpirySet>;
+  connectionExpirySets(): readonly ExpirySet<ConnectionStatus>[];
   /** Only sessions that own ephemerals. */
   ephemeralsBySession(): Iterable<readonly [owner: SessionId, paths: Iterable<string>]>;
   /** This and the next count only data watches, as in Apache. */

@@ -1,6 +1,18 @@
+/** What all metrics have in common. A share is what one has recorded, as plain data that can be sent as JSON. */
+export interface Metric<Share = unknown> {
+  share(): Share;
+  /** Adds what was recorded elsewhere. */
+  add(share: Share): void;
+  reset(): void;
+}
+
 /** A number that only grows, until the server's statistics are reset. */
-export class Counter {
+export class Counter implements Metric<number> {
   value = 0;
+
+  share(): number {
+    return this.value;
+  }
 
   add(amount: number): void {
     this.value += amount;
@@ -24,8 +36,10 @@ export class KeyedCounter {
   }
 }
 
+type Sizes = Pick<SizeRange, "last" | "minimum" | "maximum">;
+
 /** Last, smallest and largest size in bytes; -1 before the first (BufferStats). */
-export class SizeRange {
+export class SizeRange implements Metric<Sizes> {
   last = -1;
   minimum = -1;
   maximum = -1;
@@ -36,8 +50,11 @@ export class SizeRange {
     if (bytes > this.maximum) this.maximum = bytes;
   }
 
-  /** Adds what another process recorded. */
-  add({ last, minimum, maximum }: Pick<SizeRange, "last" | "minimum" | "maximum">): void {
+  share(): Sizes {
+    return { ...this };
+  }
+
+  add({ last, minimum, maximum }: Sizes): void {
     if (minimum === -1) return;
     if (this.last === -1) this.last = last;
     if (this.minimum === -1 || minimum < this.minimum) this.minimum = minimum;

@@ -3,15 +3,14 @@
  *
  * Times are in milliseconds, with a fraction. They are shown as whole milliseconds, as in Apache.
  */
-import { Counter, KeyedCounter, SizeRange } from "./counter.ts";
+import { Counter, KeyedCounter, type Metric, SizeRange } from "./counter.ts";
 import { Histogram, Summary, type SummaryShare } from "./histogram.ts";
 import { TreeTraffic } from "./namespace_traffic.ts";
 
-/** The metrics that a worker process counts for its clients, in a fixed order. */
+/** What a worker process has counted for its clients. */
 export interface MetricsShare {
-  readonly counters: readonly number[];
-  readonly summaries: readonly SummaryShare[];
-  readonly clientResponseSize: Pick<SizeRange, "last" | "minimum" | "maximum">;
+  /** In the order in which {@link ServerMetrics} declares them. */
+  readonly metrics: readonly unknown[];
   /** By namespace. */
   readonly reads: readonly (readonly [name: string, SummaryShare])[];
 }
@@ -24,26 +23,28 @@ export class ServerMetrics {
   readonly summaries: [name: string, summary: Histogram][] = [];
   /** The summaries of which `mntr` and Prometheus show several quantiles, by Apache's names. */
   readonly histograms: [name: string, histogram: Histogram][] = [];
+  /** The metrics that workers count, too. */
+  readonly #sharedMetrics: Metric[] = [];
 
   /** Requests, pings and four-letter words of clients (`packets_received`). */
-  readonly packetsReceived: Counter = new Counter();
+  readonly packetsReceived: Counter = this.#shared(new Counter());
   /**
    * Replies, watch events and replies to four-letter words (`packets_sent`). (Apache counts the latter once for every 8 KiB.)
    */
-  readonly packetsSent: Counter = new Counter();
+  readonly packetsSent: Counter = this.#shared(new Counter());
   /** Time from a request's arrival to its reply, for all kinds, in ms (`avg_latency`, …). */
-  readonly requestLatency: Summary = new Summary();
+  readonly requestLatency: Summary = this.#shared(new Summary());
   /** Bytes of reply bodies (`last_client_response_size`, …). */
-  readonly clientResponseSize: SizeRange = new SizeRange();
+  readonly clientResponseSize: SizeRange = this.#shared(new SizeRange());
   /** Bytes of proposals, on a leader (`last_proposal_size`, …). */
   readonly proposalSize: SizeRange = new SizeRange();
   /** Failed `auth` requests (`auth_failed_count`); `srst` does not reset it. */
-  readonly authFailed: Counter = new Counter();
+  readonly authFailed: Counter = this.#shared(new Counter());
 
   /** Time from arrival to reply of reads, in ms. */
-  readonly readLatency: Histogram = this.#histogram("readlatency");
+  readonly readLatency: Histogram = this.#shared(this.#histogram("readlatency"));
   /** Time from arrival to reply of writes, in ms. */
-  readonly updateLatency: Histogram = this.#histogram("updatelatency");
+  readonly updateLatency: Histogram = this.#shared(this.#histogram("updatelatency"));
   /** Time from a txn's append to the end of its fsync, in ms. */
   readonly appendToSyncedTime: Histogram = this.#histogram("sync_processor_queue_and_flush_time_ms");
   /** Time from a proposal to its quorum of acknowledgements, in ms. */
@@ -70,31 +71,35 @@ export class ServerMetrics {
   readonly followerSyncTime: Histogram = this.#summary("follower_sync_time");
   readonly observerSyncTime: Histogram = this.#summary("observer_sync_time");
   /** Watches fired by one change, by the kind of event. */
-  readonly nodeCreatedWatches: Histogram = this.#summary("node_created_watch_count");
-  readonly nodeDeletedWatches: Histogram = this.#summary("node_deleted_watch_count");
-  readonly nodeChangedWatches: Histogram = this.#summary("node_changed_watch_count");
-  readonly nodeChildrenWatches: Histogram = this.#summary("node_children_watch_count");
+  readonly nodeCreatedWatches: Histogram = this.#shared(this.#summary("node_created_watch_count"));
+  readonly nodeDeletedWatches: Histogram = this.#shared(this.#summary("node_deleted_watch_count"));
+  readonly nodeChangedWatches: Histogram = this.#shared(this.#summary("node_changed_watch_count"));
+  readonly nodeChildrenWatches: Histogram = this.#shared(this.#summary("node_children_watch_count"));
 
   /** Bytes of requests, of replies and of watch events. */
-  readonly bytesReceived: Counter = this.#counter("bytes_received_count");
-  readonly responseBytes: Counter = this.#counter("response_bytes");
-  readonly watchBytes: Counter = this.#counter("watch_bytes");
+  readonly bytesReceived: Counter = this.#shared(this.#counter("bytes_received_count"));
+  readonly responseBytes: Counter = this.#shared(this.#counter("response_bytes"));
+  readonly watchBytes: Counter = this.#shared(this.#counter("watch_bytes"));
   /** Connect requests read. */
-  readonly connectionRequests: Counter = this.#counter("connection_request_count");
+  readonly connectionRequests: Counter = this.#shared(this.#counter("connection_request_count"));
   /** Connections that clients closed or lost (NIOServerCnxn.handleFailedRead). */
-  readonly connectionsDropped: Counter = this.#counter("connection_drop_count");
+  readonly connectionsDropped: Counter = this.#shared(this.#counter("connection_drop_count"));
   /** Refused connections: too many, or throttled. */
-  readonly connectionsRejected: Counter = this.#counter("connection_rejected");
+  readonly connectionsRejected: Counter = this.#shared(this.#counter("connection_rejected"));
   /** Connect requests while not serving. */
-  readonly connectionsClosedNotServing: Counter = this.#counter("cnxn_closed_without_zk_server_running");
+  readonly connectionsClosedNotServing: Counter = this.#shared(
+    this.#counter("cnxn_closed_without_zk_server_running"),
+  );
   /** Connections closed because they sent no connect request. */
-  readonly sessionlessConnectionsExpired: Counter = this.#counter("sessionless_connections_expired");
+  readonly sessionlessConnectionsExpired: Counter = this.#shared(
+    this.#counter("sessionless_connections_expired"),
+  );
   /** Sessions expired. */
   readonly sessionsExpired: Counter = this.#counter("stale_sessions_expired");
   /** Requests refused because of their size. */
-  readonly largeRequestsRejected: Counter = this.#counter("large_requests_rejected");
+  readonly largeRequestsRejected: Counter = this.#shared(this.#counter("large_requests_rejected"));
   /** Connect requests that resume a session. */
-  readonly connectionRevalidations: Counter = this.#counter("connection_revalidate_count");
+  readonly connectionRevalidations: Counter = this.#shared(this.#counter("connection_revalidate_count"));
   /** Sessions that learners asked the leader about. */
   readonly revalidations: Counter = this.#counter("revalidate_count");
   /** Proposals made and txns committed, by a leader. */
@@ -115,23 +120,23 @@ export class ServerMetrics {
   /** Failures that stop the server. */
   readonly unrecoverableErrors: Counter = this.#counter("unrecoverable_error_count");
   /** Writes answered with THROTTLEDOP, as too many are pending. */
-  readonly throttledOps: Counter = this.#counter("throttled_ops");
+  readonly throttledOps: Counter = this.#shared(this.#counter("throttled_ops"));
   /** Times that a connection had to wait before more of its requests were read. */
-  readonly throttleWaits: Counter = this.#counter("request_throttle_wait_count");
+  readonly throttleWaits: Counter = this.#shared(this.#counter("request_throttle_wait_count"));
   /** TLS handshakes of clients that failed, and those refused as too many. */
-  readonly unsuccessfulHandshakes: Counter = this.#counter("unsuccessful_handshake");
-  readonly handshakesExceeded: Counter = this.#counter("tls_handshake_exceeded");
+  readonly unsuccessfulHandshakes: Counter = this.#shared(this.#counter("unsuccessful_handshake"));
+  readonly handshakesExceeded: Counter = this.#shared(this.#counter("tls_handshake_exceeded"));
   /** Checks of scheme `ensemble`: the client named this ensemble, another one, or none. */
   readonly ensembleAuth = {
-    successes: this.#counter("ensemble_auth_success"),
-    failures: this.#counter("ensemble_auth_fail"),
-    skips: this.#counter("ensemble_auth_skip"),
+    successes: this.#shared(this.#counter("ensemble_auth_success")),
+    failures: this.#shared(this.#counter("ensemble_auth_fail")),
+    skips: this.#shared(this.#counter("ensemble_auth_skip")),
   };
   /** TLS handshakes of clients that have not ended (`outstanding_tls_handshake`). */
-  pendingHandshakes = 0;
+  readonly pendingHandshakes: Counter = this.#shared(new Counter());
   /** Connections of clients without a TLS certificate, from other machines and from this one. */
-  readonly remoteWithoutCertificate: Counter = this.#counter("non_mtls_remote_conn_count");
-  readonly localWithoutCertificate: Counter = this.#counter("non_mtls_local_conn_count");
+  readonly remoteWithoutCertificate: Counter = this.#shared(this.#counter("non_mtls_remote_conn_count"));
+  readonly localWithoutCertificate: Counter = this.#shared(this.#counter("non_mtls_local_conn_count"));
   /** Requests for a snapshot over HTTP that failed or came too often. */
   readonly snapshotErrors: Counter = this.#counter("snapshot_error_count");
   readonly snapshotsRateLimited: Counter = this.#counter("snapshot_rate_limited_count");
@@ -146,39 +151,40 @@ export class ServerMetrics {
 
   /** @returns The metrics of a worker process, to be added to those of its server. */
   share(): MetricsShare {
-    const { last, minimum, maximum } = this.clientResponseSize;
     return {
-      counters: this.#clientCounters.map((counter) => counter.value),
-      summaries: this.#clientSummaries.map((summary) => summary.share()),
-      clientResponseSize: { last, minimum, maximum },
+      metrics: this.#sharedMetrics.map((metric) => metric.share()),
       reads: this.traffic.share("reads"),
     };
   }
 
   /** Adds the metrics of another process of this server. */
-  add({ counters, summaries, clientResponseSize, reads }: MetricsShare): void {
+  add({ metrics, reads }: MetricsShare): void {
+    for (const [index, metric] of this.#sharedMetrics.entries()) metric.add(metrics[index]);
     this.traffic.add("reads", reads);
-    for (const [index, counter] of this.#clientCounters.entries()) counter.add(counters[index]);
-    for (const [index, summary] of this.#clientSummaries.entries()) summary.add(summaries[index]);
-    this.clientResponseSize.add(clientResponseSize);
   }
 
   /** Copies the current metrics of `other`. */
   copy(other: ServerMetrics): void {
-    for (const [index, [, counter]] of this.counters.entries()) counter.add(other.counters[index][1].value);
-    for (const [index, [, one]] of this.summaries.entries()) one.add(other.summaries[index][1].share());
-    for (const [index, [, one]] of this.histograms.entries()) one.add(other.histograms[index][1].share());
-    for (const name of ["packetsReceived", "packetsSent", "authFailed"] as const) {
-      this[name].add(other[name].value);
-    }
-    this.requestLatency.add(other.requestLatency.share());
-    this.clientResponseSize.add(other.clientResponseSize);
+    const theirs = other.#statistics;
+    for (const [index, metric] of this.#statistics.entries()) metric.add(theirs[index].share());
+    this.authFailed.add(other.authFailed.value);
+    this.pendingHandshakes.add(other.pendingHandshakes.value);
     for (const direction of ["reads", "writes"] as const) {
       this.traffic.add(direction, other.traffic.share(direction));
     }
-    this.proposalSize.add(other.proposalSize);
-    this.pendingHandshakes = other.pendingHandshakes;
     for (const [key, count] of other.quotaExceeded.values) this.quotaExceeded.add(key, count);
+  }
+
+  /** Resets the statistics, for `srst` (ServerStats.reset). */
+  reset(): void {
+    for (const metric of [...this.#statistics, this.quotaExceeded, this.traffic]) metric.reset();
+  }
+
+  /** The metrics without keys that `srst` resets. */
+  get #statistics(): Metric[] {
+    const { packetsReceived, packetsSent, requestLatency, clientResponseSize, proposalSize } = this;
+    const named = [...this.counters, ...this.summaries, ...this.histograms].map(([, metric]) => metric);
+    return [packetsReceived, packetsSent, requestLatency, clientResponseSize, proposalSize, ...named];
   }
 
   #counter(name: string): Counter {
@@ -193,53 +199,9 @@ export class ServerMetrics {
     return listed(this.histograms, name, new Histogram());
   }
 
-  /** The metrics that workers count, too. */
-  get #clientCounters(): readonly Counter[] {
-    return [
-      this.packetsReceived,
-      this.packetsSent,
-      this.authFailed,
-      this.bytesReceived,
-      this.responseBytes,
-      this.watchBytes,
-      this.connectionRequests,
-      this.connectionsDropped,
-      this.connectionsRejected,
-      this.connectionsClosedNotServing,
-      this.sessionlessConnectionsExpired,
-      this.largeRequestsRejected,
-      this.connectionRevalidations,
-      this.throttledOps,
-      this.throttleWaits,
-      this.remoteWithoutCertificate,
-      this.localWithoutCertificate,
-    ];
-  }
-
-  get #clientSummaries(): readonly Summary[] {
-    return [
-      this.requestLatency,
-      this.readLatency,
-      this.updateLatency,
-      this.nodeCreatedWatches,
-      this.nodeDeletedWatches,
-      this.nodeChangedWatches,
-      this.nodeChildrenWatches,
-    ];
-  }
-
-  /** Resets the statistics, for `srst` (ServerStats.reset). */
-  reset(): void {
-    this.packetsReceived.reset();
-    this.packetsSent.reset();
-    this.requestLatency.reset();
-    this.clientResponseSize.reset();
-    this.proposalSize.reset();
-    this.quotaExceeded.reset();
-    this.traffic.reset();
-    for (const [, counter] of this.counters) counter.reset();
-    for (const [, summary] of this.summaries) summary.reset();
-    for (const [, histogram] of this.histograms) histogram.reset();
+  #shared<T extends Metric>(metric: T): T {
+    this.#sharedMetrics.push(metric);
+    return metric;
   }
 }
 

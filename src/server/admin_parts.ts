@@ -16,8 +16,8 @@ export function adminPartsOf(core: ServerCore, restore?: RestoreAccess["restore"
     },
   };
   return {
-    status: (isWhole, done) => {
-      if (isWhole && hub.workers !== undefined) hub.workers.words.collect("mntr", done);
+    status: (word, done) => {
+      if (word !== undefined && hub.workers !== undefined) hub.workers.words.collect(word, done);
       else done(hub.words.status());
     },
     settings: hub.words.settings,

@@ -1,10 +1,9 @@
 /** Reads the status of this process, for four-letter words and HTTP commands. */
 import type {
-  ConnectionExpirySet,
   ConnectionStatus,
   EnsembleStatus,
+  ExpirySet,
   QuotaStatus,
-  SessionExpirySet,
   StatusView,
 } from "../admin/status_view.ts";
 import type { Clock } from "../base/clock.ts";
@@ -12,7 +11,6 @@ import { type Disk, unlessDiskError } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { ClientHub } from "../serving/client_hub.ts";
 import type { Connection } from "../serving/connection.ts";
-import type { SessionTracker } from "../session/session_tracker.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Database } from "../storage/database.ts";
 import { joinPath, listDated } from "../storage/file_names.ts";
@@ -40,7 +38,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
   const { clock, disk } = world;
   const { tree, watches, metrics, clients } = hub;
   const { pending = 0, failed = 0, exceeded = 0 } = world.network.handshakes ?? {};
-  metrics.pendingHandshakes = pending;
+  metrics.pendingHandshakes.value = pending;
   metrics.unsuccessfulHandshakes.value = failed;
   metrics.handshakesExceeded.value = exceeded;
   metrics.digestMismatches.value = tree.digestMismatches;
@@ -74,9 +72,9 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     },
     connectionExpirySets: () => connectionExpirySets(parts),
     globalSessions: () => tree.sessions,
-    sessionExpirySets: () => expirySets(clients.global, clock),
+    sessionExpirySets: () => byWallTime(clients.global.sets(), clock),
     localSessionExpirySets: () =>
-      clients.opensLocal || hub.isReadOnly ? expirySets(clients.local, clock) : undefined,
+      clients.opensLocal || hub.isReadOnly ? byWallTime(clients.local.sets(), clock) : undefined,
     *ephemeralsBySession() {
       for (const session of tree.ephemerals.sessions()) yield [session, tree.ephemerals.of(session)];
     },
@@ -100,24 +98,19 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
   };
 }
 
-function expirySets(sessions: Pick<SessionTracker, "sets">, clock: Clock): SessionExpirySet[] {
-  return byWallTime(sessions.sets(), clock).map(([expiresAtMs, sessionIds]) => ({ expiresAtMs, sessionIds }));
-}
-
-function connectionExpirySets({ hub, config, world }: StatusParts): ConnectionExpirySet[] {
+function connectionExpirySets({ hub, config, world }: StatusParts): ExpirySet<ConnectionStatus>[] {
   const sets = Map.groupBy(hub.connections.all(), ({ openedMs, stats, session }) => {
     const heardMs = Math.max(openedMs, stats.lastResponseAtMs);
     const dueMs = heardMs + (session?.timeoutMs ?? config.limits.sessionlessConnectionMs);
     return (Math.floor(dueMs / connectionExpiryStepMs) + 1) * connectionExpiryStepMs;
   });
-  return byWallTime(sets, world.clock)
-    .map(([expiresAtMs, connections]) => ({ expiresAtMs, connections: connections.map(statusOf) }));
+  return byWallTime(sets, world.clock).map(([atMs, connections]) => [atMs, connections.map(statusOf)]);
 }
 
-/** Sorts entries by their monotonic time, and turns that into wall time. */
-function byWallTime<T>(entries: Iterable<readonly [number, T]>, clock: Clock): [wallMs: number, T][] {
+/** Sorts sets by their monotonic time, and turns that into wall time. */
+function byWallTime<T>(sets: Iterable<ExpirySet<T>>, clock: Clock): ExpirySet<T>[] {
   const offsetMs = clock.wallMs() - clock.monotonicMs();
-  return [...entries].sort(([one], [other]) => one - other).map(([ms, value]) => [ms + offsetMs, value]);
+  return [...sets].sort(([one], [other]) => one - other).map(([ms, set]) => [ms + offsetMs, set]);
 }
 
 function quotasOf({ tree }: ClientHub): QuotaStatus[] {

@@ -1,6 +1,6 @@
 import { type MetricsShare, ServerMetrics } from "../metrics/server_metrics.ts";
 import type { FourLetterWord } from "../admin/four_letter_words.ts";
-import type { ConnectionStatus, StatusView } from "../admin/status_view.ts";
+import type { ConnectionStatus, ExpirySet, StatusView } from "../admin/status_view.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 
 /**
@@ -15,7 +15,7 @@ export interface StatusShare {
   readonly dataWatches: number;
   readonly metrics: MetricsShare;
   readonly connections: readonly ConnectionStatus[];
-  readonly connectionExpirySets: readonly (readonly [expiresAtMs: number, readonly ConnectionStatus[]])[];
+  readonly connectionExpirySets: readonly ExpirySet<ConnectionStatus>[];
   readonly dataWatchesBySession: readonly (readonly [SessionId, readonly string[]])[];
   readonly childWatchesByPath: readonly (readonly [string, readonly SessionId[]])[];
 }
@@ -39,9 +39,7 @@ export function statusShare(view: StatusView, word: FourLetterWord): StatusShare
     dataWatches: watches,
     metrics: view.metrics.share(),
     connections: listsConnections.has(word) ? [...view.connections()] : [],
-    connectionExpirySets: word === "dump"
-      ? Array.from(view.connectionExpirySets(), (set) => [set.expiresAtMs, [...set.connections]] as const)
-      : [],
+    connectionExpirySets: word === "dump" ? view.connectionExpirySets() : [],
     dataWatchesBySession: listsWatches.has(word)
       ? Array.from(view.dataWatchesBySession(), ([session, paths]) => [session, [...paths]] as const)
       : [],
@@ -85,11 +83,8 @@ export function groupStatus(main: StatusView, shares: readonly StatusShare[]): S
     connectionCount: main.connectionCount + sum("connectionCount"),
     connections: () => [...main.connections(), ...shares.flatMap((share) => share.connections)],
     connectionExpirySets() {
-      const others = shares.flatMap((share) => share.connectionExpirySets)
-        .map(([expiresAtMs, connections]) => ({ expiresAtMs, connections }));
-      return [...main.connectionExpirySets(), ...others].sort((one, other) =>
-        one.expiresAtMs - other.expiresAtMs
-      );
+      const others = shares.flatMap((share) => share.connectionExpirySets);
+      return [...main.connectionExpirySets(), ...others].sort(([one], [other]) => one - other);
     },
     dataWatchCounts() {
       const { connections, watches } = main.dataWatchCounts();

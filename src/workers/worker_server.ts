@@ -55,8 +55,6 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   /** Resolves if the worker fails and the process must end. Never rejects. */
   readonly failed: Promise<Error>;
   readonly #index: number;
-  readonly #config: ServerConfig;
-  readonly #world: ServerEnvironment;
   readonly #core: ServerCore;
   readonly #database: VolatileDatabase;
   readonly #housekeeping: Housekeeping;
@@ -73,8 +71,6 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   constructor({ index, config, world }: WorkerOptions) {
     this.failed = new Promise((resolve) => this.#fail = resolve);
     this.#index = index;
-    this.#config = config;
-    this.#world = world;
     let database!: VolatileDatabase;
     this.#core = new ServerCore({
       config,
@@ -101,7 +97,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     if (this.#stopped) return;
     const core = this.#core;
     core.hub.turn.begin();
-    this.#world.trace?.({ kind: "state", state: "OBSERVING" });
+    this.#core.world.trace?.({ kind: "state", state: "OBSERVING" });
     this.#main = new ObservingMain({
       self: this.#index,
       leader: 0,
@@ -110,22 +106,22 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
       wantsSnapshot: this.#database.needsTree,
       addresses: [{ host: "", quorumPort: 0, electionPort: 0 }],
       configVersion: 0,
-      tickMs: Math.max(this.#config.tickMs, tickMsMin),
+      tickMs: Math.max(core.config.tickMs, tickMsMin),
       initLimitTicks: 10,
       syncLimitTicks: 5,
       connectLimitTicks: 10,
       redialMs: returnMs,
       database: this.#database,
-      network: this.#world.network,
-      clock: this.#world.clock,
+      network: this.#core.world.network,
+      clock: this.#core.world.clock,
       requestNumbers: core.requestNumbers,
       makePreparation: (zxid) => core.makePreparation(zxid),
       metrics: core.metrics,
-      logger: this.#world.logger,
+      logger: this.#core.world.logger,
       host: core.hub,
       peer: this,
       membership: this,
-      trace: this.#world.trace,
+      trace: this.#core.world.trace,
     }, (packet) => this.#onWorkerPacket(packet));
     this.#main.start();
   }
@@ -148,7 +144,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   onFollowingEnded(reason: string): void {
     if (this.#isLeaving) return;
     this.#isLeaving = true;
-    this.#world.clock.endOfTurn(() => this.#leave(reason));
+    this.#core.world.clock.endOfTurn(() => this.#leave(reason));
   }
 
   onFatal(error: Error): void {
@@ -195,7 +191,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   #leave(reason: string): void {
     this.#isLeaving = false;
     this.#core.ports.close();
-    this.#world.trace?.({ kind: "state", state: "LOOKING" });
+    this.#core.world.trace?.({ kind: "state", state: "LOOKING" });
     const heardMs = this.#holdsFromMs;
     this.#holdsFromMs = null;
     this.#core.hub.becomeIdle(heardMs);
@@ -205,8 +201,8 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     this.#role = null;
     this.#words.clear();
     if (this.#stopped) return;
-    this.#world.logger.debug("Disconnected from the main process", { reason });
-    this.#world.clock.setTimer(heardMs === null ? returnMs : 0, () => this.start());
+    this.#core.world.logger.debug("Disconnected from the main process", { reason });
+    this.#core.world.clock.setTimer(heardMs === null ? returnMs : 0, () => this.start());
   }
 
   #onWorkerPacket(packet: QuorumPacket): void {
@@ -251,7 +247,9 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   #onAsk(number: number, name: string | null): void {
     const { status, settings } = this.#core.hub.words;
     const word = fourLetterWords.find((one) => one === name)!;
-    if (word === "crst" || word === "srst") answerFourLetter(word, status(), settings);
+    // The main process has checked the whitelist, which does not hold for HTTP commands.
+    if (word === "crst") settings.actions.resetConnectionStats();
+    if (word === "srst") this.#core.metrics.reset();
     sendPieces(this.#main!.link!, number, encodeStatusShare(statusShare(status(), word)));
   }
 

@@ -38,7 +38,7 @@ export class WorkerWords {
   answerWord(word: FourLetterWord, rest: Uint8Array, done: (text: string) => void): void {
     const { status, settings } = this.#own;
     const answer = (view: StatusView) => done(answerFourLetter(word, view, settings, rest));
-    if (groupWords.has(word) && settings.enabled.has(word)) this.collect(word, answer);
+    if (settings.enabled.has(word)) this.collect(word, answer);
     else answer(status());
   }
 
@@ -46,7 +46,7 @@ export class WorkerWords {
   collect(word: FourLetterWord, done: (view: StatusView) => void): void {
     const { status } = this.#own;
     const workers = this.#workers();
-    if (workers.length === 0) return done(status());
+    if (workers.length === 0 || !groupWords.has(word)) return done(status());
     const number = ++this.#lastNumber & 0x7fffffff;
     const shares: StatusShare[] = [];
     const finish = () => {

@@ -1,6 +1,9 @@
 /** Many clients that connect by TLS at once, as after a restart, to servers with one process and with several. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
+import { connect as dial } from "node:net";
+import { text } from "node:stream/consumers";
+import { connect as dialSecurely } from "node:tls";
 import { connect } from "../../mod.ts";
 import { until } from "../wire/until.ts";
 import { freePort } from "../../testing/free_port.ts";
@@ -74,3 +77,16 @@ test.skipIf(process.platform !== "linux")(
   },
   60_000,
 );
+
+test.skipIf(process.platform !== "linux")("mntr counts the handshakes that fail at workers", async () => {
+  const { server, port } = await startSecure(["--workers", "3", "--four-letter-words", "mntr"]);
+  await until("two workers", () => server.stderr().split("A worker serves").length > 2 || undefined);
+  for (let count = 0; count < 30; count++) {
+    const plain = dial(port, "127.0.0.1", () => plain.write("ruok"));
+    await new Promise((resolve) => plain.on("error", () => {}).on("close", resolve).resume());
+  }
+  const secure = dialSecurely({ ...tls, host: "localhost", port }, () => secure.write("mntr"));
+  const reply = await text(secure);
+  await server.stop();
+  expect(reply).toContain("zk_unsuccessful_handshake\t30\n");
+}, 60_000);

@@ -86,15 +86,8 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
     connections: () => [first, stranger, second],
     localSessionExpirySets: () => undefined,
     globalSessions: () => [],
-    sessionExpirySets: () => [
-      {
-        expiresAtMs: Date.UTC(2026, 10, 21, 1, 26, 19),
-        sessionIds: [0x100001103dd0000n, 0x100001103dd0001n],
-      },
-    ],
-    connectionExpirySets: () => [
-      { expiresAtMs: Date.UTC(2026, 10, 21, 1, 26, 23), connections: [stranger, first, second] },
-    ],
+    sessionExpirySets: () => [[Date.UTC(2026, 10, 21, 1, 26, 19), [0x100001103dd0000n, 0x100001103dd0001n]]],
+    connectionExpirySets: () => [[Date.UTC(2026, 10, 21, 1, 26, 23), [stranger, first, second]]],
     ephemeralsBySession: () => [[0x100001103dd0000n, ["/a/e2", "/a/e"]]],
     dataWatchCounts: () => ({ connections: 2, paths: 3, watches: 4 }),
     dataWatchesBySession: () => [[0x100001103dd0000n, ["/a", "/zz"]], [0x100001103dd0001n, ["/a", "/a/b"]]],
@@ -117,6 +110,6 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
 /** @returns What a running server tells of itself. */
 export function viewOf({ admin }: RunningServer): StatusView {
   let view!: StatusView;
-  admin.status(false, (status) => view = status);
+  admin.status(undefined, (status) => view = status);
   return view;
 }

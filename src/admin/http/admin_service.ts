@@ -1,5 +1,6 @@
 import type { AdminCommand, CommandFields, FourLetterSettings } from "../command.ts";
 import { adminCommands } from "../commands.ts";
+import type { FourLetterWord } from "../four_letter_words.ts";
 import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
 import { prometheusText } from "./prometheus.ts";
@@ -34,8 +35,8 @@ export interface AdminReply {
 }
 
 export interface AdminServiceParts {
-  /** Calls back with the status of the whole server, or only of this process if `isWhole` is false. */
-  status(isWhole: boolean, done: (view: StatusView) => void): void;
+  /** Calls back with what all processes of the server know that `word` tells; without a word, with the status of this one. */
+  status(word: FourLetterWord | undefined, done: (view: StatusView) => void): void;
   readonly settings: FourLetterSettings;
   readonly snapshots: SnapshotAccess;
   readonly restore: RestoreAccess;
@@ -43,7 +44,7 @@ export interface AdminServiceParts {
   readonly commandPath: string;
 }
 
-type HttpCommand = AdminCommand & Required<Pick<AdminCommand, "name" | "fields">>;
+type HttpCommand = AdminCommand & Required<Pick<AdminCommand, "name" | "fields">> & { word?: FourLetterWord };
 /** In the order of the list at `/commands`. */
 const httpCommands = (adminCommands as readonly AdminCommand[]).filter((each): each is HttpCommand =>
   each.name !== undefined
@@ -82,10 +83,10 @@ export class AdminService {
     const { method, path } = request;
     const { commandPath, status } = this.#server.admin;
     if (path === "/health") return done(text(200, "ok\n"));
-    if (path === "/ready") return status(false, (view) => done(readiness(view)));
+    if (path === "/ready") return status(undefined, (view) => done(readiness(view)));
     if (path === "/metrics") {
       if (method !== "GET" && method !== "HEAD") return done(notAllowed("GET, HEAD"));
-      return status(true, (view) => done(reply(200, prometheusType, prometheusText(view))));
+      return status("mntr", (view) => done(reply(200, prometheusType, prometheusText(view))));
     }
     const isCommand = path === commandPath || path.startsWith(`${commandPath}/`);
     if (isCommand && !this.#hasCommands) return done(text(404, noCommands));
@@ -108,7 +109,7 @@ export class AdminService {
     if (command.name === "snapshot") return this.#sendSnapshot(name, request, done);
     if (command.name === "restore") return void this.#restoreFrom(name, request).then(done);
     const { settings, status } = this.#server.admin;
-    status(true, (view) => {
+    status(command.word, (view) => {
       if (!view.serving && command.answersUnserved !== "http" && command.answersUnserved !== "both") {
         return done(commandReply({}, name, notServing));
       }
@@ -119,7 +120,7 @@ export class AdminService {
 
   #sendSnapshot(name: string, request: AdminRequest, done: (reply: AdminReply) => void): void {
     const { snapshots, status } = this.#server.admin;
-    status(false, (view) => {
+    status(undefined, (view) => {
       if (!view.serving) return done(commandReply({}, name, notServing));
       const isStreaming = (request.parameter("streaming") ?? "true").toLowerCase() === "true";
       this.#snapshot.run(

@@ -27,22 +27,18 @@ export type Json =
   | { readonly [key: string]: Json };
 
 /** @returns The value as text, without a newline at the end. */
-export function printJson(value: Json): string {
-  return print(value, "");
-}
-
-function print(value: Json, indent: string): string {
+export function printJson(value: Json, indent = ""): string {
   if (value instanceof NumberText) return value.text;
   if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) {
-    return value.length === 0 ? "[ ]" : `[ ${value.map((item) => print(item, indent)).join(", ")} ]`;
+    return value.length === 0 ? "[ ]" : `[ ${value.map((item) => printJson(item, indent)).join(", ")} ]`;
   }
   const entries = value instanceof Map
     ? [...value as ReadonlyMap<string, Json>]
     : Object.entries(value as Record<string, Json>);
   if (entries.length === 0) return "{ }";
   const inner = `${indent}  `;
-  const lines = entries.map(([key, item]) => `${inner}${JSON.stringify(key)} : ${print(item, inner)}`);
+  const lines = entries.map(([key, item]) => `${inner}${JSON.stringify(key)} : ${printJson(item, inner)}`);
   return `{\n${lines.join(",\n")}\n${indent}}`;
 }

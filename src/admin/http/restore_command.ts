@@ -1,8 +1,8 @@
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type Caller, type FileOutcome, refusalOf, type SnapshotAccess } from "./snapshot_command.ts";
+import { type Caller, type CommandAccess, type FileOutcome, refusalOf, tooSoon } from "./snapshot_command.ts";
 
 /** What the command `restore` needs of a server. */
-export interface RestoreAccess extends Omit<SnapshotAccess, "export" | "write"> {
+export interface RestoreAccess extends CommandAccess {
   /**
    * Replaces all data by those of a snapshot. Absent if this server cannot do that while it runs.
    *
@@ -34,22 +34,15 @@ export class RestoreCommand {
     caller: Caller,
     body: AsyncIterable<Uint8Array> | null,
   ): Promise<RestoreOutcome> {
-    const { isEnabled, intervalMs, restore, errors, rateLimited } = access;
-    const refusal = refusalOf(access, caller);
+    const { restore, errors } = access;
+    const refusal = refusalOf("restore", access, caller);
     if (refusal !== undefined) return refusal;
-    if (!isEnabled) return { status: 503, error: "switched off by admin.restore.enabled=false" };
     if (restore === undefined) return { status: 409, error: notPossible };
     if (body === null) return { status: 400, error: "send the snapshot as the request's body" };
-    const nowMs = access.nowMs();
-    if (nowMs - this.#lastMs < intervalMs) {
-      rateLimited.add(1);
-      return {
-        status: 429,
-        error: `one restore in ${intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`,
-      };
-    }
     const before = this.#lastMs;
-    this.#lastMs = nowMs;
+    const limited = tooSoon("restore", access, before);
+    if (limited !== undefined) return limited;
+    this.#lastMs = access.nowMs();
     try {
       return { status: 200, zxid: await restore(body) };
     } catch (error) {

@@ -13,11 +13,11 @@ export interface ByteStream {
   stop(): void;
 }
 
-/** What the command `snapshot` needs of a server. */
-export interface SnapshotAccess {
-  /** `admin.snapshot.enabled` */
+/** What the commands `snapshot` and `restore` both need of a server. */
+export interface CommandAccess {
+  /** `admin.snapshot.enabled` or `admin.restore.enabled` */
   readonly isEnabled: boolean;
-  /** Shortest time between two snapshots, in ms (`admin.rateLimiterIntervalInMS`). */
+  /** Shortest time between two runs, in ms (`admin.rateLimiterIntervalInMS`). */
   readonly intervalMs: number;
   readonly errors: Counter;
   readonly rateLimited: Counter;
@@ -28,6 +28,9 @@ export interface SnapshotAccess {
    * @returns The ids that a credential proves; null if none, or if there is no such scheme.
    */
   authenticate(scheme: string, credential: string, certificate?: Uint8Array): readonly AuthId[] | null;
+}
+
+export interface SnapshotAccess extends CommandAccess {
   /** Begins to copy the tree. @returns Null while another copy is being sent. */
   export(): (ByteStream & { readonly zxid: Zxid }) | null;
   /** Writes a snapshot into the data directory. `done` gets null if another is being written, or on a disk error. */
@@ -63,19 +66,10 @@ export class SnapshotCommand {
     isStreaming: boolean,
     done: (outcome: FileOutcome) => void,
   ): void {
-    const { isEnabled, intervalMs, rateLimited, errors } = access;
-    const refusal = refusalOf(access, caller);
+    const { rateLimited, errors } = access;
+    const refusal = refusalOf("snapshot", access, caller) ?? tooSoon("snapshot", access, this.#lastMs);
     if (refusal !== undefined) return done(refusal);
-    if (!isEnabled) return done({ status: 503, error: "switched off by admin.snapshot.enabled=false" });
-    const nowMs = access.nowMs();
-    if (nowMs - this.#lastMs < intervalMs) {
-      rateLimited.add(1);
-      return done({
-        status: 429,
-        error: `one snapshot in ${intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`,
-      });
-    }
-    this.#lastMs = nowMs;
+    this.#lastMs = access.nowMs();
     if (isStreaming) {
       const stream = access.export();
       if (stream === null) {
@@ -95,20 +89,29 @@ export class SnapshotCommand {
   }
 }
 
-/** Checks that a request comes from the super user. @returns The reply if it does not; undefined if it does. */
+/** Checks that a request comes from the super user, and that the command is enabled. @returns The reply if not. */
 export function refusalOf(
-  { authenticate }: Pick<SnapshotAccess, "authenticate">,
+  command: "snapshot" | "restore",
+  { authenticate, isEnabled }: CommandAccess,
   { authorization, certificate }: Caller,
 ): FileOutcome | undefined {
   if (authorization === undefined) return { status: 401, error: "Auth info is missing for the command" };
   const [scheme, credential = ""] = authorization.trim().split(/ +(.*)/s);
   const ids = authenticate(scheme, credential, certificate);
   if (ids === null) return { status: 401, error: "Not authenticated" };
-  return ids.some((id) => id.scheme === "super") ? undefined : {
-    status: 403,
-    error:
-      "Not authorized: only the super user may do this (DigestAuthenticationProvider.superDigest, X509AuthenticationProvider.superUser)",
-  };
+  if (!ids.some((id) => id.scheme === "super")) return { status: 403, error: notSuperUser };
+  return isEnabled ? undefined : { status: 503, error: `switched off by admin.${command}.enabled=false` };
+}
+
+const notSuperUser =
+  "Not authorized: only the super user may do this (DigestAuthenticationProvider.superDigest, X509AuthenticationProvider.superUser)";
+
+/** @param lastMs When the command last ran. @returns The reply if it may not run again yet. */
+export function tooSoon(command: string, access: CommandAccess, lastMs: number): FileOutcome | undefined {
+  if (access.nowMs() - lastMs >= access.intervalMs) return undefined;
+  access.rateLimited.add(1);
+  const error = `one ${command} in ${access.intervalMs} ms is allowed (admin.rateLimiterIntervalInMS)`;
+  return { status: 429, error };
 }
 
 function headersOf({ zxid, byteLength }: { readonly zxid: Zxid; readonly byteLength: number }) {

@@ -1,8 +1,7 @@
 import type { CommandContext, CommandFields } from "../command.ts";
-import type { Json } from "../http/jackson.ts";
 import { sessionIdToHex } from "../../protocol/session_id.ts";
 import { javaDate } from "../java_text.ts";
-import type { SessionExpirySet, StatusView } from "../status_view.ts";
+import type { ConnectionStatus, ExpirySet, StatusView } from "../status_view.ts";
 import { remoteText } from "./connection_text.ts";
 
 /**
@@ -13,17 +12,16 @@ export function* dump(view: StatusView): Iterable<string> {
   yield `SessionTracker dump:\n${sessions(view)}`;
   yield "ephemeral nodes dump:\n";
   yield* ephemerals(view);
-  yield `Connections dump:\nConnections ${connectionSets(view)}`;
+  yield `Connections dump:\nConnections ${setsText(view.connectionExpirySets(), connectionText)}`;
 }
 
 function sessions(view: StatusView): string {
   const local = view.localSessionExpirySets();
-  const localText = local === undefined ? "" : `Local Session ${sessionSets(local)}`;
+  const localText = local === undefined ? "" : `Local Session ${setsText(local, sessionIdToHex)}`;
   // Only the leader knows when a global session expires.
   if (view.mode !== "leader" && view.mode !== "standalone") return localText + globalSessions(view);
-  return `${localText}${local === undefined ? "" : "Global "}Session ${
-    sessionSets(view.sessionExpirySets())
-  }`;
+  const globalText = `Session ${setsText(view.sessionExpirySets(), sessionIdToHex)}`;
+  return local === undefined ? globalText : `${localText}Global ${globalText}`;
 }
 
 function globalSessions(view: StatusView): string {
@@ -33,37 +31,16 @@ function globalSessions(view: StatusView): string {
   return text;
 }
 
-function sessionSets(all: Iterable<SessionExpirySet>): string {
-  const sets: ExpirySet[] = [];
-  for (const { expiresAtMs, sessionIds } of all) {
-    sets.push({ expiresAtMs, members: Array.from(sessionIds, sessionIdToHex) });
-  }
-  return setsText(sets);
+function connectionText(connection: ConnectionStatus): string {
+  return `ip: ${remoteText(connection)} sessionId: ${sessionIdToHex(connection.sessionId)}`;
 }
 
-function connectionSets(view: StatusView): string {
-  const sets: ExpirySet[] = [];
-  for (const { expiresAtMs, connections } of view.connectionExpirySets()) {
-    const members = Array.from(
-      connections,
-      (connection) => `ip: ${remoteText(connection)} sessionId: ${sessionIdToHex(connection.sessionId)}`,
-    );
-    sets.push({ expiresAtMs, members });
-  }
-  return setsText(sets);
-}
-
-interface ExpirySet {
-  expiresAtMs: number;
-  members: string[];
-}
-
-function setsText(sets: ExpirySet[]): string {
-  const total = sets.reduce((sum, set) => sum + set.members.length, 0);
+function setsText<Member>(sets: readonly ExpirySet<Member>[], textOf: (member: Member) => string): string {
+  const total = sets.reduce((sum, [, members]) => sum + members.length, 0);
   let text = `Sets (${sets.length})/(${total}):\n`;
-  for (const { expiresAtMs, members } of sets) {
+  for (const [expiresAtMs, members] of sets) {
     text += `${members.length} expire at ${javaDate(expiresAtMs)}:\n`;
-    for (const member of members) text += `\t${member}\n`;
+    for (const member of members) text += `\t${textOf(member)}\n`;
   }
   return text;
 }
@@ -80,11 +57,7 @@ function* ephemerals(view: StatusView): Iterable<string> {
 
 /** @returns Sessions and ephemerals for HTTP. */
 export function dumpFields({ view }: CommandContext): CommandFields {
-  const expiries = new Map<string, Json>();
-  for (const { expiresAtMs, sessionIds } of view.sessionExpirySets()) {
-    expiries.set(String(Math.floor(expiresAtMs)), [...sessionIds]);
-  }
-  const ephemerals = new Map<string, Json>();
-  for (const [owner, paths] of view.ephemeralsBySession()) ephemerals.set(String(owner), [...paths]);
-  return { expiry_time_to_session_ids: expiries, session_id_to_ephemeral_paths: ephemerals };
+  const expiries = new Map(view.sessionExpirySets().map(([atMs, ids]) => [String(Math.floor(atMs)), ids]));
+  const owned = new Map(Array.from(view.ephemeralsBySession(), ([id, paths]) => [String(id), [...paths]]));
+  return { expiry_time_to_session_ids: expiries, session_id_to_ephemeral_paths: owned };
 }

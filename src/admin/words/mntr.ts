@@ -1,11 +1,13 @@
 import type { CommandFields } from "../command.ts";
 import { type Json, NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
-import type { Histogram, Summary } from "../../metrics/histogram.ts";
+import type { Summary } from "../../metrics/histogram.ts";
 import { gaugesOf, namespaceFigures } from "../gauges.ts";
 import { javaDouble } from "../java_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { mirrorText } from "./mirror.ts";
+
+const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99, p999: 0.999 };
 
 /**
  * @returns The reply to `mntr`: `zk_<name>`, a tab and the value per line, with Apache's names (MonitorCommand,
@@ -14,6 +16,13 @@ import { mirrorText } from "./mirror.ts";
 export function mntr(view: StatusView): string {
   const lines: string[] = [];
   const show = (name: string, value: string | number) => lines.push(`zk_${name}\t${value}\n`);
+  const showSummary = (name: string, summary: Summary) => {
+    show(`avg_${name}`, javaDouble(summary.average));
+    show(`min_${name}`, summary.minimum);
+    show(`max_${name}`, summary.maximum);
+    show(`cnt_${name}`, summary.count);
+    show(`sum_${name}`, Math.round(summary.sum));
+  };
 
   show("version", view.process.version);
   show("server_state", view.mode);
@@ -45,17 +54,13 @@ export function mntr(view: StatusView): string {
   }
 
   const { counters, summaries, histograms, traffic } = view.metrics;
-  for (const [name, bytes] of traffic.summaries("reads")) {
-    showSummary(`${name}_read_per_namespace`, bytes, show);
-  }
-  for (const [name, bytes] of traffic.summaries("writes")) {
-    showSummary(`${name}_write_per_namespace`, bytes, show);
-  }
+  for (const [key, bytes] of traffic.summaries("reads")) showSummary(`${key}_read_per_namespace`, bytes);
+  for (const [key, bytes] of traffic.summaries("writes")) showSummary(`${key}_write_per_namespace`, bytes);
   for (const [name, counter] of counters) show(name, counter.value);
-  for (const [name, summary] of summaries) showSummary(name, summary, show);
+  for (const [name, summary] of summaries) showSummary(name, summary);
   for (const [name, histogram] of histograms) {
-    showSummary(name, histogram, show);
-    showQuantiles(name, histogram, show);
+    showSummary(name, histogram);
+    for (const [label, at] of Object.entries(quantiles)) show(`${label}_${name}`, histogram.quantile(at));
   }
   return lines.join("");
 }
@@ -79,23 +84,6 @@ function waitingLines({ ensemble }: StatusView): string {
     ...(damage && { healing_reason: damage }),
     ...(damage && awaited.length > 0 && { healing_awaits_servers: awaited.join(",") }),
   }).map(([name, text]) => `zk_${name}\t${text.replace(/\s+/g, " ")}\n`).join("");
-}
-
-type Show = (name: string, value: string | number) => void;
-
-function showSummary(name: string, summary: Summary, show: Show): void {
-  show(`avg_${name}`, javaDouble(summary.average));
-  show(`min_${name}`, summary.minimum);
-  show(`max_${name}`, summary.maximum);
-  show(`cnt_${name}`, summary.count);
-  show(`sum_${name}`, Math.round(summary.sum));
-}
-
-function showQuantiles(name: string, histogram: Histogram, show: Show): void {
-  show(`p50_${name}`, histogram.quantile(0.5));
-  show(`p95_${name}`, histogram.quantile(0.95));
-  show(`p99_${name}`, histogram.quantile(0.99));
-  show(`p999_${name}`, histogram.quantile(0.999));
 }
 
 /** @returns The values of `mntr` by name without `zk_`. Numbers keep their text, such as `0.0`. */

@@ -17,17 +17,8 @@ export function* wchc(view: StatusView): Iterable<string> {
   yield "\n";
 }
 
-/** The reply to `wchp` in pieces: watching sessions by path, then an empty line. */
-export function wchp(view: StatusView): Iterable<string> {
-  return byPath(view, "data");
-}
-
-/** The reply to `wchl` in pieces: as `wchp`, but for watches of the list of children. Apache has no such word. */
-export function wchl(view: StatusView): Iterable<string> {
-  return byPath(view, "child");
-}
-
-function* byPath(view: StatusView, kind: "data" | "child"): Iterable<string> {
+/** The reply to `wchp` (data) or `wchl` (child) in pieces: watching sessions by path, then an empty line. */
+export function* byPath(view: StatusView, kind: "data" | "child"): Iterable<string> {
   for (const [path, sessionIds] of view.watchesByPath(kind)) {
     yield `${path}\n`;
     for (const sessionId of sessionIds) yield `\t${sessionIdToHex(sessionId)}\n`;

@@ -55,6 +55,7 @@ export function serveAsWorker({ index, config, socketPath }: WorkerOrders, logge
   const world = machine(config, logger, config.tls && new TlsIdentity(config.tls, logger));
   const ports = world.network;
   const network: Network = {
+    handshakes: ports.handshakes,
     get isFull() {
       return ports.isFull;
     },

@@ -220,7 +220,7 @@ test("dump of a follower knows no global session's end; local ones are told apar
   const expiresAtMs = Date.UTC(2026, 10, 21, 1, 26, 19);
   const follower = statusOf({
     mode: "follower",
-    localSessionExpirySets: () => [{ expiresAtMs, sessionIds: [0x300001103dd0007n] }],
+    localSessionExpirySets: () => [[expiresAtMs, [0x300001103dd0007n]]],
     globalSessions: () => [[0x200001103dd0000n, 30_000], [0x100001103dd0000n, 4000]],
   });
   expect(ask("dump", follower)).toStartWith(`SessionTracker dump:

@@ -38,7 +38,7 @@ function workerOf(sessionId: bigint, paths: readonly string[]): StatusView {
     watchCount: paths.length,
     znodeCount: 1,
     connections: () => [connection],
-    connectionExpirySets: () => [{ expiresAtMs: Date.UTC(2026, 10, 21), connections: [connection] }],
+    connectionExpirySets: () => [[Date.UTC(2026, 10, 21), [connection]]],
     dataWatchCounts: () => ({
       connections: Math.min(1, paths.length),
       paths: paths.length,

@@ -1,4 +1,5 @@
 import { describe, expect, test } from "bun:test";
+import { AdminService } from "../../../src/admin/http/admin_service.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { createBody, Group, setBody } from "../../kit/worker_group.ts";
@@ -179,4 +180,43 @@ describe("four-letter words", () => {
     await group.ask(2, "srst");
     expect(await group.ask(0, "srvr")).toContain("Received: 1\n");
   });
+});
+
+describe("HTTP commands", () => {
+  async function run(group: Group, name: string) {
+    const none = () => undefined;
+    const request = { method: "GET", path: `/commands/${name}`, parameter: none, header: none, body: null };
+    let body = "";
+    new AdminService(group.main, true).answer(request, (reply) => body = reply.body);
+    await group.settle();
+    return JSON.parse(body);
+  }
+
+  test("tell of the clients of all processes, and reset the statistics of all", async () => {
+    const group = await Group.start(2, ["4lw.commands.whitelist=ruok"]);
+    for (const index of [0, 1, 2]) await (await group.session(index)).get("/", true);
+    expect((await run(group, "connections")).connections).toHaveLength(3);
+    expect((await run(group, "stats")).connections).toHaveLength(3);
+    expect(Object.keys((await run(group, "watches")).session_id_to_watched_paths)).toHaveLength(3);
+    expect((await run(group, "watches_by_path")).path_to_session_ids["/"]).toHaveLength(3);
+    expect((await run(group, "monitor")).packets_received).toBe(6);
+
+    await run(group, "stat_reset");
+    expect((await run(group, "monitor")).packets_received).toBe(0);
+    await run(group, "connection_stat_reset");
+    const reset = { packets_received: 0 };
+    expect((await run(group, "connections")).connections).toMatchObject([reset, reset, reset]);
+  });
+});
+
+test("the metrics count the checks of scheme ensemble that workers make", async () => {
+  const group = await Group.start(1, ["ensembleAuthName=east"]);
+  const client = await group.session(1);
+  client.request(OpCode.auth, (body) => {
+    body.int(0);
+    body.string("ensemble");
+    body.string("east");
+  });
+  await group.settle();
+  expect(await group.ask(0, "mntr")).toContain("zk_ensemble_auth_success\t1\n");
 });

@@ -49,7 +49,7 @@ function restoreAccess(more: Partial<RestoreAccess> = {}): RestoreAccess {
 function ask({ path, method = "GET", query = {}, headers = {}, view = {}, snapshots }: Question): AdminReply {
   let resets = 0;
   const admin: AdminServiceParts = {
-    status: (_isWhole, done) => done(statusOf(view)),
+    status: (_word, done) => done(statusOf(view)),
     settings: new FourLetterSettings(new Set(), { resetConnectionStats: () => resets++ }),
     snapshots: snapshots ?? snapshotAccess(),
     restore: restoreAccess(),
