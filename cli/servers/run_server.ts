@@ -55,12 +55,12 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   }
   const consolePort = await openConsole(server, config, flags, logger);
   // Ready without a leader: else the first of three servers would block the start of the others.
-  const systemd = process.env.NOTIFY_SOCKET === undefined
+  const tellSystemd = process.env.NOTIFY_SOCKET === undefined
     ? undefined
     : (await import("../../src/io/process/service_manager.ts")).serviceManager(process.env.NOTIFY_SOCKET);
-  systemd?.tell("READY=1", "STATUS=Waiting for a leader");
+  tellSystemd?.("READY=1", "STATUS=Waiting for a leader");
   void server.serving.then((mode) => {
-    systemd?.tell(`STATUS=Serving as ${mode} on ${addressOf(server) ?? "no port"}`);
+    tellSystemd?.(`STATUS=Serving as ${mode} on ${addressOf(server) ?? "no port"}`);
     logger.info("Serving", { mode, address: addressOf(server), dataDir: config.storage.dataDir });
     // If the reader has closed stdout, the server keeps running.
     writeAll(1, readyLine(server, mode, config, flags.json === true));
@@ -71,7 +71,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     logger.error("The server stops because of an error", { error: failure.message });
   } else {
     logger.info("Stopping", { reason: failure });
-    systemd?.tell("STOPPING=1");
+    tellSystemd?.("STOPPING=1");
     consolePort?.close();
     await server.stop();
     logger.info("Stopped");

@@ -56,3 +56,15 @@ export function latin1(bytes: Uint8Array): string {
   for (const byte of bytes) text += String.fromCharCode(byte);
   return text;
 }
+
+/** A line of a text file cannot be parsed. The message says why, without the file's name. */
+export class LineError extends Error {
+  override name = "LineError";
+  /** Counted from 1. */
+  readonly line: number;
+
+  constructor(line: number, message: string) {
+    super(message);
+    this.line = line;
+  }
+}

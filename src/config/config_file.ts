@@ -1,6 +1,6 @@
-import { plainText } from "../base/text.ts";
+import { LineError, plainText } from "../base/text.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
-import { parseProperties, PropertiesError } from "../quorum/properties.ts";
+import { parseProperties } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem } from "./config_error.ts";
 import type { ConfigEntry } from "./entries.ts";
 
@@ -55,7 +55,7 @@ export function readEntries(path: string, files: ConfigFiles): ConfigEntry[] {
       entries.push({ key: key.trim(), value: value.trim(), raw, where, replaces });
     }
   } catch (error) {
-    if (!(error instanceof PropertiesError)) throw error;
+    if (!(error instanceof LineError)) throw error;
     throw new ConfigError([{ where: `${path}:${error.line}`, rule: error.message }]);
   }
   if (problems.length > 0) throw new ConfigError(problems);

@@ -10,6 +10,7 @@
  *
  * The parser accepts the same files as Java's, and says where and why it refuses one (sun.security.provider.ConfigFile).
  */
+import { LineError } from "../base/text.ts";
 
 /** One login module of a section, with its options. */
 export interface LoginModule {
@@ -19,17 +20,6 @@ export interface LoginModule {
 
 /** The sections of a file by their names. */
 export type JaasConfig = ReadonlyMap<string, readonly LoginModule[]>;
-
-/** The file cannot be parsed. */
-export class JaasError extends Error {
-  override name = "JaasError";
-  readonly line: number;
-
-  constructor(line: number, message: string) {
-    super(message);
-    this.line = line;
-  }
-}
 
 /** Longest file that is read, in characters. Usual ones have some hundred. */
 const textMax = 1024 * 1024;
@@ -66,19 +56,19 @@ export function userOf(modules: readonly LoginModule[]): JaasUser {
   return { problem: 'has no username="…" and password="…"' };
 }
 
-/** @throws {JaasError} */
+/** @throws {LineError} */
 export function parseJaas(text: string): JaasConfig {
-  if (text.length > textMax) throw new JaasError(1, `it is longer than ${textMax} characters`);
+  if (text.length > textMax) throw new LineError(1, `it is longer than ${textMax} characters`);
   const tokens = new Tokens(text);
   const sections = new Map<string, LoginModule[]>();
   while (!tokens.isAtEnd) {
     const { line } = tokens;
     const name = tokens.word("a section's name");
-    if (sections.has(name)) throw new JaasError(line, `section ${name} is there twice`);
+    if (sections.has(name)) throw new LineError(line, `section ${name} is there twice`);
     tokens.symbol("{");
     const modules: LoginModule[] = [];
     while (!tokens.take("}")) modules.push(readModule(tokens));
-    if (modules.length === 0) throw new JaasError(tokens.line, `section ${name} has no login module`);
+    if (modules.length === 0) throw new LineError(tokens.line, `section ${name} has no login module`);
     tokens.symbol(";");
     sections.set(name, modules);
   }
@@ -90,7 +80,7 @@ function readModule(tokens: Tokens): LoginModule {
   const { line } = tokens;
   const flag = tokens.word("required, requisite, sufficient or optional");
   if (!flags.has(flag.toLowerCase())) {
-    throw new JaasError(line, "expected required, requisite, sufficient or optional behind the login module");
+    throw new LineError(line, "expected required, requisite, sufficient or optional behind the login module");
   }
   const options = new Map<string, string>();
   while (!tokens.take(";")) {
@@ -147,11 +137,11 @@ class Tokens {
     return text;
   }
 
-  #unexpected(expected: string): JaasError {
+  #unexpected(expected: string): LineError {
     const { kind, text, line } = this.#next;
     // A word, or a sign that begins one, may belong to a password.
     const found = kind === "end" ? "the end of the file" : signs.has(text) ? `"${text}"` : "something else";
-    return new JaasError(line, `expected ${expected}, found ${found}`);
+    return new LineError(line, `expected ${expected}, found ${found}`);
   }
 
   #read(): Token {
@@ -160,7 +150,7 @@ class Tokens {
     }
     const line = this.#line;
     if (this.#at >= this.#text.length) return { kind: "end", text: "", line };
-    if (this.#text.startsWith("/*", this.#at)) throw new JaasError(line, "a comment has no end");
+    if (this.#text.startsWith("/*", this.#at)) throw new LineError(line, "a comment has no end");
     const word = this.#text[this.#at] === '"' ? this.#string() : this.#match(wordPattern);
     if (word !== undefined) return { kind: "word", text: word, line };
     return { kind: "symbol", text: this.#text[this.#at++], line };
@@ -168,11 +158,11 @@ class Tokens {
 
   #string(): string {
     const quoted = this.#match(stringPattern);
-    if (quoted === undefined) throw new JaasError(this.#line, "a string has no end on its line");
+    if (quoted === undefined) throw new LineError(this.#line, "a string has no end on its line");
     return unescape(quoted.slice(1, -1)).replace(/\$\{([^{}]*)\}/g, (_all, name: string) => {
       if (name === "/") return "/"; // Java's file separator.
       const reason = "a string has a ${…}, for which there is no value: write the value itself";
-      throw new JaasError(this.#line, reason);
+      throw new LineError(this.#line, reason);
     });
   }
 

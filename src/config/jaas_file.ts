@@ -1,7 +1,8 @@
 /** What logins of clients and logins between servers both take from the JAAS file. */
+import { LineError } from "../base/text.ts";
 import { ConfigError } from "./config_error.ts";
 import { type ConfigParts, entryOf } from "./config_parts.ts";
-import { type JaasConfig, JaasError, type LoginModule, parseJaas } from "./jaas.ts";
+import { type JaasConfig, type LoginModule, parseJaas } from "./jaas.ts";
 import type { KnownKey } from "./keys.ts";
 
 /** Key with the path of the JAAS file. */
@@ -22,7 +23,7 @@ export function readJaasFile(parts: ConfigParts): JaasConfig | undefined {
   try {
     return parseJaas(text);
   } catch (error) {
-    if (!(error instanceof JaasError)) throw error;
+    if (!(error instanceof LineError)) throw error;
     throw new ConfigError([{ where: `${file}:${error.line}`, rule: error.message }]);
   }
 }

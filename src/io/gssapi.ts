@@ -46,7 +46,7 @@ type Memory = BigUint64Array;
 const cell = (): Memory => new BigUint64Array(1);
 const addressOf = (view: NodeJS.TypedArray): bigint => BigInt(ptr(view));
 
-/** A `gss_buffer_desc`, and what it points at. */
+/** A `gss_buffer_desc` or a `gss_OID_desc`, and what it points at. Both are a length and an address. */
 class Buffer {
   readonly struct = new BigUint64Array(2);
   readonly #bytes: Uint8Array;
@@ -58,28 +58,18 @@ class Buffer {
   }
 }
 
-/** A `gss_OID_desc`, and what it points at. */
-class ObjectId {
-  readonly struct = new BigUint64Array(2);
-  readonly #bytes: Uint8Array;
-
-  constructor(hex: string) {
-    this.#bytes = Uint8Array.fromHex(hex);
-    this.struct.set([BigInt(this.#bytes.length), addressOf(this.#bytes)]);
-  }
-}
-
 const text = new TextEncoder();
 const cString = (value: string) => text.encode(`${value}\0`);
 
-let loaded: Library | null = null;
+/** Set by {@link load}, with which every login begins. */
+let gss: Library;
 
 /** @throws {GssError} If it is not installed. */
-function library(): Library {
-  if (loaded !== null) return loaded;
+function load(): void {
   for (const name of libraries) {
     try {
-      return loaded = dlopen(name, symbols).symbols;
+      gss ??= dlopen(name, symbols).symbols;
+      return;
     } catch {
       // The next one may be there.
     }
@@ -88,7 +78,7 @@ function library(): Library {
 }
 
 /** @returns A copy of what the library wrote into a buffer. Frees the library's memory. */
-function taken(gss: Library, { struct }: Buffer): Uint8Array {
+function taken({ struct }: Buffer): Uint8Array {
   const length = Number(struct[0]);
   const bytes = length === 0
     ? new Uint8Array(0)
@@ -98,34 +88,34 @@ function taken(gss: Library, { struct }: Buffer): Uint8Array {
 }
 
 /** @throws {GssError} If `status` is an error. Its message has the library's own text. */
-function check(gss: Library, status: number, minor: Memory, what: string): void {
+function check(status: number, minor: Memory, what: string): void {
   if ((status & errorMask) === 0) return;
   const words = [[status, 1], [Number(minor[0] & 0xffffffffn), 2]].map(([code, kind]) => {
     const message = new Buffer();
     gss.gss_display_status(cell(), code, kind, 0n, cell(), message.struct);
-    return new TextDecoder().decode(taken(gss, message));
+    return new TextDecoder().decode(taken(message));
   });
   throw new GssError(`${what}: ${words.filter((word) => word !== "").join(", ")}`);
 }
 
 /** Type of names that have the form `service/host@REALM` (GSS_KRB5_NT_PRINCIPAL_NAME). */
-const principalName = new ObjectId("2a864886f71201020201");
-const kerberos = new ObjectId("2a864886f712010202");
+const principalName = new Buffer(Uint8Array.fromHex("2a864886f71201020201"));
+const kerberos = new Buffer(Uint8Array.fromHex("2a864886f712010202"));
 
-function importName(gss: Library, principal: string): Memory {
+function importName(principal: string): Memory {
   const [minor, name] = [cell(), cell()];
   const input = new Buffer(text.encode(principal));
   const status = gss.gss_import_name(minor, input.struct, principalName.struct, name);
-  check(gss, status, minor, `principal ${principal}`);
+  check(status, minor, `principal ${principal}`);
   return name;
 }
 
 /** @returns A name as text. Frees the library's memory. */
-function takenName(gss: Library, name: Memory): string {
+function takenName(name: Memory): string {
   const shown = new Buffer();
   gss.gss_display_name(cell(), name[0], shown.struct, 0n);
   gss.gss_release_name(cell(), name);
-  return new TextDecoder().decode(taken(gss, shown));
+  return new TextDecoder().decode(taken(shown));
 }
 
 /** A principal, and where its key comes from. */
@@ -137,9 +127,9 @@ interface Identity {
   readonly cache?: string;
 }
 
-function acquire(gss: Library, { principal, keyTab, cache = principal }: Identity, usage: number): Memory {
+function acquire({ principal, keyTab, cache = principal }: Identity, usage: number): Memory {
   const [minor, credential] = [cell(), cell()];
-  const name = importName(gss, principal);
+  const name = importName(principal);
   const settings = keyTab === undefined
     ? []
     : usage === forAccepting
@@ -160,24 +150,22 @@ function acquire(gss: Library, { principal, keyTab, cache = principal }: Identit
     0n,
   );
   gss.gss_release_name(cell(), name);
-  check(gss, status, minor, `principal ${principal}${keyTab === undefined ? "" : ` in ${keyTab}`}`);
+  check(status, minor, `principal ${principal}${keyTab === undefined ? "" : ` in ${keyTab}`}`);
   return credential;
 }
 
 /** Frees the contexts of unfinished logins. `gss_delete_sec_context` does nothing to one that is freed already. */
 const forgotten = new FinalizationRegistry<Memory>((context) => {
-  if (context[0] !== 0n) loaded?.gss_delete_sec_context(cell(), context, 0n);
+  if (context[0] !== 0n) gss.gss_delete_sec_context(cell(), context, 0n);
 });
 
 /** The common part of the two sides of a login. */
 abstract class Context implements GssContext {
-  protected readonly gss: Library;
   protected readonly context = cell();
   isEstablished = false;
   abstract readonly peer: string;
 
-  constructor(gss: Library) {
-    this.gss = gss;
+  constructor() {
     forgotten.register(this, this.context);
   }
 
@@ -185,20 +173,20 @@ abstract class Context implements GssContext {
 
   wrap(message: Uint8Array): Uint8Array {
     const [minor, input, output] = [cell(), new Buffer(message), new Buffer()];
-    const status = this.gss.gss_wrap(minor, this.context[0], 0, 0, input.struct, 0n, output.struct);
-    check(this.gss, status, minor, "cannot wrap a message");
-    return taken(this.gss, output);
+    const status = gss.gss_wrap(minor, this.context[0], 0, 0, input.struct, 0n, output.struct);
+    check(status, minor, "cannot wrap a message");
+    return taken(output);
   }
 
   unwrap(token: Uint8Array): Uint8Array {
     const [minor, input, output] = [cell(), new Buffer(token), new Buffer()];
-    const status = this.gss.gss_unwrap(minor, this.context[0], input.struct, output.struct, 0n, 0n);
-    check(this.gss, status, minor, "a message of the login is not genuine");
-    return taken(this.gss, output);
+    const status = gss.gss_unwrap(minor, this.context[0], input.struct, output.struct, 0n, 0n);
+    check(status, minor, "a message of the login is not genuine");
+    return taken(output);
   }
 
   close(): void {
-    if (this.context[0] !== 0n) this.gss.gss_delete_sec_context(cell(), this.context, 0n);
+    if (this.context[0] !== 0n) gss.gss_delete_sec_context(cell(), this.context, 0n);
   }
 }
 
@@ -208,14 +196,13 @@ class AcceptingContext extends Context {
   readonly #credential: Memory;
   peer = "";
 
-  constructor(gss: Library, credential: Memory, ownRealm: string) {
-    super(gss);
+  constructor(credential: Memory, ownRealm: string) {
+    super();
     this.ownRealm = ownRealm;
     this.#credential = credential;
   }
 
   step(token: Uint8Array): Uint8Array {
-    const { gss } = this;
     const [minor, name, input, output] = [cell(), cell(), new Buffer(token), new Buffer()];
     const status = gss.gss_accept_sec_context(
       minor,
@@ -230,10 +217,10 @@ class AcceptingContext extends Context {
       0n,
       0n,
     );
-    const reply = taken(gss, output);
-    check(gss, status, minor, "Kerberos refuses the client");
+    const reply = taken(output);
+    check(status, minor, "Kerberos refuses the client");
     this.isEstablished = (status & continueNeeded) === 0;
-    if (name[0] !== 0n) this.peer = takenName(gss, name);
+    if (name[0] !== 0n) this.peer = takenName(name);
     return reply;
   }
 }
@@ -246,15 +233,14 @@ export class InitiatingContext extends Context {
   readonly #credential: Memory;
   readonly #target: Memory;
 
-  constructor(gss: Library, credential: Memory, target: string) {
-    super(gss);
+  constructor(credential: Memory, target: string) {
+    super();
     this.#credential = credential;
     this.peer = target;
-    this.#target = importName(gss, target);
+    this.#target = importName(target);
   }
 
   step(token: Uint8Array): Uint8Array {
-    const { gss } = this;
     const [minor, input, output, lifetime] = [cell(), new Buffer(token), new Buffer(), cell()];
     const status = gss.gss_init_sec_context(
       minor,
@@ -271,8 +257,8 @@ export class InitiatingContext extends Context {
       0n,
       lifetime,
     );
-    const next = taken(gss, output);
-    check(gss, status, minor, `no ticket for ${this.peer}`);
+    const next = taken(output);
+    check(status, minor, `no ticket for ${this.peer}`);
     this.isEstablished = (status & continueNeeded) === 0;
     this.lifetimeSeconds = Number(lifetime[0] & 0xffffffffn);
     return next;
@@ -280,8 +266,8 @@ export class InitiatingContext extends Context {
 
   override close(): void {
     super.close();
-    this.gss.gss_release_name(cell(), this.#target);
-    if (this.#credential[0] !== 0n) this.gss.gss_release_cred(cell(), this.#credential);
+    gss.gss_release_name(cell(), this.#target);
+    if (this.#credential[0] !== 0n) gss.gss_release_cred(cell(), this.#credential);
   }
 }
 
@@ -292,11 +278,11 @@ export class InitiatingContext extends Context {
  * @throws {GssError}
  */
 export function kerberosAcceptor(identity: Identity): () => GssContext {
-  const gss = library();
-  const credential = acquire(gss, identity, forAccepting);
+  load();
+  const credential = acquire(identity, forAccepting);
   // The library adds the system's realm to a principal without one.
-  const [, realm = ""] = /@([^@]*)$/.exec(takenName(gss, importName(gss, identity.principal))) ?? [];
-  return () => new AcceptingContext(gss, credential, realm);
+  const [, realm = ""] = /@([^@]*)$/.exec(takenName(importName(identity.principal))) ?? [];
+  return () => new AcceptingContext(credential, realm);
 }
 
 /**
@@ -312,9 +298,7 @@ export function kerberosInitiator(
   { principal, keyTab }: KerberosSection,
   cache?: string,
 ): InitiatingContext {
-  const gss = library();
-  const credential = principal === undefined
-    ? cell()
-    : acquire(gss, { principal, keyTab, cache }, forInitiating);
-  return new InitiatingContext(gss, credential, target);
+  load();
+  const credential = principal === undefined ? cell() : acquire({ principal, keyTab, cache }, forInitiating);
+  return new InitiatingContext(credential, target);
 }

@@ -194,18 +194,13 @@ export class LineWriter {
   #writeOn(): void {
     const bytes = this.#writing!;
     this.#file.write(bytes, (error, written) => {
-      if (error === null) {
-        if (written < bytes.length) {
-          this.#writing = bytes.subarray(written);
-          this.#writeOn();
-        } else {
-          this.#writeWaiting();
-        }
-      } else if (error.code === "EAGAIN" || error.code === "EINTR") {
-        this.#file.later(retryMs, () => this.#writeOn());
-      } else {
-        this.#giveUp(error);
+      if (error?.code === "EAGAIN" || error?.code === "EINTR") {
+        return this.#file.later(retryMs, () => this.#writeOn());
       }
+      if (error !== null) return this.#giveUp(error);
+      if (written === bytes.length) return this.#writeWaiting();
+      this.#writing = bytes.subarray(written);
+      this.#writeOn();
     });
   }
 

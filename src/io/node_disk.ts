@@ -165,7 +165,12 @@ class NodeFile implements DiskFile {
 
   writeLater(source: Uint8Array, position: number, done: (error: DiskError | null) => void): void {
     this.#pending++;
-    this.#writeRest(source, 0, position, done);
+    const writeFrom = (from: number): void =>
+      write(this.#descriptor, source, from, source.length - from, position + from, (error, count) => {
+        if (error === null && from + count < source.length) writeFrom(from + count);
+        else this.#finish(error, "writing", done);
+      });
+    writeFrom(0);
   }
 
   close(): void {
@@ -176,19 +181,6 @@ class NodeFile implements DiskFile {
 
   [Symbol.dispose](): void {
     this.close();
-  }
-
-  #writeRest(
-    source: Uint8Array,
-    from: number,
-    position: number,
-    done: (error: DiskError | null) => void,
-  ): void {
-    write(this.#descriptor, source, from, source.length - from, position + from, (error, count) => {
-      const next = from + count;
-      if (error === null && next < source.length) this.#writeRest(source, next, position, done);
-      else this.#finish(error, "writing", done);
-    });
   }
 
   #finish(error: Error | null, what: string, done: (error: DiskError | null) => void): void {

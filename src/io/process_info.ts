@@ -1,7 +1,8 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { arch, freemem, homedir, hostname, release, tmpdir, totalmem, type, userInfo } from "node:os";
 import type { ProcessStatus } from "../admin/status_view.ts";
 import { fullVersion } from "../admin/version.ts";
+import { systemFile } from "./process/system_file.ts";
 
 /** Commit that the binary was built from; "" when it runs from source. */
 export const buildCommit: string = process.env.ZOON_COMMIT ?? "";
@@ -71,13 +72,9 @@ function homeDirectory(): string {
 export function userName(): string {
   const id = process.getuid?.();
   if (id === undefined) return userInfo().username;
-  try {
-    for (const line of readFileSync("/etc/passwd", "utf8").split("\n")) {
-      const [name, , lineId] = line.split(":");
-      if (lineId === String(id)) return name;
-    }
-  } catch {
-    // Not every system has this file.
+  for (const line of systemFile("/etc/passwd").split("\n")) {
+    const [name, , lineId] = line.split(":");
+    if (lineId === String(id)) return name;
   }
   return process.env.USER ?? notAvailable;
 }
@@ -91,11 +88,6 @@ function countOpenFiles(): number {
 }
 
 function readOpenFilesMax(): number {
-  try {
-    const [, limit] =
-      /^Max open files\s+(\d+|unlimited)/m.exec(readFileSync("/proc/self/limits", "latin1")) ?? [];
-    return limit === undefined || limit === "unlimited" ? -1 : Number(limit);
-  } catch {
-    return -1;
-  }
+  const [, limit = -1] = /^Max open files\s+(\d+)/m.exec(systemFile("/proc/self/limits")) ?? [];
+  return Number(limit);
 }

@@ -31,14 +31,10 @@ export function takeSystemLock(directory: string): SystemLock {
   }
   if (typeof lock === "string") return lock;
   held.add(key);
-  let release: (() => void) | null = lock.release;
-  return {
-    release() {
-      if (release !== null) held.delete(key);
-      release?.();
-      release = null;
-    },
-  };
+  const undo = new DisposableStack();
+  undo.defer(lock.release);
+  undo.defer(() => held.delete(key));
+  return { release: () => undo.dispose() };
 }
 
 /** LOCK_EX and LOCK_NB. */

@@ -1,6 +1,5 @@
 import { JuteError, type JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
-import { encodeStat, type Stat } from "./stat.ts";
 
 /*
  * Requests that ClickHouse Keeper has beyond ZooKeeper's, and their replies:
@@ -62,11 +61,4 @@ export function encodePathAndLimit(writer: JuteWriter, path: string, limit: numb
 /** Reads the limit of a removeRecursive or a getChildrenRecursive. */
 export function decodeLimit(reader: JuteReader): number {
   return reader.int() >>> 0;
-}
-
-/** @param expected Fields that are -1 are not compared. */
-export function encodeCheckStat(writer: JuteWriter, path: string, version: number, expected: Stat): void {
-  writer.string(path);
-  writer.int(version);
-  encodeStat(writer, expected);
 }

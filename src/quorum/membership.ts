@@ -77,11 +77,6 @@ export function quorumOf(membership: Membership): Quorum {
   return new Hierarchical(voters, membership.groups, membership.weights);
 }
 
-/** @returns The same members with another version. */
-export function withVersion(membership: Membership, version: number): Membership {
-  return { ...membership, version };
-}
-
 /** True if two lines have the same hosts and quorum ports. */
 export function sameQuorumAddresses(left: EnsembleMember, right: EnsembleMember): boolean {
   const listed = ({ addresses }: EnsembleMember) =>

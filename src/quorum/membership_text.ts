@@ -1,6 +1,7 @@
+import { LineError } from "../base/text.ts";
 import { isMemberKey, type MemberLine, parseMemberLines } from "./member_lines.ts";
 import { type Membership, votersOf, weightOf } from "./membership.ts";
-import { parseProperties, PropertiesError, type Property } from "./properties.ts";
+import { parseProperties, type Property } from "./properties.ts";
 
 /** A text is not a valid membership. The message says why. */
 export class MembershipTextError extends Error {
@@ -44,7 +45,7 @@ function properties(text: string): Map<string, Property> {
   try {
     return parseProperties(text);
   } catch (error) {
-    if (!(error instanceof PropertiesError)) throw error;
+    if (!(error instanceof LineError)) throw error;
     throw new MembershipTextError(`line ${error.line}: ${error.message}`);
   }
 }

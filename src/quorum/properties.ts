@@ -1,3 +1,5 @@
+import { LineError } from "../base/text.ts";
+
 /** One key of a properties file. */
 export interface Property {
   readonly value: string;
@@ -9,22 +11,12 @@ export interface Property {
   readonly earlier?: Property;
 }
 
-/** A properties file that cannot be read. */
-export class PropertiesError extends Error {
-  override name = "PropertiesError";
-  readonly line: number;
-  constructor(line: number, message: string) {
-    super(message);
-    this.line = line;
-  }
-}
-
 /**
  * Reads the content of a Java properties file, the syntax of zoo.cfg: `#` and `!` comments, `=`, `:` or blanks after
  * the key, a backslash at the end of a line to continue it, `\t \n \r \f \uXXXX` escapes. Keys and values are
  * trimmed and of equal keys the last wins, as QuorumPeerConfig does.
  *
- * @throws {PropertiesError} On a `\u` without four hexadecimal digits.
+ * @throws {LineError} On a `\u` without four hexadecimal digits.
  * @see java.util.Properties.load
  */
 export function parseProperties(content: string): Map<string, Property> {
@@ -127,7 +119,7 @@ function unescape(text: string, line: number): string {
       if (digits !== undefined) return String.fromCharCode(parseInt(digits, 16));
       if (letter !== "u") return controlEscapes[letter] ?? letter;
       const rule = "\\u must be followed by four hexadecimal digits; write a backslash that is meant as \\\\";
-      throw new PropertiesError(line, rule);
+      throw new LineError(line, rule);
     },
   );
 }

@@ -18,7 +18,7 @@ export interface ClientPortsParts {
 export class ClientPorts {
   /** Address of the ordinary port; without one, of the port that requires TLS. Undefined before {@link listen}. */
   address: string | undefined;
-  /** Number of that port. */
+  /** Number of that port. The system chose it if 0 was asked for. */
   port: number | undefined;
   readonly #parts: ClientPortsParts;
   #ordinary: Listener | null = null;
@@ -37,28 +37,26 @@ export class ClientPorts {
   async listen(client: ClientAddress | undefined): Promise<void> {
     await this.#listenSecurely();
     if (client === undefined) this.#closeOrdinary();
-    const opened = client && { host: client.host, port: await this.#listenOrdinarily(client) };
-    await this.#parts.workers?.serveAt(opened);
+    else await this.#listenOrdinarily(client);
+    const shown = client ?? this.#parts.tls?.port;
+    this.address = shown && (shown.host || "0.0.0.0");
+    this.port = (this.#ordinary ?? this.#secure)?.port;
+    await this.#parts.workers?.serveAt(client && { host: client.host, port: this.port! });
   }
 
   /** Closes the ports. Connections stay, and {@link listen} opens the ports again. */
   close(): void {
-    this.#ordinary?.close();
-    this.#ordinary = null;
+    this.#closeOrdinary();
     this.#secure?.close();
     this.#secure = null;
   }
 
   #closeOrdinary(): void {
-    const secure = this.#parts.tls?.port;
     this.#ordinary?.close();
     this.#ordinary = null;
-    this.address = secure && shownAddress(secure.host);
-    this.port = this.#secure?.port;
   }
 
-  /** @returns The port number, which the system chose if `client.port` is 0. */
-  async #listenOrdinarily(client: ClientAddress): Promise<number> {
+  async #listenOrdinarily(client: ClientAddress): Promise<void> {
     const { network, accept, portSharing, tls, workers } = this.#parts;
     const before = this.#ordinary;
     const keepsPort = before?.port === client.port;
@@ -72,10 +70,7 @@ export class ClientPorts {
       portSharing ?? (workers === undefined ? undefined : ofMain),
       tls?.onClientPort === true ? "optional" : undefined,
     );
-    this.address = shownAddress(client.host);
-    this.port = this.#ordinary.port;
-    if (before !== null && before.port !== this.port) before.close();
-    return this.port;
+    if (before !== null && before.port !== this.#ordinary.port) before.close();
   }
 
   async #listenSecurely(): Promise<void> {
@@ -84,12 +79,5 @@ export class ClientPorts {
     if (secure === undefined || this.#secure !== null) return;
     const sharing = portSharing ?? (workers === undefined ? undefined : "first");
     this.#secure = await network.listen(secure.host, secure.port, accept, sharing, "required");
-    if (this.port !== undefined) return;
-    this.address = shownAddress(secure.host);
-    this.port = this.#secure.port;
   }
-}
-
-function shownAddress(host: string): string {
-  return host === "" ? "0.0.0.0" : host;
 }

@@ -12,7 +12,6 @@ import {
   membershipText,
   sameQuorumAddresses,
   votersOf,
-  withVersion,
 } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { FollowerMembership } from "../replication/learner/follower_peer.ts";
@@ -115,7 +114,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   /** Gives the membership from zoo.cfg a version. The first leader of an ensemble that can be reconfigured does so. */
   setFirstVersion(epoch: number): void {
     if (!this.#members.isChangeable || this.#members.lastSeen.version !== 0) return;
-    this.#members.propose(withVersion(this.#members.committed, makeZxid(epoch, 0)));
+    this.#members.propose({ ...this.#members.committed, version: makeZxid(epoch, 0) });
   }
 
   /** @returns What a leader needs to check a reconfiguration; null if reconfigurations are disabled. */

@@ -87,17 +87,10 @@ export function lockDataDir(disk: Disk, dataDir: string, holder: LockHolder): Da
  * @throws {DataDirectoryError | DiskError} As {@link lockDataDir} does.
  */
 export function lockDataDirs(disk: Disk, directories: readonly string[], holder: LockHolder): DataLock {
-  const locks: DataLock[] = [];
-  const release = () => {
-    for (const lock of locks.splice(0)) lock.release();
-  };
-  try {
-    for (const directory of new Set(directories)) locks.push(lockDataDir(disk, directory, holder));
-  } catch (error) {
-    release();
-    throw error;
-  }
-  return { release };
+  using locks = new DisposableStack();
+  for (const directory of new Set(directories)) locks.defer(lockDataDir(disk, directory, holder).release);
+  const kept = locks.move();
+  return { release: () => kept.dispose() };
 }
 
 /** The old file is removed first: it may belong to another user. */

@@ -46,7 +46,7 @@ export class DynamicConfig {
   /** Stores a proposed membership. It replaces an earlier one. */
   propose(membership: Membership): void {
     const version = `version=${membership.version.toString(16)}`;
-    writeWhole(this.#disk, nextConfigPath(this.#zooCfg), bytesOf(textOf([...linesOf(membership), version])));
+    writeWhole(this.#disk, nextConfigPath(this.#zooCfg), `${textOf(membership)}${version}\n`);
   }
 
   /** Forgets the proposed membership: it will never be committed. */
@@ -65,7 +65,7 @@ export class DynamicConfig {
    */
   commit(membership: Membership, isLast: boolean): void {
     const dynamicPath = dynamicConfigPath(this.#zooCfg, membership.version);
-    writeWhole(this.#disk, dynamicPath, bytesOf(textOf(linesOf(membership))));
+    writeWhole(this.#disk, dynamicPath, textOf(membership));
 
     const { client, secureClient } = serverOf(membership, this.#ownId) ?? {};
     const kept = withoutKeys(
@@ -81,14 +81,12 @@ export class DynamicConfig {
   }
 }
 
-/** The lines in Apache's order. Letters outside of ASCII are escaped, as in every properties file. */
-function linesOf(membership: Membership): string[] {
-  return membershipLines(membership).map(escapeValue).sort();
-}
-
-/** Each line ends with a newline, so that `echo server.4=… >>` adds one. */
-function textOf(lines: readonly string[]): string {
-  return lines.map((line) => `${line}\n`).join("");
+/**
+ * The lines in Apache's order. Letters outside of ASCII are escaped, as in every properties file. Each line ends with a newline, so
+ * that `echo server.4=… >>` adds one.
+ */
+function textOf(membership: Membership): string {
+  return membershipLines(membership).map(escapeValue).sort().map((line) => `${line}\n`).join("");
 }
 
 /** @param text Has no characters outside of ISO-8859-1. */

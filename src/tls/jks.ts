@@ -1,5 +1,5 @@
 import { isSameBytes } from "../base/bytes.ts";
-import { JuteError, JuteReader } from "../jute/reader.ts";
+import { JuteReader } from "../jute/reader.ts";
 import { readDer } from "./der.ts";
 import { toPem } from "./pem.ts";
 import { type Store, type StoreCrypto, type StoredKey, StoreError, utf16 } from "./store.ts";
@@ -22,7 +22,7 @@ export function isJks(bytes: Uint8Array): boolean {
   return bytes.length >= 12 && new DataView(bytes.buffer, bytes.byteOffset).getInt32(0) === magic;
 }
 
-/** Reads a JKS file. @throws {StoreError} If the password is wrong or the file is damaged. */
+/** Reads a JKS file. @throws {StoreError | JuteError | DerError} If the password is wrong or the file is damaged. */
 export function readJks(file: Uint8Array, password: string, functions: StoreCrypto): Store {
   const secret = utf16(password);
   const end = file.length - digestBytes;
@@ -37,15 +37,6 @@ export function readJks(file: Uint8Array, password: string, functions: StoreCryp
   }
   const reader = new JuteReader(file, 4, end);
   reader.fieldBytesMax = file.length;
-  try {
-    return readEntries(reader, secret, functions);
-  } catch (error) {
-    if (!(error instanceof JuteError)) throw error;
-    throw new StoreError("the file is damaged");
-  }
-}
-
-function readEntries(reader: JuteReader, secret: Uint8Array, functions: StoreCrypto): Store {
   const keys: StoredKey[] = [];
   const trusted: string[] = [];
   const version = reader.int();

@@ -152,7 +152,7 @@ function decryptContent(content: DerValue, password: string, functions: StoreCry
   try {
     if (id.objectId === ids.pbes2) return decryptPbes2(parameters, octets.content, password, functions);
     const { name, keyBytes } = oldCiphers[id.objectId] ?? {};
-    if (name !== undefined && keyBytes !== undefined) {
+    if (name !== undefined) {
       const [salt, count] = parameters.children;
       const common = { hash: "sha1", password, salt: salt.content, iterations: boundedIterations(count) };
       const key = deriveKey({ ...common, purpose: 1, length: keyBytes }, functions);
@@ -181,9 +181,7 @@ function decryptPbes2(
   const [salt, iterations, ...options] = derivation.children[1].children;
   const hash = options.find(({ tag }) => tag === Tag.sequence)?.children[0].objectId;
   const { name, keyBytes } = aes[cipher.children[0].objectId] ?? {};
-  if (name === undefined || keyBytes === undefined) {
-    throw new StoreError("the store is encrypted by an unknown cipher");
-  }
+  if (name === undefined) throw new StoreError("the store is encrypted by an unknown cipher");
   const key = functions.pbkdf2(
     hash === undefined ? "sha1" : hashOf(hash),
     new TextEncoder().encode(password),

@@ -1,5 +1,6 @@
 import { decodeBase64 } from "../base/bytes.ts";
 import { plainText } from "../base/text.ts";
+import { JuteError } from "../jute/reader.ts";
 import { DerError, Tag } from "./der.ts";
 import { isJks, readJks } from "./jks.ts";
 import { type PemBlock, pemBlocks, toPem } from "./pem.ts";
@@ -18,10 +19,9 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
     if (isPkcs12(file)) return readPkcs12(file, password, functions);
     return readPem(pemOf(file), password);
   } catch (error) {
-    if (error instanceof StoreError) throw error;
     // A TypeError comes from a part that is missing in a damaged file.
-    if (error instanceof DerError || error instanceof TypeError) throw new StoreError("the file is damaged");
-    throw error;
+    const isDamaged = error instanceof DerError || error instanceof JuteError || error instanceof TypeError;
+    throw isDamaged ? new StoreError("the file is damaged") : error;
   }
 }
 

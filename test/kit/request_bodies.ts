@@ -1,7 +1,7 @@
 /** Bodies of clients' requests. */
 import type { JuteWriter } from "../../src/jute/writer.ts";
 import { type Acl, encodeAcl, openAcl } from "../../src/protocol/acl.ts";
-import type { Stat } from "../../src/protocol/stat.ts";
+import { encodeStat, type Stat } from "../../src/protocol/stat.ts";
 
 export function createBody(path: string | null, flags = 0, acl: readonly Acl[] | null = openAcl, data = "d") {
   return (body: JuteWriter) => {
@@ -78,3 +78,10 @@ export const anyStat: Stat = {
   numChildren: -1,
   pzxid: -1,
 };
+
+/** @param expected Fields that are -1 are not compared. */
+export function encodeCheckStat(writer: JuteWriter, path: string, version: number, expected: Stat): void {
+  writer.string(path);
+  writer.int(version);
+  encodeStat(writer, expected);
+}

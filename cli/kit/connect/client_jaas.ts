@@ -1,6 +1,7 @@
 /** Reads the user with whom Apache's shell would log in by SASL. */
+import { LineError } from "../../../src/base/text.ts";
 import type { SaslMechanism, SaslOptions } from "../../../mod.ts";
-import { JaasError, kerberosOf, type LoginModule, parseJaas, userOf } from "../../../src/config/jaas.ts";
+import { kerberosOf, type LoginModule, parseJaas, userOf } from "../../../src/config/jaas.ts";
 import { kerberosInitiator } from "../../../src/io/gssapi.ts";
 import { GssapiClient } from "../../../src/protocol/sasl/gssapi.ts";
 import { apacheClientSettings } from "./apache_client_settings.ts";
@@ -36,7 +37,7 @@ function modulesOf(path: string, section: string): readonly LoginModule[] | unde
   try {
     return parseJaas(readNamedText(path)).get(section);
   } catch (error) {
-    if (!(error instanceof JaasError)) throw error;
+    if (!(error instanceof LineError)) throw error;
     throw wrongUsage(`${path}:${error.line}: ${error.message}`);
   }
 }

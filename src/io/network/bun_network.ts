@@ -14,7 +14,7 @@ import { hostAndPort } from "../../base/host.ts";
 import { isIpv4, normalAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
-import { certificateOf, TlsGate, type TlsGateParts, type TlsPorts } from "../tls/tls_gate.ts";
+import { certificateOf, TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
 
 export interface BunNetworkOptions {
   /** Turns on TCP keepalive for accepted connections. Default: off. */
@@ -56,7 +56,7 @@ export class BunNetwork implements Network {
   ): Promise<Listener> {
     const gate = tls === undefined ? undefined : new TlsGate({
       ...this.#options.tls!,
-      problemOfCaller: await this.#checkOfCallers(),
+      resolve: (name) => this.resolve(name),
       counts: this.handshakes,
       use: tls,
       accept,
@@ -71,15 +71,6 @@ export class BunNetwork implements Network {
       if (!(error instanceof ListenError) || !noIpv6.has(error.code)) throw error;
       return listenOn("0.0.0.0", port, options, accept);
     }
-  }
-
-  async #checkOfCallers(): Promise<TlsGateParts["problemOfCaller"]> {
-    const { peers, checksClientHosts } = this.#options.tls!;
-    if (peers !== undefined) return (certificate, address) => peers.problemOfCaller(certificate, address);
-    if (!checksClientHosts) return () => undefined;
-    // Loaded only where it is wanted, as the runtime's code for certificates makes a start slower.
-    const { problemOfClientHost } = await import("../tls/client_hosts.ts");
-    return (certificate, address) => problemOfClientHost(certificate, address, (name) => this.resolve(name));
   }
 
   async resolve(host: string): Promise<readonly string[]> {

@@ -37,7 +37,9 @@ export async function listenHttps(
   { identity, logger, takesPlain }: HttpsOptions,
   service: HttpService,
 ): Promise<HttpListener> {
+  using opened = new DisposableStack();
   const inner = makePrivateSocket("http");
+  opened.defer(inner.remove);
   const network = new BunNetwork({ tls: { identity, logger } });
   let served = 0;
   const accept = (outer: Socket) => {
@@ -50,30 +52,11 @@ export async function listenHttps(
       rmSync(path, { force: true });
     });
   };
-  const stopServer = serveHttpPrivately(inner.path, service);
-  const stop = () => {
-    stopServer();
-    inner.remove();
-  };
-  try {
-    const listener = await network.listen(
-      host,
-      port,
-      accept,
-      undefined,
-      takesPlain ? "optional" : "required",
-    );
-    return {
-      port: listener.port,
-      close() {
-        listener.close();
-        stop();
-      },
-    };
-  } catch (error) {
-    stop();
-    throw error;
-  }
+  opened.defer(serveHttpPrivately(inner.path, service));
+  const listener = await network.listen(host, port, accept, undefined, takesPlain ? "optional" : "required");
+  opened.defer(() => listener.close());
+  const kept = opened.move();
+  return { port: listener.port, close: () => kept.dispose() };
 }
 
 /** Relays a client's connection to the HTTP server's Unix socket. @param onEnd Called when the server has answered all. */

@@ -1,6 +1,7 @@
 import type { Logger } from "../../base/log.ts";
 import type { Network } from "../../base/network.ts";
-import type { QuorumTlsConfig } from "../../config/tls_config.ts";
+import type { EnsembleConfig } from "../../config/server_config.ts";
+import { serverOf } from "../../quorum/membership.ts";
 import { BunNetwork } from "./bun_network.ts";
 import type { ExpiryWarnings } from "../tls/expiry_warnings.ts";
 import { ownCertificateProblem } from "../tls/own_certificate.ts";
@@ -14,34 +15,30 @@ import { TlsIdentity } from "../tls/tls_identity.ts";
  * @throws {ConfigError} If a file cannot be used.
  */
 export function securePeers(
-  config: QuorumTlsConfig,
-  { keepAlive, ownHosts, logger, certificates }: {
-    readonly keepAlive: boolean;
-    /** The hosts of this server's own `server.N` line. */
-    readonly ownHosts: readonly string[];
-    readonly logger: Logger;
-    readonly certificates?: ExpiryWarnings;
-  },
+  { membership, tcpKeepAlive, tls }: Pick<EnsembleConfig, "membership" | "tcpKeepAlive" | "tls">,
+  self: number,
+  logger: Logger,
+  certificates?: ExpiryWarnings,
 ): (memberHosts: () => readonly string[]) => Network {
+  const config = tls!;
+  const ownHosts = serverOf(membership, self)?.addresses.map(({ host }) => host) ?? [];
   const identity = new TlsIdentity(config, logger, certificates);
-  void ownCertificateProblem(
-    identity.certificate,
-    config.checksNames ? ownHosts : [],
-    (name) => new BunNetwork().resolve(name),
-  )
-    .then((reason) => {
+  const lookUp = (name: string) => new BunNetwork().resolve(name);
+  void ownCertificateProblem(identity.certificate, config.checksNames ? ownHosts : [], lookUp).then(
+    (reason) => {
       if (reason === undefined) return;
       logger.warn("Other servers may refuse this server's certificate", {
         path: config.keyStore.path,
         reason,
       });
-    });
+    },
+  );
   const use = config.takesPlain ? "optional" : "required";
   return (memberHosts) => {
     const resolve = (name: string) => network.resolve(name);
     const secure = { identity, peers: new PeerNames({ config, memberHosts, resolve }) };
     const network: BunNetwork = new BunNetwork({
-      dialKeepAlive: keepAlive,
+      dialKeepAlive: tcpKeepAlive,
       tls: { ...secure, logger },
       dialTls: config.dials ? secure : undefined,
     });

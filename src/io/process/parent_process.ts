@@ -6,6 +6,7 @@ const checkMs = 250;
 export function onParentEnd(onEnd: () => void): void {
   const parent = process.ppid;
   const timer = setInterval(() => {
+    // On Windows an orphan gets no other parent, and keeps the id of its first one.
     if (process.platform === "win32" ? exists(parent) : process.ppid === parent) return;
     clearInterval(timer);
     onEnd();
@@ -13,8 +14,8 @@ export function onParentEnd(onEnd: () => void): void {
   timer.unref();
 }
 
-/** On Windows an orphan gets no other parent, and keeps the id of its first one. */
-function exists(pid: number): boolean {
+/** True if there is a process with this id, of any user. */
+export function exists(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {

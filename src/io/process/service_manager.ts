@@ -1,36 +1,27 @@
 import { dlopen, ptr } from "bun:ffi";
 
-/** Reports the server's state to systemd (`Type=notify`). Does nothing if systemd did not start this process. */
-export interface ServiceManager {
-  /** @param lines Such as `READY=1` and `STATUS=leader`. */
-  tell(...lines: string[]): void;
-}
-
 const unixFamily = 1; // AF_UNIX
 const datagram = 2; // SOCK_DGRAM
 const closeOnExec = 0o2000000; // SOCK_CLOEXEC
 
 /**
- * Implements the protocol of sd_notify(3).
+ * Reports the server's state to systemd (`Type=notify`), by the protocol of sd_notify(3).
  *
  * @param socketPath Value of `NOTIFY_SOCKET`: a path, or an abstract name that begins with `@` (unix(7)). If it is undefined or
  *   the system is not Linux, nothing is reported.
+ * @returns A function that sends lines such as `READY=1` and `STATUS=leader`.
  */
-export function serviceManager(socketPath: string | undefined): ServiceManager {
-  if (socketPath === undefined || socketPath === "" || process.platform !== "linux") {
-    return { tell: () => {} };
-  }
+export function serviceManager(socketPath: string | undefined): (...lines: string[]) => void {
+  if (socketPath === undefined || socketPath === "" || process.platform !== "linux") return () => {};
   // Bun has no Unix datagram sockets, so this calls the C library.
   const libc = openLibc();
   const address = socketAddress(socketPath);
-  return {
-    tell(...lines) {
-      const message = new TextEncoder().encode(lines.join("\n"));
-      const descriptor = libc.socket(unixFamily, datagram | closeOnExec, 0);
-      if (descriptor < 0) return;
-      libc.sendto(descriptor, ptr(message), message.length, 0, ptr(address), address.length);
-      libc.close(descriptor);
-    },
+  return (...lines) => {
+    const message = new TextEncoder().encode(lines.join("\n"));
+    const descriptor = libc.socket(unixFamily, datagram | closeOnExec, 0);
+    if (descriptor < 0) return;
+    libc.sendto(descriptor, ptr(message), message.length, 0, ptr(address), address.length);
+    libc.close(descriptor);
   };
 }
 

@@ -1,6 +1,9 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 
+/** Returns the addresses of a name; none if it cannot be resolved. */
+export type Resolve = (name: string) => Promise<readonly string[]>;
+
 /** Largest number of a certificate's names that are looked up in DNS. */
 const lookupsMax = 8;
 
@@ -30,13 +33,12 @@ export function namesIn(certificate: X509Certificate): string {
  * Looks up the names of a certificate in DNS. (Apache looks up the name of the address. That is often one that no certificate
  * has.)
  *
- * @param resolve Returns the addresses of a name; none if it cannot be resolved.
  * @returns True if one of the names has this address.
  */
 export async function hasNameAt(
   certificate: X509Certificate,
   address: string,
-  resolve: (name: string) => Promise<readonly string[]>,
+  resolve: Resolve,
 ): Promise<boolean> {
   const names = dnsNamesOf(certificate).filter((name) => !name.includes("*")).slice(0, lookupsMax);
   const found = await Promise.all(names.map(resolve));

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { isWildcard } from "../../quorum/membership.ts";
-import { allows, isFor, namesIn, Usage } from "./certificate_names.ts";
+import { allows, isFor, namesIn, type Resolve, Usage } from "./certificate_names.ts";
 
 /** Extended key usages that a certificate needs, by OID. A server accepts connections from other servers, and makes some. */
 const uses = new Map<string, string>([[Usage.serverAuth, "server"], [Usage.clientAuth, "client"]]);
@@ -9,13 +9,12 @@ const uses = new Map<string, string>([[Usage.serverAuth, "server"], [Usage.clien
  * Checks this server's own certificate as other servers will check it.
  *
  * @param hosts The hosts of this server's `server.N` line.
- * @param resolve Returns the addresses of a name; none if it cannot be resolved.
  * @returns Why they will refuse it; undefined if they will accept it.
  */
 export async function ownCertificateProblem(
   pem: string,
   hosts: readonly string[],
-  resolve: (name: string) => Promise<readonly string[]>,
+  resolve: Resolve,
 ): Promise<string | undefined> {
   const certificate = new X509Certificate(pem);
   for (const [use, side] of uses) {

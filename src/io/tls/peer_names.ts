@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import type { QuorumTlsConfig } from "../../config/tls_config.ts";
-import { allows, hasNameAt, isFor, namesIn, Usage } from "./certificate_names.ts";
+import { allows, hasNameAt, isFor, namesIn, type Resolve, Usage } from "./certificate_names.ts";
 import { invalid } from "./tls_identity.ts";
 
 /** Code of an error of TLS: the certificate is valid, but for another name. */
@@ -19,8 +19,7 @@ export interface PeerNamesParts {
   readonly config: Pick<QuorumTlsConfig, "checksNames" | "checksCallers">;
   /** @returns The hosts of all `server.N` lines that are in force or proposed. */
   memberHosts(): readonly string[];
-  /** @returns The addresses of a name; none if it cannot be resolved. */
-  resolve(name: string): Promise<readonly string[]>;
+  readonly resolve: Resolve;
 }
 
 /**

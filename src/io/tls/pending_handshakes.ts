@@ -64,9 +64,7 @@ export class PendingHandshakes {
     for (const [address, count] of this.#byAddress) {
       if (count > most) [found, most] = [address, count];
     }
-    if (found === undefined) return undefined;
-    for (const handshake of this.#all) if (handshake.address === found) return handshake;
-    return undefined;
+    return found === undefined ? undefined : this.#all.values().find(({ address }) => address === found);
   }
 
   #count(address: string, change: number): void {

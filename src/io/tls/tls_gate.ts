@@ -3,6 +3,7 @@ import type { HandshakeCounts, Socket, SocketEvents, TlsUse } from "../../base/n
 import { isTrial } from "../../protocol/port_trial.ts";
 import { normalAddress } from "../network/address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "../network/bun_socket.ts";
+import type { Resolve } from "./certificate_names.ts";
 import type { PeerNames } from "./peer_names.ts";
 import { PendingHandshakes } from "./pending_handshakes.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
@@ -60,8 +61,7 @@ export interface TlsGateParts extends TlsPorts {
   readonly use: TlsUse;
   readonly counts: HandshakeCounts;
   readonly accept: (socket: Socket) => SocketEvents;
-  /** Checks a certificate beyond what TLS does. @returns Why the caller is refused; undefined if it is accepted. */
-  problemOfCaller(certificate: Uint8Array, address: string): string | undefined | Promise<string | undefined>;
+  readonly resolve: Resolve;
 }
 
 /**
@@ -88,7 +88,7 @@ export class TlsGate {
 
   /** Takes a connection that has just been opened. */
   open(raw: RawSocket, remoteAddress: string, port: number): void {
-    const { use, identity, counts, accept, peers, problemOfCaller } = this.#parts;
+    const { use, identity, counts, accept, peers } = this.#parts;
     const address = normalAddress(remoteAddress);
     if (!this.#hasRoom(address)) return void raw.terminate();
     counts.pending++;
@@ -148,13 +148,20 @@ export class TlsGate {
             };
             // Without `clientAuth=need` a caller may have no certificate.
             const problem = identity.problemOf(this.#other, certificate, error) ??
-              (certificate && problemOfCaller(certificate, address));
+              (certificate && this.#problemOfCaller(certificate, address));
             if (problem instanceof Promise) void problem.then(judge);
             else judge(problem);
           },
         },
       });
     }, done);
+  }
+
+  /** Checks a certificate beyond what TLS does. @returns Why the caller is refused; undefined if it is accepted. */
+  #problemOfCaller(certificate: Uint8Array, address: string) {
+    const { peers, checksClientHosts, identity, resolve } = this.#parts;
+    if (peers !== undefined) return peers.problemOfCaller(certificate, address);
+    return checksClientHosts ? identity.problemOfClientHost(certificate, address, resolve) : undefined;
   }
 
   #hasRoom(address: string): boolean {

@@ -13,6 +13,7 @@ import { subjectOf } from "../../tls/certificate.ts";
 import { isRevoked, readRevocationLists, type RevocationList } from "../../tls/revocation_list.ts";
 import { type Store, StoreError } from "../../tls/store.ts";
 import type { BunSocket } from "../network/bun_socket.ts";
+import { hasNameAt, isFor, namesIn, type Resolve } from "./certificate_names.ts";
 import { chooseKey } from "./choose_key.ts";
 import { ExpiryWarnings } from "./expiry_warnings.ts";
 import { userName } from "../process_info.ts";
@@ -124,6 +125,19 @@ export class TlsIdentity {
       : tlsErrorText(error);
   }
 
+  /**
+   * Checks that a client's certificate names the host that the client connects from. So a stolen one is useless elsewhere.
+   *
+   * @returns Why the client is refused; undefined if it is accepted. A promise only if names must be looked up.
+   */
+  problemOfClientHost(certificate: Uint8Array, address: string, resolve: Resolve) {
+    const shown = new X509Certificate(certificate);
+    if (isFor(shown, address)) return undefined;
+    const problem = `its certificate is for ${namesIn(shown)}, expected ${address}`;
+    return hasNameAt(shown, address, resolve)
+      .then((isNamed) => isNamed ? undefined : `${problem} (ssl.clientHostnameVerification)`);
+  }
+
   #load(): TlsOptions {
     const { prefix, keyStore, trustStore, revokedPath, clientAuth, versions, cipherSuites } = this.#config;
     const keyStoreKey = `${prefix}keyStore.location`;
@@ -137,7 +151,9 @@ export class TlsIdentity {
     const trustedEndMs = trustStore === undefined
       ? undefined
       : usable(trustStore.path, `${prefix}trustStore.location`, () => Math.max(...trusted.map(endOf)));
-    const revoked = revokedPath === undefined ? [] : openLists(revokedPath, `${prefix}crl.location`);
+    const revoked = revokedPath === undefined
+      ? []
+      : parse(revokedPath, `${prefix}crl.location`, "used", readRevocationLists);
     if (revoked.length > 0) this.#warnOfMissingIssuers(trusted);
     return usable(keyStore.path, keyStoreKey, () => {
       const { own, privateKey, others, untilMs } = chooseKey(keys, Date.now());
@@ -213,22 +229,16 @@ function open(file: StoreFile, key: string): Store {
   const password = file.passwordPath === undefined
     ? file.password
     : secretText(read(file.passwordPath, `${key}.passwordPath`));
-  const bytes = read(file.path, `${key}.location`);
-  try {
-    return readStore(bytes, password, storeCrypto);
-  } catch (error) {
-    if (!(error instanceof StoreError)) throw error;
-    throw problem(file.path, `${key}.location`, `cannot be read: ${error.message}`);
-  }
+  return parse(file.path, `${key}.location`, "read", (bytes) => readStore(bytes, password, storeCrypto));
 }
 
-function openLists(path: string, key: string): RevocationList[] {
-  const bytes = read(path, key);
+/** @param verb For the message: the file cannot be "read", or cannot be "used". */
+function parse<T>(path: string, key: string, verb: string, parser: (bytes: Uint8Array) => T): T {
   try {
-    return readRevocationLists(bytes);
+    return parser(read(path, key));
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    throw problem(path, key, `cannot be used: ${error.message}`);
+    throw problem(path, key, `cannot be ${verb}: ${error.message}`);
   }
 }
 

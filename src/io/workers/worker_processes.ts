@@ -23,11 +23,10 @@ const endMs = 3000;
 
 /** One worker's process and its restarts. */
 interface Place {
-  child: ChildProcess | undefined;
-  startedMs: number;
+  child?: ChildProcess;
   waitMs: number;
-  timer: ReturnType<typeof setTimeout> | undefined;
-  ended: Promise<void>;
+  timer?: ReturnType<typeof setTimeout>;
+  ended?: Promise<void>;
 }
 
 /** The worker processes of a server. They are started with it, restarted when they end, and end with it. */
@@ -42,13 +41,7 @@ export class WorkerProcesses {
 
   start(): void {
     for (let index = 1; index <= this.#options.count; index++) {
-      this.#places[index] = {
-        child: undefined,
-        startedMs: 0,
-        waitMs: firstWaitMs,
-        timer: undefined,
-        ended: Promise.resolve(),
-      };
+      this.#places[index] = { waitMs: firstWaitMs };
       this.#startOne(index);
     }
   }
@@ -74,7 +67,7 @@ export class WorkerProcesses {
     const { command, logger, ordersFor } = this.#options;
     const place = this.#places[index];
     const [executable, ...words] = command;
-    place.startedMs = performance.now();
+    const startedMs = performance.now();
     const child = place.child = spawn(executable, words, {
       stdio: ["pipe", "ignore", "inherit"],
       // Any other working directory could not be unmounted while the worker runs.
@@ -83,14 +76,12 @@ export class WorkerProcesses {
       detached: true,
     });
     place.ended = new Promise((resolve) => {
-      let over = false;
       const end = (reason: string) => {
-        if (over) return;
-        over = true;
+        if (place.child !== child) return;
         place.child = undefined;
         resolve();
         if (this.#stopped) return;
-        if (performance.now() - place.startedMs >= steadyMs) place.waitMs = firstWaitMs;
+        if (performance.now() - startedMs >= steadyMs) place.waitMs = firstWaitMs;
         logger.error("A worker has ended and is started again", {
           worker: index,
           reason,

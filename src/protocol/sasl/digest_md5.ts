@@ -1,7 +1,7 @@
 import { concatBytes, encodeBase64, encodeHex } from "../../base/bytes.ts";
 import type { Hasher } from "../../base/hash.ts";
 import type { Random } from "../../base/random.ts";
-import type { LoginMechanism, MechanismStep } from "./mechanism.ts";
+import type { LoginExchange, MechanismStep } from "./mechanism.ts";
 
 /**
  * Logins with a password: SASL's mechanism DIGEST-MD5 (RFC 2831), as ZooKeeper uses it.
@@ -106,7 +106,7 @@ export class DigestServer {
 }
 
 /** One login, seen from the client. */
-export class DigestClient implements LoginMechanism {
+export class DigestClient implements LoginExchange {
   readonly #hasher: Hasher;
   readonly #realm: DigestRealm;
   readonly #user: string;

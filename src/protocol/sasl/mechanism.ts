@@ -6,19 +6,12 @@ export type MechanismStep =
   /** The reason continues a sentence that begins with the other side's name, such as "does not speak DIGEST-MD5". */
   | { readonly kind: "failed"; readonly reason: string };
 
-/** One login by SASL, seen from the side that logs in. */
-export interface LoginMechanism {
+/** The client's side of one SASL login. Its steps may be asynchronous, for example to ask a Kerberos server for a ticket. */
+export interface LoginExchange {
   /** For messages: mechanism and user, such as `DIGEST-MD5, user bob`. */
   readonly description: string;
   /** The first token to send. */
-  first(): Uint8Array;
-  /** @param token Null if the other side accepts without one. */
-  next(token: Uint8Array | null): MechanismStep;
-}
-
-/** The client's side of one SASL login. Its steps may be asynchronous, for example to ask a Kerberos server for a ticket. */
-export interface LoginExchange {
-  readonly description: string;
   first(): Uint8Array | Promise<Uint8Array>;
+  /** @param token Null if the other side accepts without one. */
   next(token: Uint8Array | null): MechanismStep | Promise<MechanismStep>;
 }

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { JaasError, parseJaas } from "../../../src/config/jaas.ts";
+import { LineError } from "../../../src/base/text.ts";
+import { parseJaas } from "../../../src/config/jaas.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 
 test("sections, modules and options are read as Java reads them", () => {
@@ -38,14 +39,14 @@ describe("what Java refuses is refused, with line and reason", () => {
       parseJaas(text);
       throw new Error("it was taken");
     } catch (error) {
-      expect(error).toBeInstanceOf(JaasError);
-      expect((error as JaasError).message).toContain(message);
-      expect((error as JaasError).line).toBe(line);
+      expect(error).toBeInstanceOf(LineError);
+      expect((error as LineError).message).toContain(message);
+      expect((error as LineError).line).toBe(line);
     }
   });
 });
 
-test("nonsense neither hangs nor throws anything but a JaasError", () => {
+test("nonsense neither hangs nor throws anything but a LineError", () => {
   const random = seededRandom(3);
   const pieces = [
     "Server",
@@ -75,7 +76,7 @@ test("nonsense neither hangs nor throws anything but a JaasError", () => {
     try {
       parseJaas(text);
     } catch (error) {
-      expect(error).toBeInstanceOf(JaasError);
+      expect(error).toBeInstanceOf(LineError);
     }
   }
 });

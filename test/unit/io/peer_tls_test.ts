@@ -10,6 +10,7 @@ import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { ownCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { securePeers } from "../../../src/io/network/peer_network.ts";
+import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { until } from "../../wire/until.ts";
 import { networkSuite } from "./network_suite.ts";
 
@@ -46,7 +47,9 @@ function server(changes: Partial<QuorumTlsConfig> = {}, hosts = ["localhost"]) {
     ...silentLogger,
     warn: (_message: string, fields: LogFields = {}) => void refused.push(fields.reason),
   };
-  const make = securePeers(configOf(changes), { keepAlive: false, ownHosts: [], logger });
+  // This server has no line, so its own certificate is not checked against a host.
+  const membership = parseMembershipText("server.2=localhost:2888:3888");
+  const make = securePeers({ membership, tcpKeepAlive: false, tls: configOf(changes) }, 1, logger);
   return { network: make(() => hosts), refused };
 }
 

@@ -26,7 +26,7 @@ test.skipIf(!hasPython).each(["path", "abstract"])(
     try {
       let output = "";
       for await (const chunk of python.stdout) {
-        if (output === "") serviceManager(path).tell("READY=1", "STATUS=standalone");
+        if (output === "") serviceManager(path)("READY=1", "STATUS=standalone");
         output += chunk;
       }
       expect(output).toBe("bound\nb'READY=1\\nSTATUS=standalone'\n");
@@ -38,5 +38,5 @@ test.skipIf(!hasPython).each(["path", "abstract"])(
 );
 
 test("without a service manager nothing happens", () => {
-  serviceManager(undefined).tell("READY=1");
+  serviceManager(undefined)("READY=1");
 });

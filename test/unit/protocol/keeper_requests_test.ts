@@ -5,12 +5,11 @@ import {
   ChildKind,
   decodeChildKind,
   decodeLimit,
-  encodeCheckStat,
   encodeFilteredList,
   encodeListWithStatAndData,
   encodePathAndLimit,
 } from "../../../src/protocol/keeper_requests.ts";
-import { anyStat } from "../../kit/request_bodies.ts";
+import { anyStat, encodeCheckStat } from "../../kit/request_bodies.ts";
 
 function hexOf(write: (writer: JuteWriter) => void): string {
   const writer = new JuteWriter();

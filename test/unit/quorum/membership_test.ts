@@ -9,7 +9,6 @@ import {
   serverOf,
   votersOf,
   weightOf,
-  withVersion,
 } from "../../../src/quorum/membership.ts";
 import { membershipOf } from "./_memberships.ts";
 
@@ -50,7 +49,7 @@ describe("a membership", () => {
   });
 
   test("keeps its members under another version", () => {
-    const later = withVersion(plain, 0x200000001);
+    const later = { ...plain, version: 0x200000001 };
     expect(later.version).toBe(0x200000001);
     expect(later.servers).toEqual(plain.servers);
     expect(plain.version).toBe(0x1a);

@@ -1,11 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { LineError } from "../../../src/base/text.ts";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
-import {
-  escapeValue,
-  parseProperties,
-  PropertiesError,
-  withoutKeys,
-} from "../../../src/quorum/properties.ts";
+import { escapeValue, parseProperties, withoutKeys } from "../../../src/quorum/properties.ts";
 
 const parse = (text: string) =>
   Object.fromEntries(Array.from(parseProperties(text), ([k, p]) => [k, p.value]));
@@ -72,9 +68,9 @@ describe("parseProperties()", () => {
         return error;
       }
     })();
-    expect(failure).toBeInstanceOf(PropertiesError);
-    expect((failure as PropertiesError).line).toBe(2);
-    expect((failure as PropertiesError).message).toContain("four hexadecimal digits");
+    expect(failure).toBeInstanceOf(LineError);
+    expect((failure as LineError).line).toBe(2);
+    expect((failure as LineError).message).toContain("four hexadecimal digits");
   });
 
   test("trims values at both ends, as the reader of zoo.cfg does", () => {
@@ -155,8 +151,8 @@ test("nonsense is read, or refused with its line", () => {
       expect(parse(withoutKeys(text, () => false))).toEqual(read);
       expect(parse(withoutKeys(text, () => true))).toEqual({});
     } catch (error) {
-      expect(error).toBeInstanceOf(PropertiesError);
-      expect((error as PropertiesError).line).toBeWithin(1, text.split(/\r\n|\n|\r/).length + 1);
+      expect(error).toBeInstanceOf(LineError);
+      expect((error as LineError).line).toBeWithin(1, text.split(/\r\n|\n|\r/).length + 1);
     }
   }
 });

@@ -1,10 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import {
-  type Membership,
-  membershipText,
-  plainAmongProtected,
-  withVersion,
-} from "../../../src/quorum/membership.ts";
+import { type Membership, membershipText, plainAmongProtected } from "../../../src/quorum/membership.ts";
 import {
   isRefusal,
   type ReconfigRefusal,
@@ -194,7 +189,7 @@ describe("a whole new membership", () => {
 
 describe("the state decides", () => {
   test("one change at a time", () => {
-    const lastSeen = withVersion(three, 0x100000003);
+    const lastSeen = { ...three, version: 0x100000003 };
     expect(refusalOf({ leaving: "3" }, { lastSeen })).toEqual({
       refused: "in progress",
       reason: "the change to version 0x100000003 is not committed",
@@ -233,7 +228,7 @@ describe("the state decides", () => {
   });
 
   test("checks come in Apache's order", () => {
-    const lastSeen = withVersion(three, 0x100000003);
+    const lastSeen = { ...three, version: 0x100000003 };
     const nobody = { isSynced: () => false };
     expect(refusalOf({ leaving: "x", fromVersion: 9 }, { lastSeen, ...nobody }).refused).toBe("in progress");
     expect(refusalOf({ leaving: "x", fromVersion: 9 }, nobody).refused).toBe("other version");

@@ -3,13 +3,19 @@ import { type Random, randomBelow, seededRandom } from "../../../src/base/random
 import { JuteReader } from "../../../src/jute/reader.ts";
 import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
-import { encodeCheckStat } from "../../../src/protocol/keeper_requests.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, type Stat, statBytes } from "../../../src/protocol/stat.ts";
 import type { BenchClient } from "../../kit/hub_bench.ts";
 import { multiResults } from "../../kit/multi_results.ts";
 import { pathsIn } from "../../kit/pipeline.ts";
-import { createBody, multiBody, pathAndVersion, readBody, setDataBody } from "../../kit/request_bodies.ts";
+import {
+  createBody,
+  encodeCheckStat,
+  multiBody,
+  pathAndVersion,
+  readBody,
+  setDataBody,
+} from "../../kit/request_bodies.ts";
 import { leaderBench, LearnerBench } from "../../kit/learner_bench.ts";
 
 type Request = [code: number, write: (body: JuteWriter) => void];

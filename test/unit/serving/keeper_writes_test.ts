@@ -2,12 +2,18 @@ import { expect, test } from "bun:test";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { Perms } from "../../../src/protocol/acl.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
-import { encodeCheckStat } from "../../../src/protocol/keeper_requests.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { decodeStat, emptyStat, type Stat } from "../../../src/protocol/stat.ts";
 import { auditedChanges } from "../../../src/serving/audit.ts";
 import { type BenchClient, HubBench } from "../../kit/hub_bench.ts";
-import { createBody, multiBody, pathAndVersion, readBody, setAclBody } from "../../kit/request_bodies.ts";
+import {
+  createBody,
+  encodeCheckStat,
+  multiBody,
+  pathAndVersion,
+  readBody,
+  setAclBody,
+} from "../../kit/request_bodies.ts";
 
 type Body = (body: JuteWriter) => void;
 
