@@ -1,6 +1,7 @@
 import type { Clock, Timer } from "../base/clock.ts";
 import { waitProblem } from "../client/arguments.ts";
 import { badArguments } from "../client/errors.ts";
+import "./_dispose.ts";
 import { WaitTimeoutError } from "./errors.ts";
 
 /** Cancels a call or a stream. */

@@ -11,6 +11,7 @@ import type { DataInput, WatchEvent } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
 import { childPath, nodeName } from "../protocol/path.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import "./_dispose.ts";
 import type { EndingNode, RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 

@@ -45,3 +45,25 @@ test("a znode outlives its server", { timeout: 60_000 }, async () => {
   );
   expect(run(project, "npx", "vitest", "run")).toMatch(/Tests +1 passed/);
 });
+
+test("recipes work in a sandbox, which has no Symbol.dispose on Node 20", () => {
+  writeFileSync(
+    join(project, "lock.test.js"),
+    `import { expect, test } from "vitest";
+import { connect } from "zoon";
+import { Mutex } from "zoon/recipes";
+import { startEnsemble } from "zoon/testing";
+test("a lock is taken and released", { timeout: 60_000 }, async () => {
+  const ensemble = await startEnsemble({ servers: 1 });
+  try {
+    const zk = await connect(ensemble.connectionString);
+    for (const turn of [1, 2]) expect(await new Mutex(zk, "/lock").run(() => turn)).toBe(turn);
+    await zk.close();
+  } finally {
+    await ensemble.stop();
+  }
+});
+`,
+  );
+  expect(run(project, "npx", "vitest", "run", "--pool=vmForks", "lock")).toMatch(/Tests +1 passed/);
+});
