@@ -10,6 +10,7 @@ export const failedSeeds: readonly number[] = [
   1000509,
   13639651,
   18746869,
+  31652852,
   42000189,
   42000305,
   43000188,

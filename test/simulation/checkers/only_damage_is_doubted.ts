@@ -19,7 +19,7 @@ export class OnlyDamageIsDoubted implements Checker {
   readonly #disks: Disks;
   readonly #fail: Fail;
   readonly #damaged = new Set<number>();
-  /** Servers that found a doubt on their disks when they started. */
+  /** Servers that were interrupted while a leader's data replaced their own: by a crash, or by a txn that the disk refused. */
   readonly #doubtful = new Set<number>();
 
   constructor(disks: Disks, fail: Fail) {
@@ -41,6 +41,7 @@ export class OnlyDamageIsDoubted implements Checker {
   }
 
   onTrace(server: number, event: TraceEvent): void {
+    if (event.kind === "refuse" && this.#disks.hasDoubt(server)) this.#doubtful.add(server);
     if (event.kind !== "load" || event.from !== "disk" || event.zxid !== untrustedZxid) return;
     if (this.#damaged.has(server) || this.#doubtful.has(server) || this.#disks.mayBeDamaged(server)) return;
     this.#fail(`server ${server} does not trust its data, and its disk is whole`);
