@@ -15,12 +15,13 @@
  */
 import * as z from "zod/mini";
 import { type Acl, openAcl, Perms } from "../../mod.ts";
+import { LineError } from "../../src/base/text.ts";
 import { nearest } from "../../src/base/nearest.ts";
 import { ttlMsMax } from "../../src/protocol/create_mode.ts";
 import { pathProblem } from "../../src/protocol/path.ts";
 import { parseAclEntry, permsText } from "../kit/text/acl_text.ts";
 import { UsageError } from "../kit/command_error.ts";
-import { JsonTextError, lineOfKeys, parseJson } from "../kit/text/json_lines.ts";
+import { lineOfKeys, parseJson } from "../kit/text/json_lines.ts";
 import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
 import type { ZnodeContent } from "./subtree_copy.ts";
 
@@ -90,7 +91,7 @@ export function subtreeFromJson(text: string): ZnodeContent[] {
   try {
     return znodesOf(checked(fileSchema, parseJson(text), []).znode);
   } catch (error) {
-    if (error instanceof JsonTextError) {
+    if (error instanceof LineError) {
       throw new UsageError(`This is not JSON: line ${error.line}: ${error.message}`);
     }
     if (!(error instanceof WrongValue)) throw error;

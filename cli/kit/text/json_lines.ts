@@ -1,17 +1,7 @@
 /** Finds places in JSON text. `JSON.parse` tells neither the line of an error nor that a key is given twice. */
+import { LineError } from "../../../src/base/text.ts";
 
-/** What is wrong with JSON text, and where. */
-export class JsonTextError extends Error {
-  override name = "JsonTextError";
-  readonly line: number;
-
-  constructor(message: string, line: number) {
-    super(message);
-    this.line = line;
-  }
-}
-
-/** @throws {JsonTextError} The text is not JSON, or an object has a key twice. */
+/** @throws {LineError} The text is not JSON, or an object has a key twice. */
 export function parseJson(text: string): unknown {
   new Scanner(text, () => {}).scan();
   return JSON.parse(text);
@@ -85,7 +75,7 @@ class Scanner {
     const quoted = this.#text.slice(start, this.#at);
     const key: string = JSON.parse(quoted);
     if (earlier.has(key)) {
-      throw new JsonTextError(`the key ${quoted} is given twice`, lineAt(this.#text, start));
+      throw new LineError(lineAt(this.#text, start), `the key ${quoted} is given twice`);
     }
     earlier.add(key);
     if (!this.#take(":")) this.#fail('":"');
@@ -117,6 +107,6 @@ class Scanner {
     const rest = this.#text.slice(this.#at, this.#at + 20).split(/\r?\n/)[0];
     const end = this.#at < this.#text.length ? "the end of the line" : "the end of the text";
     const found = rest === "" ? end : JSON.stringify(rest);
-    throw new JsonTextError(`expected ${expected}, found ${found}`, lineAt(this.#text, this.#at));
+    throw new LineError(lineAt(this.#text, this.#at), `expected ${expected}, found ${found}`);
   }
 }
