@@ -35,7 +35,7 @@ export class TxnCopies {
     this.end = this.#buffer.length;
   }
 
-  /** All txns up to `zxid` are applied. @param kept Has got them; undefined for a standalone server. */
+  /** All txns up to `zxid` are applied. @param kept Still needs some of them. A standalone server has none. */
   onApplied(zxid: Zxid, kept: CommittedLog | undefined): void {
     this.#unusedUpTo = Math.min(zxid, kept?.base ?? zxid);
   }
