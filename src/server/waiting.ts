@@ -108,6 +108,8 @@ export class Waiting {
       isHere && own ? quoted(world.absolutePath(own)) : other;
     const zooCfg = path(config.configFile ?? config.storage.dataDir, "ZOO.CFG");
     const where = serversText(servers);
+    const run = (command: string) =>
+      `run \`${command}\`${isHere && servers.length > 1 ? " (each with its own path)" : ""}`;
     switch (action) {
       case "wait":
         return "wait";
@@ -116,20 +118,22 @@ export class Waiting {
       case "add":
         return "add this server to the list of members, by reconfig or in each zoo.cfg";
       case "initialize":
-        return `put missing files back. To go on without what is lost, on ${where} run \`touch ${
-          path(`${parentOf(dirs.snapshots)}/initialize`, "DATADIR/initialize")
-        }\`, and restart`;
+        return `put missing files back. To go on without what is lost, on ${where} ${
+          run(`touch ${path(`${parentOf(dirs.snapshots)}/initialize`, "DATADIR/initialize")}`)
+        }, and restart`;
       case "repair":
-        return `put missing files back, or restore a backup. To go on with what can be read, stop all servers, on ${where} run \`zoon backup repair ${zooCfg}\`, and start all`;
+        return `put missing files back, or restore a backup. To go on with what can be read, stop all servers, on ${where} ${
+          run(`zoon backup repair ${zooCfg}`)
+        }, and start all`;
       case "recover quorum":
-        return `stop all servers, on ${where} run \`zoon recover-quorum ${zooCfg}\`, and start it`;
+        return `stop all servers, on ${where} ${run(`zoon recover-quorum ${zooCfg}`)}, and start it`;
       case "move away": {
         const moves = [...new Set([dirs.snapshots, dirs.logs])].map((directory) =>
           `mv ${path(directory, "DATADIR/version-2")} ${path(`${directory}.kept`, "DATADIR/version-2.kept")}`
         );
-        return `to keep the data of the others, stop ${where}, run \`${
-          [...new Set(moves)].join(" && ")
-        }\`, and start it. To keep its data instead, save it with zoon backup save, and restore that on all servers`;
+        return `to keep the data of the others, stop ${where}, ${
+          run([...new Set(moves)].join(" && "))
+        }, and start it. To keep its data instead, save it with zoon backup save, and restore that on all servers`;
       }
     }
   }
@@ -163,9 +167,8 @@ function dataText(
       isPromiseKnown ? "" : ", and an acceptedEpoch that is missing or damaged"
     }`;
   }
-  return `damaged data ${readable}${
-    hadAtLeast > zxid ? `, of at least 0x${zxidToHex(hadAtLeast)}` : ""
-  }: ${problem}`;
+  const had = hadAtLeast > zxid ? ` (it had txn 0x${zxidToHex(hadAtLeast)} or a newer one)` : "";
+  return `damaged data ${readable}${had}: ${problem}`;
 }
 
 function serversText(servers: readonly ServerId[]): string {
