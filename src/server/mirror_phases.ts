@@ -77,11 +77,16 @@ export class MirrorPhases extends Phases<FollowerPeer> {
   // Phase: looking.
 
   look(): void {
+    this.#onLeaderless();
+    this.#askNext();
+  }
+
+  /** The copy can be read while it has no leader, also in the long waits between attempts that fail. */
+  #onLeaderless(): void {
     const { tree, world: { trace } } = this.core;
     trace?.({ kind: "state", state: "LOOKING" });
     // A new mirror has nothing to read yet.
     if (tree.lastProcessedZxid > 0) this.readOnly.onLooking();
-    this.#askNext();
   }
 
   #askNext(): void {
@@ -180,8 +185,8 @@ export class MirrorPhases extends Phases<FollowerPeer> {
   }
 
   protected onEnded(): void {
-    if (this.#isLed) this.#setTimer(this.#waitAfterLeader(), () => this.look());
-    else this.#setTimer(this.#waitAfterRefusal(), () => this.#askNext());
+    if (this.#isLed) this.#onLeaderless();
+    this.#setTimer(this.#isLed ? this.#waitAfterLeader() : this.#waitAfterRefusal(), () => this.#askNext());
     this.#isLed = false;
   }
 

@@ -4,6 +4,7 @@ import { execSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
+import { freePort } from "../../testing/free_port.ts";
 import { until } from "../wire/until.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { freshPath, runZoon } from "./process.ts";
@@ -145,10 +146,11 @@ test("a server that had more waits for a person, and says what that gives up", a
   expect(ensemble.member(3).log()).toContain("are given up");
 });
 
-test("a mirror keeps its copy if the ensemble begins anew, and can be promoted", async () => {
+test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and can be promoted", async () => {
   await begin();
   const copy = freshPath();
-  const mirror = runZoon(["mirror", ensemble.connectString, copy]);
+  const port = await freePort();
+  const mirror = runZoon(["mirror", "--client-port", `${port}`, ensemble.connectString, copy]);
   await mirror.line(/^Following/);
   await down(1, 2, 3);
   for (const id of [1, 2, 3]) ensemble.member(id).wipe();
@@ -158,6 +160,11 @@ test("a mirror keeps its copy if the ensemble begins anew, and can be promoted",
     () => mirror.stderr().includes("the copy stays as it is") || undefined,
     60_000,
   );
+  const listed = await until("the copy to be readable", async () => {
+    const { code, out } = await zoon("shell", "-r", "-s", `127.0.0.1:${port}`, "ls", "/");
+    return code === 0 ? out : undefined;
+  }, 60_000);
+  expect(listed).toContain("[a, zookeeper]");
   expect((await mirror.stop()).code).toBe(0);
   expect(await zoon("mirror", ensemble.connectString, copy)).toMatchObject({
     code: 1,
