@@ -118,11 +118,11 @@ export class Waiting {
       case "add":
         return "add this server to the list of members, by reconfig or in each zoo.cfg";
       case "initialize":
-        return `put missing files back. To go on without what is lost, on ${where} ${
+        return `put missing files back and restart. To go on without what is lost, on ${where} ${
           run(`touch ${path(`${parentOf(dirs.snapshots)}/initialize`, "DATADIR/initialize")}`)
         }, and restart`;
       case "repair":
-        return `put missing files back, or restore a backup. To go on with what can be read, stop all servers, on ${where} ${
+        return `put missing files back and restart, or restore a backup. To go on with what can be read, stop all servers, on ${where} ${
           run(`zoon backup repair ${zooCfg}`)
         }, and start all`;
       case "recover quorum":
