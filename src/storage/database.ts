@@ -430,7 +430,7 @@ export class Database {
     const oldFiles = moved.directories.join(" and ") || "none";
     logger.info("The leader's snapshot is on the disk", { zxid: `0x${zxidToHex(zxid)}`, oldFiles });
     if (lost === null) return;
-    logger.warn("Txns that this server had are given up, as an operator has decided", {
+    logger.error("Txns that this server had are given up, as an operator has decided", {
       after: `0x${zxidToHex(lost.after)}`,
       upTo: `0x${zxidToHex(lost.upTo)}`,
       oldFiles,

@@ -176,6 +176,21 @@ test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and 
   });
 });
 
+test("a mirror says what it gives up for a restore", async () => {
+  await begin();
+  const backup = `${freshPath()}.gz`;
+  expect((await zoon("backup", "save", zooCfg(1), backup)).code).toBe(0);
+  await create(1, "/later");
+  const mirror = runZoon(["mirror", ensemble.connectString, freshPath()]);
+  await mirror.line(/^Following/);
+  await down(1, 2, 3);
+  for (const id of [1, 2, 3]) await zoon("backup", "restore", "--move-old", backup, zooCfg(id));
+  await ensemble.start(1, 2, 3);
+  const told = /are given up.*upTo=0x1\w{8}.*version-2\.replaced-/;
+  await until("the mirror to say so", () => told.exec(mirror.stderr()) ?? undefined, 60_000);
+  expect((await mirror.stop()).code).toBe(0);
+});
+
 test("the others stop serving when they meet the server that went on alone, with the best data that was named", async () => {
   await begin();
   await down(1, 2, 3);
