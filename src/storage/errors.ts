@@ -1,6 +1,13 @@
 import { DiskError } from "../base/disk.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 
+interface Place {
+  readonly file: string;
+  readonly offset: number;
+  /** A sentence about what follows there. */
+  readonly behind?: string;
+}
+
 /** A txn log is damaged or lacks txns. The server does not start: it might serve data that differs from what it acknowledged. */
 export class CorruptLogError extends Error {
   override name = "CorruptLogError";
@@ -13,8 +20,10 @@ export class CorruptLogError extends Error {
   /** What an operator can do. */
   readonly remedy: string;
 
-  constructor(what: string, where: { readonly file: string; readonly offset: number }, remedy: string) {
-    const whatAndWhere = `${what} in ${where.file} at byte ${where.offset}`;
+  constructor(what: string, where: Place, remedy: string) {
+    const whatAndWhere = `${what} in ${where.file} at byte ${where.offset}${
+      where.behind ? `. ${where.behind}` : ""
+    }`;
     super(`${whatAndWhere}: ${remedy}`);
     this.what = whatAndWhere;
     this.file = where.file;
@@ -31,7 +40,7 @@ export class MissingTxnsError extends CorruptLogError {
 
   constructor(
     { before, after }: { readonly before: Zxid; readonly after: Zxid },
-    where: { readonly file: string; readonly offset: number },
+    where: Place,
     remedy: string,
   ) {
     super(

@@ -249,9 +249,9 @@ export class LogFileReader {
   }
 
   #damage(problem: Problem, { count, lastZxid }: EntriesBehind): CorruptLogError {
-    const follow = count === 0 ? "" : `. Behind it are ${count} whole txns, up to 0x${zxidToHex(lastZxid)}`;
+    const behind = count === 0 ? "" : `Behind it are ${count} whole txns, up to 0x${zxidToHex(lastZxid)}`;
     const { offset } = this.#window;
-    return new CorruptLogError(`${this.#textOf(problem)}${follow}`, { file: this.path, offset }, logRemedy);
+    return new CorruptLogError(this.#textOf(problem), { file: this.path, offset, behind }, logRemedy);
   }
 
   #textOf(problem: Problem): string {
