@@ -6,6 +6,7 @@ import type { DataSummary } from "../protocol/data_summary.ts";
 import { zxidToHex } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { parentOf, quoted } from "../storage/file_names.ts";
+import { movedName } from "../storage/recovery/moved_files.ts";
 import type { ServerCore } from "./server_core.ts";
 
 /** A server says why it serves nobody after this time, ms. Most elections end sooner. */
@@ -25,10 +26,13 @@ export class Waiting {
   #sinceMs = Infinity;
   /** Connections may come and go, so each line is logged once. */
   readonly #reported = new Set<string>();
+  /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
+  readonly #startMs: number;
 
   constructor(core: ServerCore, advise: (sinceMs: number) => Advice) {
     this.#core = core;
     this.#advise = advise;
+    this.#startMs = core.world.clock.wallMs();
   }
 
   /** Undefined if this server serves, or has not waited for long. */
@@ -128,8 +132,11 @@ export class Waiting {
       case "recover quorum":
         return `stop all servers, on ${where} ${run(`zoon recover-quorum ${zooCfg}`)}, and start it`;
       case "move away": {
+        const kept = movedName("kept", this.#startMs);
         const moves = [...new Set([dirs.snapshots, dirs.logs])].map((directory) =>
-          `mv ${path(directory, "DATADIR/version-2")} ${path(`${directory}.kept`, "DATADIR/version-2.kept")}`
+          `mv ${path(directory, "DATADIR/version-2")} ${
+            path(`${parentOf(directory)}/${kept}`, `DATADIR/${kept}`)
+          }`
         );
         return `to keep the data of the others, stop ${where}, ${
           run([...new Set(moves)].join(" && "))

@@ -8,10 +8,9 @@ import { joinPath, listDated, parentOf } from "../file_names.ts";
  *
  *   version-2.before-<time>     files from before a backup was restored; the operator removes them
  *   version-2.replaced-<time>   files from before the data of a leader was taken over; removed after a week
+ *   version-2.kept-<time>       another history, which an operator has moved there on a server's advice
  */
-
-/** Why files were moved: before a restore, or replaced by a leader's data. */
-export type MoveReason = "before" | "replaced";
+export type MoveReason = "before" | "replaced" | "kept";
 
 const replaced = /^version-2\.replaced-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/;
 /** How long replaced files stay, in ms: a week. */
