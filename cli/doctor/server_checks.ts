@@ -189,7 +189,7 @@ const ensembleChecks: readonly EnsembleCheck[] = [
         ? {
           seen: "runs, but has no quorum and serves no clients",
           advice:
-            "start the other servers; check that they reach each other on the ports of their server lines",
+            "its log says why. Start the other servers, and check that they reach each other on the ports of their server lines",
         }
         : {
           seen: `runs, but does not follow ${leader.server}, which leads`,

@@ -28,8 +28,13 @@ export interface ServerReport {
 /** Meaning of a server's reply. */
 export type ServerFinding =
   | { readonly kind: "serving"; readonly report: ServerReport }
-  /** It runs but has no quorum or is still starting. */
-  | { readonly kind: "looking"; readonly waiting?: Waiting; readonly zxid?: string }
+  /** It runs but has no quorum or is still starting. It may say why, unless `mntr` is forbidden. */
+  | {
+    readonly kind: "looking";
+    readonly waiting?: Waiting;
+    readonly zxid?: string;
+    readonly isMntrForbidden?: true;
+  }
   /** It runs but may not answer this word. */
   | { readonly kind: "forbidden" }
   | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };

@@ -5,6 +5,7 @@ import {
   figuresOf,
   type MonitorReport,
   readMntr,
+  readSrvr,
   type ServerFinding,
   type ServerReport,
   waitingOf,
@@ -24,7 +25,11 @@ export async function statusOf(address: ServerAddress, timeoutMs: number): Promi
   const finding = await askServer(address, timeoutMs);
   if (finding.kind === "looking") {
     const answer = await askWord(address, "mntr", timeoutMs);
-    const figures = figuresOf(answer.kind === "text" ? answer.text : "");
+    const text = answer.kind === "text" ? answer.text : "";
+    if (readSrvr(text).kind === "forbidden") {
+      return { server, finding: { ...finding, isMntrForbidden: true }, monitor: null };
+    }
+    const figures = figuresOf(text);
     const waiting = waitingOf(figures);
     const zxid = figures.get("last_zxid");
     return {
@@ -63,9 +68,15 @@ export function problemOf({ finding }: ServerStatus, leader?: ServerStatus): str
       if (finding.waiting !== undefined) {
         return `runs, but serves no clients: ${finding.waiting.seen}. Next: ${finding.waiting.next}`;
       }
-      return leader === undefined
-        ? "runs, but serves no clients: it has no quorum, or is still starting"
-        : `runs, but serves no clients: it does not follow ${leader.server}, or not yet. If that lasts, its log says why`;
+      return `runs, but serves no clients: ${
+        leader === undefined
+          ? "it has no quorum, or is still starting"
+          : `it does not follow ${leader.server}, or not yet`
+      }. If that lasts, its log says why${
+        finding.isMntrForbidden
+          ? ". Zoon's servers also say it here, if mntr is in their 4lw.commands.whitelist"
+          : ""
+      }`;
     case "forbidden":
       return "runs, but may not tell: add srvr to its 4lw.commands.whitelist";
     case "unreachable":

@@ -146,6 +146,32 @@ test("a server that had more waits for a person, and says what that gives up", a
   expect(ensemble.member(3).log()).toContain("are given up");
 });
 
+test("the advice to move another history away can be followed again and again", async () => {
+  await begin();
+  for (const name of ["b", "c"]) {
+    await down(1, 2, 3);
+    for (const id of [1, 2]) ensemble.member(id).wipe();
+    for (const id of [1, 2]) writeFileSync(join(ensemble.member(id).dataDir, "initialize"), "");
+    await ensemble.start(1, 2);
+    await create(1, `/${name}`);
+    start(3);
+    const [, command] = /`(mv .*)`/.exec(await advice(3, "another history"))!;
+    await down(3);
+    execSync(command);
+    await ensemble.start(3);
+    await expectZnodes(3, name);
+  }
+  expect(readdirSync(ensemble.member(3).dataDir).filter((name) => name.includes(".kept-"))).toHaveLength(2);
+});
+
+test("status names the log and the whitelist if a server may not say why it waits", async () => {
+  ensemble = await createEnsemble(alike("zoon"), { cfg: { "4lw.commands.whitelist": "srvr" } });
+  start(1);
+  expect(await advice(1, "serves no clients")).toMatch(
+    /its log says why.*mntr is in their 4lw.commands.whitelist/,
+  );
+});
+
 test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and can be promoted", async () => {
   await begin();
   const copy = freshPath();
