@@ -5,7 +5,7 @@ import type { NodeView } from "../servers/node_view.ts";
 import type { askWord } from "../kit/connect/four_letter_word.ts";
 import { examineServer, type ServerEvidence } from "../servers/server_evidence.ts";
 import { lagTxnsOf, ratesBetween } from "../servers/server_rates.ts";
-import { findingOf } from "../servers/server_report.ts";
+import { findingOf, lookingFindingOf, waitingOf, waitingText } from "../servers/server_report.ts";
 import { problemOf } from "../servers/server_status.ts";
 import { stateOf } from "../servers/status_text.ts";
 import type { EnsembleView, Figures, Happening, Sample, ServerView } from "./ensemble_messages.ts";
@@ -166,7 +166,10 @@ export class EnsembleWatch {
     const finding = findingOf(await this.#ask(address, "srvr", answerMaxMs));
     if (finding.kind !== "serving") {
       if (this.#launcher !== null) await this.#askLauncher(this.#launcher);
-      const status = { server: name, finding, monitor: null };
+      const told = finding.kind === "looking"
+        ? lookingFindingOf(await this.#ask(address, "mntr", answerMaxMs))
+        : finding;
+      const status = { server: name, finding: told, monitor: null };
       const state = this.#nodeState(name) ?? stateOf(status);
       server.last = undefined;
       return this.#see(
@@ -186,11 +189,16 @@ export class EnsembleWatch {
     const { figures } = now;
     const number = (name: string) => figures?.has(name) ? Number(figures.get(name)) : null;
     const diskError = figures?.get("disk_error_code");
+    const waiting = figures && waitingOf(figures);
     this.#see(server, {
       ...nothingKnown,
       server: name,
       state: report.mode,
-      problem: diskError === undefined ? null : `Its disk refuses writes: ${diskError}`,
+      problem: diskError !== undefined
+        ? `Its disk refuses writes: ${diskError}`
+        : waiting
+        ? waitingText(waiting)
+        : null,
       zxid: report.zxid,
       latencyMs: report.latencyMs,
       outstanding: report.outstanding,

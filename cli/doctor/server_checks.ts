@@ -50,9 +50,10 @@ const serverChecks: readonly ServerCheck[] = [
       advice: "make room or repair the disk; the server then continues by itself",
     };
   },
-  ({ figures }) => {
+  ({ figures, isServing }) => {
     const waiting = figures && waitingOf(figures);
-    return waiting && { severity: "error", seen: `serves no clients: ${waiting.seen}`, advice: waiting.next };
+    const serves = isServing ? "serves only reads" : "serves no clients";
+    return waiting && { severity: "error", seen: `${serves}: ${waiting.seen}`, advice: waiting.next };
   },
   ({ figures }) => {
     const reason = figures?.get("healed_reason");

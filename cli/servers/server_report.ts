@@ -50,6 +50,14 @@ export function findingOf(answer: WordAnswer): ServerFinding {
   return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };
 }
 
+/** @param mntr What came back for `mntr` from a server that serves nobody. */
+export function lookingFindingOf(mntr: WordAnswer): ServerFinding {
+  const text = mntr.kind === "text" ? mntr.text : "";
+  if (readSrvr(text).kind === "forbidden") return { kind: "looking", isMntrForbidden: true };
+  const figures = figuresOf(text);
+  return { kind: "looking", waiting: waitingOf(figures), zxid: figures.get("last_zxid") };
+}
+
 /**
  * Reads the reply to `srvr`.
  *
@@ -115,6 +123,8 @@ export interface MonitorReport {
   readonly diskError?: string;
   /** Why the data of a leader has replaced the server's own since its start; undefined if it has not. */
   readonly healed?: string;
+  /** Why a read-only server has no leader. */
+  readonly waiting?: Waiting;
   /** What a mirror does (`zoon mirror`), such as `Following server 2 (zk2:2888)`; undefined for other servers. */
   readonly mirror?: string;
   /** Txns that its leader has and it has not; undefined unless it follows one. */
@@ -143,6 +153,7 @@ export function readMntr(text: string): MonitorReport | null {
     digestMismatches: number("digest_mismatches_count"),
     diskError: values.get("disk_error_code"),
     healed: values.get("healed_reason"),
+    waiting: waitingOf(values),
     mirror: values.get("mirror_state"),
     mirrorBehindTxns: number("mirror_behind_txns"),
     certificateDaysLeft: number("tls_certificate_days_left"),
@@ -167,6 +178,10 @@ export function waitingOf(figures: ReadonlyMap<string, string>): Waiting | undef
   return reason === undefined
     ? undefined
     : { seen: `it needs the data of a leader (${reason})`, next: "see its log" };
+}
+
+export function waitingText({ seen, next }: Waiting): string {
+  return `${seen}. Next: ${next}`;
 }
 
 /** Reads the reply to `mntr`. @returns Its values by name, without `zk_`. */

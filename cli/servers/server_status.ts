@@ -2,13 +2,12 @@ import { formatServer, type ServerAddress } from "../../src/client/connection_st
 import { askWord } from "../kit/connect/four_letter_word.ts";
 import {
   askServer,
-  figuresOf,
+  lookingFindingOf,
   type MonitorReport,
   readMntr,
-  readSrvr,
   type ServerFinding,
   type ServerReport,
-  waitingOf,
+  waitingText,
 } from "./server_report.ts";
 
 export interface ServerStatus {
@@ -24,19 +23,7 @@ export async function statusOf(address: ServerAddress, timeoutMs: number): Promi
   const server = formatServer(address);
   const finding = await askServer(address, timeoutMs);
   if (finding.kind === "looking") {
-    const answer = await askWord(address, "mntr", timeoutMs);
-    const text = answer.kind === "text" ? answer.text : "";
-    if (readSrvr(text).kind === "forbidden") {
-      return { server, finding: { ...finding, isMntrForbidden: true }, monitor: null };
-    }
-    const figures = figuresOf(text);
-    const waiting = waitingOf(figures);
-    const zxid = figures.get("last_zxid");
-    return {
-      server,
-      finding: { ...finding, ...(waiting && { waiting }), ...(zxid && { zxid }) },
-      monitor: null,
-    };
+    return { server, finding: lookingFindingOf(await askWord(address, "mntr", timeoutMs)), monitor: null };
   }
   if (finding.kind !== "serving") return { server, finding, monitor: null };
   // One after the other: `srvr` would count a second connection as a client.
@@ -58,15 +45,15 @@ export function leadersOf(servers: readonly ServerStatus[]): readonly ServerStat
 
 /**
  * @param leader Another server, which leads.
- * @returns Why a server reports no numbers, and the remedy; null if it does report.
+ * @returns Why a server serves nobody, or only reads, and the remedy; null if it serves.
  */
-export function problemOf({ finding }: ServerStatus, leader?: ServerStatus): string | null {
+export function problemOf({ finding, monitor }: ServerStatus, leader?: ServerStatus): string | null {
   switch (finding.kind) {
     case "serving":
-      return null;
+      return monitor?.waiting === undefined ? null : `serves only reads: ${waitingText(monitor.waiting)}`;
     case "looking":
       if (finding.waiting !== undefined) {
-        return `runs, but serves no clients: ${finding.waiting.seen}. Next: ${finding.waiting.next}`;
+        return `runs, but serves no clients: ${waitingText(finding.waiting)}`;
       }
       return `runs, but serves no clients: ${
         leader === undefined
