@@ -1,7 +1,7 @@
 /** Why a member serves nobody, and the step that an operator takes next. All members compute it from the same verdicts. */
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { allCommitted, answerOf, lacksDecision } from "./history.ts";
+import { allCommitted, answerOf, lacksDecision, newestTxnOf } from "./history.ts";
 import type { Self, Standing } from "./standing.ts";
 
 export interface Step {
@@ -133,7 +133,7 @@ function decide(voters: readonly Voter[], isQuorum: boolean): Step {
   const on = (action: Step["action"], some: readonly Voter[]) =>
     some.length === 0 ? wait : { action, servers: some.map(({ id }) => id) };
   const sorted = voters.filter(({ mayLead }) => mayLead).sort((one, other) =>
-    other.zxid - one.zxid || wholeness(other) - wholeness(one) || other.id - one.id
+    newestTxnOf(other) - newestTxnOf(one) || wholeness(other) - wholeness(one) || other.id - one.id
   );
   const [best] = sorted;
   if (best === undefined) return wait;

@@ -59,6 +59,12 @@ export function givenUp(own: DataSummary, other: HistoryUpTo): { after: Zxid; up
   return after < upTo ? { after, upTo } : null;
 }
 
+/** @returns The newest txn of this data. A repair adds none: until a txn follows it, its data is as new as what it was made from. */
+export function newestTxnOf(data: HistoryUpTo): Zxid {
+  const unused = unusedDecision(data);
+  return unused?.decision?.kind === "repair" ? unused.follows : data.zxid;
+}
+
 /** True if `other` went on from a decision that is not in `history`. */
 export function lacksDecision(history: History, other: History): boolean {
   return other.some((entry) => entry.decision !== undefined && !has(history, entry));

@@ -186,6 +186,7 @@ test.each<[string, DataSummary, DataSummary[], string]>([
   ],
   ["damage on all", damaged("1a5"), [damaged("1a6"), damaged("1a4")], "repair 2"],
   ["damaged data with more than the whole one", dataOf("1a3"), [damaged("1a5"), dataOf("")], "repair 2"],
+  ["a repair of older data", dataOf("1a3 1001r0:repair:1.3"), [damaged("1a5"), damaged("1a5")], "repair 3"],
   ["txns that nobody can read", dataOf("1a3"), [dataOf(""), damaged("1a3", "1a5")], "initialize 2,3"],
   ["two histories", dataOf("1x9"), [dataOf("1a5"), dataOf("1a5")], "move away 1"],
   ["two histories and an empty server", dataOf("1x9"), [dataOf("1a5"), dataOf("")], "move away 2"],
