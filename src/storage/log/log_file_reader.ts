@@ -34,6 +34,8 @@ export interface LogFileReaderOptions {
    * its length is taken for damage. A closeSession txn can be longer, as it lists all ephemerals of its session.
    */
   readonly entryBytesMax?: number;
+  /** The newest txn that the server is known to have had. If the last log ends with it, no crash has interrupted its write. */
+  readonly hadZxid?: Zxid;
   /** Entries with a wrong checksum are read too: see {@link LogFileReader.hasBadChecksum}. */
   readonly readsBadChecksums?: boolean;
   /** Called for damage. The reader then goes on with the next whole entry. Without it, damage is an error. */
@@ -49,7 +51,7 @@ type Problem = "end" | "cut" | "length" | "end byte" | "checksum" | "too short";
  * After the last entry a file has only zeros, and perhaps parts of a write that a crash interrupted. Nobody got an answer to those,
  * so they are left out. Anything else is damage, and an error:
  *
- * - A whole entry follows behind a bad one, and not in the same write (see txn_log_format.ts).
+ * - A whole entry follows behind a bad one, and not in the same write (see txn_log_format.ts), or that write was completed.
  * - An entry has a wrong checksum, though none of its disk sectors has only zeros. So all of it was written.
  * - An entry is whole except for its length or its end byte.
  *
@@ -74,6 +76,7 @@ export class LogFileReader {
   readonly #readsBadChecksums: boolean;
   readonly #window = new FileWindow();
   #file: DiskFile | null = null;
+  #isLast = false;
 
   constructor(options: LogFileReaderOptions) {
     this.#options = options;
@@ -100,6 +103,7 @@ export class LogFileReader {
     const file = this.#file = this.#options.disk.open(path, "read");
     const window = this.#window;
     this.path = path;
+    this.#isLast = isLast;
     window.open(file);
     const hasHeader = window.has(logHeaderBytes);
     if (!hasHeader && window.available === 0 && isLast) return this.close();
@@ -220,7 +224,9 @@ export class LogFileReader {
 
   /** False if a crash explains why the entry is not whole. */
   #isDamage(problem: Problem, behind: EntriesBehind): boolean {
-    if (behind.count > 0) return behind.isLaterWrite;
+    if (behind.count > 0) {
+      return behind.isLaterWrite || (this.#isLast && behind.lastZxid === this.#options.hadZxid);
+    }
     switch (problem) {
       case "end":
         return false;

@@ -14,7 +14,7 @@ import { LogFileReader, logRemedy } from "../log/log_file_reader.ts";
 import { type LoadedSnapshot, recover, type RecoveryOptions } from "./recovery.ts";
 import { type LogEnd, type Verdict, verdictOf } from "./verdict.ts";
 
-export interface InspectOptions extends Omit<RecoveryOptions, "onDamage"> {
+export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZxid"> {
   /** A member of an ensemble needs its epoch files, too. */
   readonly isMember: boolean;
   /** Loads what lies behind damage, too. Default: the tree ends at the first damage. */
@@ -55,12 +55,20 @@ export function inspect(
   small = readSmallFiles(options.disk, options.dirs),
 ): Inspection {
   const { disk, dirs, tree, fieldBytesMax } = options;
+  const { stored, current, doubt } = small;
+  const witnesses = [
+    { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: current.loggedZxid },
+    // After an orderly stop currentEpoch knows as much. And if somebody copies other data here, that file is replaced, too.
+    ...(stored.isStopped ? [] : [{ path: joinPath(dirs.snapshots, historyName), zxid: stored.committed }]),
+  ];
+  const hadZxid = Math.max(...witnesses.map(({ zxid }) => zxid));
   const damages: Error[] = [];
   let snapshot = null as LoadedSnapshot | null;
   let loadedZxid = 0;
   try {
     recover({
       ...options,
+      hadZxid,
       onDamage: options.readsBehindDamage ? (damage) => damages.push(damage) : undefined,
       onSnapshot(loaded) {
         snapshot = loaded;
@@ -76,7 +84,6 @@ export function inspect(
   if (snapshot !== null || damages.length === 0 || options.readsBehindDamage) {
     loadedZxid = tree.lastProcessedZxid;
   }
-  const { stored, current, doubt } = small;
   const verdict = verdictOf({
     dirs,
     hasData: snapshot !== null || loadedZxid > 0,
@@ -84,16 +91,13 @@ export function inspect(
       damage instanceof CorruptLogError && damage.remedy === logRemedy ? damage.what : damage.message
     ),
     loadedZxid,
-    witnesses: [
-      { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: current.loggedZxid },
-      // After an orderly stop currentEpoch knows as much. And if somebody copies other data here, that file is replaced, too.
-      ...(stored.isStopped ? [] : [{ path: joinPath(dirs.snapshots, historyName), zxid: stored.committed }]),
-      // A snapshot is written while the tree changes, and the log has each txn before the tree does.
-      ...(snapshot === null ? [] : [{ path: snapshot.path, zxid: snapshot.endZxid }]),
-    ],
+    // A snapshot is written while the tree changes, and the log has each txn before the tree does.
+    witnesses: snapshot === null
+      ? witnesses
+      : [...witnesses, { path: snapshot.path, zxid: snapshot.endZxid }],
     doubt,
     epochFiles: options.isMember ? small : null,
-    logEnd: () => readLogEnd(disk, dirs, fieldBytesMax),
+    logEnd: () => readLogEnd(disk, dirs, fieldBytesMax, hadZxid),
   });
   const isOfOtherData = verdict.state === "empty" || stored.committed > verdict.had;
   return { verdict, damages, snapshot, stored: isOfOtherData ? noHistory : stored };
@@ -125,7 +129,7 @@ export function summaryOf(
 }
 
 /** @throws {DiskError} Unless it shows damage. */
-export function readLogEnd(disk: Disk, dirs: DataDirs, entryBytesMax?: number): LogEnd {
+export function readLogEnd(disk: Disk, dirs: DataDirs, entryBytesMax?: number, hadZxid?: Zxid): LogEnd {
   const logs = listDated(disk, dirs.logs, "log");
   // A log is named for its first txn. Counter 0 marks the beginning of an epoch, and is no txn.
   const names = [(logs.at(-1)?.zxid ?? 0) - 1, listDated(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0];
@@ -138,6 +142,7 @@ export function readLogEnd(disk: Disk, dirs: DataDirs, entryBytesMax?: number): 
       disk,
       logger: silentLogger,
       entryBytesMax,
+      hadZxid,
       onDamage: () => isEndDamaged = true,
     });
     try {

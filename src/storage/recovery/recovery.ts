@@ -19,6 +19,8 @@ export interface RecoveryOptions extends DataFiles {
   readonly trustEmptySnapshot: boolean;
   /** Largest expected txn in bytes; see `LogFileReaderOptions.entryBytesMax`. */
   readonly fieldBytesMax: number;
+  /** See `LogFileReaderOptions.hadZxid`. */
+  readonly hadZxid?: Zxid;
   /** Leaves out znodes of the snapshot, which no txn may change. Default: all are loaded. */
   readonly choice?: ZnodeChoice;
   /** Replay only the txns up to this one. Default: all. */
@@ -167,6 +169,7 @@ function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: Unusab
     gapless: hasSnapshot,
     logger,
     entryBytesMax: fieldBytesMax,
+    hadZxid: options.hadZxid,
     onDamage: options.onDamage,
   });
   try {

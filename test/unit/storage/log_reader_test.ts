@@ -279,6 +279,29 @@ describe("txns that were written together", () => {
     }
   });
 
+  test("of the last write are read behind damage if the server is known to have had them all", () => {
+    const { bytes, starts } = written([1], [2, 3, 4]);
+    bytes.fill(0, starts[1], starts[2]);
+    const read = (hadZxid: number, newer = {}) => {
+      const disk = diskWith({ "log.1": bytes, ...newer });
+      const reader = new LogReader({
+        disk,
+        directory: dirs.logs,
+        fromZxid: 0,
+        logger: silentLogger,
+        hadZxid,
+        onDamage() {},
+      });
+      const zxids: number[] = [];
+      while (reader.next()) zxids.push(reader.zxid);
+      return zxids;
+    };
+    expect(read(4)).toEqual([1, 3, 4]);
+    expect(read(1)).toEqual([1]);
+    // After a crash the same zxids were given to other txns.
+    expect(read(4, { "log.2": logFile([2, 3, 4]) })).toEqual([1, 2, 3, 4]);
+  });
+
   test("behind damage are read if the reader is to go on", () => {
     const { bytes, starts } = written([1], [2], [3, 4], [5]);
     bytes.fill(0, starts[1] + 9, starts[2] + 20);
