@@ -41,7 +41,13 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
     throw failure(`The copy in ${directory} is in use: ${user}. Stop that process first`);
   }
   const tree = loadData(storage.config);
-  if ("problem" in tree) throw failure(tree.problem);
+  if ("problem" in tree) {
+    throw failure(
+      `${tree.problem}. To promote all that can still be read, first run: zoon backup repair ${
+        shellWord(directory)
+      }`,
+    );
+  }
   if (tree.lastProcessedZxid === 0) {
     throw failure(`The copy in ${directory} is not complete yet: let zoon mirror go on`);
   }

@@ -51,8 +51,8 @@ async function expectZnodes(id: number, ...names: string[]): Promise<void> {
 }
 
 /** Damages the first txn of the log. */
-function hurt(id: number): void {
-  const path = fileOf(id, "log.100000001");
+function hurt(versionDir: string): void {
+  const path = join(versionDir, "log.100000001");
   writeFileSync(path, readFileSync(path).fill("X", 60, 64));
 }
 
@@ -93,7 +93,7 @@ test("one backup in two epochs is one history, and a forgotten server says what 
 test("a repair that nobody needed gives way to the whole servers", async () => {
   await begin();
   await down(1);
-  hurt(1);
+  hurt(ensemble.member(1).versionDir);
   const data = ensemble.member(1).dataDir;
   expect((await zoon("txn-log", "--recover", "--yes", fileOf(1, "log.100000001"))).out).not.toContain(
     "backup repair",
@@ -114,7 +114,7 @@ test("initialize never gives up what can be read, and the advice leads to a repa
   await begin();
   await down(1, 2, 3);
   ensemble.member(1).wipe();
-  hurt(2);
+  hurt(ensemble.member(2).versionDir);
   for (const id of [1, 2]) writeFileSync(join(ensemble.member(id).dataDir, "initialize"), "");
   start(1, 2);
   const [, words] = /`zoon (backup repair .*)`/.exec(await advice(2, "backup repair"))!;
@@ -200,6 +200,49 @@ test("a mirror keeps its copy if the ensemble begins anew, lets it be read, and 
     code: 0,
     out: expect.stringContaining("5 znodes"),
   });
+});
+
+test("a damaged copy can be promoted after the repair that is advised", async () => {
+  await begin();
+  const copy = freshPath();
+  const mirror = runZoon(["mirror", ensemble.connectString, copy]);
+  await mirror.line(/^Following/);
+  await mirror.stop();
+  hurt(join(copy, "version-2"));
+  const [, words] = /zoon (backup repair .*)/.exec((await zoon("mirror", "--promote", copy)).out)!;
+  expect((await zoon(...words.split(" "))).code).toBe(0);
+  expect(await zoon("mirror", "--promote", copy)).toMatchObject({
+    code: 0,
+    out: expect.stringContaining("5 znodes"),
+  });
+});
+
+test("a read-only server says why it has no leader", async () => {
+  ensemble = await createEnsemble(alike("zoon"), { cfg: { "readonlymode.enabled": "true" } });
+  await ensemble.start();
+  await create(1, "/a");
+  await down(2, 3);
+  expect(await advice(1, "serves only reads")).toContain("Next: start servers 2, 3");
+});
+
+test("the newest data counts, although an older one was repaired first", async () => {
+  await begin();
+  await down(1);
+  await create(2, "/b");
+  await expectZnodes(3, "a", "b");
+  await down(2, 3);
+  for (const { versionDir } of ensemble.members) hurt(versionDir);
+  expect((await zoon("backup", "repair", zooCfg(1))).code).toBe(0);
+  start(1, 2, 3);
+  const [, id] = /on server (\d) run `zoon backup repair/.exec(await advice(1, "all voters are there"))!;
+  await down(1, 2, 3);
+  expect((await zoon("backup", "repair", zooCfg(Number(id)))).code).toBe(0);
+  start(1, 2, 3);
+  const [, command] = /`(mv .*)`/.exec(await advice(1, "stop server 1"))!;
+  await down(1, 2, 3);
+  execSync(command);
+  await ensemble.start();
+  for (const id of [1, 2, 3]) await expectZnodes(id, "a", "b");
 });
 
 test("a mirror says what it gives up for a restore", async () => {
