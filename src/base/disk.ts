@@ -10,7 +10,7 @@ const reasons = {
   EXDEV: "that is another file system",
   EISDIR: "it is a directory, not a file",
   EMFILE: "too many files are open",
-  EEXIST: undefined,
+  EEXIST: "something else has that name, such as a link to nothing",
   EINVAL: undefined,
   ENOTSUP: undefined,
   EIO: undefined,

@@ -110,8 +110,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
   report(
     options,
     new RecoveryError(
-      `None of the ${all.length} snapshots in ${dirs.snapshots} can be read. The newest, ` +
-        `${all.at(-1)?.name}: ${newestReason}`,
+      `No snapshot in ${dirs.snapshots} can be read. The newest, ${all.at(-1)?.name}: ${newestReason}`,
     ),
   );
   return null;
@@ -133,9 +132,11 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
   report(
     options,
     new RecoveryError(
-      `There are txn logs in ${dirs.logs} but no snapshot in ${dirs.snapshots}, so the state they begin with is ` +
-        "missing. Put the snapshots back. If the data comes from a ZooKeeper before 3.5 that never wrote one, set " +
-        "snapshot.trust.empty=true for one start",
+      `There are txn logs in ${dirs.logs} but no snapshot in ${dirs.snapshots}, so all that was written before txn ` +
+        `0x${
+          zxidToHex(logs[0].zxid)
+        } is missing. Put the snapshots back. If the data comes from a ZooKeeper before 3.5 ` +
+        "that never wrote one, set snapshot.trust.empty=true for one start",
     ),
   );
 }
