@@ -44,7 +44,7 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
   if ("problem" in tree) {
     const seen = config.ensemble === undefined
       ? "the data do not load, so the server will not start"
-      : "the data cannot be trusted, so this server will not vote with them";
+      : "the data cannot be trusted, so this server will not vote with it";
     add("error", `${seen}. ${tree.problem}`, damageRemedy({ config, dirs, isConfigured: true }), dataDir);
     return undefined;
   }

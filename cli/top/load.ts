@@ -1,5 +1,6 @@
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 import { lagTxnsOf, rate, ratesBetween } from "../servers/server_rates.ts";
+import { waitingOf, waitingText } from "../servers/server_report.ts";
 
 /** Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement. */
 export interface ServerLoad {
@@ -79,11 +80,12 @@ function serverLoad(
 ): ServerLoad {
   const { server, report, problem, disk } = now;
   const { latencyMs: _, ...rates } = ratesBetween(before, now, seconds);
+  const waiting = now.figures && waitingOf(now.figures);
   const watches = now.figures?.get("watch_count");
   return {
     server,
     state: stateOf(now),
-    problem,
+    problem: problem ?? (waiting && waitingText(waiting)),
     ...rates,
     outstanding: report?.outstanding,
     connections: report?.connections,

@@ -86,3 +86,16 @@ test("without an earlier measurement, and after a new epoch, there is no rate", 
   expect(loadBetween(undefined, next).requestsPerSecond).toBeUndefined();
   expect(loadBetween(old, next).writesPerSecond).toBeUndefined();
 });
+
+test("a server without a leader says why", () => {
+  const figures = {
+    waiting_reason: "it waits for server 3",
+    waiting_has: "an empty disk",
+    waiting_next: "start it",
+  };
+  const servers = [{ ...evidence("follower", { zxid: "0x0", received: 0, figures }), isServing: false }];
+  expect(loadBetween({ atMs: 0, servers }, { atMs: 1000, servers }).servers[0]).toMatchObject({
+    state: "looking",
+    problem: "it waits for server 3. It has an empty disk. Next: start it",
+  });
+});
