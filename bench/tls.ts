@@ -62,9 +62,13 @@ await runBench("bench:tls", options, async (rig) => {
     }
     for (const [name, flags, atLeast] of loads) {
       const sides = await against(rig, [zoon, apache], `${flags} ${tls}`, options.rounds);
-      const plain = await resultsOf(rig.binary, zoon, `${flags} --duration 2s --rounds ${sides[0].length}`);
       rows.push(rateRow(`${shape}: ${name}`, sides, atLeast));
-      costs.push(medianOf(cpuUsOf(sides[0])) / medianOf(cpuUsOf(plain)));
+      // In turns, as the speed of the machine changes.
+      const cpuUs = async (more: string) =>
+        cpuUsOf(await resultsOf(rig.binary, zoon, `${flags} ${more} --duration 1s --warmup 500ms`))[0];
+      const ratios: number[] = [];
+      while (ratios.length < sides[0].length) ratios.push(await cpuUs(tls) / await cpuUs(""));
+      costs.push(medianOf(ratios));
     }
   }
   const [least, most] = [Math.min(...costs), Math.max(...costs)];
