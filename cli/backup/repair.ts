@@ -2,7 +2,7 @@ import { zxidToHex } from "../../src/protocol/zxid.ts";
 import { ExitCode } from "../kit/errors.ts";
 import { writeOut } from "../kit/output.ts";
 import { readRest } from "../server_files/read_rest.ts";
-import { givenUpLines, replaceBy } from "../server_files/replace_data.ts";
+import { givenUpLines, givenUpOf, replaceBy } from "../server_files/replace_data.ts";
 import { isMember, storageOf } from "../server_files/server_storage.ts";
 import { refuseRunning } from "./restore.ts";
 
@@ -15,7 +15,10 @@ import { refuseRunning } from "./restore.ts";
 export async function repairData(word: string, { json }: { readonly json?: true }): Promise<ExitCode> {
   const storage = storageOf(word);
   const { config } = storage;
-  await refuseRunning([storage]);
+  await refuseRunning(
+    [storage],
+    "If they have a leader, just start this server: it takes their data. If not, stop them first",
+  );
   const { tree, damages, old } = readRest(storage);
   const { dataDir } = config.storage;
   const found = {
@@ -32,17 +35,19 @@ export async function repairData(word: string, { json }: { readonly json?: true 
     );
     return ExitCode.done;
   }
-  const givenUp = givenUpLines(tree.lastProcessedZxid, [old]);
+  const givenUp = givenUpOf(tree.lastProcessedZxid, [old]);
   const oldData = replaceBy(tree, [{ ...storage, old }], { kind: "repair" });
   const lines = [
     ...damages.map((damage) => `Damaged: ${damage}`),
     `Kept ${found.znodes} znodes, with all txns up to ${found.readUpTo} that can be read`,
-    ...givenUp,
+    ...givenUpLines(givenUp),
     ...oldData.map((directory) => `Old data: ${directory}`),
     !isMember(storage)
       ? "Next: start the server"
       : "Next: start all servers. They take this data, unless one of them has whole data with all of its txns",
   ];
-  writeOut(json ? `${JSON.stringify({ ...found, oldData })}\n` : lines.map((line) => `${line}\n`).join(""));
+  writeOut(
+    json ? `${JSON.stringify({ ...found, givenUp, oldData })}\n` : lines.map((line) => `${line}\n`).join(""),
+  );
   return ExitCode.done;
 }

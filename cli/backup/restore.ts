@@ -6,7 +6,13 @@ import { ExitCode, failure, wrongUsage } from "../kit/errors.ts";
 import { writeOut } from "../kit/output.ts";
 import { refuseUsed } from "../server_files/data_user.ts";
 import { readExactBackup } from "../server_files/read_backup.ts";
-import { givenUpLines, replaceBy, type Target } from "../server_files/replace_data.ts";
+import {
+  type GivenUp,
+  givenUpLines,
+  givenUpOf,
+  replaceBy,
+  type Target,
+} from "../server_files/replace_data.ts";
 import { runningMembers } from "../server_files/running_members.ts";
 import { type ServerStorage, storageOf } from "../server_files/server_storage.ts";
 
@@ -42,7 +48,10 @@ export async function restoreBackup(
         "to a directory beside it",
     );
   }
-  await refuseRunning(targets);
+  await refuseRunning(
+    targets,
+    "Stop them, restore the same backup for all, and start them then. To give one member its data back, start it with an empty data directory instead",
+  );
   const { tree, zxid, sessions, ephemerals } = readExactBackup(file);
   const moved = replaceBy(tree, targets);
   const restored = {
@@ -53,12 +62,11 @@ export async function restoreBackup(
     znodes: tree.store.size,
     closedSessions: sessions,
     deletedEphemerals: ephemerals,
+    givenUp: givenUpOf(zxid, targets.map(({ old }) => old)),
     oldData: moved,
   };
   writeOut(
-    json
-      ? `${JSON.stringify(restored)}\n`
-      : textOf(restored, givenUpLines(zxid, targets.map(({ old }) => old))),
+    json ? `${JSON.stringify(restored)}\n` : textOf(restored),
   );
   return ExitCode.done;
 }
@@ -68,16 +76,11 @@ export async function restoreBackup(
  *
  * @throws {CliError} If one of the servers or another member runs.
  */
-export async function refuseRunning(targets: readonly ServerStorage[]): Promise<void> {
+export async function refuseRunning(targets: readonly ServerStorage[], remedy: string): Promise<void> {
   refuseUsed(targets);
   const running = new Set((await Promise.all(targets.map(({ config }) => runningMembers(config)))).flat());
   if (running.size === 0) return;
-  throw failure(
-    `Other members of the ensemble run: ${
-      [...running].join(", ")
-    }. Stop them, restore the same backup for all, and start ` +
-      "them then. To give one member its data back, start it with an empty data directory instead",
-  );
+  throw failure(`Other members of the ensemble run: ${[...running].join(", ")}. ${remedy}`);
 }
 
 interface Restored {
@@ -87,10 +90,11 @@ interface Restored {
   readonly znodes: number;
   readonly closedSessions: number;
   readonly deletedEphemerals: number;
+  readonly givenUp: GivenUp | undefined;
   readonly oldData: readonly string[];
 }
 
-function textOf(restored: Restored, givenUp: readonly string[]): string {
+function textOf(restored: Restored): string {
   const { directories, backupZxid, zxid, znodes, closedSessions, deletedEphemerals, oldData } = restored;
   return [
     `Restored ${znodes} znodes to ${directories.join(", ")}`,
@@ -98,7 +102,7 @@ function textOf(restored: Restored, givenUp: readonly string[]): string {
     ...(closedSessions + deletedEphemerals > 0
       ? [`Left out: ${closedSessions} sessions and their ${deletedEphemerals} ephemeral znodes`]
       : []),
-    ...givenUp,
+    ...givenUpLines(restored.givenUp),
     ...oldData.map((directory) => `Old data: ${directory}`),
     "Next: restore the same file for all other servers, then start them",
   ].map((line) => `${line}\n`).join("");

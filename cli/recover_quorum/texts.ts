@@ -4,7 +4,7 @@ import { selfName } from "../kit/self.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import { tableLines } from "../kit/text/table.ts";
 import { showTime } from "../kit/text/times.ts";
-import { givenUpLines } from "../server_files/replace_data.ts";
+import { givenUpLines, givenUpOf } from "../server_files/replace_data.ts";
 import type { OtherMember } from "./other_member.ts";
 import type { Source } from "./sources.ts";
 
@@ -64,9 +64,9 @@ export function planText(
     "If you go on:",
     `- Server ${own} is the only member, and serves alone. Its old data and zoo.cfg are kept.`,
     `- Writes after ${since} are lost, if there were any: only lost servers can have them.`,
-    ...givenUpLines(tree.lastProcessedZxid, sources.map(({ survivor }) => survivor.old)).map((line) =>
-      `- ${line}.`
-    ),
+    ...givenUpLines(givenUpOf(tree.lastProcessedZxid, sources.map(({ survivor }) => survivor.old))).map((
+      line,
+    ) => `- ${line}.`),
     ...newer.map(({ storage }) =>
       `- ${storage.config.storage.dataDir} has newer txns, and damage. To go on with those, repair it first: zoon backup repair`
     ),

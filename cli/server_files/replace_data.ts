@@ -46,12 +46,22 @@ export function replaceBy(
   }
 }
 
-/** @returns A line about the txns that the old data had after `kept`; none if it had none. */
-export function givenUpLines(kept: Zxid, old: readonly OldData[]): string[] {
+/** A range of txns, in hexadecimal. */
+export interface GivenUp {
+  readonly after: string;
+  readonly upTo: string;
+}
+
+/** @returns The txns that the old data had after `kept`; undefined if it had none. */
+export function givenUpOf(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
   const had = Math.max(...old.map(({ zxid }) => zxid));
-  return had > kept
-    ? [`Given up: the txns after 0x${zxidToHex(kept)} up to 0x${zxidToHex(had)}, which the old data had`]
-    : [];
+  return had > kept ? { after: `0x${zxidToHex(kept)}`, upTo: `0x${zxidToHex(had)}` } : undefined;
+}
+
+export function givenUpLines(txns: GivenUp | undefined): string[] {
+  return txns === undefined
+    ? []
+    : [`Given up: the txns after ${txns.after} up to ${txns.upTo}, which the old data had`];
 }
 
 /** @returns Directories with the old data. */

@@ -98,7 +98,9 @@ test("a repair that nobody needed gives way to the whole servers", async () => {
   expect((await zoon("txn-log", "--recover", "--yes", fileOf(1, "log.100000001"))).out).not.toContain(
     "backup repair",
   );
-  expect((await zoon("backup", "repair", zooCfg(1))).out).toContain("Other members of the ensemble run");
+  expect((await zoon("backup", "repair", zooCfg(1))).out).toMatch(
+    /Other members of the ensemble run.*just start this server/,
+  );
   expect(await zoon("backup", "repair", data)).toMatchObject({
     code: 0,
     out: expect.stringContaining("Next: start all servers"),
@@ -253,7 +255,8 @@ test("a mirror says what it gives up for a restore", async () => {
   const mirror = runZoon(["mirror", ensemble.connectString, freshPath()]);
   await mirror.line(/^Following/);
   await down(1, 2, 3);
-  for (const id of [1, 2, 3]) await zoon("backup", "restore", "--move-old", backup, zooCfg(id));
+  const { out } = await zoon("backup", "restore", "--json", "--move-old", backup, ...[1, 2, 3].map(zooCfg));
+  expect(JSON.parse(out).givenUp).toEqual({ after: "0x100000003", upTo: expect.stringMatching(/^0x1/) });
   await ensemble.start(1, 2, 3);
   const told = /are given up.*upTo=0x1\w{8}.*version-2\.replaced-/;
   await until("the mirror to say so", () => told.exec(mirror.stderr()) ?? undefined, 60_000);
