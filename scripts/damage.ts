@@ -76,6 +76,8 @@ async function prepare(flavor: Flavor): Promise<Prepared> {
     // The followers get the last commit by a ping.
     await Bun.sleep(1000);
     await Promise.all(ensemble.members.map((member) => member.stop()));
+    // Snapshots come at random. A later one would make the older log needless.
+    ensemble.configure({ snapCount: "100000" });
   }
   for (const { id, versionDir } of ensemble.members) {
     cpSync(versionDir, join(files, String(id)), { recursive: true });
