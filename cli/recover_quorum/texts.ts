@@ -1,10 +1,11 @@
+import { givenUp } from "../../src/consensus/history.ts";
 import { zxidToHex } from "../../src/protocol/zxid.ts";
 import type { ServerId } from "../../src/quorum/quorum.ts";
 import { selfName } from "../kit/self.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import { tableLines } from "../kit/text/table.ts";
 import { showTime } from "../kit/text/times.ts";
-import { givenUpLines, givenUpOf } from "../server_files/replace_data.ts";
+import { givenUpLines, rangeOf } from "../server_files/replace_data.ts";
 import type { OtherMember } from "./other_member.ts";
 import type { Source } from "./sources.ts";
 
@@ -54,7 +55,7 @@ export function planText(
   best: Source,
   sources: readonly Source[],
 ): string {
-  const { tree, newestMs, damages } = best.survivor;
+  const { tree, data, newestMs, damages } = best.survivor;
   const newer = sources.filter(({ survivor }) =>
     survivor.data.zxid > tree.lastProcessedZxid && survivor.damages.length > 0
   );
@@ -64,9 +65,12 @@ export function planText(
     "If you go on:",
     `- Server ${own} is the only member, and serves alone. Its old data and zoo.cfg are kept.`,
     `- Writes after ${since} are lost, if there were any: only lost servers can have them.`,
-    ...givenUpLines(givenUpOf(tree.lastProcessedZxid, sources.map(({ survivor }) => survivor.old))).map((
-      line,
-    ) => `- ${line}.`),
+    ...new Set(sources.flatMap(({ survivor }) => {
+      const txns = givenUp(survivor.data, data);
+      return givenUpLines(txns === null ? undefined : rangeOf(txns.after, txns.upTo)).map((line) =>
+        `- ${line}.`
+      );
+    })),
     ...newer.map(({ storage }) =>
       `- ${storage.config.storage.dataDir} has newer txns, and damage. To go on with those, repair it first: zoon backup repair`
     ),

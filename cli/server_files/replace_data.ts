@@ -55,7 +55,11 @@ export interface GivenUp {
 /** @returns The txns that the old data had after `kept`; undefined if it had none. */
 export function givenUpOf(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
   const had = Math.max(...old.map(({ zxid }) => zxid));
-  return had > kept ? { after: `0x${zxidToHex(kept)}`, upTo: `0x${zxidToHex(had)}` } : undefined;
+  return had > kept ? rangeOf(kept, had) : undefined;
+}
+
+export function rangeOf(after: Zxid, upTo: Zxid): GivenUp {
+  return { after: `0x${zxidToHex(after)}`, upTo: `0x${zxidToHex(upTo)}` };
 }
 
 export function givenUpLines(txns: GivenUp | undefined): string[] {

@@ -281,3 +281,16 @@ test("the others stop serving when they meet the server that went on alone, with
     out: expect.stringContaining(`${ensemble.member(1).address} leads`),
   });
 });
+
+test("recover-quorum says what it gives up for a backup that was restored", async () => {
+  ensemble = await createEnsemble(alike("zoon", 5));
+  await ensemble.start(1, 2, 3, 4, 5);
+  const backup = `${freshPath()}.gz`;
+  await create(1, "/a");
+  expect((await zoon("backup", "save", zooCfg(1), backup)).code).toBe(0);
+  await create(2, "/later");
+  await down(1, 2, 3, 4, 5);
+  expect((await zoon("backup", "restore", "--move-old", backup, zooCfg(1))).code).toBe(0);
+  const { out } = await zoon("recover-quorum", "--yes", zooCfg(1), zooCfg(2));
+  expect(out).toContain("Given up: the txns after 0x100000003 up to 0x100000006");
+});

@@ -104,8 +104,8 @@ export const damage: readonly Mutation[] = [
   {
     bug: "an ensemble goes on with damaged data although whole data is left",
     file: "src/storage/recovery/survivor.ts",
-    from: '+(state === "whole")',
-    to: "+(state === state)",
+    from: '+(data.state === "whole")',
+    to: "1",
     noticedBy: ["test/unit/storage/survivor_test.ts"],
   },
   {

@@ -6,6 +6,7 @@ test("the best data has txns, then is whole, then of the latest epoch, then has 
   const best = [
     dataOf("1a1", { currentEpoch: 2 }),
     dataOf("1a3"),
+    dataOf("1a3 1001r0:repair:1.3"),
     dataOf("1a2"),
     dataOf("3a9", { state: "damaged" }),
     dataOf("", { state: "whole" }),
