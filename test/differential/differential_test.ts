@@ -117,4 +117,12 @@ group("differential runs", () => {
     expect(firstDifference(window, outcomeOf(), a, b, ["apache-3.9.5", "zoon"])).toBeDefined();
     for (const known of knownDifferences) expect(known.reason.length).toBeGreaterThan(20);
   });
+
+  test("only Apache may leave an older connection open", () => {
+    const [open, ended] = ["stays open", "ends"].map((
+      end,
+    ) => [seen("slot 0", 0, `the older connection: ${end}`)]);
+    expect(firstDifference(window, outcomeOf(), open, ended, ["apache-3.9.5", "zoon"])).toBeUndefined();
+    expect(firstDifference(window, outcomeOf(), ended, open, ["apache-3.9.5", "zoon"])).toBeDefined();
+  });
 });

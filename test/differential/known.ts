@@ -58,6 +58,15 @@ export const knownDifferences: readonly KnownDifference[] = [
       return flavors.includes("apache-3.8") && strip(a) === strip(b);
     },
   },
+  {
+    reason:
+      "Apache sometimes leaves a session's older connection open: a dropped one that it closes late takes the next one out of its map (ServerCnxnFactory.removeCnxnFromSessionMap)",
+    explains: (_request, a, b, flavors) =>
+      [a, b].every((text, side) =>
+        text === "the older connection: ends" ||
+        (text === "the older connection: stays open" && flavors[side].startsWith("apache"))
+      ),
+  },
 ];
 
 /** @returns What may be generated for two servers: what the older one supports. */
