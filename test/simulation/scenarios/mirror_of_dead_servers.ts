@@ -38,7 +38,7 @@ export const mirrorOfDeadServers: Scenario = {
     mirror.diskFault = ({ operation }) => operation === "write" ? "ENOSPC" : null;
     writer.create("/c");
     stage.pass(900).expect(
-      mirror.state === "OBSERVING" && left.length === 2,
+      !mirror.isServing && left.length === 2,
       "the mirror makes no pause after its disk has failed",
     );
     mirror.diskFault = null;
