@@ -28,4 +28,5 @@ export const failedSeeds: readonly number[] = [
   771000967,
   887000751,
   993001381,
+  1238538013,
 ];

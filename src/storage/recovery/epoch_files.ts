@@ -32,6 +32,8 @@ export interface EpochFile {
   readonly isDamaged: boolean;
 }
 
+/** Any other text is damage, so that a file which has lost `sum=` does not pass for one of Apache's. */
+const shape = /^((\d{1,10})(?:\n([0-9a-f]{1,14}))?)(?:\nsum=(\w+))?$/;
 const damaged: EpochFile = { epoch: null, loggedZxid: 0, isDamaged: true };
 
 /** @throws {DiskError} Unless it shows damage. */
@@ -39,13 +41,11 @@ export function readEpoch(disk: Disk, directory: string, name: EpochName): Epoch
   const text = unlessDiskError(() => readText(disk, joinPath(directory, name)), "EIO");
   if (text === undefined) return damaged;
   if (text === null) return { ...damaged, isDamaged: false };
-  const sum = /\nsum=(\w+)$/.exec(text);
-  if (sum !== null && sum[1] !== sumOf(text.slice(0, sum.index))) return damaged;
-  const [epoch, zxid = ""] = text.split("\n").map((line) => line.trim());
-  if (!/^\d{1,10}$/.test(epoch)) return damaged;
+  const [, lines, epoch, zxid, sum] = shape.exec(text.replaceAll("\r", "").trim()) ?? [];
+  if (lines === undefined || (sum !== undefined && sum !== sumOf(lines))) return damaged;
   // No leader could go beyond such a promise.
   if (name === "acceptedEpoch" && Number(epoch) > epochMax) return damaged;
-  const loggedZxid = /^[0-9a-f]{1,14}$/.test(zxid) ? Number.parseInt(zxid, 16) : 0;
+  const loggedZxid = zxid !== undefined && sum !== undefined ? Number.parseInt(zxid, 16) : 0;
   return { epoch: Number(epoch), loggedZxid, isDamaged: false };
 }
 

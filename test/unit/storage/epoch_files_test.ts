@@ -55,6 +55,30 @@ describe("an epoch file", () => {
     }
   });
 
+  test("never gives another epoch or zxid after its start was written over a later part", () => {
+    const disk = diskWith();
+    writeEpoch(disk, directory, "currentEpoch", 15, makeZxid(15, 6));
+    const bytes = disk.bytesOf(`${directory}/currentEpoch`);
+    for (let at = 1; at < bytes.length; at++) {
+      for (let length = 1; at + length <= bytes.length; length++) {
+        disk.put(`${directory}/currentEpoch`, bytes.slice().copyWithin(at, 0, length));
+        const { epoch, isDamaged, loggedZxid } = readEpoch(disk, directory, "currentEpoch");
+        expect([at, length, epoch]).toEqual([at, length, isDamaged ? null : 15]);
+        expect([0, makeZxid(15, 6)]).toContain(loggedZxid);
+      }
+    }
+  });
+
+  test("is whole after an editor has changed the ends of its lines", () => {
+    const disk = diskWith();
+    writeEpoch(disk, directory, "currentEpoch", 15, 6);
+    const text = new TextDecoder().decode(disk.bytesOf(`${directory}/currentEpoch`));
+    expect(
+      readEpoch(diskWith({ currentEpoch: `${text}\n`.replaceAll("\n", "\r\n") }), directory, "currentEpoch"),
+    )
+      .toEqual({ epoch: 15, loggedZxid: 6, isDamaged: false });
+  });
+
   test("is damaged if it holds no whole number", () => {
     for (const text of ["", "x", "-1", "1.5", "0x1", "99999999999999"]) {
       const disk = diskWith({ currentEpoch: text });
