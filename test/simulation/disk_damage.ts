@@ -167,7 +167,12 @@ export class DiskDamage {
         this.#doubtful.delete(server);
         return;
       case "load":
-        if (event.from === "disk") this.#durable.set(server, Math.max(0, event.zxid));
+        if (event.from !== "disk") return;
+        // A disk that fails to read at the start is damaged, too, for all that the server knows.
+        if (event.zxid < 0 && !this.#doubtful.has(server)) {
+          this.#doubtful.set(server, this.#durable.get(server) ?? 0);
+        }
+        this.#durable.set(server, Math.max(0, event.zxid));
         return;
       case "state":
         this.#onStarted(server, this.#durable.get(server) ?? 0);

@@ -29,4 +29,5 @@ export const failedSeeds: readonly number[] = [
   887000751,
   993001381,
   1238538013,
+  2123173379,
 ];
