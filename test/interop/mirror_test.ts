@@ -111,11 +111,11 @@ async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void>
     await writer.progress();
     await expectSameDigest(leader, copy, after);
     await writer.stop();
-    const newest = /^Zxid: 0x.*$/m.exec(await leader.word("srvr"))![0];
-    await until(
-      "the copy to have all",
-      async () => (await fourLetterWord(copy, "srvr")).includes(newest) || undefined,
-    );
+    // The leader may apply the last txn later than the writer's server, so it is asked each time.
+    await until("the copy to have all", async () => {
+      const newest = /^Zxid: 0x.*$/m.exec(await leader.word("srvr"))![0];
+      return (await fourLetterWord(copy, "srvr")).includes(newest) || undefined;
+    });
     expect((await second.stop()).code).toBe(0);
     const promoted = runZoon(["mirror", "--promote", directory]);
     expect((await promoted.ended).code).toBe(0);
