@@ -57,7 +57,7 @@ const cut = new Set<number>();
 /** @returns The servers' addresses. */
 async function start({ command, servers, config }: KeeperOptions): Promise<KeeperAnswer> {
   const make = (place: ServerPlace) =>
-    new LocalServer(place, (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent"]);
+    new LocalServer(place, { command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent"] });
   const plans = Array.from({ length: servers }, () => ({ make }));
   ensemble = await LocalEnsemble.create(plans, { dir, cfg: { ...defaults, ...config }, hasProxies: true });
   for (const server of ensemble.members) server.start();

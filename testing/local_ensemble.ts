@@ -1,10 +1,10 @@
 /**
- * Real servers on loopback, each a process with an ordinary zoo.cfg. `zoon/testing`, the project's own tests, chaos runs and
- * benchmarks all use this class.
+ * Real servers on loopback, each a process with an ordinary zoo.cfg. `zoon ensemble`, `zoon/testing`, the project's own tests,
+ * chaos runs and benchmarks all use this class.
  *
  * With proxies, all traffic passes a {@linkcode ProxyNetwork}, which can cut it. Without them, nothing disturbs a measurement.
  */
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
@@ -37,23 +37,28 @@ export async function freePorts(): Promise<ServerPorts> {
 /** See the head of this file. */
 export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
   /** In the order of their ids, which start at 1. */
-  readonly members: S[] = [];
+  readonly members: S[];
   readonly #options: LocalEnsembleOptions;
   readonly #dir: string;
   #network: ProxyNetwork | undefined;
 
-  private constructor(options: LocalEnsembleOptions) {
+  /** @param members Servers whose files exist already. */
+  constructor(members: readonly S[], options: LocalEnsembleOptions) {
+    this.members = [...members];
     this.#options = options;
     this.#dir = options.dir ?? mkdtempSync(join(tmpdir(), "zoon-ensemble-"));
-    process.once("exit", this.#abandon);
   }
 
-  /** Writes the servers' files, and starts none of them. A single server is standalone. */
+  /**
+   * Writes the files of new servers on free ports, and starts none of them. A single server is standalone. They are killed
+   * when this process ends.
+   */
   static async create<S extends LocalServer>(
     plans: readonly ServerPlan<S>[],
     options: LocalEnsembleOptions,
   ): Promise<LocalEnsemble<S>> {
-    const ensemble = new LocalEnsemble<S>(options);
+    const ensemble = new LocalEnsemble<S>([], options);
+    process.once("exit", ensemble.#abandon);
     const ports = await Promise.all(plans.map(freePorts));
     const network = ensemble.#network = options.hasProxies ? await ProxyNetwork.open(ports) : undefined;
     for (const [own, plan] of plans.entries()) {
@@ -69,20 +74,21 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
   /** Writes the files of one more server. The others do not list it. @param list Its `server.N` lines. */
   add(plan: ServerPlan<S>, ports: ServerPorts, list: Cfg): S {
     const id = this.members.length + 1;
-    const server = plan.make({
-      id,
-      home: join(this.#dir, String(id)),
-      ports,
-      proxy: this.#network?.clientAddress(id),
-      cfg: {
-        maxClientCnxns: "0",
-        "4lw.commands.whitelist": "*",
-        ...plan.isObserver && { peerType: "observer" },
-        clientPortAddress: host,
-        clientPort: String(ports.client),
-        ...this.#options.cfg,
-        ...list,
-      },
+    const home = join(this.#dir, String(id));
+    const { isObserver = false } = plan;
+    const proxy = this.#network?.clientAddress(id);
+    const server = plan.make({ id, isObserver, home, logFile: join(home, "server.log"), ports, proxy });
+    server.wipe();
+    writeFileSync(server.logFile, "");
+    server.configure({
+      maxClientCnxns: "0",
+      "4lw.commands.whitelist": "*",
+      ...isObserver && { peerType: "observer" },
+      clientPortAddress: host,
+      clientPort: String(ports.client),
+      ...this.#options.cfg,
+      ...list,
+      dataDir: server.dataDir,
     });
     this.members.push(server);
     return server;
@@ -94,7 +100,7 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
   }
 
   member(id: number): S {
-    const found = this.members[id - 1];
+    const found = this.members.find((member) => member.id === id);
     if (found === undefined) throw new Error(`there is no server ${id}`);
     return found;
   }
@@ -159,9 +165,18 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
   async describe(logTail = 3000): Promise<string> {
     const parts = await Promise.all(this.members.map(async (member) => {
       const mode = member.isRunning ? await member.mode() ?? "not serving" : "not running";
-      return `── server ${member.label}: ${mode}\n${member.log().slice(-logTail)}`;
+      return `── server ${member.label}: ${mode}\n${member.log(logTail)}`;
     }));
     return parts.join("\n");
+  }
+
+  /** Stops observers, then followers, and the leader last, so that there is no election. @param graceMs As for one server. */
+  async stop(graceMs: number): Promise<void> {
+    // Asks first: once its followers have stopped, the leader steps down.
+    const leader = await this.leader();
+    const waves: S[][] = [[], [], []];
+    for (const member of this.members) waves[member === leader ? 2 : member.isObserver ? 0 : 1].push(member);
+    for (const wave of waves) await Promise.all(wave.map((member) => member.stop(graceMs)));
   }
 
   /** Kills all servers, and removes a temporary directory. */

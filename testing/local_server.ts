@@ -1,9 +1,11 @@
-import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, fstatSync, mkdirSync, openSync, readSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
+import { setPaused } from "../src/io/process/windows_pause.ts";
 import { escapeValue } from "../src/quorum/properties.ts";
 import { fourLetterWord } from "./four_letter_word.ts";
 import type { ServerPorts } from "./proxy_network.ts";
-import { ServerProcess } from "./server_process.ts";
 
 /** Keys of zoo.cfg. A key whose value is undefined is left out. */
 export type Cfg = Readonly<Record<string, string | undefined>>;
@@ -11,50 +13,65 @@ export type Cfg = Readonly<Record<string, string | undefined>>;
 /** What `srvr` calls a server that serves. */
 export type Mode = "leader" | "follower" | "observer" | "standalone" | "read-only";
 
-/** What an ensemble gives each of its servers. */
+/** The signals that end a server. */
+export type EndSignal = "SIGKILL" | "SIGTERM";
+
+/** A server's place in its ensemble. */
 export interface ServerPlace {
   readonly id: number;
-  /** Directory for its zoo.cfg, data and log. */
+  readonly isObserver: boolean;
+  /** Directory for its zoo.cfg and its data. */
   readonly home: string;
+  /** File to which its stderr is appended. */
+  readonly logFile: string;
   readonly ports: ServerPorts;
   /** `host:port` of its proxy for clients, if the ensemble has proxies. */
-  readonly proxy: string | undefined;
-  readonly cfg: Cfg;
+  readonly proxy?: string;
 }
 
-/** One server of a `LocalEnsemble`, running or not: its process, files and ports. */
-export class LocalServer extends ServerProcess {
+/** How a server's process is run. */
+export interface ServerProgram {
+  /** @returns The command line. Called at each start. */
+  command(zooCfg: string): readonly string[];
+  /** True if the server reads commands from stdin. It then has a process group of its own, so that Ctrl-C does not reach it. */
+  readonly hasInput?: boolean;
+  /** Called when the process has ended. @param sent The hardest signal that it was sent; undefined if it ended by itself. */
+  onEnd?(how: string, sent: EndSignal | undefined): void;
+}
+
+/** One server of a `LocalEnsemble`: a child process that can be paused, killed and started again, with its files and ports. */
+export class LocalServer {
   readonly id: number;
+  readonly isObserver: boolean;
   readonly host = "127.0.0.1";
   ports: ServerPorts;
   readonly home: string;
   readonly zooCfg: string;
   readonly dataDir: string;
   readonly logFile: string;
-  /** What its zoo.cfg was last written with. */
+  /** What {@linkcode configure} last wrote. */
   protected cfg: Cfg = {};
   readonly #proxy: string | undefined;
+  readonly #program: ServerProgram;
+  #child: ChildProcess | undefined;
+  #ended: Promise<void> = Promise.resolve();
+  #ready: Promise<boolean> = Promise.resolve(false);
+  #isPaused = false;
+  #sent: EndSignal | undefined;
   /** Where the log of this run begins, in bytes. */
   #logStart = 0;
 
-  /** Writes its files, and starts nothing. @param command Called at each start. */
-  constructor(
-    { id, home, ports, proxy, cfg }: ServerPlace,
-    command: (zooCfg: string) => readonly string[],
-    onEnd?: (how: string, isAsked: boolean) => void,
-  ) {
-    const log = join(home, "server.log");
-    super({ command: () => command(this.zooCfg), cwd: home, log, onEnd });
+  /** Touches no file, and starts nothing. */
+  constructor({ id, isObserver, home, logFile, ports, proxy }: ServerPlace, program: ServerProgram) {
     this.id = id;
+    this.isObserver = isObserver;
     this.ports = ports;
     this.home = home;
     this.zooCfg = join(home, "zoo.cfg");
     this.dataDir = join(home, "data");
-    this.logFile = log;
+    this.logFile = logFile;
     this.#proxy = proxy;
-    this.wipe();
-    writeFileSync(log, "");
-    this.configure({ ...cfg, dataDir: this.dataDir });
+    this.#program = program;
   }
 
   /** Its name in messages. */
@@ -72,7 +89,25 @@ export class LocalServer extends ServerProcess {
     return this.#proxy ?? `${this.host}:${this.port}`;
   }
 
-  /** Changes keys of its zoo.cfg, for its next start. */
+  /** Undefined if it does not run. */
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  get isRunning(): boolean {
+    return this.#child !== undefined;
+  }
+
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  /** Resolves with true when it serves clients, which its first output on stdout says, and with false if it ended before. */
+  get ready(): Promise<boolean> {
+    return this.#ready;
+  }
+
+  /** Writes its zoo.cfg for its next start: these keys, and those of earlier calls. */
   configure(cfg: Cfg): void {
     this.cfg = { ...this.cfg, ...cfg };
     const lines = Object.entries(this.cfg)
@@ -88,14 +123,86 @@ export class LocalServer extends ServerProcess {
     writeFileSync(join(this.dataDir, "myid"), `${this.id}\n`);
   }
 
-  override start(): void {
-    if (!this.isRunning) this.#logStart = statSync(this.logFile).size;
-    super.start();
+  /** Starts the server if it does not run. @throws {Error} The log cannot be written. */
+  start(): void {
+    if (this.isRunning) return;
+    const { command, hasInput, onEnd } = this.#program;
+    const [executable, ...args] = command(this.zooCfg);
+    const output = openSync(this.logFile, "a");
+    this.#logStart = fstatSync(output).size;
+    const child = spawn(executable, args, {
+      cwd: this.home,
+      stdio: [hasInput ? "pipe" : "ignore", "pipe", output],
+      detached: hasInput,
+      windowsHide: true,
+    });
+    closeSync(output);
+    child.stdin?.on("error", () => {});
+    this.#child = child;
+    this.#sent = undefined;
+    this.#ended = new Promise((done) => {
+      const end = (how: string) => {
+        if (this.#child !== child) return;
+        this.#child = undefined;
+        this.#isPaused = false;
+        onEnd?.(how, this.#sent);
+        done();
+      };
+      child.once("error", (error) => end(`cannot start: ${error.message}`));
+      child.once(
+        "exit",
+        (code, signal) => end(signal === null ? `ended with code ${code}` : `ended by ${signal}`),
+      );
+    });
+    const served = new Promise<boolean>((done) => child.stdout?.once("data", () => done(true)));
+    this.#ready = Promise.race([served, this.#ended.then(() => false)]);
   }
 
-  /** @returns Its log since its last start. */
-  log(): string {
-    return readFileSync(this.logFile).toString("utf8", this.#logStart);
+  /** Ends the server with SIGKILL, or asks it to end. Resolves when it has ended. */
+  async end(signal: EndSignal = "SIGKILL"): Promise<void> {
+    if (this.#sent !== "SIGKILL") this.#sent = signal;
+    this.#child?.kill(signal);
+    // A paused process takes no other signal.
+    if (this.#isPaused && signal !== "SIGKILL") this.resume();
+    await this.#ended;
+  }
+
+  /** Asks the server to end, and kills it after `graceMs`. @returns False if it had to be killed. */
+  async stop(graceMs: number): Promise<boolean> {
+    let isLate = false;
+    const late = setTimeout(() => {
+      isLate = true;
+      void this.end();
+    }, graceMs);
+    await this.end("SIGTERM");
+    clearTimeout(late);
+    return !isLate;
+  }
+
+  /** Freezes the server: connections stay open, and nobody answers. {@linkcode isPaused} tells whether that worked. */
+  pause(): void {
+    this.#isPaused ||= this.#setPaused(true);
+  }
+
+  resume(): void {
+    this.#setPaused(false);
+    this.#isPaused = false;
+  }
+
+  /** @returns Its log since its last start, or the last `tailBytes` of that; "" if it cannot be read. */
+  log(tailBytes = Infinity): string {
+    let file;
+    try {
+      file = openSync(this.logFile, "r");
+      const { size } = fstatSync(file);
+      const from = Math.max(this.#logStart, size - tailBytes);
+      const bytes = Buffer.alloc(Math.max(0, size - from));
+      return bytes.toString("utf8", 0, readSync(file, bytes, 0, bytes.length, from));
+    } catch {
+      return "";
+    } finally {
+      if (file !== undefined) closeSync(file);
+    }
   }
 
   /** @returns Its answer to a four-letter word; "" if there is none. */
@@ -108,5 +215,16 @@ export class LocalServer extends ServerProcess {
   async mode(): Promise<Mode | undefined> {
     // Apache's server never answers a question that comes while it starts, so the wait is short.
     return /^Mode: (\S+)$/m.exec(await this.word("srvr", 500))?.[1] as Mode | undefined;
+  }
+
+  /** Writes a line to its stdin. */
+  protected tell(line: string): void {
+    this.#child?.stdin?.write(`${line}\n`);
+  }
+
+  #setPaused(isPaused: boolean): boolean {
+    if (this.pid === undefined) return false;
+    if (process.platform === "win32") return setPaused(this.pid, isPaused);
+    return this.#child!.kill(isPaused ? "SIGSTOP" : "SIGCONT");
   }
 }

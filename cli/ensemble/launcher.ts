@@ -1,12 +1,13 @@
+import { LocalEnsemble } from "../../testing/local_ensemble.ts";
 import type { ControlReply, ControlRequest, NodeAction, NodeResult } from "../servers/control_protocol.ts";
-import type { NodePaths } from "../servers/ensemble_directory.ts";
+import { nodePaths } from "../servers/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
 import { connectionString, type Layout } from "../servers/layout.ts";
 import { within } from "../kit/within.ts";
-import { Monitor, type MonitoredNode } from "./monitor.ts";
-import { NodeProcess } from "./node_process.ts";
+import { Monitor } from "./monitor.ts";
+import { Node } from "./node.ts";
 import { busyPorts, busyPortText } from "./ports.ts";
-import { isLeading, isServing, leaderOf, type NodeView } from "../servers/node_view.ts";
+import { isServing, leaderOf, type NodeView } from "../servers/node_view.ts";
 import { chooseNodes } from "./choose_nodes.ts";
 
 /** The ensemble counts as ready this long after it has a leader, even if some nodes do not follow yet, in ms. */
@@ -22,16 +23,15 @@ export interface LauncherOptions {
   readonly layout: Layout;
   /** As the user wrote it. */
   readonly dataDir: string;
-  readonly pathsOf: (id: number) => NodePaths;
   /** The command that starts this program. */
   readonly command: readonly string[];
   readonly display: Display;
 }
 
-/** Runs the nodes of an ensemble as child processes, and carries out commands from other terminals. */
+/** Tells a person what a {@linkcode LocalEnsemble} does, and carries out commands from other terminals. */
 export class Launcher {
   readonly #options: LauncherOptions;
-  readonly #nodes: readonly MonitoredNode[];
+  readonly #ensemble: LocalEnsemble<Node>;
   readonly #monitor: Monitor;
   readonly #done = Promise.withResolvers<"stopped" | "failed">();
   /** Called after every change, until they return true. */
@@ -44,15 +44,15 @@ export class Launcher {
 
   constructor(options: LauncherOptions) {
     this.#options = options;
-    this.#nodes = options.layout.nodes.map((plan) => {
-      const paths = options.pathsOf(plan.id);
-      const process = new NodeProcess(paths, options.command, {
+    const { layout, dataDir, command } = options;
+    const nodes = layout.nodes.map((plan) =>
+      new Node(plan, nodePaths(dataDir, plan.id), command, {
         onReady: () => this.#monitor.look(plan.id),
         onEnd: (reason) => this.#monitor.ended(plan.id, reason),
-      });
-      return { plan, paths, process };
-    });
-    this.#monitor = new Monitor(this.#nodes, (node, before) => this.#onChange(node, before));
+      })
+    );
+    this.#ensemble = new LocalEnsemble(nodes, { dir: dataDir });
+    this.#monitor = new Monitor(nodes, (node, before) => this.#onChange(node, before));
   }
 
   /** Resolves once all nodes are down: "stopped" as asked, or "failed" if none of them came up. */
@@ -63,17 +63,17 @@ export class Launcher {
   start(): void {
     const { display, layout, dataDir } = this.#options;
     display.tell({ event: "ensemble", layout, dataDir });
-    for (const node of this.#nodes) this.#start(node);
+    for (const node of this.#ensemble.members) this.#start(node);
     setTimeout(() => this.#tellLeaderless(), noLeaderNoticeMs).unref();
   }
 
-  /** Stops all nodes: observers, then followers, and the leader last, so that there is no election. */
+  /** Stops all nodes. Later commands are refused. */
   stop(reason: string): Promise<void> {
     return this.#stopping ??= this.#stopAll(reason);
   }
 
   killAll(): void {
-    for (const { process } of this.#nodes) process.kill();
+    void this.#ensemble.destroy();
   }
 
   /** Carries out a command from another terminal. Never rejects. */
@@ -105,18 +105,16 @@ export class Launcher {
   }
 
   async #act(action: NodeAction, id: number): Promise<NodeResult> {
-    const node = this.#nodes.find(({ plan }) => plan.id === id);
-    const refusal = node === undefined ? `there is no node ${id}` : refusalOf(action, node, this.#monitor);
-    if (node === undefined || refusal !== undefined) return { node: id, done: false, message: refusal ?? "" };
+    const node = this.#ensemble.member(id);
+    const refusal = refusalOf(action, node, this.#viewOf(id));
+    if (refusal !== undefined) return { node: id, done: false, message: refusal };
     this.#ordered = true;
     switch (action) {
       case "kill":
-        node.process.kill();
-        await node.process.ended;
+        await node.end();
         return { node: id, done: true, message: `node ${id} is killed` };
       case "stop":
-        node.process.stop();
-        if (await endsWithin(node.process, stopMaxMs)) {
+        if (await within(node.end("SIGTERM").then(() => true), stopMaxMs)) {
           return { node: id, done: true, message: `node ${id} is stopped` };
         }
         return {
@@ -125,17 +123,17 @@ export class Launcher {
           message: `node ${id} has not stopped within ${stopMaxMs / 1000} s; kill ends it`,
         };
       case "pause":
-        node.process.pause();
+        node.pause();
         this.#monitor.look(id);
-        if (!node.process.isPaused) return { node: id, done: false, message: `node ${id} cannot be paused` };
+        if (!node.isPaused) return { node: id, done: false, message: `node ${id} cannot be paused` };
         return { node: id, done: true, message: `node ${id} is paused` };
       case "resume":
-        node.process.resume();
+        node.resume();
         this.#monitor.look(id);
         return { node: id, done: true, message: `node ${id} is resumed` };
       case "cut":
       case "heal":
-        node.process.setCut(action === "cut");
+        node.setCut(action === "cut");
         this.#monitor.look(id);
         return {
           node: id,
@@ -144,17 +142,18 @@ export class Launcher {
         };
       case "start": {
         // The monitor would take any other process on this port for the node.
-        const [busy] = await busyPorts({ ...this.#options.layout, nodes: [node.plan] });
+        const { layout } = this.#options;
+        const [busy] = await busyPorts({ ...layout, nodes: layout.nodes.filter((plan) => plan.id === id) });
         if (busy !== undefined) {
           return { node: id, done: false, message: `node ${id} cannot start: ${busyPortText(busy)}` };
         }
         const late = this.#stopping === undefined
-          ? refusalOf(action, node, this.#monitor)
+          ? refusalOf(action, node, this.#viewOf(id))
           : "the ensemble is being stopped";
         if (late !== undefined) return { node: id, done: false, message: late };
         this.#start(node);
         await this.#until(
-          () => isServing(this.#viewOf(id).state) || node.process.pid === undefined,
+          () => isServing(this.#viewOf(id).state) || node.pid === undefined,
           startWatchMs,
         );
         return startResult(this.#viewOf(id));
@@ -162,9 +161,9 @@ export class Launcher {
     }
   }
 
-  #start(node: MonitoredNode): void {
-    node.process.start();
-    this.#monitor.look(node.plan.id);
+  #start(node: Node): void {
+    node.start();
+    this.#monitor.look(node.id);
   }
 
   #viewOf(id: number): NodeView {
@@ -221,13 +220,7 @@ export class Launcher {
   async #stopAll(reason: string): Promise<void> {
     const { display } = this.#options;
     display.tell({ event: "stopping", reason });
-    // Decides the order first: once its followers have stopped, the leader steps down.
-    const waves: NodeProcess[][] = [[], [], []];
-    for (const { plan, process } of this.#nodes) {
-      const { state, role } = this.#viewOf(plan.id);
-      waves[isLeading(state) ? 2 : role === "observer" ? 0 : 1].push(process);
-    }
-    for (const wave of waves) await Promise.all(wave.map(stopOrKill));
+    await this.#ensemble.stop(stopMaxMs);
     this.#monitor.end();
     display.tell({ event: "stopped" });
     this.#done.resolve("stopped");
@@ -254,26 +247,25 @@ export class Launcher {
 /** @returns Why a command cannot be carried out now; undefined if it can. */
 function refusalOf(
   action: NodeAction,
-  { plan, process }: MonitoredNode,
-  monitor: Monitor,
+  { id, pid, isPaused, isCut }: Node,
+  { state }: NodeView,
 ): string | undefined {
-  const { id } = plan;
-  if (process.pid === undefined) {
+  if (pid === undefined) {
     return action === "start" ? undefined : `node ${id} is down: start brings it back`;
   }
   switch (action) {
     case "start":
-      return process.isPaused
+      return isPaused
         ? `node ${id} is paused: resume lets it continue`
-        : `node ${id} runs already (${monitor.viewOf(id)?.state}, process ${process.pid})`;
+        : `node ${id} runs already (${state}, process ${pid})`;
     case "pause":
-      return process.isPaused ? `node ${id} is paused already` : undefined;
+      return isPaused ? `node ${id} is paused already` : undefined;
     case "resume":
-      return process.isPaused ? undefined : `node ${id} is not paused`;
+      return isPaused ? undefined : `node ${id} is not paused`;
     case "cut":
-      return process.isCut ? `node ${id} is cut off already` : undefined;
+      return isCut ? `node ${id} is cut off already` : undefined;
     case "heal":
-      return process.isCut ? undefined : `node ${id} is not cut off`;
+      return isCut ? undefined : `node ${id} is not cut off`;
     default:
       return undefined;
   }
@@ -283,15 +275,4 @@ function startResult({ id, state, reason, log }: NodeView): NodeResult {
   if (state === "down") return { node: id, done: false, message: `node ${id} ${reason}; its log is ${log}` };
   if (isServing(state)) return { node: id, done: true, message: `node ${id} is started: ${state}` };
   return { node: id, done: true, message: `node ${id} is started, and ${state} so far` };
-}
-
-async function stopOrKill(process: NodeProcess): Promise<void> {
-  process.stop();
-  if (await endsWithin(process, stopMaxMs)) return;
-  process.kill();
-  await process.ended;
-}
-
-async function endsWithin(process: NodeProcess, maxMs: number): Promise<boolean> {
-  return await within(process.ended.then(() => true), maxMs) ?? false;
 }

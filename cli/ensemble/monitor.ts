@@ -1,8 +1,5 @@
-import { formatServer } from "../../src/client/connection_string.ts";
 import { askServer, type ServerFinding } from "../servers/server_report.ts";
-import type { NodePaths } from "../servers/ensemble_directory.ts";
-import { nodeHost, type NodePlan } from "../servers/layout.ts";
-import type { NodeProcess } from "./node_process.ts";
+import type { Node } from "./node.ts";
 import { isServing, type NodeView, stateOfFinding } from "../servers/node_view.ts";
 import { rssBytesOf } from "./process_table.ts";
 
@@ -14,18 +11,11 @@ const quietMs = 1_000;
 /** Nodes are polled at the short interval for at most this long after a change, in ms. Elections are over by then. */
 const watchfulMs = 10_000;
 
-/** A node's process, its plan and its files. */
-export interface MonitoredNode {
-  readonly plan: NodePlan;
-  readonly paths: NodePaths;
-  readonly process: NodeProcess;
-}
-
 /** Clock, network and processes for the monitor. Tests replace them. */
 export interface MonitorHost {
   /** Monotonic time in ms. */
   now(): number;
-  ask(plan: NodePlan): Promise<ServerFinding>;
+  ask(node: Node): Promise<ServerFinding>;
   rssBytes(pid: number): number | null;
   /** Calls `fire` later. @returns A function that cancels this. */
   later(delayMs: number, fire: () => void): () => void;
@@ -34,7 +24,7 @@ export interface MonitorHost {
 /** The real clock, network and processes. */
 const systemMonitorHost: MonitorHost = {
   now: () => performance.now(),
-  ask: ({ clientPort }) => askServer({ host: nodeHost, port: clientPort }, answerTimeoutMs),
+  ask: ({ host, port }) => askServer({ host, port }, answerTimeoutMs),
   rssBytes: rssBytesOf,
   later(delayMs, fire) {
     const timer = setTimeout(fire, delayMs);
@@ -42,7 +32,8 @@ const systemMonitorHost: MonitorHost = {
   },
 };
 
-interface Watched extends MonitoredNode {
+interface Watched {
+  readonly server: Node;
   view: NodeView;
   /** The poll in progress. */
   asking: Promise<void> | undefined;
@@ -63,16 +54,16 @@ export class Monitor {
 
   /** @param onChange Called when the state or a figure of a node has changed. */
   constructor(
-    nodes: readonly MonitoredNode[],
+    nodes: readonly Node[],
     onChange: (node: NodeView, before: NodeView) => void,
     host: MonitorHost = systemMonitorHost,
   ) {
     this.#host = host;
     this.#onChange = onChange;
     this.#changedAt = host.now();
-    this.#nodes = nodes.map((node) => ({
-      ...node,
-      view: firstView(node),
+    this.#nodes = nodes.map((server) => ({
+      server,
+      view: firstView(server),
       asking: undefined,
       missedPoll: false,
       askAgainAt: 0,
@@ -92,7 +83,7 @@ export class Monitor {
   look(id: number): void {
     const node = this.#find(id);
     if (node === undefined) return;
-    const { pid, isPaused, isCut } = node.process;
+    const { pid, isPaused, isCut } = node.server;
     const { state } = node.view;
     if (isCut !== node.view.isCut) this.#set(node, { isCut });
     if (pid === undefined) this.#set(node, { state: "down", pid: null, rssBytes: null, connections: null });
@@ -127,7 +118,7 @@ export class Monitor {
   }
 
   #find(id: number): Watched | undefined {
-    return this.#nodes.find(({ plan }) => plan.id === id);
+    return this.#nodes.find(({ server }) => server.id === id);
   }
 
   /** Polls every node that is due, and sets the timer for the next one. */
@@ -151,9 +142,9 @@ export class Monitor {
   }
 
   async #askNow(node: Watched): Promise<void> {
-    const { pid } = node.process;
-    const finding = await this.#host.ask(node.plan);
-    const isCurrent = pid !== undefined && node.process.pid === pid && !node.process.isPaused;
+    const { pid } = node.server;
+    const finding = await this.#host.ask(node.server);
+    const isCurrent = pid !== undefined && node.server.pid === pid && !node.server.isPaused;
     if (isCurrent && !this.#ended) this.#take(node, pid, finding);
     node.askAgainAt = this.#host.now() + (this.#isQuiet() ? quietMs : busyMs);
   }
@@ -188,24 +179,24 @@ export class Monitor {
   }
 }
 
-function isAsked({ process }: MonitoredNode): boolean {
-  return process.pid !== undefined && !process.isPaused;
+function isAsked({ server }: Watched): boolean {
+  return server.pid !== undefined && !server.isPaused;
 }
 
-function firstView({ plan, paths }: MonitoredNode): NodeView {
+function firstView({ id, isObserver, address, ports, logFile }: Node): NodeView {
   return {
-    id: plan.id,
-    role: plan.role,
+    id,
+    role: isObserver ? "observer" : "participant",
     state: "down",
     reason: null,
     pid: null,
-    client: formatServer({ host: nodeHost, port: plan.clientPort }),
-    quorumPort: plan.quorumPort,
-    electionPort: plan.electionPort,
+    client: address,
+    quorumPort: ports.quorum,
+    electionPort: ports.election,
     zxid: null,
     connections: null,
     rssBytes: null,
     isCut: false,
-    log: paths.log,
+    log: logFile,
   };
 }

@@ -83,13 +83,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     { layout, dataDir, isSecure, consoleUrl },
     (text) => output.writeLine(text),
   );
-  const launcher = new Launcher({
-    layout,
-    dataDir,
-    display,
-    pathsOf: (id) => nodePaths(dataDir, id),
-    command: selfCommand(),
-  });
+  const launcher = new Launcher({ layout, dataDir, display, command: selfCommand() });
   let interrupted = false;
   onStopAsked(flags.exitWithParent === true, (reason) => {
     // A second Ctrl-C: the user does not want to wait.

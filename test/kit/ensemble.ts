@@ -59,7 +59,7 @@ export class Member extends LocalServer {
   readonly #options: EnsembleOptions;
 
   constructor(place: ServerPlace, flavor: Flavor, options: EnsembleOptions) {
-    super(place, () => this.#command(), (how, isAsked) => isAsked || this.#died(how));
+    super(place, { command: () => this.#command(), onEnd: (how, sent) => sent ?? this.#died(how) });
     this.flavor = flavor;
     this.binary = options.binary ?? process.env[binaryVariable] ?? zoonBinary;
     this.#options = options;
@@ -78,14 +78,10 @@ export class Member extends LocalServer {
     return this.end();
   }
 
-  /** Sends SIGTERM, and waits for its end. */
-  async stop(): Promise<void> {
-    const late = setTimeout(() => {
-      this.#died(`does not end within ${stopMsMax} ms of SIGTERM`);
-      void this.end();
-    }, stopMsMax);
-    await this.end("SIGTERM");
-    clearTimeout(late);
+  override async stop(graceMs = stopMsMax): Promise<boolean> {
+    const isInTime = await super.stop(graceMs);
+    if (!isInTime) this.#died(`does not end within ${graceMs} ms of SIGTERM`);
+    return isInTime;
   }
 
   /** Waits until it serves. @param mode As what (default: anything). */

@@ -1,7 +1,7 @@
 /**
  * Stands in for `zoon server CFG --exit-with-parent`: listens for clients where its zoo.cfg says and answers `srvr`
- * with what the file `mode` beside that says, anew for each question. A file `fail` there has it end at once, and one
- * `slow` keeps it from stopping while it is there.
+ * with what the file `mode` beside that says, anew for each question. A file `fail` there has it end at once with an error, and
+ * one `quit` without a word. One `slow` keeps it from stopping while it is there.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -18,6 +18,7 @@ if (existsSync(join(home, "fail"))) {
   );
   process.exit(3);
 }
+if (existsSync(join(home, "quit"))) process.exit(3);
 process.on("SIGTERM", async () => {
   while (existsSync(join(home, "slow"))) await Bun.sleep(5);
   process.exit(0);
@@ -29,7 +30,7 @@ createServer((socket) => {
     socket.end(
       mode === "looking"
         ? "This ZooKeeper instance is not currently serving requests\n"
-        : `Zookeeper version: 3.9.5-stub\nZxid: 0x1\nConnections: 1\nMode: ${mode}\n`,
+        : `Zookeeper version: 3.9.5-stub\nConnections: 1\nZxid: 0x1\nMode: ${mode}\n`,
     );
   });
 }).listen(Number(port), "127.0.0.1", () => console.log("ready"));

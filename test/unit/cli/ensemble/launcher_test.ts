@@ -43,7 +43,6 @@ class TestEnsemble {
     this.launcher = new Launcher({
       layout,
       dataDir: directory,
-      pathsOf: (id) => nodePaths(directory, id),
       command: [process.execPath, stub],
       display: {
         tell: (event) => {
@@ -146,6 +145,14 @@ describe("an ensemble", () => {
     expect(await ensemble.untilReady()).toMatchObject({ leader: 2 });
     rmSync(join(nodePaths(directory, 1).home, "fail"));
     expect(await ensemble.order("start", "1")).toEqual(["node 1 is started: follower"]);
+  }, 30_000);
+
+  test("looks for the reason of an end only in the log of the last run", async () => {
+    const { home, log } = nodePaths(directory, 1);
+    writeFileSync(log, "2026-01-01T00:00:00.000Z ERROR Long ago\n");
+    writeFileSync(join(home, "quit"), "");
+    ensemble.launcher.start();
+    expect(await ensemble.untilState(1, "down")).toMatchObject({ node: { reason: "ended with code 3" } });
   }, 30_000);
 
   test("has failed if no node starts", async () => {

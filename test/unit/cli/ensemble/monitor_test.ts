@@ -1,9 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { ServerFinding } from "../../../../cli/servers/server_report.ts";
-import { nodePaths } from "../../../../cli/servers/ensemble_directory.ts";
-import { type NodePlan, planLayout } from "../../../../cli/servers/layout.ts";
 import { Monitor, type MonitorHost } from "../../../../cli/ensemble/monitor.ts";
-import type { NodeProcess } from "../../../../cli/ensemble/node_process.ts";
+import type { Node } from "../../../../cli/ensemble/node.ts";
 
 const refused: ServerFinding = { kind: "unreachable", problem: "connection refused", nothingListens: true };
 const mute: ServerFinding = { kind: "unreachable", problem: "does not answer", nothingListens: false };
@@ -25,8 +23,10 @@ const serving = (mode: "leader" | "follower", zxid = "0x1", connections = 0): Se
 
 /** Nodes whose processes and answers are what a test says, in a time of its own. */
 class World implements MonitorHost {
-  readonly layout = planLayout({ voters: 2, observers: 0, basePort: 2181 });
-  readonly processes = this.layout.nodes.map(() => ({
+  readonly processes = [1, 2].map((id) => ({
+    id,
+    address: `127.0.0.1:${2180 + id}`,
+    ports: {},
     pid: undefined as number | undefined,
     isPaused: false,
   }));
@@ -40,12 +40,7 @@ class World implements MonitorHost {
   #timers: { at: number; fire: () => void }[] = [];
 
   constructor() {
-    const nodes = this.layout.nodes.map((plan, index) => ({
-      plan,
-      paths: nodePaths("/ensemble", plan.id),
-      process: this.processes[index] as unknown as NodeProcess,
-    }));
-    this.monitor = new Monitor(nodes, (node, before) => {
+    this.monitor = new Monitor(this.processes as unknown as Node[], (node, before) => {
       if (node.state !== before.state) this.states.push(`${node.id} ${node.state}`);
     }, this);
   }
@@ -53,7 +48,7 @@ class World implements MonitorHost {
   now = () => this.#nowMs;
   rssBytes = () => 1024;
 
-  ask({ id }: NodePlan): Promise<ServerFinding> {
+  ask({ id }: Node): Promise<ServerFinding> {
     if (id === 1) this.askedAt.push(this.#nowMs);
     return Promise.resolve(this.answers[id - 1]);
   }

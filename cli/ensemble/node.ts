@@ -1,40 +1,45 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { rmSync, statSync, writeFileSync } from "node:fs";
-import { ServerProcess } from "../../testing/server_process.ts";
+import { rmSync, writeFileSync } from "node:fs";
+import { type EndSignal, LocalServer } from "../../testing/local_server.ts";
 import type { NodePaths } from "../servers/ensemble_directory.ts";
+import type { NodePlan } from "../servers/layout.ts";
 import { lastReason } from "./log_reason.ts";
 
-export interface NodeProcessEvents {
+/** The reason for an end is looked for in this many bytes at the end of the log. */
+const tailBytes = 64 * 1024;
+
+export interface NodeEvents {
   /** Clients can connect. Happens once for each start. */
   onReady(): void;
   onEnd(reason: string): void;
 }
 
-export class NodeProcess extends ServerProcess {
-  readonly #paths: NodePaths;
-  readonly #events: NodeProcessEvents;
+/** A server of `zoon ensemble`. It has a pid file, ends with this program, and can be cut off without a proxy. */
+export class Node extends LocalServer {
+  readonly #pidFile: string;
+  readonly #events: NodeEvents;
   #isCut = false;
-  /** Where the log of this run begins. */
-  #logStart = 0;
-  /** The reason for the end, if this program stopped the process. */
-  #asked: string | undefined;
   /** Resumes a paused node if this program is killed. */
   #guard: ChildProcess | undefined;
 
   /** @param command The command that starts this program. */
-  constructor(paths: NodePaths, command: readonly string[], events: NodeProcessEvents) {
+  constructor(plan: NodePlan, paths: NodePaths, command: readonly string[], events: NodeEvents) {
     super({
-      command: () => [...command, "server", paths.config, "--exit-with-parent", "--cut-by-stdin"],
-      cwd: paths.home,
-      log: paths.log,
+      id: plan.id,
+      isObserver: plan.role === "observer",
+      home: paths.home,
+      logFile: paths.log,
+      ports: { client: plan.clientPort, quorum: plan.quorumPort, election: plan.electionPort },
+    }, {
+      command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent", "--cut-by-stdin"],
       hasInput: true,
-      onEnd: (how) => {
+      onEnd: (how, sent) => {
         this.#endGuard();
         rmSync(paths.pidFile, { force: true });
-        events.onEnd(this.#asked ?? this.#reasonOf(how));
+        events.onEnd(this.#reasonOf(how, sent));
       },
     });
-    this.#paths = paths;
+    this.#pidFile = paths.pidFile;
     this.#events = events;
   }
 
@@ -45,27 +50,14 @@ export class NodeProcess extends ServerProcess {
 
   override start(): void {
     this.#isCut = false;
-    this.#asked = undefined;
-    this.#logStart = statSync(this.#paths.log, { throwIfNoEntry: false })?.size ?? 0;
     try {
       super.start();
     } catch (error) {
       this.#events.onEnd(`cannot start: ${(error as Error).message}`);
       return;
     }
-    if (this.pid !== undefined) writeFileSync(this.#paths.pidFile, `${this.pid}\n`);
+    if (this.pid !== undefined) writeFileSync(this.#pidFile, `${this.pid}\n`);
     void this.ready.then((isReady) => isReady && this.#events.onReady());
-  }
-
-  /** Asks the process to stop, even if it is paused. {@link ended} tells when it has. */
-  stop(): void {
-    this.#asked ??= "stopped";
-    void this.end("SIGTERM");
-  }
-
-  kill(): void {
-    this.#asked = "killed";
-    void this.end();
   }
 
   override pause(): void {
@@ -95,10 +87,11 @@ export class NodeProcess extends ServerProcess {
     this.#guard = undefined;
   }
 
-  /** @returns Why the process ended, if this program did not stop it. */
-  #reasonOf(how: string): string {
+  /** @returns Why the process has ended. */
+  #reasonOf(how: string, sent: EndSignal | undefined): string {
+    if (sent !== undefined) return sent === "SIGKILL" ? "killed" : "stopped";
     if (how === "ended with code 0") return "stopped, but not by this launcher";
-    const logged = how.startsWith("ended with") ? lastReason(this.#paths.log, this.#logStart) : undefined;
+    const logged = how.startsWith("ended with") ? lastReason(this.log(tailBytes)) : undefined;
     return logged === undefined ? how : `${how}: ${logged}`;
   }
 }
