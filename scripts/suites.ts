@@ -32,6 +32,8 @@ export interface Tally {
 export interface SuiteResult extends Tally {
   name: string;
   seconds: number;
+  /** The part of its output that says what failed, also in a first run; "" if nothing did. */
+  failures: string;
 }
 
 /** Takes what a suite prints. */
@@ -284,8 +286,13 @@ export async function resultsOf(suites: Suite[], atOnce = 1): Promise<SuiteResul
   return results;
 }
 
-async function resultOf(suite: Suite, print: Print): Promise<SuiteResult> {
+async function resultOf(suite: Suite, printLive: Print): Promise<SuiteResult> {
   const start = performance.now();
+  let output = "";
+  const print: Print = (text) => {
+    output += text;
+    printLive(text);
+  };
   let tally: Tally;
   try {
     tally = await suite.run(print);
@@ -293,7 +300,30 @@ async function resultOf(suite: Suite, print: Print): Promise<SuiteResult> {
     print(`${error instanceof Error ? error.message : error}\n`);
     tally = { passed: 0, failed: 1, skipped: 0 };
   }
-  return { name: suite.name, seconds: (performance.now() - start) / 1000, ...tally };
+  const failures = tally.failed > 0 || tally.rerun ? failuresIn(output) : "";
+  return { name: suite.name, seconds: (performance.now() - start) / 1000, failures, ...tally };
+}
+
+/** The summary repeats this many failures of a suite, each with this many lines of this length at most. */
+const excerpt = { failures: 4, lines: 15, columns: 300 };
+
+/** @returns The first tests that failed in the output of `bun test`, with their errors. Of other programs, the last lines. */
+export function failuresIn(output: string): string {
+  const failures = new Map<string, string[]>();
+  let since: string[] = [];
+  for (const line of output.split("\n")) {
+    // The error of a test comes before its name, after lines of its source. Names come again at the end.
+    if (line.startsWith("(fail) ") && !failures.has(line)) {
+      const error = Math.max(0, since.findIndex((each) => /^\w*error: /i.test(each)));
+      failures.set(line, [line, ...since.slice(error, error + excerpt.lines)]);
+    }
+    if (/^\((pass|fail|skip)\) /.test(line)) since = [];
+    else if (line.trim() !== "") since.push(line);
+  }
+  const lines = failures.size > 0
+    ? [...failures.values()].slice(0, excerpt.failures).flat()
+    : since.slice(-excerpt.lines);
+  return lines.map((line) => `${line.slice(0, excerpt.columns)}\n`).join("");
 }
 
 /** Prints whole lines with a label in front. */
@@ -306,11 +336,14 @@ export function labelled(label: string, print: Print): Print {
   };
 }
 
-/** Prints the table and the sums. @returns The exit code. */
+/** Prints the table, what failed, and the sums. @returns The exit code. */
 export function summarize(results: SuiteResult[]): number {
   const total: Tally = { passed: 0, failed: 0, skipped: 0 };
   for (const result of results) add(total, result);
   console.log(`\n${tableOf(results)}`);
+  for (const { name, failures } of results) {
+    labelled(`! ${name} │ `, (text) => process.stdout.write(text))(failures);
+  }
   if (total.rerun) console.log(`Failed at first and passed when run again: ${total.rerun} test files`);
   console.log(`${total.passed} passed, ${total.failed} failed`);
   return total.failed === 0 && total.passed > 0 ? 0 : 1;

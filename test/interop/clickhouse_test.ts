@@ -160,7 +160,9 @@ test(
     const replicas =
       "SELECT name FROM system.zookeeper WHERE path = '/clickhouse/tables/t/replicas' ORDER BY name";
     expect(await one.query(replicas)).toBe("0\n1\n");
-    if (target === "zoon") expect(one.log() + other.log()).not.toMatch(/session has expired|readonly/i);
+    if (target === "zoon") {
+      expect((one.log() + other.log()).match(/.*(session has expired|readonly).*/gi)).toBeNull();
+    }
   },
   180_000,
 );

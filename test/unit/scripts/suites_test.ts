@@ -4,6 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import manifest from "../../../package.json";
 import {
   bunTestSuite,
+  failuresIn,
   labelled,
   resultsOf,
   root,
@@ -91,9 +92,27 @@ describe("a file that fails", () => {
     expect(await suite(true).run(() => {})).toEqual({ passed: 1, failed: 1, skipped: 0, rerun: 1 });
   });
 
+  test("is in the summary with its error, also if its second run passes", async () => {
+    let output = "";
+    await suite(true).run((text) => output += text);
+    const lines = failuresIn(output).split("\n");
+    expect(lines[0]).toStartWith("(fail) never works");
+    expect(lines.slice(1, 4)).toEqual([
+      "error: expect(received).toBe(expected)",
+      "Expected: 2",
+      "Received: 1",
+    ]);
+    expect(lines).toContainEqual(expect.stringMatching(/^\(fail\) works at the second run/));
+  });
+
   test("is not run again by default", async () => {
     expect(await suite(false).run(() => {})).toEqual({ passed: 0, failed: 2, skipped: 0 });
   });
+});
+
+test("the summary has the last lines of a program that fails", () => {
+  const lines = Array.from({ length: 100 }, (_, index) => `line ${index}\n`);
+  expect(failuresIn(lines.join(""))).toBe(lines.slice(-15).join(""));
 });
 
 test("a label stands before each line, however the text is cut", () => {
