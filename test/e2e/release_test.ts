@@ -95,7 +95,9 @@ test("a clone of GitHub knows where its releases are", () => {
 test("the list of parts has the runtime, and what the program and the console's page contain", async () => {
   const { components } = await partsList() as { components: { name: string; version: string }[] };
   const names = components.map(({ name }) => name);
-  for (const name of ["bun", "JavaScriptCore", "BoringSSL", "zod", "commander", "preact", "diff"]) {
+  for (
+    const name of ["bun", "JavaScriptCore", "BoringSSL", "zod", "commander", "preact", "diff", "node-diff3"]
+  ) {
     expect(names).toContain(name);
   }
   for (const name of ["typescript", "deno"]) expect(names).not.toContain(name);

@@ -109,7 +109,9 @@ function noteOf(clashes: number | null): string {
   const mine = "The next step shows what you would change of theirs.";
   return clashes === null
     ? `This data cannot be merged, so yours is in the field. ${mine}`
-    : `Both of you changed the same lines in ${counted(clashes, "place")}. Yours are in the text. ${mine}`;
+    : `Both of you changed the same or neighbouring lines in ${
+      counted(clashes, "place")
+    }. Yours are in the text. ${mine}`;
 }
 
 function isSame(one: Bytes, other: Bytes): boolean {

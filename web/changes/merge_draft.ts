@@ -7,7 +7,7 @@ import { mergeLines } from "./merge_lines.ts";
  * Joins what a user has typed with what somebody else wrote.
  *
  * @param before The data that both started from.
- * @returns The new draft, and in how many places both changed the same lines; null if one of the three is no text.
+ * @returns The new draft, and in how many places both changed the same lines; null if one of the three is no text, or too long.
  */
 export async function mergeDraft(
   draft: Draft,
@@ -20,6 +20,6 @@ export async function mergeDraft(
     return text !== null && isReadable(text) ? text.split("\n") : null;
   }));
   if (draft.form !== "text" || old === null || now === null) return null;
-  const { lines, clashes } = mergeLines(old, draft.text.split("\n"), now);
-  return { draft: { ...draft, text: lines.join("\n") }, clashes };
+  const merged = mergeLines(old, draft.text.split("\n"), now);
+  return merged && { draft: { ...draft, text: merged.lines.join("\n") }, clashes: merged.clashes };
 }

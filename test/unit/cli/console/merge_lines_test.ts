@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { mergeLines } from "../../../../web/changes/merge_lines.ts";
 
 const merged = (before: string, mine: string, theirs: string) => {
-  const { lines, clashes } = mergeLines([...before], [...mine], [...theirs]);
+  const { lines, clashes } = mergeLines([...before], [...mine], [...theirs])!;
   return `${lines.join("")} ${clashes}`;
 };
 
@@ -24,4 +24,13 @@ test("where both changed a line in different ways, one's own stays and is counte
   expect(merged("ab", "ab1", "ab2")).toBe("ab1 1");
   expect(merged("abcde", "ae", "abCde")).toBe("ae 1");
   expect(merged("abcde", "aBCde", "abXYe")).toBe("aBCde 1");
+});
+
+test("a line that is added or removed next to the other's change is a clash, as in git", () => {
+  expect(merged("abc", "abc1", "abC")).toBe("abc1 1");
+  expect(merged("abcd", "acd", "abCd")).toBe("acd 1");
+});
+
+test("a text of more than 10,000 lines is not merged", () => {
+  expect(mergeLines(["a"], ["b"], Array(10_001).fill("c"))).toBeNull();
 });
