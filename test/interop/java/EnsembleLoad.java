@@ -43,6 +43,8 @@ public final class EnsembleLoad {
         for (int i = 0; i < WRITERS; i++) writers[i] = new Writer(i);
         for (Writer writer : writers) writer.open();
         for (Writer writer : writers) writer.prepare();
+        // A writer's server may lag behind its neighbour's. After a write of its own it has the neighbour's counter.
+        for (Writer writer : writers) writer.zk.setData(writer.root, bytes("barrier"), -1);
         for (Writer writer : writers) writer.start();
         for (Writer writer : writers) writer.wrote.await();
         System.out.println("ready");

@@ -110,6 +110,8 @@ class Writer(threading.Thread):
         client.create("/load/alive/" + self.name, self.name.encode(), ephemeral=True)
 
     def watch(self):
+        # Its server may lag behind the neighbour's. After a write of its own it has the neighbour's counter.
+        self.client.set(self.root, b"barrier")
         DataWatch(self.client, "/load/%s/counter" % self.neighbour, self.on_data)
 
     def on_data(self, data, stat):
