@@ -26,6 +26,8 @@ export interface Tally {
   skipped: number;
   /** Files that failed and then passed when they ran again; see {@linkcode BunTestOptions.rerunFailed}. */
   rerun?: number;
+  /** Runs the files that failed once more. @returns The result of the whole suite. */
+  again?: (print: Print) => Promise<Tally>;
 }
 
 /** One line of the final table. */
@@ -134,8 +136,8 @@ export interface BunTestOptions {
   /** Only files whose path contains one of these words. */
   only?: string[];
   /**
-   * A file that fails runs once more, and the second result counts. For real servers on a busy machine only: what is
-   * deterministic has no second try. The output of both runs stays, and the table counts such files.
+   * A file that fails runs once more, alone after all suites, and the second result counts. For real servers on a busy machine
+   * only: what is deterministic has no second try. The output of both runs stays, and the table counts such files.
    */
   rerunFailed?: boolean;
 }
@@ -163,17 +165,18 @@ export function bunTestSuite(name: string, directory: string, options: BunTestOp
         return { passed: 0, failed: 1, skipped: 0 };
       }
       const batches = options.processPerFile === true ? files.map((file) => [file]) : [files];
-      const total: Tally = { passed: 0, failed: 0, skipped: 0 };
-      for (const batch of batches) {
-        let tally = await runBunTest(batch, options, print);
-        if (tally.failed > 0 && options.rerunFailed === true) {
-          print(`\n${batch.join(", ")} failed and runs once more\n`);
-          tally = await runBunTest(batch, options, print);
-          if (tally.failed === 0) tally.rerun = 1;
+      const tallies: Tally[] = [];
+      for (const batch of batches) tallies.push(await runBunTest(batch, options, print));
+      const again = async (print: Print) => {
+        for (const [index, batch] of batches.entries()) {
+          if (tallies[index].failed === 0) continue;
+          const tally = await runBunTest(batch, options, print);
+          tallies[index] = tally.failed === 0 ? { ...tally, rerun: 1 } : tally;
         }
-        add(total, tally);
-      }
-      return total;
+        return sumOf(tallies);
+      };
+      const total = sumOf(tallies);
+      return total.failed > 0 && options.rerunFailed === true ? { ...total, again } : total;
     },
   };
 }
@@ -283,6 +286,12 @@ export async function resultsOf(suites: Suite[], atOnce = 1): Promise<SuiteResul
       if (atOnce > 1) print("\n");
     }
   }));
+  for (const [index, { name, seconds, failures, again }] of results.entries()) {
+    if (again === undefined) continue;
+    console.log(`\n── ${name} failed and runs once more`);
+    const second = await resultOf({ name, run: again }, write);
+    results[index] = { ...second, seconds: seconds + second.seconds, failures: failures + second.failures };
+  }
   return results;
 }
 
@@ -300,7 +309,7 @@ async function resultOf(suite: Suite, printLive: Print): Promise<SuiteResult> {
     print(`${error instanceof Error ? error.message : error}\n`);
     tally = { passed: 0, failed: 1, skipped: 0 };
   }
-  const failures = tally.failed > 0 || tally.rerun ? failuresIn(output) : "";
+  const failures = tally.failed > 0 ? failuresIn(output) : "";
   return { name: suite.name, seconds: (performance.now() - start) / 1000, failures, ...tally };
 }
 
@@ -338,8 +347,7 @@ export function labelled(label: string, print: Print): Print {
 
 /** Prints the table, what failed, and the sums. @returns The exit code. */
 export function summarize(results: SuiteResult[]): number {
-  const total: Tally = { passed: 0, failed: 0, skipped: 0 };
-  for (const result of results) add(total, result);
+  const total = sumOf(results);
   console.log(`\n${tableOf(results)}`);
   for (const { name, failures } of results) {
     labelled(`! ${name} │ `, (text) => process.stdout.write(text))(failures);
@@ -368,9 +376,13 @@ function tableOf(results: SuiteResult[]): string {
   ).map((line) => `${line}\n`).join("");
 }
 
-function add(total: Tally, one: Tally): void {
-  total.passed += one.passed;
-  total.failed += one.failed;
-  total.skipped += one.skipped;
-  if (one.rerun !== undefined) total.rerun = (total.rerun ?? 0) + one.rerun;
+function sumOf(tallies: readonly Tally[]): Tally {
+  const total: Tally = { passed: 0, failed: 0, skipped: 0 };
+  for (const one of tallies) {
+    total.passed += one.passed;
+    total.failed += one.failed;
+    total.skipped += one.skipped;
+    if (one.rerun !== undefined) total.rerun = (total.rerun ?? 0) + one.rerun;
+  }
+  return total;
 }

@@ -68,6 +68,26 @@ test("suites run at once, and their results keep their order", async () => {
   ]);
 });
 
+test("a second run comes after all suites, and the failure of the first stays in the result", async () => {
+  const order: string[] = [];
+  const pass = (name: string) => {
+    order.push(name);
+    return Promise.resolve({ passed: 1, failed: 0, skipped: 0 });
+  };
+  const [first] = await resultsOf([
+    {
+      name: "flaky",
+      run(print) {
+        print("this run is to fail\n");
+        return Promise.resolve({ passed: 0, failed: 1, skipped: 0, again: () => pass("flaky") });
+      },
+    },
+    { name: "other", run: () => pass("other") },
+  ]);
+  expect(order).toEqual(["other", "flaky"]);
+  expect(first).toMatchObject({ passed: 1, failed: 0, failures: "this run is to fail\n" });
+});
+
 describe("a file that fails", () => {
   const directory = `.cache/rerun-${process.pid}`;
   const suite = (rerunFailed: boolean) =>
@@ -89,10 +109,12 @@ describe("a file that fails", () => {
   afterEach(() => rmSync(join(root, directory), { recursive: true, force: true }));
 
   test("runs once more if the suite allows it, and the result tells", async () => {
-    expect(await suite(true).run(() => {})).toEqual({ passed: 1, failed: 1, skipped: 0, rerun: 1 });
+    const first = await suite(true).run(() => {});
+    expect(first).toMatchObject({ passed: 0, failed: 2 });
+    expect(await first.again!(() => {})).toEqual({ passed: 1, failed: 1, skipped: 0, rerun: 1 });
   });
 
-  test("is in the summary with its error, also if its second run passes", async () => {
+  test("is in the summary with its error", async () => {
     let output = "";
     await suite(true).run((text) => output += text);
     const lines = failuresIn(output).split("\n");
