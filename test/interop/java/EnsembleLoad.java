@@ -109,6 +109,7 @@ public final class EnsembleLoad {
         private final ArrayDeque<String> items = new ArrayDeque<>();
         volatile ZooKeeper zk;
         private long session;
+        private volatile int connections;
         private int round;
         private int counter;
         private int neighbourSeen = -1;
@@ -137,6 +138,7 @@ public final class EnsembleLoad {
                 "session", "0x" + Long.toHexString(zk == null ? 0 : zk.getSessionId()));
             if (state == KeeperState.Expired) violation("lost its session");
             if (state != KeeperState.SyncConnected) return;
+            connections++;
             if (connected.getCount() == 0 && zk.getSessionId() != session) {
                 violation("came back as another session");
             }
@@ -251,8 +253,9 @@ public final class EnsembleLoad {
             neighbourSeen = seen;
         }
 
-        /** Several writes in flight at once: the acknowledged ones are the first ones, in order. */
+        /** Several writes in flight at once: those that one connection acknowledges are its first ones, in order. */
         private void burst() throws Exception {
+            int connectionsBefore = connections;
             List<CompletableFuture<Object[]>> answers = new ArrayList<>();
             for (int i = 0; i < BURST; i++) {
                 CompletableFuture<Object[]> answer = new CompletableFuture<>();
@@ -278,7 +281,10 @@ public final class EnsembleLoad {
                 }
                 String path = (String) answer[1];
                 long zxid = ((Stat) answer[2]).getCzxid();
-                if (lost) violation(path + " was acknowledged after one before it was lost");
+                // If the connection ends while the burst is made, the rest of it is sent on the next one.
+                if (lost && connections == connectionsBefore) {
+                    violation(path + " was acknowledged after one before it was lost");
+                }
                 if (path.compareTo(lastPath) <= 0 || zxid <= lastZxid) {
                     violation(path + " came after " + lastPath);
                 }

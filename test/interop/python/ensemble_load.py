@@ -61,6 +61,7 @@ class Writer(threading.Thread):
         self.idle = threading.Event()
         self.wrote = threading.Event()
         self.stopping = False
+        self.connections = 1
         self.round = 0
         self.counter = 0
         self.items = []
@@ -82,6 +83,8 @@ class Writer(threading.Thread):
     def on_state(self, state):
         session = self.client.client_id[0] if self.client.client_id else 0
         self.note("state", state=state, session="0x%x" % session)
+        if state == KazooState.CONNECTED:
+            self.connections += 1
         if state == KazooState.LOST and not self.stopping:
             self.violation("lost its session")
         if state == KazooState.CONNECTED and session != self.session:
@@ -188,7 +191,8 @@ class Writer(threading.Thread):
         self.neighbour_seen = stat.version
 
     def burst(self):
-        """Several writes in flight at once: the acknowledged ones are the first ones, in order."""
+        """Several writes in flight at once: those that one connection acknowledges are its first ones, in order."""
+        connections = self.connections
         names = ["%s-%d-%d" % (self.name, self.round, i) for i in range(BURST)]
         answers = [
             self.client.create_async(
@@ -205,7 +209,8 @@ class Writer(threading.Thread):
                 lost = True
                 self.note("unknown", op="create", data=name)
                 continue
-            if lost:
+            # If the connection ends while the burst is made, the rest of it is sent on the next one.
+            if lost and self.connections == connections:
                 self.violation("%s was acknowledged after one before it was lost" % path)
             if last is not None and (path <= last[0] or stat.czxid <= last[1]):
                 self.violation("%s at 0x%x came after %s at 0x%x" % ((path, stat.czxid) + last))
