@@ -2,7 +2,13 @@
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 
 const durationMaxMs = 24 * 3600 * 1000;
-const units: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
+const units: readonly (readonly [names: RegExp, ms: number])[] = [
+  [/^(ms|msecs?|milliseconds?)$/, 1],
+  [/^(s|secs?|seconds?)$/, 1000],
+  [/^(m|mins?|minutes?)$/, 60_000],
+  [/^(h|hrs?|hours?)$/, 3_600_000],
+  [/^(d|days?)$/, 86_400_000],
+];
 
 /** @returns A reader of whole numbers from `min` to `max`. */
 export function whole(min: number, max: number, unit = ""): (text: string) => number {
@@ -30,7 +36,7 @@ export function milliseconds(max: number): (text: string) => number {
 
 /** Reads `500ms`, `10s`, `2m`, `1h`, or a number of seconds. @returns Milliseconds. */
 export function durationMs(text: string): number {
-  const value = text.endsWith("d") ? -1 : parseDuration(text, "s") ?? -1;
+  const value = /\dd$/.test(text) ? -1 : parseDuration(text, "s") ?? -1;
   if (value < 0 || value > durationMaxMs) {
     throw new InvalidArgumentError("It is a time such as 500ms, 10s or 2m, a day at most.");
   }
@@ -38,16 +44,18 @@ export function durationMs(text: string): number {
 }
 
 /**
- * Reads `500ms`, `1.5s`, `2m`, `1h` or `7d`.
+ * Reads `500ms`, `1.5s`, `2m`, `1h` or `7d`. A unit may be written out, as in `1min` or `30 seconds`.
  *
  * @param bareUnit Unit of a number without one.
  * @returns Milliseconds; null for any other text.
  */
 export function parseDuration(text: string, bareUnit: "ms" | "s"): number | null {
-  const [, digits, unit] = /^([0-9]{1,15}(?:\.[0-9]{1,3})?)(ms|s|m|h|d|)$/.exec(text) ?? [];
+  const [, digits, unit] = /^([0-9]{1,15}(?:\.[0-9]{1,3})?)(?: ?([a-z]+))?$/.exec(text) ?? [];
+  const [, unitMs] = units.find(([names]) => names.test(unit ?? bareUnit)) ?? [];
+  if (digits === undefined || unitMs === undefined) return null;
   // "1.5" without a unit is hardly meant as milliseconds.
-  if (digits === undefined || (unit === "" && bareUnit === "ms" && digits.includes("."))) return null;
-  return Math.round(Number(digits) * units[unit || bareUnit]);
+  if (unit === undefined && bareUnit === "ms" && digits.includes(".")) return null;
+  return Math.round(Number(digits) * unitMs);
 }
 
 /** Collects the values of a flag that may be given several times. */

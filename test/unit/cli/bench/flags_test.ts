@@ -40,7 +40,13 @@ describe("values of flags", () => {
       120_000,
       3_600_000,
     ]);
-    for (const bad of ["", "x", "-1s", "25h", "1d"]) expect(() => durationMs(bad)).toThrow();
+    expect(["1min", "30sec", "2 minutes", "1hr"].map(durationMs)).toEqual([
+      60_000,
+      30_000,
+      120_000,
+      3_600_000,
+    ]);
+    for (const bad of ["", "x", "-1s", "25h", "1d", "1mo", "1 "]) expect(() => durationMs(bad)).toThrow();
   });
 
   test("sizes are fixed or a range, in bytes or by 1024", () => {
