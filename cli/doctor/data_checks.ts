@@ -10,6 +10,7 @@ import { dataDirsOf, loadData } from "../kit/files/load_data.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import { damageRemedy } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
+import { sequenceFinding } from "../servers/limit_findings.ts";
 
 /** A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer. */
 const largePart = 0.8;
@@ -49,6 +50,10 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
     return undefined;
   }
   checkSizes(tree, config.limits.frameBytesMax, add);
+  if (tree.highestCounter !== undefined) {
+    const { severity, seen, advice } = sequenceFinding(tree.highestCounter);
+    add(severity, seen, advice, dataDir);
+  }
   return tree;
 }
 

@@ -2,7 +2,8 @@ import { certificateEnding, diskProblem } from "../servers/status_text.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
-import { waitingOf } from "../servers/server_report.ts";
+import { sequenceFinding } from "../servers/limit_findings.ts";
+import { highestCounterOf, waitingOf } from "../servers/server_report.ts";
 
 /** Checks one server. */
 type ServerCheck = (server: ServerEvidence) => Omit<Finding, "where"> | undefined;
@@ -99,7 +100,16 @@ const serverChecks: readonly ServerCheck[] = [
     const mismatches = figure(server, "digest_mismatches_count");
     // A server that heals, or has healed, found them in its old data.
     const isOld = server.figures?.has("healing_reason") || server.figures?.has("healed_reason");
-    return isOld || !(mismatches > 0) ? undefined : {
+    if (isOld || !(mismatches > 0)) return undefined;
+    if (server.figures?.get("server_state") === "standalone") {
+      return {
+        severity: "error",
+        seen: `its tree differed from the digest in its own txns ${mismatches} times`,
+        advice: "its log names the first such txn. Save the data with zoon backup before you restart it, " +
+          "and check the machine's memory and disk",
+      };
+    }
+    return {
       severity: "error",
       seen: `its tree differed from the leader's at ${mismatches} txns`,
       advice:
@@ -176,6 +186,12 @@ const serverChecks: readonly ServerCheck[] = [
 ];
 
 const ensembleChecks: readonly EnsembleCheck[] = [
+  // All servers have the same counters, so one finding is enough.
+  (servers) =>
+    servers.flatMap(({ server, figures }) => {
+      const counter = figures && highestCounterOf(figures);
+      return counter === undefined ? [] : [{ ...sequenceFinding(counter), where: server }];
+    }).slice(0, 1),
   (servers) => {
     const leader = servers.find(({ figures }) => figures?.get("server_state") === "leader");
     const lines = leader?.members?.length ? `: ${leader.members.join(" ")}` : "";

@@ -115,6 +115,7 @@ function sentenceFor(error: ZkError): string | null {
         "digest:user:hash:perms, ip:address:perms, or auth::perms after addauth";
     case ErrorCode.systemError:
       return `The server could not write${path === null ? "" : ` ${path}`}: its disk is full or failing. ` +
+        "Or the tree has reached maxTreeBytes, or the parent has no sequence numbers left. " +
         "zoon status tells which; reads still work";
     case ErrorCode.notReadOnly:
       return "This server is read-only at the moment: it cannot reach a quorum, or is a copy that zoon mirror makes";

@@ -1,6 +1,7 @@
 /** Reads the replies to `srvr` and `mntr`. */
 import type { ServerMode } from "../../src/admin/status_view.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
+import type { HighCounter } from "../../src/protocol/sequence_counter.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import type { WordAnswer } from "../kit/connect/four_letter_word.ts";
 
@@ -131,6 +132,8 @@ export interface MonitorReport {
   readonly mirrorBehindTxns?: number;
   /** Whole days until a certificate of the server ends; negative afterwards. */
   readonly certificateDaysLeft?: number;
+  /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
+  readonly highestCounter?: HighCounter;
 }
 
 /** Reads the reply to `mntr`. @returns Null if the server may not answer it. */
@@ -157,7 +160,14 @@ export function readMntr(text: string): MonitorReport | null {
     mirror: values.get("mirror_state"),
     mirrorBehindTxns: number("mirror_behind_txns"),
     certificateDaysLeft: number("tls_certificate_days_left"),
+    highestCounter: highestCounterOf(values),
   };
+}
+
+/** @param figures The `mntr` of a server. */
+export function highestCounterOf(figures: ReadonlyMap<string, string>): HighCounter | undefined {
+  const path = figures.get("sequence_path");
+  return path === undefined ? undefined : { path, numbersLeft: Number(figures.get("sequence_numbers_left")) };
 }
 
 /** Why a server serves nobody. */

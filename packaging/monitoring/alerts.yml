@@ -63,8 +63,16 @@ groups:
         expr: increase(digest_mismatches_count[15m]) > 0
         labels: { severity: critical }
         annotations:
-          summary: "The data of {{ $labels.instance }} differs from the leader's"
-          description: "Run `zoon doctor -s HOSTS`, and save a backup of a server that agrees with the others."
+          summary: "The data of {{ $labels.instance }} differs from the digests of its txns"
+          description: "Run `zoon doctor -s HOSTS`. In an ensemble, save a backup of a server that agrees with the others."
+
+      # The metric exists once a znode has used half of its 2^31 numbers.
+      - alert: ZooKeeperSequenceNumbersRunOut
+        expr: min without (instance, pod) (zoon_sequence_numbers_left)
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.path }} has {{ $value | humanize }} sequence numbers left; then sequential creates below it fail"
+          description: "Delete the znode while it has no children and create it again, or let its clients use another path."
 
       - alert: ZooKeeperManyElections
         expr: increase(looking_count[1h]) > 5

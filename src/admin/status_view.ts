@@ -6,6 +6,8 @@ import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 
+import type { HighCounter } from "../protocol/sequence_counter.ts";
+
 /** The role of a server, as `srvr` names it. */
 export type ServerMode = "standalone" | "leader" | "follower" | "observer" | "read-only";
 
@@ -181,6 +183,8 @@ export interface StatusView {
   readonly znodeCount: number;
   readonly ephemeralCount: number;
   readonly approximateDataBytes: number;
+  /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
+  readonly highestCounter?: HighCounter;
   /** Watches of every kind. */
   readonly watchCount: number;
   readonly globalSessionCount: number;

@@ -136,7 +136,10 @@ export class SaslRequiredError extends ZkError {
   override name = "SaslRequiredError";
 }
 
-/** The server cannot write to its disk, which may be full (-1). It serves reads, and writes again as soon as there is room. */
+/**
+ * The server refuses the write (-1): its disk is full, the tree has reached `maxTreeBytes`, or the parent has no
+ * sequence numbers left. It serves reads, and writes again as soon as there is room.
+ */
 export class SystemError extends ZkError {
   override name = "SystemError";
 }
@@ -253,7 +256,8 @@ const kinds = new Map<number, readonly [errorClass: ErrorClass, meaning?: string
   [ErrorCode.sessionMoved, [SessionMovedError, "the session moved to another server"]],
   [ErrorCode.systemError, [
     SystemError,
-    "the server cannot write to its disk, which may be full; its log says why",
+    "the server cannot write to its disk, which may be full, or the tree has reached maxTreeBytes, " +
+    "or the parent has no sequence numbers left; its log says which",
   ]],
   [ErrorCode.throttledOp, [ThrottledOpError, "too many requests are waiting, it was not executed"]],
   [ErrorCode.runtimeInconsistency, [RuntimeInconsistencyError, "another operation of the same multi failed"]],

@@ -43,6 +43,11 @@ interface Waiting {
 const keepBytes = 1024 * 1024;
 const xidMax = 0x7fffffff;
 
+/** After the last xid comes 1: negative ones stand for pings, watch events and logins. */
+export function xidAfter(xid: number): number {
+  return xid >= xidMax ? 1 : xid + 1;
+}
+
 /** See the head of this file. */
 export class RequestPipe {
   readonly #requestBytesMax: number;
@@ -107,7 +112,7 @@ export class RequestPipe {
     // The previous request was not submitted: its encoder threw.
     if (this.#frameAt !== -1) out.rewind(this.#frameAt);
     this.#frameAt = out.length;
-    this.#xid = this.#xid >= xidMax ? 1 : this.#xid + 1;
+    this.#xid = xidAfter(this.#xid);
     out.int(0);
     out.int(this.#xid);
     out.int(opCode);

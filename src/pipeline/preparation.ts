@@ -1,3 +1,4 @@
+import type { Logger } from "../base/log.ts";
 import { JuteError, type JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import type { AuthId } from "../protocol/acl.ts";
@@ -11,6 +12,7 @@ import type { Membership } from "../quorum/membership.ts";
 import type { ReconfigRefusal, ReconfigState } from "../quorum/reconfigure.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
+import { sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Access } from "../auth/access.ts";
 import { PendingChanges } from "./pending_changes.ts";
 import { RequestPath } from "./request_path.ts";
@@ -64,6 +66,8 @@ export interface PreparationSettings {
   readonly containerNeverUsedMs: number;
   /** Bytes of the largest entry that logs and learners take (`jute.maxbuffer` and its extra size). */
   readonly entryBytesMax: number;
+  /** Is told of refusals that an operator has to act on. Clients can cause any number of them. */
+  readonly log: Pick<Logger, "warn">;
 }
 
 /** What a leader checks a reconfiguration against. */
@@ -220,6 +224,15 @@ export class Preparation {
     if (!this.tree.quotas.exceeds(text, znodes, bytes)) return false;
     this.quotaExceededAt = text;
     return true;
+  }
+
+  /** Refuses a sequential child of a znode that has no numbers left. @returns The error for the client. */
+  refuseSequential(parent: string): number {
+    this.settings.log.warn("Sequential create refused: the parent has no sequence numbers left", {
+      parent,
+      remedy: sequenceRemedy,
+    });
+    return ErrorCode.systemError;
   }
 
   /** Prepares the txn that creates a session. */

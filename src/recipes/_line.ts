@@ -123,11 +123,11 @@ export function isFree(names: readonly string[], claim: Claim): boolean {
 }
 
 /**
- * Compares by number. Numbers wrap around from 2147483647 to -2147483648, so the sign of the difference tells the order. When a
- * write lock becomes a read lock, both have the same number for a moment; the write lock is first.
+ * Compares by number. Negative numbers come last: Apache gives them after 2147483647. When a write lock becomes
+ * a read lock, both have the same number for a moment; the write lock is first.
  */
 function compare(one: Place, other: Place): number {
-  const distance = (one.number - other.number) | 0;
+  const distance = (one.number >>> 0) - (other.number >>> 0);
   if (distance !== 0 || one.claim === other.claim) return distance;
   return one.claim === "exclusive" ? -1 : 1;
 }

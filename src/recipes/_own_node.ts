@@ -6,10 +6,12 @@
  * and a UUID of its own, so late replies to an earlier attempt cannot disturb it.
  */
 import type { Timer } from "../base/clock.ts";
-import { ConnectionLossError, NoNodeError } from "../client/errors.ts";
+import { ConnectionLossError, errorOf, NoNodeError } from "../client/errors.ts";
 import type { DataInput, WatchEvent } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
+import { ErrorCode } from "../protocol/error_code.ts";
 import { childPath, nodeName } from "../protocol/path.ts";
+import { sequenceNumbersLeft, sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import "./_dispose.ts";
 import type { EndingNode, RecipeSession } from "./_session.ts";
@@ -85,6 +87,7 @@ export class OwnNode implements EndingNode, Disposable {
    *
    * @returns Names of the parent's children.
    * @throws {NodeExistsError} Somebody else has a znode of this name.
+   * @throws {SystemError} The parent has no sequence numbers left.
    */
   create(): Promise<string[]> {
     const creating = this.#create();
@@ -180,8 +183,20 @@ export class OwnNode implements EndingNode, Disposable {
           continue;
         }
       }
+      if (this.#isNumbered) this.#checkNumber();
       return await listed.then(({ children }) => children, () => this.#session.children(this.#parent));
     }
+  }
+
+  /**
+   * When the parent's counter has ended, Apache gives 2147483647 and negative numbers again and again. They order
+   * nothing, so this fails as it does on a server of Zoon.
+   */
+  #checkNumber(): void {
+    const number = Number(this.name.slice(this.#stem.length));
+    if (sequenceNumbersLeft(number) > 0) return;
+    const reason = `it has no sequence numbers left: ${sequenceRemedy}`;
+    throw errorOf(ErrorCode.systemError, { op: "create", path: this.#parent, reason });
   }
 
   /** Looks for the znode after the reply to its create was lost. */

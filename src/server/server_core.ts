@@ -2,6 +2,7 @@ import { ServerMetrics } from "../metrics/server_metrics.ts";
 import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
 import type { EnsembleStatus } from "../admin/status_view.ts";
 import { tlsLines } from "../admin/words/tls_lines.ts";
+import { LimitedLog } from "../base/limited_log.ts";
 import type { Logger } from "../base/log.ts";
 import type { PortSharing } from "../base/network.ts";
 import type { ServerConfig } from "../config/server_config.ts";
@@ -66,6 +67,7 @@ export class ServerCore {
   readonly startedMs: number;
   readonly #options: ServerCoreOptions;
   readonly #ownerRules: OwnerRules;
+  readonly #refusals: LimitedLog;
   #housekeeping: Housekeeping | null = null;
   #knownMismatches = 0;
 
@@ -77,6 +79,7 @@ export class ServerCore {
     this.world = world;
     this.dirs = dirs;
     this.startedMs = clock.monotonicMs();
+    this.#refusals = new LimitedLog(logger, clock);
     this.#ownerRules = {
       extendedTypes: config.tree.extendedTypes,
       emulate353Ttl: config.tree.emulate353Ttl,
@@ -168,6 +171,7 @@ export class ServerCore {
       closeSessionTxn: tree.closeSessionTxn,
       containerNeverUsedMs: tree.containers.neverUsedMs,
       entryBytesMax: this.config.limits.fieldBytesMax,
+      log: this.#refusals,
     }, lastZxid);
   }
 

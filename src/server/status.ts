@@ -63,6 +63,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     znodeCount: tree.store.size,
     ephemeralCount: tree.ephemerals.count,
     approximateDataBytes: tree.store.approximateBytes,
+    highestCounter: tree.highestCounter,
     watchCount: watches.watchCount,
     globalSessionCount: tree.sessions.size,
     localSessionCount: clients.local.size,

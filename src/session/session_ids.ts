@@ -1,4 +1,4 @@
-import { firstSessionId, type SessionId } from "../protocol/session_id.ts";
+import { containerOwner, firstSessionId, noSession, type SessionId } from "../protocol/session_id.ts";
 
 /** Which session ids a process may give out. A server of several processes (`--workers`) divides them. */
 export interface SessionIdShare {
@@ -7,6 +7,9 @@ export interface SessionIdShare {
   /** Distance between two ids of one process: a power of two, the same for all of them. */
   readonly step: number;
 }
+
+/** The bits below the server's id. They wrap without a carry into it, which happens next in September 2039. */
+const countMask = (1n << 56n) - 1n;
 
 const allIds: SessionIdShare = { index: 0, step: 1 };
 
@@ -19,7 +22,8 @@ const allIds: SessionIdShare = { index: 0, step: 1 };
 export class SessionIds {
   readonly #first: SessionId;
   readonly #step: bigint;
-  #next: SessionId;
+  /** Distance of the next id from the first one. */
+  #offset = 0n;
 
   /**
    * @param serverId 1 for a standalone server.
@@ -27,18 +31,19 @@ export class SessionIds {
    */
   constructor(serverId: number, nowMs: number, share: SessionIdShare = allIds) {
     // The lowest 16 bits of the first id are zeros, so shares stay apart whatever their step was at an earlier start.
-    this.#next = this.#first = BigInt.asIntN(64, firstSessionId(serverId, nowMs) + BigInt(share.index));
+    this.#first = BigInt.asIntN(64, firstSessionId(serverId, nowMs) + BigInt(share.index));
     this.#step = BigInt(share.step);
   }
 
   next(): SessionId {
-    const id = this.#next;
-    this.#next = BigInt.asIntN(64, id + this.#step);
-    return id;
+    const id = (this.#first & ~countMask) | ((this.#first + this.#offset) & countMask);
+    this.#offset += this.#step;
+    return id === noSession || id === containerOwner ? this.next() : id;
   }
 
   /** @returns True if {@link next} returned this id. */
   gaveOut(id: SessionId): boolean {
-    return id >= this.#first && id < this.#next && (id - this.#first) % this.#step === 0n;
+    const offset = (id - this.#first) & countMask;
+    return ((id ^ this.#first) & ~countMask) === 0n && offset < this.#offset && offset % this.#step === 0n;
   }
 }

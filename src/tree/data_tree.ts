@@ -3,6 +3,7 @@ import type { Logger } from "../base/log.ts";
 import { TreeTraffic } from "../metrics/namespace_traffic.ts";
 import { readAcl } from "../protocol/acl.ts";
 import { ownerKind } from "../protocol/create_mode.ts";
+import type { HighCounter } from "../protocol/sequence_counter.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import { statPersistedBytes } from "../protocol/stat.ts";
 import { lastSlash } from "../protocol/txn_fields.ts";
@@ -82,6 +83,11 @@ export class DataTree {
   /** The newest czxid of all znodes so far. */
   get newestCzxid(): Zxid {
     return this.#derived.newestCzxid;
+  }
+
+  /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
+  get highestCounter(): HighCounter | undefined {
+    return this.#derived.highCounters.highest;
   }
 
   /** @returns What a znode adds to the tree digest: a CRC32, unsigned. */
@@ -170,6 +176,8 @@ export class DataTree {
   finishLoad(): void {
     this.quotas.rebuild();
     this.acls.purgeUnused();
+    // The digests of the next txns may be wrong: see `TxnApplier.#raiseCversion`.
+    if (this.highestCounter?.numbersLeft === 0) this.digestAudit.awaitMatch();
     this.ensureConfigZnode();
   }
 

@@ -6,6 +6,7 @@ import { EphemeralIndex } from "./ephemerals.ts";
 import { Namespaces } from "./namespaces.ts";
 import { isQuotaPath, Quotas } from "./quotas.ts";
 import { ReapableIndex } from "./reapable.ts";
+import { HighCounters } from "./high_counters.ts";
 import { TreeDigest } from "./tree_digest.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
@@ -30,6 +31,7 @@ export class DerivedState {
   readonly ephemerals = new EphemeralIndex();
   readonly reapable: ReapableIndex;
   readonly namespaces: Namespaces;
+  readonly highCounters: HighCounters;
   readonly #store: ZnodeStore;
   readonly #digestEnabled: boolean;
   readonly #walkers: TreeWalker[] = [];
@@ -42,6 +44,7 @@ export class DerivedState {
     this.quotas = new Quotas(store, logger, (ref) => this.beforeChange(ref));
     this.reapable = new ReapableIndex(store);
     this.namespaces = new Namespaces(store, traffic);
+    this.highCounters = new HighCounters(store);
   }
 
   /** The newest czxid of all znodes so far, including deleted ones. */
@@ -79,6 +82,7 @@ export class DerivedState {
   /** A znode of a snapshot was added. After the last one, {@link Quotas.rebuild} must be called. */
   onLoaded(ref: ZnodeRef): void {
     this.#add(ref, this.#store.ownerOf(ref), this.#store.czxidOf(ref));
+    this.highCounters.onCounter(ref, this.#store.cversionOf(ref));
   }
 
   /** Data, ACL or stat of a znode are about to change. */
@@ -109,6 +113,7 @@ export class DerivedState {
     }
     if (this.#digestEnabled) this.digest.onRemove(ref);
     this.namespaces.forget(ref);
+    this.highCounters.forget(ref);
     if (!this.quotas.active) {
       store.remove(ref);
       return;
@@ -127,6 +132,7 @@ export class DerivedState {
     this.ephemerals.clear();
     this.reapable.clear();
     this.namespaces.clear();
+    this.highCounters.clear();
     this.#newestCzxid = 0;
   }
 

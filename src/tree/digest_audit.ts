@@ -38,7 +38,7 @@ export class DigestAudit {
   readonly #logger: Logger;
   /** The digest that the loaded snapshot gives, until replay has reached its zxid. */
   #awaited: ZxidDigest | null = null;
-  /** The tree came from a leader while it changed. It is complete from the first txn with a matching digest on. */
+  /** See {@link awaitMatch}. */
   #awaitsMatch = false;
   /** The newest txn, 0 for none since the tree was created or loaded; its digest, and whether that was compared. */
   #zxid: Zxid = 0;
@@ -98,7 +98,10 @@ export class DigestAudit {
     this.#settle(snapshotZxid);
   }
 
-  /** The tree came from a leader, without a digest and with parts of later txns. Nothing is reported until a txn's digest matches. */
+  /**
+   * Differences do not count until a txn's digest matches. Either the tree came from a leader, without a digest
+   * and with parts of later txns, or the leader is known to write wrong digests.
+   */
   awaitMatch(): void {
     this.#awaitsMatch = true;
   }
@@ -136,9 +139,9 @@ export class DigestAudit {
       this.#awaitsMatch = false;
       this.#agreedZxid = zxid;
       this.#contradictedZxid = -1;
-    } else if (this.#version === digestVersion) {
+    } else if (this.#version === digestVersion && !this.#awaitsMatch) {
       this.#contradictedZxid = zxid;
-      if (!this.#awaitsMatch) this.#report(zxid, int64Of(this.#high, this.#low));
+      this.#report(zxid, int64Of(this.#high, this.#low));
     }
   }
 

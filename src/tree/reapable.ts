@@ -34,7 +34,7 @@ export function isDue(
   const ageMs = nowMs - mtimeMs;
   switch (ownerKind(owner, rules)) {
     case "container":
-      return cversion > 0 || (neverUsedMs > 0 && ageMs > neverUsedMs);
+      return cversion !== 0 || (neverUsedMs > 0 && ageMs > neverUsedMs);
     case "ttl": {
       const ttlMs = ttlMsOf(owner, rules);
       return ttlMs > 0 && ageMs > ttlMs;

@@ -291,6 +291,8 @@ conform("the xid of a request is echoed, whatever it is", async (t) => {
   for (const xid of [0, 5, 5, -3, -7, 0x7fffffff, -0x80000000]) {
     const reply = await t.c.request(opcode.exists, "stat", bodies.exists(t.root, false), xid);
     expect([reply.xid, reply.name]).toEqual([xid, "OK"]);
+    const written = await t.c.request(opcode.setData, "stat", bodies.setData(t.root, "x", -1), xid);
+    expect([written.xid, written.name]).toEqual([xid, "OK"]);
   }
 });
 

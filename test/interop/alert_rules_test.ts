@@ -61,6 +61,13 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
     },
     ["DataDiffers a", "ManyElections a", "ConnectionsRefused a"],
   ],
+  "sequence numbers run out, or have": [
+    {
+      a: [{ ...leader, 'zoon_sequence_numbers_left path="/l"': 1e9 }],
+      b: [{ ...leader, 'zoon_sequence_numbers_left path="/l"': 0 }],
+    },
+    ["SequenceNumbersRunOut a", "SequenceNumbersRunOut b"],
+  ],
   "requests wait, and a certificate ends": [
     { a: [{ ...leader, outstanding_requests: 2000, zoon_tls_certificate_days_left: 3 }] },
     ["RequestsWait a", "CertificateExpires a"],

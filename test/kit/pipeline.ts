@@ -4,7 +4,7 @@ import { DigestAuth } from "../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../src/auth/ip_auth.ts";
 import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { seededRandom } from "../../src/base/random.ts";
-import { Preparation } from "../../src/pipeline/preparation.ts";
+import { Preparation, type PreparationSettings } from "../../src/pipeline/preparation.ts";
 import { DataTree } from "../../src/tree/data_tree.ts";
 import { forEachDescendant } from "../../src/tree/subtree.ts";
 import { ZnodeStore } from "../../src/tree/znode_store.ts";
@@ -47,7 +47,7 @@ export function testAccess(): Access {
 export function makePreparation(
   tree: DataTree,
   access: Access,
-  options: { readonly enforceQuota?: boolean; readonly entryBytesMax?: number } = {},
+  options: Partial<PreparationSettings> = {},
 ): Preparation {
   return new Preparation(tree, access, {
     ownerRules,
@@ -56,6 +56,7 @@ export function makePreparation(
     containerNeverUsedMs: 0,
     createsTtl: true,
     entryBytesMax: 2_097_150,
+    log: silentLogger,
     ...options,
   }, 0);
 }

@@ -21,7 +21,7 @@ export const recipes: readonly Mutation[] = [
   {
     bug: "the order of waiting is lost when the numbers wrap around",
     file: line,
-    from: "const distance = (one.number - other.number) | 0;",
+    from: "const distance = (one.number >>> 0) - (other.number >>> 0);",
     to: "const distance = one.number - other.number;",
     noticedBy: ["test/unit/recipes/line_test.ts"],
   },

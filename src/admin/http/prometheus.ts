@@ -29,6 +29,10 @@ export function prometheusText(view: StatusView): string {
   out.single("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
   out.single("process_resident_memory_bytes", "gauge", view.process.residentBytes());
   out.single("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
+  if (view.highestCounter !== undefined) {
+    const { path, numbersLeft } = view.highestCounter;
+    out.labelled("zoon_sequence_numbers_left", "gauge", "path", new Map([[path, numbersLeft]]));
+  }
   if (view.certificateDaysLeft !== undefined) {
     out.single("zoon_tls_certificate_days_left", "gauge", view.certificateDaysLeft);
   }

@@ -34,6 +34,10 @@ export function mntr(view: StatusView): string {
   // Apache has no such value, as its server stops when the disk is full.
   show("disk_error", view.diskError === undefined ? 0 : 1);
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
+  if (view.highestCounter !== undefined) {
+    show("sequence_numbers_left", view.highestCounter.numbersLeft);
+    show("sequence_path", view.highestCounter.path);
+  }
   if (view.certificateDaysLeft !== undefined) show("tls_certificate_days_left", view.certificateDaysLeft);
   for (const [cause, count] of view.ensemble?.refusedPeers ?? []) show(`refused_peers_${cause}`, count);
   const healed = view.ensemble?.healed;

@@ -14,6 +14,7 @@ import { OpCode } from "../../protocol/op_code.ts";
 import { containerOwner } from "../../protocol/session_id.ts";
 import { skipAcl, skipBuffer, skipOpenAcl } from "../../protocol/txn_fields.ts";
 import { createdVersion } from "../../protocol/txn_types.ts";
+import { sequenceEnd, sequenceNumbersLeft } from "../../protocol/sequence_counter.ts";
 import { isReserved, missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import type { Preparation } from "../preparation.ts";
@@ -99,7 +100,11 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   const parent = pending.findParent(path);
   if (parent === null) return missing(path);
   if (!preparation.access.allows(parent.acl, Perms.create, preparation.authIds)) return ErrorCode.noAuth;
-  if (isSequentialFlag(flags)) path.append(parent.cversion);
+  const hasNumbers = sequenceNumbersLeft(parent.cversion) > 0;
+  if (isSequentialFlag(flags)) {
+    if (!hasNumbers) return preparation.refuseSequential(parent.path);
+    path.append(parent.cversion);
+  }
   if (!path.isValid) return ErrorCode.badArguments;
   if (pending.find(path) !== null) return ErrorCode.nodeExists;
   if (isReserved(path)) return ErrorCode.badArguments;
@@ -109,7 +114,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   if (preparation.exceedsQuota(1, Math.max(dataLength, 0))) return ErrorCode.quotaExceeded;
 
   const type = code === OpCode.createTTL && !isTtl ? OpCode.create : code;
-  const cversion = (parent.cversion + 1) | 0;
+  const cversion = hasNumbers ? parent.cversion + 1 : sequenceEnd;
   preparation.txnType = type;
   path.write(txn);
   txn.int(dataLength);
@@ -122,8 +127,9 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
 
   pending.touch(parent, zxid);
   parent.numChildren++;
+  // Servers, Apache's too, move pzxid only together with the counter.
+  if (cversion > parent.cversion) parent.pzxid = zxid;
   parent.cversion = cversion;
-  parent.pzxid = zxid;
   pending.updateDigest(parent);
   const znode = pending.create(path, zxid, timeMs, ownerOf(type, flags, ttlMs, preparation));
   znode.acl = stored;

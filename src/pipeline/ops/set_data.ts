@@ -47,7 +47,10 @@ export const setData: WriteOp = {
   },
 };
 
-/** @returns The version after `version`. After 2147483647 comes -2147483648. */
+/**
+ * @returns The version after `version`. After 2147483647 comes -2147483648. -1 is left out, since it means "any
+ *   version" in a request (ZOOKEEPER-4743).
+ */
 export function nextVersion(version: number): number {
-  return (version + 1) | 0;
+  return version === -2 ? 0 : (version + 1) | 0;
 }

@@ -2,6 +2,7 @@ import { JuteError, type JuteReader } from "../../jute/reader.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { EventType } from "../../protocol/watch_event.ts";
+import { sequenceEnd } from "../../protocol/sequence_counter.ts";
 import { noZnode } from "../../tree/znode_store.ts";
 import type { ReadContext, ReadOp } from "../op.ts";
 
@@ -38,7 +39,9 @@ function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: 
   const nodeAt = (path: string) => {
     const ref = store.findPath(path);
     if (ref === noZnode) return context.keeperZnodes.has(path) ? neverChanged : null;
-    return { mzxid: store.mzxidOf(ref), pzxid: store.pzxidOf(ref) };
+    // Once the sequence counter has ended, creates no longer move pzxid: the client may have missed one.
+    const pzxid = store.cversionOf(ref) === sequenceEnd ? Infinity : store.pzxidOf(ref);
+    return { mzxid: store.mzxidOf(ref), pzxid };
   };
   for (const path of data) {
     const node = nodeAt(path);

@@ -6,7 +6,7 @@ import { statusOf } from "../../kit/status.ts";
 const files = join(import.meta.dir, "../../../packaging/monitoring");
 /** Words of PromQL, and what stands for a value in Grafana. */
 const notMetrics =
-  /"[^"]*"|\[[^\]]*\]|\$\w+|\b(?:by|ignoring|without) \([^)]*\)|\b(?:count|increase|label_values|max|or|rate|sum|unless)\b|\b\w+(?==~?|!=)|\d+/g;
+  /"[^"]*"|\[[^\]]*\]|\$\w+|\b(?:by|ignoring|without) \([^)]*\)|\b(?:count|increase|label_values|max|min|or|rate|sum|unless)\b|\b\w+(?==~?|!=)|\d+/g;
 
 /** Metrics of a leader with a certificate: all that a server can have. */
 function families(): Set<string> {
@@ -19,7 +19,8 @@ function families(): Set<string> {
     uptimeMs: 5,
   };
   const ensemble = { peerState: "leading - broadcast", quorumSize: 3, leader };
-  const text = prometheusText(statusOf({ certificateDaysLeft: 90, ensemble }));
+  const highestCounter = { path: "/lock", numbersLeft: 5 };
+  const text = prometheusText(statusOf({ certificateDaysLeft: 90, ensemble, highestCounter }));
   return new Set([...text.matchAll(/^(\w+)[ {]/gm)].map(([, name]) => name));
 }
 

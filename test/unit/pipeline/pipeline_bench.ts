@@ -3,7 +3,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
 import { deleteContainer } from "../../../src/pipeline/ops/delete.ts";
 import { opOf } from "../../../src/pipeline/op_table.ts";
-import type { Preparation, WriteOrigin } from "../../../src/pipeline/preparation.ts";
+import type { Preparation, PreparationSettings, WriteOrigin } from "../../../src/pipeline/preparation.ts";
 import { WriteReplyBuilder } from "../../../src/pipeline/write_reply.ts";
 import { type Acl, type AuthId, openAcl } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -41,8 +41,8 @@ export class PipelineBench {
   authIds: AuthId[] = [{ scheme: "ip", id: "127.0.0.1" }];
   readonly #entries: { zxid: number; bytes: Uint8Array; op: WriteOp }[] = [];
 
-  constructor(options: { enforceQuota?: boolean; entryBytesMax?: number } = {}) {
-    this.tree = makeTree();
+  constructor(options: Partial<PreparationSettings> = {}, tree: DataTree = makeTree()) {
+    this.tree = tree;
     this.preparation = makePreparation(this.tree, testAccess(), options);
   }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { firstSessionId } from "../../../src/protocol/session_id.ts";
+import { containerOwner, firstSessionId, noSession } from "../../../src/protocol/session_id.ts";
 import { SessionIds } from "../../../src/session/session_ids.ts";
 
 test("gaveOut() knows the ids that were given out", () => {
@@ -23,4 +23,16 @@ test("processes of one server never give out the same id, also after one of them
     }
   }
   expect(ids.size).toBe(5 * 1024);
+});
+
+test("when the time in the ids wraps, they keep the server's id and stay valid", () => {
+  for (const serverId of [0, 1, 127, 128, 255]) {
+    const ids = new SessionIds(serverId, 2 ** 41 - 1, { index: 0, step: 1 << 14 });
+    const given = Array.from({ length: 8 }, () => ids.next());
+    expect(new Set(given).size).toBe(8);
+    for (const id of given) {
+      expect([Number(BigInt.asUintN(8, id >> 56n)), ids.gaveOut(id)]).toEqual([serverId, true]);
+      expect([noSession, containerOwner]).not.toContain(id);
+    }
+  }
 });

@@ -104,6 +104,7 @@ class Life implements LogEffects {
       createsTtl: true,
       containerNeverUsedMs: 0,
       entryBytesMax: 2_097_150,
+      log: { warn() {} },
     };
     this.#preparation = new Preparation(tree, new Access([new IpAuth()], false), settings, lastZxid);
     this.#log = openLog(disk, this, {

@@ -63,6 +63,16 @@ describe("one server", () => {
     ],
     ["refuses words", { refused: ["cons", "hash"] }, "may not answer cons, hash"],
     ["has a slow disk", figures("avg_fsynctime", "25.5"), "an fsync takes 25.5 ms"],
+    [
+      "is standalone and has another tree than its txns say",
+      { figures: new Map([["server_state", "standalone"], ["digest_mismatches_count", "3"]]) },
+      "differed from the digest in its own txns 3 times",
+    ],
+    [
+      "has few sequence numbers left",
+      { figures: new Map([["sequence_path", "/l"], ["sequence_numbers_left", "7"]]) },
+      "/l has 7 of 2147483647 sequence numbers left",
+    ],
     ["has another tree", figures("digest_mismatches_count", "3"), "differed from the leader's at 3 txns"],
     ["is overloaded", figures("outstanding_requests", "900"), "900 requests wait"],
     ["has a greedy client", many(55), "10.0.0.9 has 55 connections, and 60 are allowed"],

@@ -1,0 +1,41 @@
+import { type HighCounter, sequenceNumbersLeft } from "../protocol/sequence_counter.ts";
+import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
+
+/** Operators are warned from this value on. */
+const sequenceWarning = 2 ** 30;
+
+/** The znodes that have used half of their sequence numbers, or more. */
+export class HighCounters {
+  readonly #store: ZnodeStore;
+  readonly #refs = new Set<ZnodeRef>();
+
+  constructor(store: ZnodeStore) {
+    this.#store = store;
+  }
+
+  /** The znode with the fewest numbers left; undefined if all have more than half. */
+  get highest(): HighCounter | undefined {
+    let highest: HighCounter | undefined;
+    for (const ref of this.#refs) {
+      const numbersLeft = sequenceNumbersLeft(this.#store.cversionOf(ref));
+      if (numbersLeft < (highest?.numbersLeft ?? Infinity)) {
+        highest = { path: this.#store.pathOf(ref), numbersLeft };
+      }
+    }
+    return highest;
+  }
+
+  /** The znode was loaded with this counter, or its counter has risen. */
+  onCounter(ref: ZnodeRef, counter: number): void {
+    if (counter >= sequenceWarning || counter < 0) this.#refs.add(ref);
+  }
+
+  /** Must be called when a znode is removed. */
+  forget(ref: ZnodeRef): void {
+    if (this.#refs.size > 0) this.#refs.delete(ref);
+  }
+
+  clear(): void {
+    this.#refs.clear();
+  }
+}

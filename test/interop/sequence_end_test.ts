@@ -1,0 +1,33 @@
+/** Apache's servers give the last sequence number again and again. */
+import { expect, test } from "bun:test";
+import { connect, SystemError } from "../../mod.ts";
+import { Mutex } from "../../recipes.ts";
+import { freshPath, startServer } from "../e2e/process.ts";
+import { writeAgedData } from "../kit/aged_data.ts";
+import { startApache } from "./apache_server.ts";
+
+test("a lock on an Apache server whose counter ends has one holder, and Zoon opens the data", async () => {
+  const dataDir = writeAgedData(freshPath(), { counter: 0x7ffffffe });
+  const apache = await startApache({ version: "3.8", dataDir, quickJvm: true });
+  try {
+    await using zk = await connect(apache.address);
+    const last = await new Mutex(zk, "/old").acquire();
+    const others = await Promise.allSettled([1, 2, 3].map(() => new Mutex(zk, "/old").acquire()));
+    expect(others).toEqual(others.map(() => ({ status: "rejected", reason: expect.any(SystemError) })));
+    await last.release();
+    await expect(new Mutex(zk, "/old").acquire()).rejects.toThrow("no sequence numbers left");
+    // The last txn of the log has a wrong digest.
+    await zk.create("/old/plain", "");
+    await apache.kill();
+  } finally {
+    await apache.stop();
+  }
+
+  const zoon = await startServer(dataDir);
+  {
+    await using zk = await connect(`${zoon.host}:${zoon.port}`);
+    expect((await zk.getChildren("/old")).children).toEqual(["plain"]);
+  }
+  await zoon.stop();
+  expect(zoon.stderr()).not.toContain("Digest mismatch");
+}, 120_000);
