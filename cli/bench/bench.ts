@@ -1,13 +1,16 @@
 import { CliError, failure } from "../kit/errors.ts";
-import { writeAll } from "../kit/output.ts";
+import { writeAll, writeErr } from "../kit/output.ts";
+import { durationText } from "../kit/text/quantities.ts";
 import { BenchTree } from "./bench_tree.ts";
 import type { Interruption } from "./interruption.ts";
 import type { LoadPlan } from "./load/plan.ts";
+import { Written } from "./load/written.ts";
 import { localProcessesOf } from "./machine.ts";
 import { type Outcome, Seconds } from "./outcome.ts";
 import { LiveLine } from "./report/live_line.ts";
 import { type Result, resultOf } from "./result.ts";
 import { runRound } from "./round.ts";
+import { sumOf } from "./statistics.ts";
 import { factsOf, type ServerFacts, type Target } from "./target.ts";
 
 /** One load on one ensemble. */
@@ -18,6 +21,16 @@ export interface Round {
   readonly round: number;
   readonly outcome: Outcome;
   readonly result: Result;
+}
+
+/** An ensemble, as a report has it. */
+export interface Cluster {
+  readonly hosts: string;
+  readonly servers: ServerFacts[];
+  /** What preparation, warm-up and measurement have added to the log of each server. */
+  readonly written: { readonly txns: number; readonly bytes: number };
+  /** Parent znodes of other runs, which are still going on or were killed. */
+  readonly leftovers: readonly string[];
 }
 
 export interface RoundSettings {
@@ -37,6 +50,9 @@ export class Bench {
   /** By ensemble: what its servers said before the first load, and the parent of its znodes. */
   readonly facts: (readonly ServerFacts[])[] = [];
   readonly trees: BenchTree[] = [];
+  /** By ensemble: what creating the znodes has written, and the parent znodes of other runs. */
+  readonly #prepared: Written[];
+  readonly #otherTrees: (readonly string[])[] = [];
   readonly #pids: (readonly number[] | null)[] = [];
   readonly #interruption: Interruption;
   readonly #ticks: boolean;
@@ -49,6 +65,7 @@ export class Bench {
   /** @param ticks True to print a JSON object for each second. */
   constructor(targets: readonly Target[], interruption: Interruption, ticks: boolean) {
     this.targets = targets;
+    this.#prepared = targets.map(() => new Written());
     this.#interruption = interruption;
     this.#ticks = ticks;
     interruption.leftover(() => this.trees.map(({ path, hosts }) => `${path} is left on ${hosts}`));
@@ -90,6 +107,18 @@ export class Bench {
     return this.rounds.at(-1);
   }
 
+  get clusters(): Cluster[] {
+    return this.targets.map(({ hosts }, at) => {
+      const ends = this.rounds.flatMap(({ target, outcome }) => target === at ? outcome.ends : []);
+      const parts = [this.#prepared[at], ...ends.map(({ written }) => written)];
+      const written = {
+        txns: sumOf(parts.map(({ txns }) => txns)),
+        bytes: sumOf(parts.map(({ bytes }) => bytes)),
+      };
+      return { hosts, servers: [...this.facts[at] ?? []], written, leftovers: this.#otherTrees[at] ?? [] };
+    });
+  }
+
   resultsOf(target: number): Result[] {
     return this.rounds.filter((each) => each.target === target).map(({ result }) => result);
   }
@@ -111,6 +140,17 @@ export class Bench {
     if (!this.stopped && !writeAll(1, `${JSON.stringify(second)}\n`)) this.#interruption.stop();
   }
 
+  async #mentionOtherTrees(tree: BenchTree): Promise<string[]> {
+    const others = (await tree.siblings()).filter(({ path }) => this.trees.every((own) => own.path !== path));
+    for (const { path, createdMs } of others) {
+      const age = durationText(Math.max(0, Date.now() - createdMs));
+      writeErr(
+        `zoon: another run created ${path} ${age} ago. If that run has ended: ${tree.removal(path)}\n`,
+      );
+    }
+    return others.map(({ path }) => path);
+  }
+
   /** Creates the znodes of the load on each ensemble, unless those of the last load fit. */
   async #prepare(load: LoadPlan): Promise<void> {
     const shape = [load.keyCount, load.valueBytesMin, load.valueBytesMax].join();
@@ -119,9 +159,10 @@ export class Bench {
     await this.cleanUp();
     try {
       for (const [target, { hosts, servers }] of this.targets.entries()) {
-        const tree = new BenchTree(hosts, load);
+        const tree = new BenchTree(hosts, load, this.#prepared[target]);
         await tree.create();
         this.trees.push(tree);
+        this.#otherTrees[target] ??= await this.#mentionOtherTrees(tree);
         await tree.fill(this.#interruption.signal, (part) => this.#live.show("preparing", part));
         const facts = this.facts[target] ??= await Promise.all(servers.map(factsOf));
         this.#pids[target] = await localProcessesOf(

@@ -4,10 +4,13 @@ import { seededRandom } from "../../src/base/random.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
 import { failure } from "../kit/errors.ts";
 import { openSession } from "../kit/connect/session.ts";
+import { selfName } from "../kit/self.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
 import { forEachPipelined, walkRequestsMax } from "../znodes/subtree.ts";
 import { deleteSubtree } from "../znodes/subtree_delete.ts";
 import { directoriesFor, keyPath, needsKeys } from "./load/layout.ts";
 import type { LoadPlan } from "./load/plan.ts";
+import { bareBytes, type Written } from "./load/written.ts";
 
 const bytesInFlightMax = 8 * 1024 * 1024;
 /** Attempts to delete the parent. Requests of broken connections may still create znodes meanwhile. */
@@ -23,8 +26,10 @@ export class BenchTree {
   /** Path below the chroot. */
   readonly path = `/zoon-bench-${systemRandom().uint32().toString(16).padStart(8, "0")}`;
   readonly #load: LoadPlan;
+  readonly #written: Written;
 
-  constructor(hosts: string, load: LoadPlan) {
+  constructor(hosts: string, load: LoadPlan, written: Written) {
+    this.#written = written;
     this.hosts = hosts;
     this.#load = load;
   }
@@ -38,6 +43,28 @@ export class BenchTree {
         : error.message;
       throw failure(`cannot create a znode for the run on ${this.hosts}: ${reason}`);
     });
+  }
+
+  /** @returns The parents of all runs on this ensemble; none if the root cannot be listed. */
+  async siblings(): Promise<{ path: string; createdMs: number }[]> {
+    try {
+      await using client = await this.#open();
+      const { children } = await client.getChildren("/");
+      const paths = children.filter((name) => /^zoon-bench-[0-9a-f]{8}$/.test(name)).sort().map((name) =>
+        `/${name}`
+      );
+      const stats = await Promise.all(paths.map((path) => client.exists(path)));
+      return stats.flatMap((stat, at) =>
+        stat === null ? [] : { path: paths[at], createdMs: Number(stat.ctime) }
+      );
+    } catch {
+      return [];
+    }
+  }
+
+  /** @returns The command that deletes the parent of a run. */
+  removal(path: string): string {
+    return `${selfName()} shell -s ${shellWord(this.hosts)} deleteall ${path}`;
   }
 
   /** Creates the znodes of the load. @throws {CliError} It failed, or the signal aborted. */
@@ -54,6 +81,7 @@ export class BenchTree {
     let made = 0;
     const create = async (path: string, data?: Uint8Array) => {
       await client.create(path, data);
+      this.#written.add(bareBytes.create + path.length + (data?.length ?? 0));
       onProgress(++made / (directories.length + keys.length));
     };
     try {
@@ -80,7 +108,7 @@ export class BenchTree {
         // An earlier attempt has succeeded, and its reply was lost.
         if (error instanceof NoNodeError) return;
         if (attempt === removalsMax || signal.aborted || performance.now() - seenMs > absenceMaxMs) {
-          const remedy = `Delete it later: zoon shell -s ${hosts} deleteall ${path}`;
+          const remedy = `Delete it later: ${this.removal(path)}`;
           throw failure(`${path} is left on ${hosts}. ${(error as Error).message}\n${remedy}`);
         }
         await Bun.sleep(1_000);

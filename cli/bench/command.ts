@@ -2,6 +2,7 @@ import { Command, Option } from "@commander-js/extra-typings";
 import { durationMs, whole } from "../kit/flags.ts";
 import { defaultDataDir } from "../kit/local_ensemble.ts";
 import { withTlsFlags } from "../kit/connect/tls_flags.ts";
+import { CommandWithHints } from "./first_guesses.ts";
 import { checkRates, count, fault, goal, list, mix, part, percent, range, rateMax } from "./flags.ts";
 import { connectionsMax, keyCountMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
@@ -15,8 +16,8 @@ Operations: ${operationNames.join(", ")}.
   watch             changes one znode that all connections watch, until each has its event; cannot be mixed
   connect           opens and closes sessions on all connections; cannot be mixed
 
-Without --rate each connection sends its next request when it has a reply (closed loop). With --rate requests are sent
-on a fixed schedule, and latencies count from the scheduled time. A request that could not be sent (NOTSENT) or got no
+Without --rate each connection sends its next request when it has a reply (closed loop). With --rate each connection
+has a fixed schedule, and latencies count from the scheduled time. A request that could not be sent (NOTSENT) or got no
 reply (NOTANSWERED, CONNECTIONLOSS) is an error, and the time that it waited counts as a latency.
 
 One of --connections, --in-flight, --value-size, --keys and --rate may be a list, such as 1,10,100 or 1k,10k.
@@ -34,7 +35,7 @@ end, also after Ctrl-C and errors. Each session sends the credentials in ZOON_AU
 those of the JAAS file that ZOON_JAAS names.
 
 Exit code: 0 measured; 1 failed, the servers stopped answering, a goal is missed, B is too slow, or writes are missing;
-2 wrong usage; 130 stopped by Ctrl-C (prints what was measured until then).
+2 wrong usage; 3 --fail-if-slower cannot tell; 130 stopped by Ctrl-C (prints what was measured until then).
 
 Examples:
   $ zoon bench -s zk1:2181,zk2:2181/app --mix get=4,set=1 --connections 100 --duration 30s
@@ -49,12 +50,15 @@ const jsonOption = () => new Option("--json", "print one JSON object").conflicts
 const markdownOption = () => new Option("--markdown", "print the report in Markdown").conflicts("csv");
 const htmlOption = () => new Option("--html <file>", "also write a page with charts, which needs no network");
 const slowerOption = () =>
-  new Option("--fail-if-slower <percent>", "exit with 1 if B is slower than A by more than this, such as 10%")
+  new Option(
+    "--fail-if-slower <percent>",
+    "exit with 1 if B is slower than A by more than this, such as 10%, or if a request failed",
+  )
     .argParser(percent);
 
 /** `zoon bench`: measures servers under load. `question.ts` has the defaults, as some depend on the question. */
 export function defineBenchCommand() {
-  return withTlsFlags(new Command("bench"))
+  return withTlsFlags(new CommandWithHints("bench"))
     .description("Measure how fast servers are, Apache's too.")
     .usage("[options] | <command>")
     .addOption(serverOption())
@@ -149,7 +153,7 @@ Example:
 
 function defineCheck() {
   const loads = Object.keys(checkRates) as (keyof typeof checkRates)[];
-  return withTlsFlags(new Command("check"))
+  return withTlsFlags(new CommandWithHints("check"))
     .description("Test servers with a fixed load: PASS or FAIL, line by line.")
     .addOption(serverOption())
     .addOption(new Option("--load <size>", "size of the load").choices(loads).default("s" as const))
@@ -171,13 +175,14 @@ const compareMore = `
 Both files are the output of zoon bench --json, for the same load. The verdict is on the rate, or on the median latency if
 the load has a --rate. Runs at different times are less certain than zoon bench --against, which takes turns.
 
-Exit code: 0 compared, 1 B is too slow or a run is not complete, 2 a file cannot be read or the loads differ.
+Exit code: 0 compared; 1 a run is not complete, or --fail-if-slower says FAIL; 2 a file cannot be read or the loads
+differ; 3 --fail-if-slower cannot tell, as the noise allows both answers.
 
 Example:
   $ zoon bench compare before.json after.json --fail-if-slower 10%`;
 
 function defineCompare() {
-  return new Command("compare")
+  return new CommandWithHints("compare")
     .description("Say whether two saved runs differ.")
     .argument("<before>", "the base, A")
     .argument("<after>", "the run that is judged, B")

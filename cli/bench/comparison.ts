@@ -1,22 +1,28 @@
 /** Compares two ensembles or two saved runs under the same load: A is the base, and B is judged. */
 import { requestsOf } from "./goal.ts";
 import { ratioText } from "./report/numbers.ts";
-import type { LoadParameters } from "./result.ts";
-import type { SavedResult } from "./saved_run.ts";
+import type { SavedResult, SavedRun } from "./saved_run.ts";
 import {
   type Estimate,
   estimateOfPairs,
   estimateOfRuns,
+  geometricMeanOf,
   medianOf,
   type Spread,
   spreadOf,
+  sumOf,
 } from "./statistics.ts";
 
 /** One figure of an operation on both sides, over all rounds. */
 export interface Figure {
+  /** The geometric mean of the rounds of each side, and their ratio. Reports show these. */
+  readonly a: number;
+  readonly b: number;
+  readonly bToA: number;
+  /** The rounds of A and of B. */
   readonly one: Spread;
   readonly other: Spread;
-  /** A divided by B, for each pair of rounds. */
+  /** A divided by B, for each pair of rounds. Only `--json` has it, for scripts that read it. */
   readonly ratio: Spread;
 }
 
@@ -32,6 +38,8 @@ export interface OperationComparison {
 export interface Verdict extends Estimate {
   /** What is compared: the rate, or the median latency if `--rate` makes the rates equal. */
   readonly figure: "opsPerSecond" | "p50Ms";
+  /** `all`, or the one operation that a `--rate` shows to have slowed down more than all together. */
+  readonly operation: string;
   /** True if the interval does not contain 1. */
   readonly isDifferent: boolean;
   /** How much slower B is, such as 0.2; negative if it is faster. */
@@ -44,53 +52,73 @@ export interface Comparison {
   readonly verdict: Verdict;
 }
 
+/** What a side has measured, and on which servers. */
+export type Side = Pick<SavedRun, "clusters" | "results">;
+
+/** Under `--rate`, the latencies of earlier releases included up to this much of the bench's own timer. */
+const oldTimerMs = 1;
+
 /**
  * @param tookTurns True if round n of both sides ran one after the other, so that other work affected both alike.
  * @returns Null if a side has no round with a success.
  */
 export function compare(
-  sides: readonly (readonly SavedResult[])[],
-  { mix, rate }: Pick<LoadParameters, "mix" | "rate">,
+  sides: readonly Side[],
+  { mix, rate }: Pick<SavedRun["parameters"], "mix" | "rate">,
   tookTurns: boolean,
 ): Comparison | null {
-  const worked = (result: SavedResult | undefined) => result !== undefined && result.all.count > 0;
-  const [a, b] = sides.map((side) =>
-    side.filter((result, round) => tookTurns ? sides.every((each) => worked(each[round])) : worked(result))
+  const worked = (result?: SavedResult) => result !== undefined && result.all.count > 0;
+  const isPair = (round: number) =>
+    sides.every(({ results }) => worked(results[round]) && !results[round].stopped);
+  const [a, b] = sides.map(({ results }) =>
+    results.filter((result, round) => tookTurns ? isPair(round) : worked(result))
   );
   if (a.length === 0 || b.length === 0) return null;
   const names = Object.keys(mix);
-  const figureOf = (operation: string, name: "opsPerSecond" | "p50Ms" | "p99Ms"): Figure | null => {
+  const valuesOf = (operation: string, name: "opsPerSecond" | "p50Ms" | "p99Ms") => {
     const read = ({ all, operations }: SavedResult) =>
       (operation === "all" ? all : operations.find((each) => each.operation === operation))?.[name] ?? 0;
-    const [one, other] = [a.map(read), b.map(read)];
-    if (one.includes(0) || other.includes(0)) return null;
-    const ratios = tookTurns
-      ? one.map((value, round) => value / other[round])
-      : [medianOf(one) / medianOf(other)];
-    return { one: spreadOf(one), other: spreadOf(other), ratio: spreadOf(ratios) };
+    const values = [a.map(read), b.map(read)] as const;
+    return values.flat().includes(0) ? null : values;
   };
   const comparison = (names.length > 1 ? [...names, "all"] : names).map((operation) => ({
     operation,
-    opsPerSecond: figureOf(operation, "opsPerSecond"),
-    p50Ms: figureOf(operation, "p50Ms"),
-    p99Ms: figureOf(operation, "p99Ms"),
+    opsPerSecond: figureOf(valuesOf(operation, "opsPerSecond"), tookTurns),
+    p50Ms: figureOf(valuesOf(operation, "p50Ms"), tookTurns),
+    p99Ms: figureOf(valuesOf(operation, "p99Ms"), tookTurns),
   }));
 
   const figure = rate === null ? "opsPerSecond" : "p50Ms";
-  const [before, after] = [a, b].map((side) => side.map(({ all }) => all[figure]!));
   const overTime = (result: SavedResult) =>
     rate === null ? result.ratesPerSecond : result.timeline?.p50Ms.filter((ms) => ms !== null) ?? [];
-  const estimate = tookTurns && a.length > 1
-    ? estimateOfPairs(after.map((value, round) => value / before[round]))
-    : estimateOfRuns(
-      medianOf(after) / medianOf(before),
-      [a.flatMap(overTime), b.flatMap(overTime)],
-      unfairnessOf(a, b),
-    );
-  return {
-    comparison,
-    verdict: verdictOf(estimate, figure, names.length > 1 ? "requests" : requestsOf(names[0])),
-  };
+  const estimates = ["all", ...rate !== null && names.length > 1 ? names : []].flatMap((operation) => {
+    const values = valuesOf(operation, figure);
+    if (values === null) return [];
+    const [before, after] = values.map(geometricMeanOf);
+    const share = operation === "all" ? 1 : mix[operation] / sumOf(Object.values(mix));
+    const estimate = tookTurns && a.length > 1
+      ? estimateOfPairs(values[1].map((value, round) => value / values[0][round]))
+      : estimateOfRuns(after / before, [a.flatMap(overTime), b.flatMap(overTime)], unfairnessOf(a, b), share);
+    const sureShare = ([result]: SavedResult[], ms: number) =>
+      rate === null || result.excludesTimer ? 1 : Math.max(0.01, 1 - oldTimerMs / ms);
+    const [low, high] = [estimate.low * sureShare(b, after), estimate.high / sureShare(a, before)];
+    return { ...estimate, low, high, operation };
+  });
+  if (estimates.length === 0) return null;
+  // The median of all requests is that of the most frequent operation. It would hide slow writes among reads.
+  const worst = estimates.reduce((one, other) => other.low > Math.max(1, one.high) ? other : one);
+  const subject = worst.operation === "all" && names.length === 1 ? names[0] : worst.operation;
+  return { comparison, verdict: verdictOf(worst, figure, subject, sides) };
+}
+
+function figureOf(values: readonly (readonly number[])[] | null, tookTurns: boolean): Figure | null {
+  if (values === null) return null;
+  const [one, other] = values;
+  const [a, b] = values.map(geometricMeanOf);
+  const ratios = tookTurns
+    ? one.map((value, round) => value / other[round])
+    : [medianOf(one) / medianOf(other)];
+  return { a, b, bToA: b / a, one: spreadOf(one), other: spreadOf(other), ratio: spreadOf(ratios) };
 }
 
 /** @returns The ratio of the cores that other work left to the sides, if that work was a limit for one of them; else 1. */
@@ -102,26 +130,70 @@ function unfairnessOf(...sides: (readonly SavedResult[])[]): number {
   return one / other;
 }
 
-function verdictOf(estimate: Estimate, figure: Verdict["figure"], requests: string): Verdict {
+/** @returns Product and version of a side's servers, such as `Zoon 0.2.0`; "" if none has told them. */
+export function productOf({ clusters: [{ servers }] }: Side): string {
+  const names = servers.flatMap(({ version = "" }) => {
+    const [, zoon] = /-zoon-(.+)/.exec(version) ?? [];
+    return zoon !== undefined
+      ? `Zoon ${zoon}`
+      : /^\d/.test(version)
+      ? `Apache ZooKeeper ${version}`
+      : version || [];
+  });
+  return [...new Set(names)].join(" and ");
+}
+
+/** @returns For example `B (Zoon 0.2.0)`. */
+export function sideName(side: Side, at: number): string {
+  return productOf(side) === "" ? "AB"[at] : `${"AB"[at]} (${productOf(side)})`;
+}
+
+function verdictOf(
+  estimate: Estimate & { readonly operation: string },
+  figure: Verdict["figure"],
+  subject: string,
+  sides: readonly Side[],
+): Verdict {
   const { ratio, low, high } = estimate;
+  const [a, b] = sides.map(sideName);
+  const requests = subject === "all" ? "requests" : requestsOf(subject);
   const isDifferent = low > 1 || high < 1;
-  const slower = figure === "p50Ms" ? ratio - 1 : 1 - ratio;
+  const slower = slowerAt(ratio, figure);
   const claim = figure === "p50Ms"
-    ? `B's median latency is ${ratioText(ratio)} times that of A`
-    : `B does ${ratioText(ratio)} times the ${requests}`;
-  const measured = `${claim} (${ratioText(low)} to ${ratioText(high, ratio)})`;
-  const text = !isDifferent
-    ? `There is no difference beyond the noise: ${measured}.`
-    : `${measured}${slower > 0 ? `: it is ${Math.round(slower * 100)} % slower` : ""}.`;
-  return { ...estimate, figure, isDifferent, slower, text };
+    ? `${b} has ${ratioText(ratio)} times the median latency of ${a} for ${requests}`
+    : `${b} does ${ratioText(ratio)} times as many ${requests} a second as ${a}`;
+  const measured = `${claim}; the interval is ${ratioText(low)} to ${ratioText(high, ratio)}.`;
+  const meaning = !isDifferent
+    ? " It contains 1, so A and B may be equal."
+    : slower > 0
+    ? ` B is ${Math.round(slower * 100)} % slower.`
+    : "";
+  return { ...estimate, figure, isDifferent, slower, text: measured + meaning };
+}
+
+function slowerAt(ratio: number, figure: Verdict["figure"]): number {
+  return figure === "p50Ms" ? ratio - 1 : 1 - ratio;
 }
 
 /** @returns True if the interval is within 12 % of the ratio, or narrow beside a large difference. */
-export function isPrecise({ ratio, high }: Estimate): boolean {
+function isPrecise({ ratio, high }: Estimate): boolean {
   return Math.log(high / ratio) <= Math.max(0.12, Math.abs(Math.log(ratio)) / 4);
 }
 
-/** @returns True if B is slower beyond the noise, and by more than this share. */
-export function isSlowerBy({ isDifferent, slower }: Verdict, share: number): boolean {
-  return isDifferent && slower > share;
+/** @returns Whether B is slower by more than this share; null if the interval allows both answers. */
+export function isSlowerBy({ low, high, figure }: Verdict, share: number): boolean | null {
+  const [one, other] = [low, high].map((ratio) => slowerAt(ratio, figure) > share);
+  return one === other ? one : null;
+}
+
+/** @returns True if the noise is small, and B is so near the limit that no longer run can tell on which side it is. */
+export function isAtLimit({ ratio, high, allowance, figure }: Verdict, share: number): boolean {
+  const limit = figure === "p50Ms" ? 1 + share : 1 - share;
+  return Math.abs(Math.log(ratio / limit)) < allowance && Math.log(high / ratio) < 2 * allowance;
+}
+
+/** @param slowerMax The value of `--fail-if-slower`. @returns True if more rounds would add nothing to the answer. */
+export function isSettled(verdict: Verdict, slowerMax?: number): boolean {
+  return isPrecise(verdict) &&
+    (slowerMax === undefined || isSlowerBy(verdict, slowerMax) !== null || isAtLimit(verdict, slowerMax));
 }

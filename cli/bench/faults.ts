@@ -1,6 +1,8 @@
 /** Causes faults while a load runs, undoes them, and reports what clients suffered. */
 import { failure } from "../kit/errors.ts";
 import { writeErr } from "../kit/output.ts";
+import { selfName } from "../kit/self.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
 import { within } from "../kit/within.ts";
 import { askLauncher } from "../servers/control_client.ts";
 import type { NodeAction } from "../servers/control_protocol.ts";
@@ -36,15 +38,26 @@ export interface FaultEvent {
 }
 
 export interface FaultReport {
-  /** Each with the longest time without a success, and without a successful write, until the next fault. */
-  readonly events: (FaultEvent & { readonly silenceMs: number; readonly writeSilenceMs: number | null })[];
-  /** Longest time that one client waited for a success. */
+  /** The figures of a fault cover the time until the next one. */
+  readonly events: (FaultEvent & {
+    /** Of a single request. */
+    readonly longestWaitMs: number;
+    /** The longest time in which no client had a success, and a successful write. */
+    readonly silenceMs: number;
+    readonly writeSilenceMs: number | null;
+  })[];
+  /** The highest latency of the run. */
   readonly longestWaitMs: number;
   /** Longest time between two successes, of each connection. */
   readonly connectionsMs: { readonly median: number; readonly max: number };
   readonly lostConnections: number;
   readonly lostSessions: number;
   readonly writes: Writes;
+}
+
+/** @returns True if each fault was carried out and undone, and no acknowledged write is missing. */
+export function wentWell({ events, writes }: FaultReport): boolean {
+  return writes.missing === 0 && events.every(({ problem }) => problem === null);
 }
 
 /** The faults of one run. */
@@ -66,16 +79,36 @@ export class Faults {
     return this.#events.flatMap(({ action, node, endedAtMs }) =>
       action === "run" || node === null || endedAtMs !== null
         ? []
-        : `to undo the fault: zoon ensemble ${remedies[action]} ${node} --data-dir ${this.#dataDir}`
+        : `to undo the fault: ${this.#undoing(action, node)}`
     );
   }
 
-  /** @param flag Names the faults in a message. @throws {CliError} The local ensemble lacks a node that a fault needs. */
+  #undoing(action: keyof typeof remedies, node: number): string {
+    return `${selfName()} ensemble ${remedies[action]} ${node} --data-dir ${shellWord(this.#dataDir)}`;
+  }
+
+  /**
+   * Mentions faults that the local ensemble has already, as after a run that was killed.
+   *
+   * @param flag Names the faults in a message.
+   * @throws {CliError} The local ensemble lacks a node that a fault needs.
+   */
   async check(flag: string, { hosts, servers }: Target): Promise<void> {
     const local = this.#faults.filter(({ action }) => action !== "run");
-    const nodes = local.length === 0 ? [] : await this.#nodes();
+    // A run without such faults does not depend on the launcher.
+    const nodes = await (local.length > 0 ? this.#nodes() : this.#nodes().catch(() => []));
     const isLoaded = ({ client }: NodeView) => servers.some(({ port }) => client.endsWith(`:${port}`));
-    if (nodes.length > 0 && !nodes.some(isLoaded)) {
+    if (nodes.some(isLoaded)) {
+      for (const node of nodes) {
+        for (const [action, state] of faultsOf(node)) {
+          writeErr(
+            `zoon: node ${node.id} is ${state} before this run. To undo that: ${
+              this.#undoing(action, node.id)
+            }\n`,
+          );
+        }
+      }
+    } else if (nodes.length > 0 && local.length > 0) {
       writeErr(`zoon: ${flag} hits the ensemble in ${this.#dataDir}, but the load goes to ${hosts}\n`);
     }
     const lacking = local.find(({ subject }) => chosen(subject, nodes) === undefined);
@@ -160,13 +193,17 @@ export class Faults {
       const span = [onMachine(event.atMs), onMachine(nextMs)] as const;
       const writeSilence = outcome.longestWriteSilence(...span);
       const silenceMs = Math.round(outcome.longestSilence(...span).ms);
-      return { ...event, silenceMs, writeSilenceMs: writeSilence && Math.round(writeSilence.ms) };
+      const longestWaitMs = Math.round(outcome.longestWaitMs(event.atMs, nextMs));
+      return {
+        ...event,
+        longestWaitMs,
+        silenceMs,
+        writeSilenceMs: writeSilence && Math.round(writeSilence.ms),
+      };
     });
-    // In an open loop a connection also rests between its requests, and latencies include the time without a server.
-    const betweenMs = outcome.load.rate === null ? maxOf(connections) : 0;
     return {
       events,
-      longestWaitMs: Math.max(betweenMs, Math.round(result.all.maxMs ?? 0)),
+      longestWaitMs: Math.round(result.all.maxMs ?? 0),
       connectionsMs: { median: Math.round(medianOf(connections) || 0), max: maxOf(connections) },
       lostConnections: result.lostConnections,
       lostSessions: result.lostSessions,
@@ -181,6 +218,14 @@ function chosen(subject: string, nodes: readonly NodeView[], events: readonly Fa
   const hasRole = ({ id, state }: NodeView) =>
     !isHit(id) && subject === (isLeading(state) ? "leader" : state);
   return nodes.find((node) => String(node.id) === subject || hasRole(node));
+}
+
+/** @returns The faults that a node has, and a word for each. */
+function faultsOf({ state, isCut }: NodeView): (readonly [keyof typeof remedies, string])[] {
+  return [
+    ...state === "down" ? [["kill", state] as const] : state === "paused" ? [["pause", state] as const] : [],
+    ...isCut ? [["cut", "cut off"] as const] : [],
+  ];
 }
 
 function nodeText(subject: string): string {

@@ -14,18 +14,19 @@ export const rateMax = 10_000_000;
 /** Requests per second of `zoon bench check`: small, medium and large. */
 export const checkRates = { s: 1_100, m: 11_000, l: 55_000 };
 
-/** Reads `100`, `4k` or `0-4k`, in bytes; k means 1024. */
+/** Reads `100`, `4k` or `0-4k`, in bytes. k, KB and KiB all mean 1024. */
 export function range(text: string): SizeRange {
   const [min, max = min] = text.split("-", 2).map(sizeOf);
   if (min < 0 || max < min || max > sizeMax || text.split("-").length > 2) {
-    throw new InvalidArgumentError(`It is a size such as 100, 4k or 0-4k, ${sizeMax} bytes at most.`);
+    throw new InvalidArgumentError(`It is a size such as 100, 4k or 0-4k, and at most ${sizeMax} bytes.`);
   }
   return { min, max };
 }
 
 function sizeOf(text: string): number {
-  const [, digits, kilo] = /^([0-9]{1,7})(k?)$/.exec(text) ?? [];
-  return digits === undefined ? -1 : Number(digits) * (kilo === "" ? 1 : 1024);
+  const [, digits, unit] = /^([0-9]{1,7}(?:\.[0-9]{1,3})?) ?(?:([km])(?:i?b)?|b|bytes?)?$/i.exec(text) ?? [];
+  const bytes = Number(digits) * ({ k: 1024, m: 1024 ** 2 }[unit?.toLowerCase()] ?? 1);
+  return digits === undefined || (unit === undefined && !Number.isInteger(bytes)) ? -1 : Math.round(bytes);
 }
 
 /** @returns A reader of whole numbers from 1 to `max`, such as `500`, `2.5k` or `1m`; k means 1000. */

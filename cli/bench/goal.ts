@@ -2,6 +2,7 @@
 import { type Condition, rateMax } from "./flags.ts";
 import { isWrite, type OperationName } from "./load/operations.ts";
 import { type Outcome, rounded } from "./outcome.ts";
+import { countText, milliseconds, plural } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
 import { maxOf } from "./statistics.ts";
 
@@ -32,17 +33,23 @@ export function judge(outcome: Outcome, { conditions, rateMin = keptShare }: Goa
   const all = outcome.tally();
   const [asked, rate] = [outcome.load.rate!, outcome.rateOf(all)];
   const lost = outcome.sum((end) => end.lostConnections);
-  const names = all.failed === 0 ? "" : ` (${Object.keys(all.errors).join(", ")})`;
+  const names = Object.keys(all.errors).join(", ");
   const lines = [
     {
       passed: rate >= asked * rateMin,
-      text: `Throughput is ${Math.round(rate)}/s, at least ${Math.round(asked * rateMin)} of ${asked}/s`,
+      text: `Throughput is ${countText(rate)}/s, and must be at least ${countText(asked * rateMin)}/s`,
     },
     ...conditions.map((condition) => judgeLatency(outcome, condition)),
-    { passed: all.failed === 0, text: `${all.failed} requests failed${names}, at most 0` },
-    { passed: lost === 0, text: `${lost} connections were lost, at most 0` },
+    {
+      passed: all.failed === 0,
+      text: all.failed === 0 ? "No request failed" : `${plural(all.failed, "request")} failed (${names})`,
+    },
+    {
+      passed: lost === 0,
+      text: lost === 0 ? "No connection was lost" : `Clients lost ${plural(lost, "connection")}`,
+    },
   ];
-  return { passed: lines.every(({ passed }) => passed), lines };
+  return { passed: !outcome.isStopped && lines.every(({ passed }) => passed), lines };
 }
 
 function judgeLatency(outcome: Outcome, condition: Condition) {
@@ -51,17 +58,20 @@ function judgeLatency(outcome: Outcome, condition: Condition) {
   const [name, ms] = typeof figure === "number"
     ? [`${figure}th percentile`, latencies.quantileMs(figure / 100)]
     : ({
-      max: ["slowest request", latencies.maxMs],
+      max: ["highest latency", latencies.maxMs],
       mean: ["mean latency", latencies.meanMs],
       deviation: ["standard deviation", latencies.deviationMs],
     } as const)[figure];
-  const value = latencies.count === 0 ? "not known" : `${ms.toFixed(limitMs < 10 ? 2 : 1)} ms`;
-  const limit = `${mayEqual ? "at most" : "and must be below"} ${rounded(limitMs)} ms`;
+  const isWithin = (value: number) => mayEqual ? value <= limitMs : value < limitMs;
+  const brief = milliseconds(ms);
+  const passed = latencies.count > 0 && isWithin(ms);
+  // Rounding must not move a value to the other side of its limit.
+  const value = latencies.count === 0
+    ? "not known"
+    : `${isWithin(Number(brief)) === passed ? brief : rounded(ms)} ms`;
+  const limit = `and must be ${mayEqual ? "at most" : "below"} ${rounded(limitMs)} ms`;
   const of = subject === "all" ? "" : ` of ${requestsOf(subject)}`;
-  return {
-    passed: latencies.count > 0 && (mayEqual ? ms <= limitMs : ms < limitMs),
-    text: `The ${name}${of} is ${value}, ${limit}`,
-  };
+  return { passed, text: `The ${name}${of} is ${value}, ${limit}` };
 }
 
 /** @returns `sets`, or `exists requests` for an operation without a plural. */

@@ -1,7 +1,5 @@
 import { writeErr } from "../kit/output.ts";
-
-/** Exit code after Ctrl-C, as shells have it: 128 and the signal's number. */
-export const interruptedExit = 130;
+import { exitCodes } from "./decision.ts";
 
 /** The first SIGINT, SIGTERM or SIGHUP aborts the run, which then cleans up. The second ends the process. */
 export class Interruption implements Disposable {
@@ -36,7 +34,7 @@ export class Interruption implements Disposable {
   readonly #onSignal = () => {
     if (this.signal.aborted) {
       for (const text of this.#leftovers.flatMap((messages) => messages())) writeErr(`zoon: ${text}\n`);
-      process.exit(interruptedExit);
+      process.exit(exitCodes.stopped);
     }
     this.#controller.abort();
   };

@@ -68,6 +68,10 @@ export class Outcome {
   };
   ends: readonly WorkerEnd[] = [];
   cpu: CpuUse | null = null;
+  /** True if the user stopped the round before its end. */
+  isStopped = false;
+  /** The longest latency or wait in each interval, also in those after the measurement. */
+  readonly #waits: { readonly atMs: number; readonly ms: number }[] = [];
   readonly #operations = new Map<OperationName, Tally>();
   #atMs = 0;
 
@@ -93,6 +97,7 @@ export class Outcome {
       this.timeline.maxMs.push(tally.maxMs);
     }
     this.#atMs = atMs;
+    this.#waits.push({ atMs, ms: tally.maxMs ?? 0 });
     return { atMs, tally };
   }
 
@@ -122,6 +127,12 @@ export class Outcome {
 
   sum(figure: (end: WorkerEnd) => number): number {
     return sumOf(this.ends.map(figure));
+  }
+
+  /** @returns The longest wait of a request in the intervals that end in this span, or else in the next one. */
+  longestWaitMs(fromMs: number, toMs: number): number {
+    const later = this.#waits.filter(({ atMs }) => atMs > fromMs);
+    return maxOf(later.filter(({ atMs }, at) => at === 0 || atMs <= toMs).map(({ ms }) => ms));
   }
 
   /** @returns The longest time without a success on any connection. The limits are those of {@link longestShared}. */

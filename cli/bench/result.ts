@@ -2,6 +2,7 @@
 import type { LoadPlan } from "./load/plan.ts";
 import { type Outcome, rounded, type Tally } from "./outcome.ts";
 import { countText, plural, secondsText } from "./report/numbers.ts";
+import { sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
 
 /** If a worker uses this share of a core, it may have been the limit. */
@@ -16,6 +17,15 @@ export const keptShare = 0.95;
 const remarkableMs = 500;
 /** CPU times come in steps of 10 ms, so shorter runs tell too little. */
 const cpuMinMs = 250;
+
+/** Errors that the bench itself gives to a request. All others are replies of a server. */
+const withoutReply = new Set([
+  "NOTSENT",
+  "NOTANSWERED",
+  "CONNECTIONLOSS",
+  "SESSIONEXPIRED",
+  "OPERATIONTIMEOUT",
+]);
 
 /** Upper ends of the histogram's ranges, in µs: four for each doubling. The last range has no end. */
 const edges = Array.from({ length: 101 }, (_, step) => Math.round(16 * 2 ** (step / 4)));
@@ -45,13 +55,18 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
     lostSessions: outcome.sum((end) => end.lostSessions),
     longestSilenceMs: rounded(outcome.longestSilence().ms),
     longestWriteSilenceMs: writeSilence === null ? null : rounded(writeSilence.ms),
+    /** Tells these latencies from those of earlier releases, which under `--rate` included the bench's timer. */
+    excludesTimer: true,
+    stopped: outcome.isStopped,
     problem: problemOf(outcome, all),
   };
   const idle = facts.filter((_, at) => all.done > 0 && figures.servers[at].count === 0);
   const remarks = [
     ...figures.problem === null ? [] : [`The run is not complete: ${figures.problem}.`],
     ...serviceRemarks(outcome, all),
-    ...idle.map(({ server, problem }) => `${server} took no load${problem ? `: ${problem}` : ""}.`),
+    ...idle.map(({ server, problem }) =>
+      problem ? `${server} took no load: ${problem}.` : `No request succeeded at ${server}.`
+    ),
     ...limitRemarks(outcome, figures.cpu),
   ];
   return { ...figures, remarks };
@@ -97,31 +112,45 @@ function silenceMinMs({ rate, workers }: LoadPlan): number {
 
 /** @returns Why the figures do not describe servers that work; null if they do. */
 function problemOf(outcome: Outcome, all: Tally): string | null {
+  if (outcome.isStopped) return `it was stopped after ${secondsText(outcome.measuredMs)}`;
   const early = outcome.ends.find(({ problem }) => problem !== null)?.problem;
   if (early) return early;
   if (outcome.measuredMs === 0) return null;
   if (all.done === 0) return "no request succeeded";
   const silenceMs = Math.min(...outcome.ends.map(({ lastSilenceMs }) => lastSilenceMs));
-  if (silenceMs >= silenceMinMs(outcome.load)) return "it ended while the servers were silent";
+  if (silenceMs >= silenceMinMs(outcome.load)) {
+    return `no request succeeded in its last ${secondsText(silenceMs)}`;
+  }
   const { NOTANSWERED: unanswered } = all.errors;
   return unanswered === undefined ? null : `${plural(unanswered, "request")} got no reply`;
 }
 
 function serviceRemarks(outcome: Outcome, all: Tally): string[] {
   const remarks: string[] = [];
-  const { rate, connections, inFlight } = outcome.load;
+  const { rate, inFlight } = outcome.load;
   const { fromMs, ms } = outcome.longestSilence();
   // A generator that stands still hears nothing either.
   if (ms >= silenceMinMs(outcome.load) && outcome.most(({ stallMs }) => stallMs) < 0.9 * ms) {
     const from = secondsText(Math.max(0, fromMs - outcome.ends[0].beganMs));
-    remarks.push(`The servers were silent for ${secondsText(ms)}, from ${from} on: no request succeeded.`);
+    remarks.push(`No request succeeded for ${secondsText(ms)}, from ${from} on.`);
+  }
+  const refusals = Object.keys(all.errors).filter((name) => !withoutReply.has(name));
+  if (refusals.length > 0) {
+    const count = sumOf(refusals.map((name) => all.errors[name]));
+    remarks.push(
+      `The servers refused ${plural(count, "request")} (${
+        refusals.join(", ")
+      }). Rates and latencies leave those out.`,
+    );
   }
   const reached = outcome.rateOf(all);
   if (rate !== null && outcome.measuredMs > 0 && reached < keptShare * rate) {
     const hint = all.errors.NOTSENT === undefined || ms >= remarkableMs
       ? ""
-      : ` At most ${countText(connections * inFlight)} could be in flight: more --in-flight may reach more.`;
-    remarks.push(`The load asked for ${countText(rate)}/s, the servers did ${countText(reached)}/s.${hint}`);
+      : ` Each connection could have only ${
+        countText(inFlight)
+      } in flight: a higher --in-flight may reach more.`;
+    remarks.push(`The load asked for ${countText(rate)}/s, and ${countText(reached)}/s succeeded.${hint}`);
   }
   const [lost, expired] = [outcome.sum((end) => end.lostConnections), outcome.sum((end) => end.lostSessions)];
   if (lost > 0) remarks.push(`${plural(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`);

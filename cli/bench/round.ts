@@ -59,6 +59,7 @@ export async function runRound(plan: BenchPlan, options: RoundOptions): Promise<
     if (!signal.aborted) throw error;
   } finally {
     clearTimeout(timer);
+    outcome.isStopped = signal.aborted;
     signal.removeEventListener("abort", stop);
     stop();
     await Promise.all(workers.map((worker) => worker.close()));

@@ -1,12 +1,14 @@
 import { defaultServers } from "../kit/connect/default_servers.ts";
-import { CliError, ExitCode } from "../kit/errors.ts";
+import { CliError } from "../kit/errors.ts";
 import { defaultDataDir, hostsOfEnsemble } from "../kit/local_ensemble.ts";
 import { writeErr } from "../kit/output.ts";
 import { Bench } from "./bench.ts";
-import { compare, isPrecise } from "./comparison.ts";
-import { type FaultReport, Faults } from "./faults.ts";
+import { compare, isSettled } from "./comparison.ts";
+import { type Decision, exitCodes } from "./decision.ts";
+import { type FaultReport, Faults, wentWell } from "./faults.ts";
 import { findRate, type Found, goalText, inFlightFor, judge } from "./goal.ts";
-import { interruptedExit, Interruption } from "./interruption.ts";
+import { Interruption } from "./interruption.ts";
+import type { LoadPlan } from "./load/plan.ts";
 import { thisMachine } from "./machine.ts";
 import { type BenchFlags, type Question, questionOf } from "./question.ts";
 import { csvOf } from "./report/formats.ts";
@@ -44,18 +46,20 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
   const hosts = flags.server ??
     (isLocal ? await hostsOfEnsemble(dataDir) ?? "127.0.0.1:2181" : await defaultServers());
   const targets = await Promise.all([hosts, flags.against ?? []].flat().map(targetOf));
-  await faults.check(flags.killLeader ? "--kill-leader" : "--fault", targets[0]);
+  if (isLocal || flags.server === undefined) {
+    await faults.check(flags.killLeader ? "--kill-leader" : "--fault", targets[0]);
+  }
   using interruption = new Interruption();
   interruption.leftover(() => faults.leftovers);
   const bench = new Bench(targets, interruption, flags.ticks === true);
   const errors: unknown[] = [];
-  let isGood = false;
+  let decision: Decision | undefined;
   try {
     let found: Found | undefined, suffered: FaultReport | undefined;
     try {
       if (question.isSearch) found = await search(bench, question, flags);
       else if (question.faults.length > 0) suffered = await faults.run(bench, question.loads[0]);
-      else await runRounds(bench, question, flags.rounds);
+      else await runRounds(bench, question, flags);
     } catch (error) {
       // A step that fails must not cost the figures of those before it.
       if (bench.rounds.length === 0) throw error;
@@ -65,9 +69,7 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
     const presentation = present(report, flags.failIfSlower);
     const formats = preset?.formats(report, presentation) ?? { json: report, csv: csvOf(report) };
     output(flags, presentation, formats);
-    // A search overloads the servers on purpose.
-    const isComplete = question.isSearch || report.results.every(({ problem }) => problem === null);
-    isGood = isComplete && presentation.answer.every(({ passed }) => passed !== false);
+    decision = presentation.decision;
   } catch (error) {
     errors.push(error);
   }
@@ -77,18 +79,22 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
     const known = errors as CliError[];
     throw bug ?? new CliError(known[0].exitCode, known.map(({ message }) => message).join("\n"));
   }
-  return bench.stopped ? interruptedExit : isGood ? ExitCode.done : ExitCode.failed;
+  return exitCodes[bench.stopped ? "stopped" : decision ?? "pass"];
 }
 
 /** Runs the rounds of each load. */
-async function runRounds(bench: Bench, { loads, series }: Question, count?: number): Promise<void> {
+async function runRounds(bench: Bench, { loads, series }: Question, flags: BenchFlags): Promise<void> {
+  const { rounds: count, failIfSlower } = flags;
   const targets = [...bench.targets.keys()];
   const endMs = performance.now() + rounds.maxMs;
   const hasEnough = (done: number) => {
     if (count !== undefined || targets.length === 1) return done >= (count ?? 1);
     if (done < rounds.min) return false;
-    const found = compare(targets.map((target) => bench.resultsOf(target)), parametersOf(loads[0]), true);
-    return found === null || isPrecise(found.verdict) || done >= rounds.max || performance.now() > endMs;
+    // More rounds cannot turn a failed request into a PASS.
+    if (failIfSlower !== undefined && bench.rounds.some(({ result }) => result.all.failed > 0)) return true;
+    const found = comparisonOf(bench, loads[0]);
+    return found === null || isSettled(found.verdict, failIfSlower) || done >= rounds.max ||
+      performance.now() > endMs;
   };
   for (const load of loads) {
     const step = series && `${series} ${stepOf(series, parametersOf(load)).text}`;
@@ -99,6 +105,11 @@ async function runRounds(bench: Bench, { loads, series }: Question, count?: numb
       }
     }
   }
+}
+
+function comparisonOf(bench: Bench, load: LoadPlan) {
+  const sides = bench.clusters.map((cluster, at) => ({ clusters: [cluster], results: bench.resultsOf(at) }));
+  return compare(sides, parametersOf(load), true);
 }
 
 function search(bench: Bench, { loads: [load], goal }: Question, flags: BenchFlags): Promise<Found> {
@@ -127,7 +138,7 @@ function reportOf(
   faults: FaultReport | undefined,
   hasFailover: boolean,
 ): Report {
-  const { targets } = bench;
+  const { targets, clusters, stopped } = bench;
   const parameters = parametersOf(bench.rounds[0]?.outcome.load ?? load);
   const results = bench.rounds.map(({ target, round, outcome, result }) => ({
     cluster: targets[target].hosts,
@@ -137,9 +148,10 @@ function reportOf(
     ...result,
     ...goal && { goal: judge(outcome, goal) },
   }));
-  const passed = found === undefined
-    ? results.length > 0 && results.every((each) => each.goal?.passed)
+  const isMet = found === undefined
+    ? results.every(({ goal, problem }) => goal?.passed && problem === null)
     : found.rate !== null;
+  const passed = isMet && !stopped && (faults === undefined || wentWell(faults));
   const { node = null, atMs: killedAtMs = 0, silenceMs = 0, writeSilenceMs = null } = faults?.events[0] ?? {};
   const failover = faults &&
     { node, killedAtMs, silenceMs, writeSilenceMs, connectionsMs: faults.connectionsMs };
@@ -148,11 +160,12 @@ function reportOf(
     date: new Date().toISOString(),
     machine: thisMachine(),
     parameters,
-    clusters: targets.map(({ hosts }, at) => ({ hosts, servers: [...bench.facts[at] ?? []] })),
+    clusters,
+    stopped,
     results,
     ...series && { series: { flag: series } },
     ...goal && { goal: { text: goalText(goal), passed, ...found } },
-    ...targets.length > 1 && compare([bench.resultsOf(0), bench.resultsOf(1)], parameters, true),
+    ...targets.length > 1 && comparisonOf(bench, load),
     ...faults && { faults },
     ...hasFailover && node !== null && { failover },
   };

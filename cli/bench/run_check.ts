@@ -1,5 +1,6 @@
 import { checkRates, goal } from "./flags.ts";
 import { type BenchFlags, questionOf } from "./question.ts";
+import { lengthText } from "./report/presentation.ts";
 import { runBench } from "./run.ts";
 
 /** The load of `zoon bench check` apart from its rate, and the limits that servers must keep under it. */
@@ -32,14 +33,12 @@ export function runCheck(flags: BenchFlags & { readonly load: keyof typeof check
     formats(report, presentation) {
       const [{ hosts }] = report.clusters;
       const result = report.results.at(0);
-      const seconds = flags.duration! / 1000;
-      const head = `${hosts}: get=10,set=1; ${rate}/s over ${connections} connections; ${seconds} s`;
+      const head = `${hosts}: get=10,set=1; ${rate}/s over ${connections} connections; ${lengthText(report)}`;
       return {
         json: {
           cluster: hosts,
           load: flags.load,
           profile,
-          passed: false,
           ...result?.goal,
           result,
           ...report,

@@ -1,5 +1,6 @@
-import { ExitCode, wrongUsage } from "../kit/errors.ts";
+import { wrongUsage } from "../kit/errors.ts";
 import { compare } from "./comparison.ts";
+import { exitCodes } from "./decision.ts";
 import { checkPage, output, type OutputFlags } from "./report/output.ts";
 import { presentComparison } from "./report/present_comparison.ts";
 import { differencesOf, readSavedRun } from "./saved_run.ts";
@@ -16,11 +17,11 @@ export function runCompare(
   if (differences !== "") {
     throw wrongUsage(`${files.join(" and ")} ran different loads: ${differences}. Measure both alike`);
   }
-  const found = compare([one.results, other.results], one.parameters, false);
+  const found = compare([one, other], one.parameters, false);
   const presentation = presentComparison(sides, found, { tookTurns: false, slowerMax: flags.failIfSlower });
-  const passed = presentation.answer.every((line) => line.passed !== false);
+  const stopped = sides.some(({ run }) => run.stopped);
   output(flags, presentation, {
-    json: { event: "comparison", files, ...found, remarks: presentation.remarks, passed },
+    json: { event: "comparison", files, ...found, remarks: presentation.remarks, stopped, passed: true },
   });
-  return passed ? ExitCode.done : ExitCode.failed;
+  return exitCodes[presentation.decision ?? "pass"];
 }

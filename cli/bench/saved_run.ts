@@ -20,7 +20,9 @@ const figures = z.object({
 /** What earlier releases lack is optional. */
 const result = z.object({
   measuredMs: amount,
-  operations: z.array(figures.extend({ operation: z.string() })),
+  operations: z.array(
+    figures.extend({ operation: z.string(), errors: z.record(z.string(), amount).optional() }),
+  ),
   all: figures.extend({ failed: amount }),
   ratesPerSecond: z.array(amount),
   timeline: z.object({ p50Ms: z.array(latency), p99Ms: z.array(latency), maxMs: z.array(latency) })
@@ -28,6 +30,8 @@ const result = z.object({
   histogram: z.array(z.object({ upToMs: z.number().positive(), count: amount })).optional(),
   servers: z.array(z.object({ server: z.string(), count: amount })).optional(),
   cpu: z.object({ cores: amount, others: amount, othersWereLimit: z.boolean() }).nullish(),
+  excludesTimer: z.boolean().optional(),
+  stopped: z.boolean().optional(),
   problem: z.string().nullable(),
   remarks: z.array(z.string()).optional(),
 });
@@ -59,10 +63,15 @@ const run = z.object({
   clusters: z.array(z.object({
     hosts: z.string(),
     servers: z.array(z.object({ server: z.string(), mode: optionalText, version: optionalText })),
+    written: z.object({ txns: amount, bytes: amount }).optional(),
   })).min(1),
   results: z.array(result),
+  stopped: z.boolean().optional(),
   series: z.object({ flag: z.string() }).optional(),
-  faults: z.object({ events: z.array(z.object({ fault: z.string() })) }).optional(),
+  faults: z.object({
+    events: z.array(z.object({ fault: z.string() })),
+    writes: z.object({ missing: amount.nullable() }).optional(),
+  }).optional(),
   failover: z.unknown().optional(),
 });
 
@@ -106,7 +115,20 @@ export function readSavedRun(file: string): SavedRun {
   if (data.series !== undefined) {
     throw refuse(`it has several loads, by --${data.series.flag}. Save one of them`);
   }
-  return data;
+  return data.stopped === undefined ? withStopsFound(data) : data;
+}
+
+/** Earlier releases did not say that a run was stopped. But it then has less time, or fewer requests, than planned. */
+function withStopsFound(saved: SavedRun): SavedRun {
+  const { ops, durationMs } = saved.parameters;
+  const results = saved.results.map((result) => {
+    const { measuredMs, all, problem } = result;
+    const stopped = ops === null
+      ? measuredMs < durationMs! - 1
+      : problem === null && all.count + all.failed < ops;
+    return { ...result, stopped };
+  });
+  return { ...saved, results, stopped: results.length === 0 || results.some(({ stopped }) => stopped) };
 }
 
 function jsonOf(text: string): unknown {

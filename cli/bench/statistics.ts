@@ -28,6 +28,11 @@ export function meanOf(values: readonly number[]): number {
   return sumOf(values) / values.length;
 }
 
+/** The mean for figures that are compared by their ratio: the ratio of two such means is the mean of the ratios. */
+export function geometricMeanOf(values: readonly number[]): number {
+  return Math.exp(meanOf(values.map(Math.log)));
+}
+
 /** @returns The greatest value, and 0 without any. Unlike `Math.max` it takes a million of them. */
 export function maxOf(values: readonly number[]): number {
   return values.reduce((most, value) => Math.max(most, value), 0);
@@ -55,10 +60,13 @@ export interface Estimate {
   readonly ratio: number;
   readonly low: number;
   readonly high: number;
+  /** The interval is wider by this share than the noise demands. Longer runs do not narrow that. */
+  readonly allowance: number;
 }
 
-function estimate(ratio: number, logError: number): Estimate {
-  return { ratio, low: ratio / Math.exp(logError), high: ratio * Math.exp(logError) };
+function estimate(ratio: number, logNoise: number, allowance: number): Estimate {
+  const factor = Math.exp(logNoise + allowance);
+  return { ratio, low: ratio / factor, high: ratio * factor, allowance };
 }
 
 /** Student's t for an interval of 98 %, by degrees of freedom from 1. A formula follows from 6 on, right within 1 %. */
@@ -75,7 +83,7 @@ const apartAllowance = 0.05;
 export function estimateOfPairs(ratios: readonly number[]): Estimate {
   const logs = ratios.map(Math.log);
   const t = studentT[logs.length - 2] ?? 2.326 + 3.73 / (logs.length - 2.4);
-  return estimate(Math.exp(meanOf(logs)), t * deviationOf(logs) / Math.sqrt(logs.length) + pairedAllowance);
+  return estimate(geometricMeanOf(ratios), t * deviationOf(logs) / Math.sqrt(logs.length), pairedAllowance);
 }
 
 const partCount = 5;
@@ -90,15 +98,21 @@ const unknownNoise = 0.1;
  *
  * @param series The figure over time, of each run.
  * @param unfairness A factor by which the machine is known to have favoured one run.
+ * @param share The ratio is about this share of the requests in the series. Fewer requests have more noise.
  */
 export function estimateOfRuns(
   ratio: number,
   series: readonly (readonly number[])[],
   unfairness: number,
+  share: number,
 ): Estimate {
   const noises = series.map((values) => {
     const parts = partsOf(values, partCount).map(meanOf);
     return parts.length < partCount ? unknownNoise : deviationOf(parts) / meanOf(parts);
   });
-  return estimate(ratio, 2.2 * Math.hypot(...noises) + apartAllowance + Math.abs(Math.log(unfairness)));
+  return estimate(
+    ratio,
+    2.2 * Math.hypot(...noises) / Math.sqrt(share) + Math.abs(Math.log(unfairness)),
+    apartAllowance,
+  );
 }

@@ -3,6 +3,8 @@ import { nearest } from "../../src/base/nearest.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { collect, milliseconds, whole } from "../kit/flags.ts";
 import { defaultDataDir } from "../kit/local_ensemble.ts";
+import { selfName } from "../kit/self.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
 import type { OrderFlags } from "./run_orders.ts";
 import { basePortMax, observersMax, votersMax } from "../servers/ensemble_limits.ts";
 
@@ -34,6 +36,13 @@ class EnsembleCommandLine extends Command {
     const parsed = super.parseOptions(args);
     const [word] = parsed.operands;
     const names = [...this.commands.map((command) => command.name()), "help"];
+    if (word === "restart") {
+      const rest = args.filter((each) => each !== word).map(shellWord).join(" ") || "ID";
+      // After the stop, another server leads.
+      const ids = rest.replace(/(?<=^| )leader(?= |$)/, "ID");
+      const [stop, start] = [`${selfName()} ensemble stop ${rest}`, `${selfName()} ensemble start ${ids}`];
+      this.error(`error: there is no restart; use two commands: ${stop} && ${start}`);
+    }
     if (word !== undefined && !/^[0-9]/.test(word) && !names.includes(word)) {
       const near = nearest(word, names);
       this.error(`error: unknown command '${word}'${near === null ? "" : `\n(Did you mean ${near}?)`}`);

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import type { Report } from "../../cli/bench/report/report.ts";
 import { freshPath, runZoon, startServer, startServerWith } from "./process.ts";
 
-const mocks: Bun.Subprocess[] = [];
-afterAll(() => mocks.forEach((mock) => mock.kill()));
+const mockAt = new Map<string, Bun.Subprocess>();
+afterAll(() => mockAt.forEach((mock) => mock.kill()));
 
 /** Starts a server that does this number of requests a second, and stores nothing. @returns Its address. */
 async function startMock(capacity: number): Promise<string> {
@@ -15,8 +15,11 @@ async function startMock(capacity: number): Promise<string> {
     join(import.meta.dir, "../wire/canned_server.ts"),
     String(capacity),
   ]);
-  mocks.push(mock);
-  return `127.0.0.1:${new TextDecoder().decode((await mock.stdout.getReader().read()).value).trim()}`;
+  const address = `127.0.0.1:${
+    new TextDecoder().decode((await mock.stdout.getReader().read()).value).trim()
+  }`;
+  mockAt.set(address, mock);
+  return address;
 }
 
 const brief = "--warmup 100ms --connections 4 --keys 10";
@@ -43,7 +46,7 @@ describe.concurrent("true figures", () => {
       expect(operations[0].errors.NOTANSWERED).toBeGreaterThan(0);
       expect(all.maxMs).toBeGreaterThan(2000);
       expect([ratesPerSecond.length, ratesPerSecond.at(-1)]).toEqual([15, 0]);
-      expect(remarks.join()).toContain("The servers were silent for");
+      expect(remarks.join()).toContain("No request succeeded for");
       expect(problem).not.toBeNull();
       expect((await run.ended).code).toBe(1);
       await server.stop();
@@ -59,12 +62,27 @@ describe.concurrent("true figures", () => {
     expect(all.opsPerSecond).toBeWithin(1, 550);
     expect(all.count + all.failed).toBeWithin(50_000, 50_005);
     expect(all.p50Ms).toBeGreaterThan(400);
-    expect(remarks.join()).toMatch(/asked for 50,000\/s, the servers did \d+\/s/);
+    expect(remarks.join()).toMatch(/asked for 50,000\/s, and \d+\/s succeeded/);
+  });
+
+  test("the requests of a server that hangs wait for it, and do not go to the other one", async () => {
+    const servers = [await startMock(Infinity), await startMock(Infinity)];
+    const hanging = mockAt.get(servers[1])!;
+    const fault = `run:kill -STOP ${hanging.pid}; sleep 1.5; kill -CONT ${hanging.pid}@100ms`;
+    const words =
+      `-s ${servers.join()} --warmup 0 --connections 4 --mix sync --rate 400 --duration 2s --json`;
+    const { report } = await bench(words, ["--fault", fault]);
+    const { results: [{ all, servers: served }], faults } = report();
+    expect(served[0].count).toBeLessThanOrEqual(400);
+    expect(all.p90Ms).toBeGreaterThan(500);
+    expect(faults!.events[0].longestWaitMs).toBeGreaterThan(1000);
   });
 
   test("servers that took no load are named", async () => {
     const { code, out } = await bench(`-s ${await startMock(500)},127.0.0.1:1 ${brief} --duration 300ms`);
-    expect(out).toMatch(/^server +127.0.0.1:\d+: .*100 % of the load\nserver +127.0.0.1:1: .*no load$/m);
+    expect(out).toMatch(
+      /^server +127.0.0.1:\d+: .*100 % of the load\nserver +127.0.0.1:1: .*no request succeeded$/m,
+    );
     expect(out).toContain("127.0.0.1:1 took no load: connection refused");
     expect(code).toBe(0);
   });
@@ -105,7 +123,7 @@ describe.concurrent("questions", () => {
       `-s ${await startMock(100)} ${brief} --goal p99<5ms --rate 400 --duration 500ms`,
     );
     expect(out).toMatch(
-      /^FAIL {2}Throughput is \d+\/s, at least 380 of 400\/s\nFAIL {2}The 99th percentile is /m,
+      /^FAIL {2}Throughput is \d+\/s, and must be at least 380\/s\nFAIL {2}The 99th percentile is /m,
     );
     expect(code).toBe(1);
   });
@@ -130,7 +148,7 @@ describe.concurrent("questions", () => {
       `-s ${fast} --against ${slow} --rounds 1 ${words} --fail-if-slower 10%`,
     );
     expect(out).toMatch(
-      /\nB does 0\.\d+ times the sets \(0\.\d+ to 0\.\d+\): it is \d+ % slower\.\nFAIL {2}B is more than 10 % slower\n$/,
+      /\nB does 0\.\d+ times as many sets a second as A; .* B is \d+ % slower\.\nFAIL {2}B is more than 10 % slower than A\n$/,
     );
     expect(code).toBe(1);
     const files = [freshPath(), freshPath()];

@@ -141,6 +141,22 @@ describe("zoon bench", () => {
     });
   }
 
+  test("counts the txns that it writes, and mentions the znodes of a run that was killed", async () => {
+    const session = await WireSession.open(server);
+    await session.create("/app/zoon-bench-0123abcd", { data: "" });
+    const { out, err } = await bench(
+      `-s ${hosts}/app --warmup 0 --mix set --connections 1 --keys 5 --ops 100 --json`,
+    );
+    await session.delete("/app/zoon-bench-0123abcd");
+    await session.close();
+    expect(err).toContain(`shell -s ${hosts}/app deleteall /zoon-bench-0123abcd\n`);
+    // Two directories, five keys, a session's start and end, and the sets.
+    expect(JSON.parse(out).clusters).toMatchObject([{
+      written: { txns: 109 },
+      leftovers: ["/zoon-bench-0123abcd"],
+    }]);
+  });
+
   test("cleans up even if the reader closes its output", async () => {
     const run = runZoon(["bench", "-s", hosts, "--warmup", "0", "--duration", "60s", "--ticks"]);
     await run.line(/"event":"tick"/);

@@ -18,6 +18,7 @@ import { noSession } from "../../../src/protocol/session_id.ts";
 import { tagOf } from "./operations.ts";
 import { intAt, putInt } from "./requests.ts";
 import { SendBuffer } from "./send_buffer.ts";
+import { bareBytes, type Written } from "./written.ts";
 
 /** Is told what happens on a connection. Times are those of `performance.now()`. */
 export interface ConnectionHost {
@@ -45,6 +46,8 @@ export interface ConnectionOptions {
   readonly inFlightMax: number;
   /** Number of all connections of the run. */
   readonly connections: number;
+  /** Counts the txns that the connections cause. */
+  readonly written: Written;
 }
 
 const loginWorld = { hasher: systemHasher, random: systemRandom() };
@@ -69,7 +72,6 @@ const openMs = { min: 200, max: 4_000, growth: 1.25 };
 /** In Apache's reply to a failed transaction the header has code 0. The results carry the errors. */
 const multiErrorBytes = 13;
 
-/** See the beginning of this file. */
 export class BenchConnection {
   /** Its number among the connections of all workers. */
   readonly number: number;
@@ -213,6 +215,7 @@ export class BenchConnection {
     const at = this.#out.add(bytes);
     const xid = this.#xidSent = (this.#xidSent + 1) & xidMask;
     putInt(this.#out.bytes, at + 4, xid);
+    if (isTxn(intAt(this.#out.bytes, at + 8))) this.#options.written.add(bytes);
     this.#sentMs[xid & this.#slotMask] = sentMs;
     this.#tags[xid & this.#slotMask] = tag;
   }
@@ -343,6 +346,8 @@ export class BenchConnection {
     this.#sessionTimeoutMs = timeoutMs;
     this.#sessionId.set(bytes.subarray(start + 8, start + 16));
     this.#password.set(bytes.subarray(start + 20, start + 36));
+    // One txn has opened the session, and one will close it.
+    for (let txn = 0; txn < 2 && !this.#hasSession; txn++) this.#options.written.add(bareBytes.session);
     this.#hasSession = true;
     this.#state = "loggingIn";
     const begin = loginOf(loginWorld, ownCredentials().sasl);
@@ -440,6 +445,12 @@ export class BenchConnection {
     this.#host.onLost?.(this);
     this.#xidSent = this.#xidAnswered = 0;
   }
+}
+
+/** @returns True for the writes that a load sends. */
+function isTxn(opCode: number): boolean {
+  return opCode === OpCode.setData || opCode === OpCode.create || opCode === OpCode.delete ||
+    opCode === OpCode.multi;
 }
 
 /** @returns 0, or the code of the operation that made a transaction fail. */

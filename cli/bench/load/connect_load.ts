@@ -15,7 +15,7 @@ const pauseMs = 50;
 export class ConnectLoad extends Load {
   /** Connections that open or close a session, and when they began. */
   readonly #busy = new Map<BenchConnection, number>();
-  readonly #options = { ...this.plan, inFlightMax: 1 };
+  readonly #options = this.optionsFor(1);
 
   connect(): Promise<void> {
     return Promise.resolve();

@@ -16,7 +16,7 @@ const roundMaxMs = 10_000;
 export class FanOutLoad extends WatchLoad {
   readonly #changer: Connections = new Connections(
     [this.plan.connections],
-    { ...this.plan, inFlightMax: 1 },
+    this.optionsFor(1),
     {
       onOpen: () => {
         if (this.phase === "connecting") this.#changer.onReady();

@@ -25,7 +25,7 @@ export interface LedgerShare {
   readonly unknown: number;
 }
 
-/** See the beginning of this file. It must hear of every request of its connections, in order. */
+/** It must hear of every request of its connections, in order. */
 export class Ledger {
   /** Two counters for each request in flight, as a multi sets two keys. */
   readonly #inFlight = new Map<BenchConnection, Deque<number>>();

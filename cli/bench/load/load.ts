@@ -6,11 +6,13 @@
  * A load that counted only replies would look best when its servers hang. So it waits for its last replies after the
  * measurement (draining), and a request that gets none counts as an error with the time that it has waited.
  */
+import type { ConnectionOptions } from "./bench_connection.ts";
 import { type Cue, machineMs } from "./cue.ts";
 import { isWrite, isWriteTag } from "./operations.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import { Silences } from "./silences.ts";
 import { Counters, type Tick, tickMs, type WorkerEnd } from "./tick.ts";
+import { Written } from "./written.ts";
 
 /** A load in this process or in another one. */
 export interface Worker {
@@ -35,7 +37,7 @@ const quietMaxMs = 30_000;
 /** If the user stops a run, requests that are younger than this are no errors. */
 export const overdueMs = 1_000;
 
-/** See the beginning of this file. Times are those of `performance.now()`. */
+/** Times are those of `performance.now()`. */
 export abstract class Load implements Worker {
   protected readonly plan: BenchPlan;
   protected readonly share: Share;
@@ -51,6 +53,9 @@ export abstract class Load implements Worker {
   protected beganMs = Infinity;
   protected lostConnections = 0;
   protected lostSessions = 0;
+  /** Time since the end of the measurement. Like `#quietMs` it counts turns of the timer. */
+  protected drainedMs = 0;
+  readonly #written = new Written();
   readonly #writeSilences = new Silences();
   /** End of the current phase or interval: on the clock, and from the start of the measurement. */
   #nextMs = Infinity;
@@ -131,9 +136,14 @@ export abstract class Load implements Worker {
       lostSessions: this.lostSessions,
       nextNumber: this.plan.firstNumber,
       ledger: null,
+      written: this.#written,
       problem: this.#problem,
       ...own,
     });
+  }
+
+  protected optionsFor(inFlightMax: number): ConnectionOptions {
+    return { ...this.plan, inFlightMax, written: this.#written };
   }
 
   protected get maySend(): boolean {
@@ -222,11 +232,12 @@ export abstract class Load implements Worker {
     if (this.isCounting) this.#stallMs = Math.max(this.#stallMs, nowMs - this.#timerMs - timerMs);
     this.#timerMs = nowMs;
     this.#quietMs += timerMs;
+    if (this.phase === "draining") this.drainedMs += timerMs;
     this.onTime(nowMs);
-    const drainedMs = nowMs - this.beganMs - this.plan.durationMs;
-    if (this.phase === "draining" && (this.#quietMs > drainQuietMs || drainedMs > drainMaxMs)) this.stop();
-    else if (this.share.ops !== null && this.#quietMs > quietMaxMs) {
-      this.#problem = `nothing was done for ${quietMaxMs / 1000} s`;
+    if (this.phase === "draining" && (this.#quietMs > drainQuietMs || this.drainedMs > drainMaxMs)) {
+      this.stop();
+    } else if (this.share.ops !== null && this.#quietMs > quietMaxMs) {
+      this.#problem = `no reply came for ${quietMaxMs / 1000} s`;
       this.stop();
     } else this.settle();
   }

@@ -1,47 +1,49 @@
 /**
  * A mix of operations over many connections.
  *
- * In a closed loop each connection always has the allowed number of requests in flight. In an open loop request i is
- * due i / rate after the start, whatever happens to earlier ones. It is sent on the next connection that may have one
- * more in flight, and its latency counts from the due time.
+ * In a closed loop each connection always has the allowed number of requests in flight. In an open loop each
+ * follows its own part of a schedule: see `schedule.ts`.
  */
-import { Deque } from "../../../src/base/deque.ts";
 import type { Random } from "../../../src/base/random.ts";
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
 import { Connections } from "./connections.ts";
 import { Ledger } from "./ledger.ts";
-import { Load } from "./load.ts";
+import { Load, overdueMs } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import { auxiliary, RequestMix } from "./request_mix.ts";
 import type { Requests } from "./requests.ts";
+import { Schedule } from "./schedule.ts";
 import type { WorkerEnd } from "./tick.ts";
 
-/** Requests that were never sent are counted in this number of groups at most, as there may be billions. */
-const unsentGroupsMax = 10_000;
+/** Requests that were never sent are counted in about this number of groups, as there may be billions. */
+const unsentGroups = 10_000;
+/** After the measurement an open loop has this long to send requests that were due before its end. */
+const lastCallMs = 250;
 
-/** What a connection has done so far. */
-interface Progress {
+/** A connection, and what it has done so far. */
+interface Client {
+  readonly connection: BenchConnection;
+  /** Its place among the connections of this worker, and among the lanes of the schedule. */
+  readonly index: number;
   /** True after the first reply in its first session. */
   ready: boolean;
+  /** Without auxiliary requests. */
+  inFlight: number;
+  /** Closed loop: since when it has waited, if its connection was lost; else Infinity. */
+  waitsSinceMs: number;
   /** Time of the last success, and the longest time between two. */
   doneMs: number;
   silenceMs: number;
 }
 
-/** See the beginning of this file. */
 export class MixLoad extends Load implements ConnectionHost {
   readonly #mix: RequestMix;
   readonly #ledger: Ledger | null;
   readonly #connections: Connections;
-  readonly #progress = new Map<BenchConnection, Progress>();
-  /** Open loop: connections that may have one more request in flight, once for each such request. */
-  readonly #free = new Deque<BenchConnection>();
-  /** Open loop: connections with requests that are not written yet. */
-  readonly #used = new Deque<BenchConnection>();
-  /** Open loop: due time of request 0, and the number of requests sent. */
-  #scheduleMs = 0;
-  #scheduled = 0;
+  readonly #clients: readonly Client[];
+  /** Null in a closed loop. */
+  readonly #schedule: Schedule | null;
   #timer: ReturnType<typeof setInterval> | undefined;
 
   constructor(plan: BenchPlan, share: Share, requests: Requests, random: Random) {
@@ -49,14 +51,10 @@ export class MixLoad extends Load implements ConnectionHost {
     this.#ledger = plan.keepsLedger ? new Ledger() : null;
     this.#mix = new RequestMix(plan, requests, random, this.#ledger);
     // Each request may have an auxiliary one beside it.
-    this.#connections = new Connections(
-      share.connections,
-      { ...plan, inFlightMax: 2 * plan.inFlight + 2 },
-      this,
-    );
-    for (const connection of this.#connections.all) {
-      this.#progress.set(connection, { ready: false, doneMs: 0, silenceMs: 0 });
-    }
+    this.#connections = new Connections(share.connections, this.optionsFor(2 * plan.inFlight + 2), this);
+    const fresh = { ready: false, inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
+    this.#clients = this.#connections.all.map((connection, index) => ({ connection, index, ...fresh }));
+    this.#schedule = share.rate === null ? null : new Schedule(share.rate, this.#clients.length);
   }
 
   connect(): Promise<void> {
@@ -68,34 +66,37 @@ export class MixLoad extends Load implements ConnectionHost {
   }
 
   onOpen(connection: BenchConnection): void {
-    if (this.#progress.get(connection)!.ready) this.#resume(connection);
+    const nowMs = performance.now();
+    const client = this.#clientOf(connection);
     // This server may not have applied the creation of the keys yet.
-    else this.#mix.addSync(connection, performance.now());
+    if (!client.ready) return this.#mix.addSync(connection, nowMs);
+    this.advance(nowMs);
+    this.#send(client, nowMs);
   }
 
   onReply(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void {
     this.heard(nowMs);
     this.#ledger?.onReply(connection, code === ErrorCode.ok);
+    const client = this.#clientOf(connection);
     if (tag === auxiliary) {
-      const progress = this.#progress.get(connection)!;
-      if (progress.ready) return;
-      progress.ready = true;
+      if (client.ready) return;
+      client.ready = true;
       return this.#connections.onReady();
     }
     this.inFlight--;
-    if (this.share.rate !== null) this.#free.push(connection);
+    client.inFlight--;
     if (code !== ErrorCode.ok) this.failed(tag, errorName(code), sentMs);
     else if (this.done(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
   }
 
   onReplies(connection: BenchConnection, nowMs: number): void {
+    const client = this.#clientOf(connection);
     if (this.silences.sinceMs === nowMs) {
-      const progress = this.#progress.get(connection)!;
-      progress.silenceMs = Math.max(progress.silenceMs, nowMs - progress.doneMs);
-      progress.doneMs = nowMs;
+      client.silenceMs = Math.max(client.silenceMs, nowMs - client.doneMs);
+      client.doneMs = nowMs;
     }
-    if (this.share.rate !== null) this.#followSchedule(nowMs);
-    else this.#fill(connection, nowMs);
+    this.#send(client, nowMs);
+    if (this.#schedule !== null) this.#followSchedule(this.#schedule);
     this.settle();
   }
 
@@ -105,15 +106,14 @@ export class MixLoad extends Load implements ConnectionHost {
     this.lostConnections++;
     this.#mix.onLost(connection);
     this.#ledger?.onLost(connection);
-    for (let left = this.#free.length; left > 0; left--) {
-      const free = this.#free.shift()!;
-      if (free !== connection) this.#free.push(free);
-    }
     connection.forEachInFlight((tag, sentMs) => {
-      if (tag === auxiliary) return;
-      this.inFlight--;
-      this.failed(tag, "CONNECTIONLOSS", sentMs, nowMs);
+      if (tag !== auxiliary) this.failed(tag, "CONNECTIONLOSS", sentMs, nowMs);
     });
+    const client = this.#clientOf(connection);
+    this.inFlight -= client.inFlight;
+    client.inFlight = 0;
+    if (this.#schedule !== null) return;
+    client.waitsSinceMs = Math.max(this.isCounting ? this.beganMs : 0, Math.min(nowMs, connection.oldestMs));
   }
 
   onExpired(connection: BenchConnection): void {
@@ -123,28 +123,38 @@ export class MixLoad extends Load implements ConnectionHost {
   }
 
   protected begin(nowMs: number): void {
-    const open = this.#connections.all.filter(({ isOpen }) => isOpen);
-    if (this.share.rate === null) return open.forEach((connection) => this.#fill(connection, nowMs));
-    this.#scheduleMs = nowMs;
-    for (let turn = 0; turn < this.plan.inFlight; turn++) for (const each of open) this.#free.push(each);
-    this.#timer = setInterval(() => this.#resume(), 1);
+    const schedule = this.#schedule;
+    if (schedule === null) return this.#clients.forEach((client) => this.#send(client, nowMs));
+    if (this.phase === "warming") schedule.restart(nowMs, Infinity);
+    this.#timer = setInterval(() => this.#followSchedule(schedule), 1);
   }
 
   protected override onPhase(atMs: number): void {
-    if (this.phase === "measuring") {
-      for (const progress of this.#progress.values()) Object.assign(progress, { doneMs: atMs, silenceMs: 0 });
-      // What the warm-up could not send is dropped. Else the measurement would begin with its backlog.
-      this.#scheduleMs = atMs;
-      this.#scheduled = 0;
-    } else if (this.share.rate !== null) {
-      // A process that did not get the CPU in time sends its last requests late.
-      this.#sendUpTo(this.#dueInAll(atMs));
+    if (this.phase !== "measuring") return;
+    for (const client of this.#clients) {
+      Object.assign(client, {
+        doneMs: atMs,
+        silenceMs: 0,
+        waitsSinceMs: Math.max(atMs, client.waitsSinceMs),
+      });
     }
+    if (this.#schedule === null) return;
+    this.left = this.share.ops ?? Math.ceil(this.plan.durationMs * this.share.rate! / 1000);
+    // What the warm-up could not send is dropped. Else the measurement would begin with its backlog.
+    this.#schedule.restart(atMs, this.left);
+  }
+
+  protected override get maySend(): boolean {
+    if (this.#schedule === null || this.phase !== "draining") return super.maySend;
+    return this.left > 0 && this.drainedMs < lastCallMs;
   }
 
   protected oldestMs(): number {
-    const unsentMs = this.share.rate !== null && this.maySend ? this.#dueMs(this.#scheduled) : Infinity;
-    return this.#connections.all.reduce((oldest, { oldestMs }) => Math.min(oldest, oldestMs), unsentMs);
+    const schedule = this.#schedule;
+    return this.#clients.reduce((oldest, { connection, index, waitsSinceMs }) => {
+      const unsentMs = schedule?.dueMs(schedule.lanes[index].next) ?? waitsSinceMs;
+      return Math.min(oldest, connection.oldestMs, unsentMs);
+    }, Infinity);
   }
 
   protected conclude(nowMs: number, endMs: number): Partial<WorkerEnd> {
@@ -157,82 +167,80 @@ export class MixLoad extends Load implements ConnectionHost {
       });
     }
     if (!this.isCounting) return { ledger: this.#ledger?.share() ?? null };
-    if (this.share.rate !== null) this.#countUnsent(nowMs);
+    // A run that is stopped early does not blame the servers for requests that have only just become due.
+    const dueBeforeMs = this.phase === "measuring" ? nowMs - overdueMs : nowMs;
+    if (this.left > 0) { for (const client of this.#clients) this.#countUnsent(client, dueBeforeMs, nowMs); }
     return {
-      silencesMs: [...this.#progress.values()].map(({ silenceMs, doneMs }) =>
-        Math.max(silenceMs, endMs - doneMs)
-      ),
+      silencesMs: this.#clients.map(({ silenceMs, doneMs }) => Math.max(silenceMs, endMs - doneMs)),
       nextNumber: this.#mix.nextNumber,
       ledger: this.#ledger?.share() ?? null,
     };
   }
 
-  /** Sends what may be sent now. @param opened A connection that has just got its session back. */
-  #resume(opened?: BenchConnection): void {
-    if (this.phase === "connecting") return;
-    const nowMs = performance.now();
-    this.advance(nowMs);
-    if (this.share.rate === null) return this.#fill(opened!, nowMs);
-    if (opened !== undefined) {
-      for (let turn = 0; turn < this.plan.inFlight; turn++) {
-        this.#free.push(opened);
-      }
-    }
-    this.#followSchedule(nowMs);
+  /** Connections are dealt to the workers in turn. */
+  #clientOf({ number }: BenchConnection): Client {
+    return this.#clients[Math.floor(number / this.plan.workers)];
   }
 
-  /** Closed loop: fills the connection with requests. */
-  #fill(connection: BenchConnection, nowMs: number): void {
-    if (!this.maySend || !connection.isOpen) return;
+  /** Open loop: serves each connection with a request that has become due. */
+  #followSchedule(schedule: Schedule): void {
+    const beganMs = performance.now();
+    this.advance(beganMs);
+    for (let index = schedule.nextDue(beganMs); index >= 0; index = schedule.nextDue(beganMs)) {
+      // The writes to earlier connections have taken time, which is no latency of this one.
+      this.#send(this.#clients[index], performance.now());
+    }
+  }
+
+  /** Sends what a connection may send now. */
+  #send(client: Client, nowMs: number): void {
+    if (!this.maySend) return;
+    if (this.#schedule === null) this.#fill(client, nowMs);
+    else this.#addDue(client, this.#schedule, nowMs);
+    if (client.connection.isOpen) client.connection.flush();
+  }
+
+  #fill(client: Client, nowMs: number): void {
+    const { connection } = client;
+    if (!connection.isOpen) return;
     // Auxiliary requests count, too. There is room for both.
     for (let room = this.plan.inFlight - connection.inFlight; room > 0 && this.left > 0; room--) {
-      this.#make(connection, nowMs);
+      // The first request after a loss stands for a retry, so its latency is the whole wait of this client.
+      this.#add(client, Math.min(nowMs, client.waitsSinceMs));
+      client.waitsSinceMs = Infinity;
     }
-    connection.flush();
   }
 
-  /** Open loop: sends the requests that are due. */
-  #followSchedule(nowMs: number): void {
-    if (this.maySend) this.#sendUpTo(Math.floor((nowMs - this.#scheduleMs) * this.share.rate! / 1000) + 1);
-  }
-
-  #sendUpTo(due: number): void {
-    if (this.#scheduled >= due) return;
-    while (this.#scheduled < due && this.#free.length > 0 && this.left > 0) {
-      const connection = this.#free.shift()!;
-      this.#used.push(connection);
-      this.#make(connection, this.#dueMs(this.#scheduled++));
+  #addDue(client: Client, schedule: Schedule, nowMs: number): void {
+    for (;;) {
+      const hasRoom = client.connection.isOpen && client.inFlight < this.plan.inFlight;
+      const startMs = schedule.take(schedule.lanes[client.index], nowMs, hasRoom);
+      if (Number.isNaN(startMs)) return;
+      this.#add(client, startMs);
     }
-    while (this.#used.length > 0) this.#used.shift()!.flush();
   }
 
-  #dueMs(request: number): number {
-    return this.#scheduleMs + request * 1000 / this.share.rate!;
-  }
-
-  /** @returns The number of requests that the measurement should have sent before this time. */
-  #dueInAll(nowMs: number): number {
-    const { ops, rate } = this.share;
-    const elapsedMs = Math.round(nowMs - this.beganMs);
-    const due = Math.ceil(Math.min(elapsedMs, ops === null ? this.plan.durationMs : Infinity) * rate! / 1000);
-    return Math.min(due, ops ?? Infinity);
-  }
-
-  #make(connection: BenchConnection, sentMs: number): void {
+  #add(client: Client, startMs: number): void {
     this.left--;
     this.inFlight++;
-    this.#mix.add(connection, sentMs);
+    client.inFlight++;
+    this.#mix.add(client.connection, startMs);
   }
 
-  /** Requests that were due but found no free connection have waited, too. */
-  #countUnsent(nowMs: number): void {
-    if (this.#free.length > 0 && this.phase === "measuring") return;
-    const due = this.#dueInAll(nowMs);
-    const size = Math.ceil((due - this.#scheduled) / unsentGroupsMax);
-    for (let first = this.#scheduled; first < due; first += size) {
-      const [tag, times] = [this.#mix.choose(), Math.min(size, due - first)];
+  /** Requests that a connection could not send have waited, too. */
+  #countUnsent({ index, waitsSinceMs }: Client, dueBeforeMs: number, nowMs: number): void {
+    const count = (dueMs: number, times: number) => {
+      const tag = this.#mix.choose();
       this.counters.failed(tag, "NOTSENT", times);
-      this.counters.waited(tag, nowMs - this.#dueMs(first), times);
+      this.counters.waited(tag, nowMs - dueMs, times);
+    };
+    const schedule = this.#schedule;
+    if (schedule === null) return waitsSinceMs < dueBeforeMs ? count(waitsSinceMs, 1) : undefined;
+    const [lane, lanes] = [schedule.lanes[index], schedule.lanes.length];
+    const backlog = schedule.backlog(lane, dueBeforeMs);
+    const size = Math.ceil(backlog * lanes / unsentGroups);
+    for (let first = 0; first < backlog; first += size) {
+      count(schedule.dueMs(lane.next + first * lanes), Math.min(size, backlog - first));
     }
   }
 }

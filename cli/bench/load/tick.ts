@@ -53,6 +53,8 @@ export interface WorkerEnd {
   readonly nextNumber: number;
   /** Null unless the plan asks for it. */
   readonly ledger: LedgerShare | null;
+  /** With the warm-up. */
+  readonly written: { readonly txns: number; readonly bytes: number };
   /** Why the run ended early; null if it did not. */
   readonly problem: string | null;
 }

@@ -23,7 +23,7 @@ export class WatchLoad extends Load implements ConnectionHost {
     super(plan, share);
     this.requests = requests;
     this.say = say;
-    this.#connections = new Connections(share.connections, { ...plan, inFlightMax: 1 }, this);
+    this.#connections = new Connections(share.connections, this.optionsFor(1), this);
   }
 
   connect(): Promise<void> {

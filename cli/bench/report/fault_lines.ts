@@ -1,5 +1,5 @@
 /** Says what the faults of a run did to its clients. */
-import { type FaultReport, remedies } from "../faults.ts";
+import { type FaultEvent, type FaultReport, remedies } from "../faults.ts";
 import type { Writes } from "../missing_writes.ts";
 import type { LoadParameters } from "../result.ts";
 import { countText, plural, secondsText } from "./numbers.ts";
@@ -8,46 +8,52 @@ import type { Line } from "./presentation.ts";
 const pastTense = { kill: "killed", stop: "stopped", pause: "paused", cut: "cut off" };
 const remedied = { start: "started again", resume: "resumed", heal: "healed" };
 const roles: Record<string, string> = {
-  leader: "led and ",
-  follower: "followed and ",
-  observer: "observed and ",
+  leader: ", the leader,",
+  follower: ", a follower,",
+  observer: ", an observer,",
 };
 
-export function faultLines(faults: FaultReport, { rate, durationMs }: LoadParameters): Line[] {
-  const { events, longestWaitMs, connectionsMs: { median, max }, lostConnections, lostSessions, writes } =
-    faults;
-  // In an open loop a connection also rests between its requests.
-  const single = events.length === 1 && rate === null
-    ? `; single connections waited ${countText(median)} ms (median), ${countText(max)} ms at most`
-    : "";
+export function faultLines(faults: FaultReport, { durationMs }: LoadParameters): Line[] {
+  const { events, lostConnections, lostSessions, writes } = faults;
   const lines = events.flatMap((event): Line[] => {
-    const { fault, action, node, state, atMs, endedAtMs, problem, silenceMs, writeSilenceMs } = event;
-    if (problem !== null) return [{ passed: false, text: `--fault ${fault} failed: ${problem}.` }];
-    const undone = endedAtMs !== null && endedAtMs < durationMs! ? ` after ${secondsText(endedAtMs)}` : "";
-    const runs = endedAtMs === null ? ", and still runs" : "";
-    const what = action === "run"
-      ? `The command of ${fault} began after ${secondsText(atMs)}${runs}.`
-      : `Node ${node} ${roles[state!] ?? ""}was ${pastTense[action]} after ${secondsText(atMs)}; ` +
-        `it ${undone === "" ? "is" : "was"} ${remedied[remedies[action]]}${undone}.`;
-    const noWrite = writeSilenceMs === null ? "" : `, and no write for ${countText(writeSilenceMs)} ms`;
-    return [{ text: what }, {
-      text: `No request was done for ${countText(silenceMs)} ms${noWrite}${single}.`,
-    }];
+    const { fault, problem, longestWaitMs, silenceMs, writeSilenceMs } = event;
+    if (problem !== null) return [{ style: "red", text: `--fault ${fault} failed: ${problem}.` }];
+    const write = writeSilenceMs === null
+      ? ""
+      : `, and between successful writes ${countText(writeSilenceMs)} ms`;
+    return [
+      { text: eventText(event, durationMs!) },
+      { text: `With this fault, the longest wait of a request was ${countText(longestWaitMs)} ms.` },
+      {
+        text: `Over all clients, the longest gap between successful requests was ${
+          countText(silenceMs)
+        } ms${write}.`,
+      },
+    ];
   });
-  const lost = `Clients lost ${plural(lostConnections, "connection")} and ${plural(lostSessions, "session")}`;
-  const unknown = `the fate of ${plural(writes.unknown, "write")} is unknown`;
-  return [
-    ...lines,
-    { text: `The longest wait was ${countText(longestWaitMs)} ms. ${lost}; ${unknown}.` },
-    writesLine(writes),
-  ];
+  const lost = `Clients lost ${plural(lostConnections, "connection")} and ${
+    plural(lostSessions, "session")
+  }.`;
+  const unknown = writes.unknown === 0 ? "" : ` The fate of ${plural(writes.unknown, "write")} is unknown.`;
+  return [...lines, { text: lost + unknown }, writesLine(writes)];
+}
+
+function eventText({ fault, action, node, state, atMs, endedAtMs }: FaultEvent, durationMs: number): string {
+  if (action === "run") {
+    return `The command of ${fault} began at ${secondsText(atMs)}${
+      endedAtMs === null ? ", and still runs" : ""
+    }.`;
+  }
+  const when = endedAtMs! < durationMs ? `at ${secondsText(endedAtMs!)}` : "after the measurement";
+  const hit = `Node ${node}${roles[state!] ?? ""} was ${pastTense[action]} at ${secondsText(atMs)}`;
+  return `${hit}, and ${remedied[remedies[action]]} ${when}.`;
 }
 
 function writesLine({ acknowledged, missing, servers }: Writes): Line {
   if (acknowledged === 0) return { text: "No write was acknowledged, so none can be missing." };
   const all = plural(acknowledged, "acknowledged write");
   if (missing === null) {
-    return { passed: false, text: `The ${all} could not be checked: no server answered after the run.` };
+    return { style: "red", text: `The ${all} could not be checked: no server answered after the run.` };
   }
   const names = (some: Writes["servers"]) => some.map(({ server }) => server).join(", ");
   const unasked = names(servers.filter((each) => each.missing === null));
@@ -55,5 +61,8 @@ function writesLine({ acknowledged, missing, servers }: Writes): Line {
   const text = missing === 0
     ? `None of ${all} is missing.`
     : `MISSING: at least ${countText(missing)} of ${all}, on ${lacking}.`;
-  return { passed: missing === 0, text: `${text}${unasked === "" ? "" : ` ${unasked} could not be asked.`}` };
+  return {
+    style: missing === 0 ? "green" : "red",
+    text: `${text}${unasked === "" ? "" : ` ${unasked} could not be asked.`}`,
+  };
 }

@@ -31,9 +31,7 @@ export function textOf(
     plot?.(width) ?? [],
     facts.map(([label, text]) => `${paint("dim", label.padEnd(labelRoom))}  ${oneLine(text)}`),
     remarks.map((text) => paint("yellow", oneLine(text))),
-    answer.map(({ text, passed }) =>
-      passed === undefined ? oneLine(text) : paint(passed ? "green" : "red", oneLine(text))
-    ),
+    answer.map(({ text, style }) => style === undefined ? oneLine(text) : paint(style, oneLine(text))),
   ]);
 }
 
@@ -54,23 +52,35 @@ export function markdownOf({ head, table, facts, remarks, answer }: Presentation
     table === undefined
       ? []
       : markdownTable(table.columns, table.rows.map((row) => row.map(cellText).map(text))),
-    ...answer.map((line) => [line.passed === undefined ? text(line.text) : `**${text(line.text)}**`]),
+    ...answer.map((line) => [line.style === undefined ? text(line.text) : `**${text(line.text)}**`]),
     ...remarks.map((line) => [`> ${text(line)}`]),
     facts.map(([label, fact]) => `- ${label}: ${text(fact)}`),
   ]);
 }
 
-/** @returns One line per operation and round, after a line of titles. A series adds a column for its flag. */
-export function csvOf({ results, series }: Report): string {
+/**
+ * @returns One line per operation and round, after a line of titles. A series adds a column for its flag. A run
+ *   that was stopped adds the column `stopped`, which is true in the round that was cut short.
+ */
+export function csvOf({ results, series, stopped }: Report): string {
   const titles = "cluster,round,operation,count,ops_per_s,p50_ms,p90_ms,p99_ms,p99.9_ms,max_ms,errors";
   const quoted = (text: string) => /[",\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
-  const lines = results.flatMap(({ cluster, round, operations, parameters }) =>
+  const lines = results.flatMap(({ cluster, round, operations, parameters, stopped: isCut }) =>
     operations.map((each) => {
       const { operation, count, opsPerSecond, p50Ms, p90Ms, p99Ms, p999Ms, maxMs } = each;
       const figures = [count, opsPerSecond, p50Ms, p90Ms, p99Ms, p999Ms, maxMs];
       const step = series === undefined ? [] : [stepOf(series.flag, parameters!).text];
-      return [quoted(cluster), round, operation, ...figures, quoted(errorsText([each])), ...step].join();
+      return [
+        quoted(cluster),
+        round,
+        operation,
+        ...figures,
+        quoted(errorsText([each])),
+        ...step,
+        ...stopped ? [isCut] : [],
+      ].join();
     })
   );
-  return joined([[series === undefined ? titles : `${titles},${series.flag.replace("-", "_")}`, ...lines]]);
+  const more = [...series ? [series.flag.replace("-", "_")] : [], ...stopped ? ["stopped"] : []];
+  return joined([[[titles, ...more].join(), ...lines]]);
 }

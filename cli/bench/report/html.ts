@@ -11,9 +11,9 @@ body { max-width: 1040px; margin: 0 auto; padding: 20px 24px; font: 14px/1.5 sys
   font-variant-numeric: tabular-nums; background: light-dark(#fff, #111513); color: light-dark(#17201c, #e3e9e6); }
 h1 { font-size: 14px; margin: 0; } header, th, dt, li, .dim { color: var(--quiet); } p { margin: 2px 0; }
 section { margin: 18px 0; overflow-x: auto; } section:empty { display: none; }
-.answer { font-size: 16px; } .answer p:only-child, .green, .red, .bold, figcaption { font-weight: 600; }
+.answer { font-size: 16px; } .answer p:only-child, .green, .red, .yellow, .bold, figcaption { font-weight: 600; }
 .green, .s0 { color: light-dark(#0b7a57, #4fc59a); } .red, .mark { color: light-dark(#b3261e, #ff9c93); }
-.s1 { color: light-dark(#2a6fb0, #7ab8ea); } .s2 { color: light-dark(#b35309, #f0a35a); }
+.s1 { color: light-dark(#2a6fb0, #7ab8ea); } .yellow, .s2 { color: light-dark(#b35309, #f0a35a); }
 .s3 { color: light-dark(#7c4dbe, #b99af0); } .s4 { color: light-dark(#b02a6b, #f08ab8); }
 .s5 { color: light-dark(#6b7a00, #c3cf5a); } .s6 { color: light-dark(#586069, #a7b0b8); }
 .remarks { padding: 8px 12px; border-radius: 6px; color: light-dark(#835400, #f0bd5a); background: light-dark(#fdf1d4, #362a10); }
@@ -31,8 +31,8 @@ dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; }
 export function htmlOf({ head, answer, summary, remarks, table, charts, facts }: Presentation): string {
   const text = (raw: string) => Bun.escapeHTML(oneLine(raw));
   const each = <T>(items: readonly T[], html: (item: T, at: number) => string) => items.map(html).join("\n");
-  const paragraph = ({ text: raw, passed }: Line) =>
-    `<p${passed === undefined ? "" : ` class="${passed ? "green" : "red"}"`}>${text(raw)}</p>`;
+  const paragraph = ({ text: raw, style }: Line) =>
+    `<p${style === undefined ? "" : ` class="${style}"`}>${text(raw)}</p>`;
   const { columns = [], rows: body = [] } = table ?? {};
   const cell = (tag: string) => (content: Cell, at: number) => {
     const classes = [columns[at].right && "right", typeof content !== "string" && content.style].filter(

@@ -41,10 +41,13 @@ export function output(
   other: { readonly json: object; readonly csv?: string; readonly text?: Presentation },
 ): void {
   const write = (text: string) => writeAll(flags.ticks && !flags.json ? 2 : 1, text);
-  if (flags.json) write(`${JSON.stringify(other.json)}\n`);
+  const { decision, answer } = presentation;
+  const judged = decision &&
+    { decision, passed: decision === "pass", answer: answer.map(({ text }) => text) };
+  if (flags.json) write(`${JSON.stringify({ ...other.json, ...judged })}\n`);
   else if (flags.markdown) write(markdownOf(presentation));
   else if (flags.csv) {
-    const lines = [...presentation.remarks, ...presentation.answer.map(({ text }) => text)];
+    const lines = [...presentation.remarks, ...answer.map(({ text }) => text)];
     for (const line of lines) writeErr(`zoon: ${oneLine(line)}\n`);
     write(other.csv!);
   } else {

@@ -1,18 +1,31 @@
 import type { Cell, Column } from "../../kit/text/table.ts";
 import type { Comparison } from "../comparison.ts";
+import type { Decision } from "../decision.ts";
+import { wentWell } from "../faults.ts";
 import type { Result } from "../result.ts";
 import { chartsOfRuns, chartsOfSeries } from "./charts.ts";
 import { faultLines } from "./fault_lines.ts";
 import { countText, milliseconds, plural } from "./numbers.ts";
 import { histogramLines, rateLine, seriesLines } from "./plots.ts";
 import { presentComparison } from "./present_comparison.ts";
-import { cpuFacts, loadText, machineFacts, passOrFail, remarksOf, serverFacts } from "./presentation.ts";
-import type { Line, Presentation } from "./presentation.ts";
+import {
+  cpuFacts,
+  decisionLine,
+  lengthText,
+  type Line,
+  loadText,
+  machineFacts,
+  type Presentation,
+  remarksOf,
+  serverFacts,
+  stoppedLine,
+  writtenFacts,
+} from "./presentation.ts";
 import { errorsText, type Report, type ReportedResult, stepOf } from "./report.ts";
 
 /** @param slowerMax The value of `--fail-if-slower`. */
 export function present(report: Report, slowerMax?: number): Presentation {
-  const { clusters, results, parameters, series, faults, goal } = report;
+  const { clusters, results, parameters, series, faults, goal, stopped } = report;
   if (clusters.length > 1) {
     const sides = clusters.map((cluster, at) => ({
       name: cluster.hosts,
@@ -27,21 +40,38 @@ export function present(report: Report, slowerMax?: number): Presentation {
       slowerMax,
     });
   }
+  const load = loadText(parameters, series?.flag, goal?.isPrecise !== undefined);
   const common = {
-    head: [`${clusters[0].hosts}: ${loadText(parameters, series?.flag, goal?.isPrecise !== undefined)}`],
-    facts: [...serverFacts(report, "server"), ...cpuFacts(results), ...machineFacts(report)],
+    head: [`${clusters[0].hosts}: ${load}; ${lengthText(report)}; seed ${parameters.seed}`],
+    facts: [
+      ...serverFacts(report, "server"),
+      ...writtenFacts(report, "wrote"),
+      ...cpuFacts(results),
+      ...machineFacts(report),
+    ],
+    decision: decisionOf(report),
   };
+  const ending = stopped ? [stoppedLine] : [];
   if (!results.some(({ measuredMs }) => measuredMs > 0)) {
-    return { ...common, charts: [], remarks: [], answer: [{ text: "Nothing was measured." }] };
+    return { ...common, charts: [], remarks: [], answer: [{ text: "Nothing was measured." }, ...ending] };
   }
-  if (series !== undefined || results.length > 1) return { ...common, ...presentSteps(report) };
+  if (series !== undefined || results.length > 1) {
+    const steps = presentSteps(report, common.decision);
+    return { ...common, ...steps, answer: [...steps.answer, ...ending] };
+  }
   const [result] = results;
   const marks = faults?.events.map(({ fault: name, atMs: from, endedAtMs: to }) => ({ name, from, to }));
   const { operations, all } = result;
   const [rate, p99] = [countText(all.opsPerSecond), milliseconds(all.p99Ms)];
-  const judged = result.goal === undefined
-    ? []
-    : [...result.goal.lines, { passed: result.goal.passed, text: "" }];
+  const judged = (result.goal?.lines ?? []).map(({ passed, text }) =>
+    stopped ? { text: `${text}.` } : decisionLine(passed ? "pass" : "fail", text)
+  );
+  if (goal && !stopped) {
+    if (result.problem !== null) {
+      judged.push(decisionLine("fail", `The run is not complete: ${result.problem}`));
+    }
+    judged.push(decisionLine(common.decision!));
+  }
   const rows = operations.map((each) => [each.operation, ...figureCells(each, [each])]);
   if (operations.length > 1) rows.push([{ text: "all", style: "bold" }, ...figureCells(all, operations)]);
   return {
@@ -53,9 +83,18 @@ export function present(report: Report, slowerMax?: number): Presentation {
     summary: `${rate} requests a second; the 99th percentile is ${p99} ms; ${plural(all.failed, "error")}.`,
     answer: [
       ...faults ? faultLines(faults, parameters) : [],
-      ...judged.map((line) => passOrFail(line.passed, line.text)),
+      ...judged,
+      ...ending,
     ],
   };
+}
+
+function decisionOf({ stopped, results, goal, faults }: Report): Decision | undefined {
+  if (stopped) return "stopped";
+  // The search for a rate overloads the servers on purpose.
+  const isComplete = goal?.isPrecise !== undefined || results.every(({ problem }) => problem === null);
+  if (!isComplete || goal?.passed === false || (faults && !wentWell(faults))) return "fail";
+  return goal && "pass";
 }
 
 const figureColumns: readonly Column[] = [
@@ -80,7 +119,10 @@ function figureCells(figures: Omit<Result["all"], "failed">, operations: Result[
 }
 
 /** A series, the search for a goal, or several rounds of one load. */
-function presentSteps({ results, series, goal }: Report): Omit<Presentation, "head" | "facts"> {
+function presentSteps(
+  { results, series, goal, stopped }: Report,
+  decision: Decision | undefined,
+): Omit<Presentation, "head" | "facts" | "decision"> {
   const title = series?.flag ?? "round";
   const steps = results.filter(({ measuredMs }) => measuredMs > 0).map((result) => {
     const { value, text } = series === undefined
@@ -94,14 +136,20 @@ function presentSteps({ results, series, goal }: Report): Omit<Presentation, "he
   const missed = steps.findLast(({ value }) => value === goal?.missedRate);
   const rateOf = ({ result }: typeof steps[number]) => result.all.opsPerSecond;
   const [fastest] = steps.toSorted((a, b) => rateOf(b) - rateOf(a));
-  const rows = steps.map(({ name, result: { goal, all, operations } }) => {
+  const rows = steps.map(({ name, result: { goal, all, operations, stopped } }) => {
     const met: Cell = goal?.passed ? { text: "met", style: "green" } : { text: "missed", style: "red" };
-    return [name, ...goal ? [met] : [], ...figureCells(all, operations)];
+    return [
+      stopped ? `${name} (stopped)` : name,
+      ...goal ? [stopped ? "-" : met] : [],
+      ...figureCells(all, operations),
+    ];
   });
   const shown = (isSearch ? steps.filter((step) => step === best || step === missed) : steps)
     .map(({ name, result }) => ({ name: `${title} ${name}`, result, results: [result] }));
   const marks = best ? [{ name: `highest rate with ${goal!.text}`, from: best.value, to: null }] : [];
-  const tally = `is met in ${results.filter((each) => each.goal?.passed).length} of ${results.length} runs`;
+  const tally = `is met in ${
+    results.filter((each) => each.goal?.passed && each.problem === null).length
+  } of ${results.length} runs`;
   return {
     table: { columns: [{ title, right: true }, ...goal ? [{ title: "goal" }] : [], ...figureColumns], rows },
     plot: (width) => seriesLines(steps, width),
@@ -110,8 +158,8 @@ function presentSteps({ results, series, goal }: Report): Omit<Presentation, "he
     summary: `The most was ${countText(rateOf(fastest))} requests a second (${title} ${fastest.name}).`,
     answer: isSearch
       ? searchLines(goal, missed?.result)
-      : goal
-      ? [passOrFail(goal.passed, `${goal.text} ${tally}`)]
+      : goal && !stopped
+      ? [decisionLine(decision!, `${goal.text} ${tally}`)]
       : [],
   };
 }
@@ -120,9 +168,9 @@ function searchLines(goal: NonNullable<Report["goal"]>, missed?: ReportedResult)
   const { text, rate, missedRate, isPrecise } = goal;
   const reasons = missed?.goal?.lines.flatMap((line) => line.passed ? [] : `${line.text}.`).join(" ");
   const missText = missedRate ? [{ text: `${countText(missedRate)}/s missed the goal. ${reasons}` }] : [];
-  if (!rate) return [{ passed: false, text: `No rate that was tried meets ${text}.` }, ...missText];
+  if (!rate) return [{ style: "red", text: `No rate that was tried meets ${text}.` }, ...missText];
   return [
-    { passed: true, text: `The servers meet ${text} up to ${countText(rate)} requests a second.` },
+    { style: "green", text: `The servers meet ${text} up to ${countText(rate)} requests a second.` },
     ...missText,
     ...isPrecise ? [] : [{ text: "The search ended early, so a higher rate may meet the goal, too." }],
   ];

@@ -1,23 +1,31 @@
 /** What a report means, in parts that text, Markdown and HTML all can show. */
 import { bytesText } from "../../kit/text/quantities.ts";
 import type { Cell, Column } from "../../kit/text/table.ts";
+import type { Decision } from "../decision.ts";
 import type { Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import type { Chart } from "./charts.ts";
-import { milliseconds, plural } from "./numbers.ts";
+import { milliseconds, plural, secondsText } from "./numbers.ts";
 import type { SeriesFlag } from "./report.ts";
 
 /** A sentence of the answer. */
 export interface Line {
   readonly text: string;
-  /** Given if it is good or bad news. */
-  readonly passed?: boolean;
+  /** Given if it is good news, bad news, or a warning. */
+  readonly style?: "green" | "red" | "yellow";
 }
 
-export function passOrFail(passed: boolean, text = ""): Line {
-  return { passed, text: `${passed ? "PASS" : "FAIL"}  ${text}`.trimEnd() };
+const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopped": "yellow" } as const;
+
+export function decisionLine(decision: Decision, text = ""): Line {
+  return { style: styles[decision], text: `${decision.toUpperCase()}  ${text}`.trimEnd() };
 }
+
+export const stoppedLine = decisionLine(
+  "stopped",
+  "The run was stopped before its end, so it neither passes nor fails.",
+);
 
 type Fact = readonly [label: string, text: string];
 
@@ -34,13 +42,19 @@ export interface Presentation {
   readonly remarks: readonly string[];
   /** The answer to the user's question; empty if the table is the answer. */
   readonly answer: readonly Line[];
+  /** Undefined if the run was to judge nothing, and nothing went wrong. */
+  readonly decision: Decision | undefined;
   /** Stands for an empty answer at the top of a page. */
   readonly summary?: string;
 }
 
-/** @param flag It varies in a series. @param isSearch Then the requests in flight vary, too. */
+/**
+ * @param flag It varies in a series.
+ * @param isSearch Then the requests in flight vary, too.
+ * @returns The load without its length and seed.
+ */
 export function loadText(load: SavedRun["parameters"], flag?: SeriesFlag, isSearch = false): string {
-  const { mix, connections, inFlight, rate, valueBytes, keys, distribution, ops, durationMs, seed } = load;
+  const { mix, connections, inFlight, rate, valueBytes, keys, distribution } = load;
   const value = (own: SeriesFlag, text: string | number) => own === flag ? "N" : text;
   const each = isSearch ? "" : `, ${value("in-flight", inFlight)} in flight each`;
   return [
@@ -49,18 +63,33 @@ export function loadText(load: SavedRun["parameters"], flag?: SeriesFlag, isSear
     rate === null ? "closed loop" : `${value("rate", rate)}/s on schedule`,
     `values of ${value("value-size", [...new Set(valueBytes)].join(" to "))} bytes`,
     `${value("keys", keys)} keys (${distribution})`,
-    ops === null ? `${durationMs! / 1000} s` : `${ops} requests`,
-    ...seed === undefined ? [] : [`seed ${seed}`],
   ].join("; ");
+}
+
+/** @returns How long a run has measured, such as `10 s`, `3 rounds of 500 requests` or `stopped after 2.0 s of 60 s`. */
+export function lengthText({ parameters: { ops, durationMs }, results, stopped, series }: SavedRun): string {
+  const planned = ops === null ? `${durationMs! / 1000} s` : plural(ops, "request");
+  const whole = results.filter((result) => !result.stopped).length;
+  const rounds = `${plural(whole, series === undefined ? "round" : "step")} of ${planned}`;
+  if (!stopped) return whole > 1 ? rounds : planned;
+  return `stopped after ${whole > 0 ? rounds : `${secondsText(results[0]?.measuredMs ?? 0)} of ${planned}`}`;
 }
 
 export function serverFacts({ clusters: [{ servers }], results }: SavedRun, label: string): Fact[] {
   const counts = servers.map((_, at) => sumOf(results.map((result) => result.servers?.[at]?.count ?? 0)));
   const all = servers.length > 1 ? sumOf(counts) : 0;
   return servers.map(({ server, mode, version = "version not known" }, at) => {
-    const share = counts[at] === 0 ? "no load" : `${Math.round(100 * counts[at] / all)} % of the load`;
+    const share = counts[at] === 0
+      ? "no request succeeded"
+      : `${Math.round(100 * counts[at] / all)} % of the load`;
     return [label, `${server}: ${[mode, version, all > 0 && share].filter(Boolean).join(", ")}`];
   });
+}
+
+export function writtenFacts({ clusters: [{ written }] }: SavedRun, label: string): Fact[] {
+  if (written === undefined) return [];
+  const log = `about ${bytesText(written.bytes)} of log on each server`;
+  return [[label, `${plural(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`]];
 }
 
 export function cpuFacts([result, ...others]: readonly Result[]): Fact[] {
@@ -86,6 +115,6 @@ export function remarksOf(runs: readonly { name: string; result: SavedResult }[]
   const all = runs.flatMap(({ name, result }) => (result.remarks ?? []).map((text) => ({ name, text })));
   const kinds = Map.groupBy(all, ({ text }) => text.replace(/(?<= )[\d.,]+/g, ""));
   return [...kinds.values()].map(([{ name, text }, ...more]) =>
-    `${name}${more.length > 0 ? ` (and ${plural(more.length, "other run")})` : ""}: ${text}`
+    `${name}${more.length > 0 ? ` (similar in ${plural(more.length, "other run")})` : ""}: ${text}`
   );
 }

@@ -1,11 +1,11 @@
 /** What `--json` prints. Text, CSV, Markdown and HTML are made from it. */
+import type { Cluster } from "../bench.ts";
 import type { Comparison } from "../comparison.ts";
 import type { FaultReport } from "../faults.ts";
 import type { Found, Judgement } from "../goal.ts";
 import type { thisMachine } from "../machine.ts";
 import type { LoadParameters, Result } from "../result.ts";
-import type { SavedRun } from "../saved_run.ts";
-import type { ServerFacts } from "../target.ts";
+import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { countText } from "./numbers.ts";
 
 /** The flags that may be a list. */
@@ -27,7 +27,9 @@ export interface Report extends Partial<Comparison> {
   readonly machine: ReturnType<typeof thisMachine>;
   /** In a series: of its first step. */
   readonly parameters: LoadParameters;
-  readonly clusters: { readonly hosts: string; readonly servers: ServerFacts[] }[];
+  readonly clusters: Cluster[];
+  /** True if the user stopped the run before its end. */
+  readonly stopped: boolean;
   /** In the order in which they ran. */
   readonly results: ReportedResult[];
   /** The search for a goal is a series of rates, too. */
@@ -53,9 +55,9 @@ export function stepOf(
 }
 
 /** @returns Errors such as `CONNECTIONLOSS 3, NONODE 1`, the most frequent first. */
-export function errorsText(operations: Result["operations"]): string {
+export function errorsText(operations: SavedResult["operations"]): string {
   const all = new Map<string, number>();
-  for (const [name, count] of operations.flatMap(({ errors }) => Object.entries(errors))) {
+  for (const [name, count] of operations.flatMap(({ errors = {} }) => Object.entries(errors))) {
     all.set(name, (all.get(name) ?? 0) + count);
   }
   return [...all].sort(([, a], [, b]) => b - a).map(([name, count]) => `${name} ${countText(count)}`).join(

@@ -25,6 +25,7 @@ export const end: WorkerEnd = {
   lostSessions: 0,
   nextNumber: 0,
   ledger: null,
+  written: { txns: 0, bytes: 0 },
   problem: null,
 };
 
@@ -51,7 +52,8 @@ export function reportOf(outcome: Outcome, servers: ServerFacts[] = [{ server: "
     date: "2026-01-02T03:04:05.000Z",
     machine: thisMachine(),
     parameters: parametersOf(outcome.load),
-    clusters: [{ hosts, servers }],
+    clusters: [{ hosts, servers, written: { txns: 1200, bytes: 250_000 }, leftovers: [] }],
+    stopped: outcome.isStopped,
     results: [{ cluster: hosts, clusterIndex: 0, round: 1, ...resultOf(outcome, servers) }],
   };
 }

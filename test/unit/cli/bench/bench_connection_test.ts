@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { BenchConnection, type ConnectionHost } from "../../../../cli/bench/load/bench_connection.ts";
+import { Written } from "../../../../cli/bench/load/written.ts";
 import { JuteWriter } from "../../../../src/jute/writer.ts";
 import { encodeConnectResponse } from "../../../../src/protocol/connect.ts";
 
@@ -22,7 +23,13 @@ test("a reconnect passes a server that hangs within a quarter of a second, where
   using working = listen((raw) => raw.write(sessionAnswer()));
   using hanging = listen(() => greeted.resolve());
   const servers = [working, hanging].map(({ port }) => ({ host: "127.0.0.1", port }));
-  const options = { servers, sessionTimeoutMs: 10_000, inFlightMax: 1, connections: 1 };
+  const options = {
+    servers,
+    sessionTimeoutMs: 10_000,
+    inFlightMax: 1,
+    connections: 1,
+    written: new Written(),
+  };
   const host = { onOpen: () => greeted.resolve(), onExpired() {} };
   const [again, first] = [0, 1].map((number) => new BenchConnection(number, options, host));
   const until = async (act: () => void) => {
@@ -75,6 +82,7 @@ test("a lost connection reconnects at once, then after pauses, but not after it 
     sessionTimeoutMs: 10_000,
     inFlightMax: 1,
     connections: 1,
+    written: new Written(),
   }, host);
   connection.open();
   await enough.promise;

@@ -3,7 +3,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
-import { compare, isPrecise, isSlowerBy, type Verdict } from "../../../../cli/bench/comparison.ts";
+import {
+  compare as compareSides,
+  isSettled,
+  isSlowerBy,
+  type Verdict,
+} from "../../../../cli/bench/comparison.ts";
+import { presentComparison } from "../../../../cli/bench/report/present_comparison.ts";
 import { resultOf } from "../../../../cli/bench/result.ts";
 import { differencesOf, readSavedRun, type SavedResult } from "../../../../cli/bench/saved_run.ts";
 import { inTurn, meanOf, spreadOf } from "../../../../cli/bench/statistics.ts";
@@ -13,6 +19,12 @@ import { outcomeOf, reportOf } from "./_outcome.ts";
 
 const sets = { mix: { set: 1 }, rate: null };
 const roundOf = (...given: Parameters<typeof outcomeOf>) => resultOf(outcomeOf(...given), []);
+const sideOf = (results: SavedResult[], version?: string) => ({
+  clusters: [{ hosts: "a:1", servers: [{ server: "a:1", version }] }],
+  results,
+});
+const compare = (sides: SavedResult[][], load: Parameters<typeof compareSides>[1], tookTurns: boolean) =>
+  compareSides(sides.map((results) => sideOf(results)), load, tookTurns);
 const roundsOf = (...rates: number[]) => rates.map((sets) => roundOf({ sets }));
 
 describe("compare()", () => {
@@ -20,7 +32,8 @@ describe("compare()", () => {
     const one = [...roundsOf(100, 40), roundOf({ sets: 300, ms: 4 })];
     const [set, ...rest] = compare([one, roundsOf(50, 10, 100)], sets, true)!.comparison;
     expect(rest).toEqual([]);
-    expect(set.opsPerSecond).toEqual({
+    expect(set.opsPerSecond!.bToA).toBeCloseTo(Math.cbrt(1 / 24));
+    expect(set.opsPerSecond).toMatchObject({
       one: { median: 100, min: 40, max: 300 },
       other: { median: 50, min: 10, max: 100 },
       ratio: { median: 3, min: 2, max: 4 },
@@ -30,7 +43,7 @@ describe("compare()", () => {
   });
 
   test("leaves out rounds without a partner or without results", () => {
-    expect(compare([roundsOf(10, 10), roundsOf(5)], sets, true)!.verdict.ratio).toBe(0.5);
+    expect(compare([roundsOf(10, 10), roundsOf(5)], sets, true)!.verdict.ratio).toBeCloseTo(0.5);
     expect(compare([roundsOf(10), roundsOf(0)], sets, true)).toBeNull();
     expect(compare([roundsOf(10), []], sets, true)).toBeNull();
   });
@@ -51,10 +64,14 @@ describe("compare()", () => {
   test("ends with a sentence and an interval", () => {
     const sentence = (...rates: number[]) =>
       compare([roundsOf(100, 100, 100), roundsOf(...rates)], sets, true)!.verdict.text;
-    expect(sentence(475, 480, 485)).toBe("B does 4.8 times the sets (4.5 to 5.2).");
-    expect(sentence(80, 80, 80)).toBe("B does 0.80 times the sets (0.78 to 0.82): it is 20 % slower.");
+    expect(sentence(475, 480, 485)).toBe(
+      "B does 4.8 times as many sets a second as A; the interval is 4.5 to 5.2.",
+    );
+    expect(sentence(80, 80, 80)).toBe(
+      "B does 0.80 times as many sets a second as A; the interval is 0.78 to 0.82. B is 20 % slower.",
+    );
     expect(sentence(99, 100, 101)).toBe(
-      "There is no difference beyond the noise: B does 1.00 times the sets (0.93 to 1.07).",
+      "B does 1.00 times as many sets a second as A; the interval is 0.93 to 1.07. It contains 1, so A and B may be equal.",
     );
   });
 
@@ -74,9 +91,76 @@ describe("compare()", () => {
     const sides = [2, 3].map((ms) => [1, 2, 3].map(() => roundOf({ sets: 100, ms })));
     const { verdict } = compare(sides, { ...sets, rate: 100 }, true)!;
     expect(verdict.text).toBe(
-      "B's median latency is 1.50 times that of A (1.46 to 1.55): it is 50 % slower.",
+      "B has 1.50 times the median latency of A for sets; the interval is 1.46 to 1.55. B is 50 % slower.",
     );
-    expect([0.1, 0.6].map((share) => isSlowerBy(verdict, share))).toEqual([true, false]);
+    expect([0.1, 0.5, 0.6].map((share) => isSlowerBy(verdict, share))).toEqual([true, null, false]);
+  });
+
+  test("finds slow writes among reads under a --rate", () => {
+    const round = roundOf({ gets: 100, sets: 10 });
+    const [get, set] = round.operations;
+    const slow = { ...round, operations: [get, { ...set, p50Ms: 3 }] };
+    const { verdict } = compare(
+      [[round, round], [slow, slow]],
+      { mix: { get: 10, set: 1 }, rate: 110 },
+      true,
+    )!;
+    expect([verdict.operation, isSlowerBy(verdict, 0.1)]).toEqual(["set", true]);
+  });
+});
+
+describe("--fail-if-slower 10%", () => {
+  const { parameters } = reportOf(outcomeOf({}, { plan: { mix: [{ operation: "set", weight: 1 }] } }));
+  function judged(
+    a: SavedResult[],
+    b: SavedResult[],
+    { rate = null as number | null, tookTurns = true } = {},
+  ) {
+    const runs = [sideOf(a, "3.8.0"), sideOf(b, "3.9.5-zoon-0.2.0")].map((side) => ({
+      ...side,
+      parameters: { ...parameters, rate },
+    }));
+    const found = compareSides(runs, runs[0].parameters, tookTurns);
+    return presentComparison(runs.map((run) => ({ name: "a:1", run })), found, { tookTurns, slowerMax: 0.1 });
+  }
+  const base = roundsOf(100, 100, 100);
+
+  test.each([
+    [[100, 100, 100], "PASS  B is not more than 10 % slower than A"],
+    [[70, 70, 70], "FAIL  B is more than 10 % slower than A"],
+    [
+      [60, 88, 120],
+      "CANNOT TELL  B may or may not be more than 10 % slower than A. Measure longer, with --rounds 10.",
+    ],
+    [[89, 89, 89], "longer runs cannot resolve so little: choose another limit."],
+  ])("answers for rounds of %j against 100", (rates, line) => {
+    expect(judged(base, roundsOf(...rates)).answer.at(-1)!.text).toEndWith(line);
+  });
+
+  test("fails if a request failed on either side", () => {
+    const refusing = [...roundsOf(100, 100), roundOf({ sets: 100, failed: 2 })];
+    expect(judged(base, refusing).answer.at(-1)!.text).toBe(
+      "FAIL  2 requests to B (Zoon 0.2.0) failed: NOAUTH 2",
+    );
+    expect(judged(refusing, base, { tookTurns: false }).decision).toBe("fail");
+  });
+
+  test("cannot tell from a median that includes the timer of an earlier release", () => {
+    const at = (ms: number) => [{ ...roundOf({ sets: 100, ms }), excludesTimer: undefined }];
+    const { decision, answer } = judged(at(0.7), [roundOf({ sets: 100, ms: 0.1 })], {
+      rate: 100,
+      tookTurns: false,
+    });
+    expect(decision).toBe("cannot tell");
+    expect(answer.at(-1)!.text).toContain("Measure A again");
+  });
+
+  test("has one ratio in the table and in the sentence, and names the products", () => {
+    const { table, answer } = judged(roundsOf(100, 50, 200), roundsOf(400, 400, 400));
+    expect(table!.rows[0]).toEqual(["set", "ops/s", "100", "400", "4.0"]);
+    expect(answer[0].text).toStartWith(
+      "B (Zoon 0.2.0) does 4.0 times as many sets a second as A (Apache ZooKeeper 3.8.0)",
+    );
   });
 });
 
@@ -111,7 +195,7 @@ describe("the verdict on a simulated machine", () => {
     for (let round = 1;; round++) {
       for (const side of inTurn([0, 1], round)) sides[side].push(measure(speeds[side], 3));
       const { verdict } = compare(sides, sets, true)!;
-      if (round >= 3 && (isPrecise(verdict) || round === 22)) return verdict;
+      if (round >= 3 && (isSettled(verdict) || round === 22)) return verdict;
     }
   }
 
@@ -143,7 +227,9 @@ describe("the verdict on a simulated machine", () => {
       saved,
     ]] as const,
   )("finds a server that is a fifth slower in 19 of 20 runs %s, with noise %d", (_name, noise, way) => {
-    expect(of20(way, noise, 0.8, (verdict) => isSlowerBy(verdict, 0.1))).toBeGreaterThanOrEqual(19);
+    expect(of20(way, noise, 0.8, ({ isDifferent, slower }) => isDifferent && slower > 0.1))
+      .toBeGreaterThanOrEqual(19);
+    expect(of20(way, noise, 0.8, (verdict) => isSlowerBy(verdict, 0.1) === false)).toBeLessThanOrEqual(0.2);
   });
 });
 
@@ -184,6 +270,16 @@ describe("saved runs", () => {
       "--in-flight 1000 and 1",
       "--rate 1100 and none",
     ]);
+  });
+
+  test("that were stopped are not complete, also if an earlier release did not say so", () => {
+    const whole = JSON.parse(readFileSync(released, "utf8"));
+    const cut = fileOf({ ...whole, parameters: { ...whole.parameters, durationMs: 60_000 } });
+    expect([released, cut].map((file) => readSavedRun(file).stopped)).toEqual([false, true]);
+    const runs = [released, cut].map((name) => ({ name, run: readSavedRun(name) }));
+    const { answer, decision } = presentComparison(runs, null, { tookTurns: false, slowerMax: undefined });
+    expect(answer[0].text).toMatch(/^FAIL {2}The run of B .* was stopped after \S+ s of 60 s$/);
+    expect(decision).toBe("fail");
   });
 
   test("are refused with the reason if they are something else", () => {

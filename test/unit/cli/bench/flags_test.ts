@@ -52,7 +52,8 @@ describe("values of flags", () => {
   test("sizes are fixed or a range, in bytes or by 1024", () => {
     expect(range("100")).toEqual({ min: 100, max: 100 });
     expect(range("0-4k")).toEqual({ min: 0, max: 4096 });
-    for (const bad of ["", "4k-1", "1-2-3", "2000000", "1m"]) expect(() => range(bad)).toThrow();
+    expect(["1KB", "1KiB", "0.5kb", "100B"].map((text) => range(text).max)).toEqual([1024, 1024, 512, 100]);
+    for (const bad of ["1.5", "", "4k-1", "1-2-3", "2000000", "1m"]) expect(() => range(bad)).toThrow();
   });
 
   test("a list has counts, in which k is 1000", () => {
@@ -120,6 +121,22 @@ describe("zoon bench", () => {
           [words, 2],
         );
     }
+  });
+
+  test.each([
+    ["zk1:2181 --mix get", "zoon bench -s zk1:2181 --mix get"],
+    ["check zk1", "zoon bench check -s zk1"],
+    ["-s a:1 b:1", "zoon bench -s a:1 --against b:1"],
+    ["--json out.json --rate 5", "zoon bench --json --rate 5 > out.json"],
+    ["--csv=out.csv", "zoon bench --csv > out.csv"],
+    ["compare a.json b.json --markdown out.md", "zoon bench compare a.json b.json --markdown > out.md"],
+    ["--against before.json", "zoon bench compare before.json after.json"],
+    ["a.json b.json", "zoon bench compare a.json b.json"],
+    ["compar", "Did you mean compare?"],
+  ])("answers the guess %s with what works", async (words, hint) => {
+    const { err, exitCode } = await bench(...words.split(" "));
+    expect(err).toContain(hint);
+    expect(exitCode).toBe(2);
   });
 
   test("explains operations and clean-up in its help, and hides its workers", async () => {

@@ -21,15 +21,15 @@ describe("a goal", () => {
 
   test("also demands the rate, and neither errors nor lost connections", () => {
     expect(failed("p99<1s", { gets: 1000, failed: 1 }, { ends: [{ lostConnections: 2 }] })).toEqual([
-      "Throughput is 1000/s, at least 1045 of 1100/s",
-      "1 requests failed (NOAUTH), at most 0",
-      "2 connections were lost, at most 0",
+      "Throughput is 1,000/s, and must be at least 1,045/s",
+      "1 request failed (NOAUTH)",
+      "Clients lost 2 connections",
     ]);
   });
 
   test("is not met by requests that never happened", () => {
     expect(failed("set:max<=1s", { gets: 1100 })).toEqual([
-      "The slowest request of sets is not known, at most 1000 ms",
+      "The highest latency of sets is not known, and must be at most 1000 ms",
     ]);
   });
 

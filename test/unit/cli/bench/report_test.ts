@@ -1,4 +1,7 @@
 import { describe, expect, test } from "bun:test";
+import { goal } from "../../../../cli/bench/flags.ts";
+import { judge } from "../../../../cli/bench/goal.ts";
+import type { Report } from "../../../../cli/bench/report/report.ts";
 import { Counters } from "../../../../cli/bench/load/tick.ts";
 import type { CpuUse } from "../../../../cli/bench/machine.ts";
 import { Outcome, Seconds } from "../../../../cli/bench/outcome.ts";
@@ -62,7 +65,7 @@ describe("a result", () => {
     expect(problemOf(outcomeOf(some))).toBeNull();
     expect(problemOf(outcomeOf({ failed: 1 }))).toBe("no request succeeded");
     const ends = [{ lastSilenceMs: 700 }];
-    expect(problemOf(outcomeOf(some, { ends }))).toBe("it ended while the servers were silent");
+    expect(problemOf(outcomeOf(some, { ends }))).toBe("no request succeeded in its last 0.7 s");
     // One request a second leaves such gaps by itself.
     expect(problemOf(outcomeOf({ gets: 1 }, { ends, plan: { rate: 1 } }))).toBeNull();
   });
@@ -70,7 +73,7 @@ describe("a result", () => {
 
 describe("remarks", () => {
   test("there are none on a run that went well", () => {
-    expect(remarksOf(outcomeOf(some, { plan: { rate: 110 } }))).toEqual([]);
+    expect(remarksOf(outcomeOf({ gets: 110 }, { plan: { rate: 110 } }))).toEqual([]);
   });
 
   test("tell of a silence, of a rate that was not reached, and of the generator", () => {
@@ -82,8 +85,9 @@ describe("remarks", () => {
       lostSessions: 1,
     }];
     expect(remarksOf(outcomeOf(some, { ends, plan: { rate: 50_000 } }))).toEqual([
-      "The servers were silent for 0.7 s, from 0.2 s on: no request succeeded.",
-      "The load asked for 50,000/s, the servers did 110/s.",
+      "No request succeeded for 0.7 s, from 0.2 s on.",
+      "The servers refused 4 requests (NOAUTH). Rates and latencies leave those out.",
+      "The load asked for 50,000/s, and 110/s succeeded.",
       "2 connections were lost.",
       "1 session expired.",
       expect.stringContaining("The generator used 0.95 of a core: it may have been the limit"),
@@ -93,7 +97,7 @@ describe("remarks", () => {
 
   test("blame other work only if the machine is saturated, and not by the servers", () => {
     const under = (cpu: Partial<CpuUse>) => {
-      const outcome = outcomeOf(some);
+      const outcome = outcomeOf({ gets: 110 });
       outcome.cpu = { cores: 2, busy: 2, servers: 0.5, serversKernel: 0, ...cpu };
       return remarksOf(outcome).join();
     };
@@ -117,6 +121,7 @@ describe("the text", () => {
     expect(shown).toMatch(/^all +110 .* NOAUTH 4$/m);
     expect(shown).toMatch(/^server +a:1: leader, 3\.8\.0, 100 % of the load$/m);
     expect(shown).toContain("b:2 took no load: connection refused.");
+    expect(shown).toMatch(/^wrote +1,200 txns, about 250 KB of log on each server/m);
     expect(shown).toMatch(/^machine +\d+ cores? /m);
     expect(shown).toMatch(/^date +2026-01-02 03:04 UTC/m);
   });
@@ -153,6 +158,48 @@ describe("the text", () => {
   });
 });
 
+describe("a goal that the figures meet", () => {
+  function reportWithGoal(isStopped: boolean): Report {
+    const outcome = outcomeOf({ gets: 100 }, { plan: { rate: 100, durationMs: 60_000 } });
+    outcome.isStopped = isStopped;
+    const report = reportOf(outcome);
+    const judged = judge(outcome, { conditions: goal("p99<1s") });
+    return {
+      ...report,
+      results: [{ ...report.results[0], goal: judged }],
+      goal: { text: "p99<1s", passed: judged.passed },
+    };
+  }
+
+  test("passes", () => {
+    expect(textOf(present(reportWithGoal(false)))).toEndWith("\nPASS\n");
+  });
+
+  test("does not pass if the run was stopped, and every format says so", () => {
+    const report = reportWithGoal(true);
+    const presentation = present(report);
+    for (const format of [textOf, markdownOf, htmlOf]) {
+      expect(format(presentation)).toContain("stopped after 1.0 s of 60 s");
+      expect(format(presentation)).not.toContain("PASS");
+    }
+    expect(csvOf(report)).toMatch(/,stopped\n.*,true\n$/);
+    expect([presentation.decision, report.goal!.passed]).toEqual(["stopped", false]);
+  });
+
+  test("does not pass if acknowledged writes are missing", () => {
+    const writes = { acknowledged: 9, unknown: 0, missing: 1, servers: [{ server: "a:1", missing: 1 }] };
+    const faults = {
+      events: [],
+      longestWaitMs: 1,
+      connectionsMs: { median: 1, max: 1 },
+      lostConnections: 0,
+      lostSessions: 0,
+      writes,
+    };
+    expect(textOf(present({ ...reportWithGoal(false), faults }))).toEndWith("\nFAIL\n");
+  });
+});
+
 test("csv has a line per operation, quoted where need be", () => {
   const [head, get, set] = csvOf(reportOf(outcomeOf(some), [{ server: "a:1" }, { server: "b:2" }])).split(
     "\n",
@@ -176,7 +223,7 @@ describe("names from servers and flags", () => {
   const presentation = present({
     ...reportOf(outcomeOf(some), [{ server: `a${name}`, version: name }]),
     faults: {
-      events: [{ ...event, silenceMs: 1, writeSilenceMs: null }],
+      events: [{ ...event, longestWaitMs: 1, silenceMs: 1, writeSilenceMs: null }],
       longestWaitMs: 1,
       connectionsMs: { median: 1, max: 1 },
       lostConnections: 0,

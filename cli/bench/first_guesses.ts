@@ -1,0 +1,60 @@
+/** Answers the spellings that people guess first with the ones that work. */
+import { Command } from "@commander-js/extra-typings";
+import { nearest } from "../../src/base/nearest.ts";
+import { selfName } from "../kit/self.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
+
+const printers = ["--json", "--csv", "--markdown"];
+
+const isReport = (word = "") => /^[^:]*\.json$/i.test(word);
+
+/** `zoon bench`, or one of its commands. */
+export class CommandWithHints extends Command {
+  override parseOptions(args: string[]): { operands: string[]; unknown: string[] } {
+    // Commander would call `--json=out.json` an unknown option.
+    const words = args.flatMap((word) => /^(--json|--csv|--markdown)=(.+)/s.exec(word)?.slice(1) ?? word);
+    const parsed = super.parseOptions(words);
+    const names = [...this.commands.map((command) => command.name()), "help"];
+    if (!names.includes(parsed.operands[0])) {
+      const hint = this.#hint(words, parsed.operands.slice(this.registeredArguments.length), names);
+      if (hint !== undefined) this.error(`error: ${hint}`);
+    }
+    return parsed;
+  }
+
+  #hint(
+    words: readonly string[],
+    excess: readonly string[],
+    commands: readonly string[],
+  ): string | undefined {
+    const bench = `${selfName()} bench`;
+    const line = (some: readonly string[]) =>
+      [bench, ...this.name() === "bench" ? [] : [this.name()], ...some.map(shellWord)].join(" ");
+    const { against, server } = this.opts() as { against?: string; server?: string };
+    const [saved, ...more] = [server, against, ...excess].filter(isReport);
+    const at = words.findIndex((word, at) =>
+      printers.includes(words[at - 1]) && !word.startsWith("-") && excess.length > 0 &&
+      /\.[a-z]+$|^[^:.]+$/i.test(word)
+    );
+    if (at >= 0) {
+      return `${words[at - 1]} prints to standard output. Use: ${line(words.toSpliced(at, 1))} > ${
+        shellWord(words[at])
+      }`;
+    }
+    if (this.name() === "compare") return undefined;
+    if (saved !== undefined) {
+      const compare = `${bench} compare ${shellWord(saved)} ${shellWord(more[0] ?? "after.json")}`;
+      if (more.length > 0) return `saved runs are compared with: ${compare}`;
+      return `${saved} is a saved run, not a server. Save a second one, and compare them: ${bench} --json > after.json && ${compare}`;
+    }
+    if (excess.length !== 1) return undefined;
+    const near = nearest(excess[0], commands);
+    if (near !== null) return `unknown command '${excess[0]}'\n(Did you mean ${near}?)`;
+    const flag = server === undefined
+      ? "-s"
+      : this.name() === "bench" && against === undefined
+      ? "--against"
+      : undefined;
+    return flag && `servers follow ${flag}. Use: ${line(words.toSpliced(words.indexOf(excess[0]), 0, flag))}`;
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * The schedule of an open loop.
+ *
+ * Request i is due i / rate after the start, and belongs to connection i mod n. If that connection is down, or
+ * has no room for another request in flight, the request waits for it. No other connection takes it over, so
+ * the figures show what the clients of a server that hangs have to wait.
+ *
+ * A latency counts from the due time. But the bench wakes only once a millisecond, which is longer than a fast
+ * server needs. So when a connection with room is served late, its due times move by that lag until it has room
+ * to spare again. A lag beyond `timerLagMaxMs` is a stall of the bench, and counts.
+ */
+export const timerLagMaxMs = 2;
+
+/** The part of a schedule that belongs to one connection. */
+export class Lane {
+  /** Number of its next request. */
+  next = 0;
+  lagMs = 0;
+  /** True if it had no room after it was served last. A wait since then is the server's, not the timer's. */
+  wasFull = false;
+}
+
+export class Schedule {
+  readonly lanes: readonly Lane[];
+  readonly #stepMs: number;
+  #startMs = 0;
+  /** Number of all requests; may be Infinity. */
+  #length = 0;
+  /** Requests below this number have been offered to their lanes. */
+  #offered = 0;
+
+  /** @param rate Requests per second over all lanes. */
+  constructor(rate: number, lanes: number) {
+    this.#stepMs = 1000 / rate;
+    this.lanes = Array.from({ length: lanes }, () => new Lane());
+  }
+
+  /** Starts again with request 0. Requests that were not sent are dropped. */
+  restart(startMs: number, length: number): void {
+    this.#startMs = startMs;
+    this.#length = length;
+    this.#offered = 0;
+    for (const [index, lane] of this.lanes.entries()) lane.next = index;
+  }
+
+  /** @returns Index of a lane with a request that has become due since its last turn; -1 if there is none. */
+  nextDue(nowMs: number): number {
+    const due = this.#dueCount(nowMs);
+    // One turn of a lane serves all its due requests.
+    this.#offered = Math.max(this.#offered, due - this.lanes.length);
+    return this.#offered < due ? this.#offered++ % this.lanes.length : -1;
+  }
+
+  /**
+   * Takes the next request of a lane. Call it until it returns NaN.
+   *
+   * @returns The time from which its latency counts; NaN if none is due, or the connection has no room.
+   */
+  take(lane: Lane, nowMs: number, hasRoom: boolean): number {
+    if (!hasRoom || lane.next >= this.#dueCount(nowMs)) {
+      lane.wasFull = !hasRoom;
+      return NaN;
+    }
+    const dueMs = this.dueMs(lane.next);
+    if (!lane.wasFull) lane.lagMs = Math.min(timerLagMaxMs, nowMs - dueMs);
+    lane.next += this.lanes.length;
+    return Math.min(nowMs, dueMs + lane.lagMs);
+  }
+
+  dueMs(request: number): number {
+    return request < this.#length ? this.#startMs + request * this.#stepMs : Infinity;
+  }
+
+  /** @returns The number of a lane's requests that are due and not sent. */
+  backlog(lane: Lane, nowMs: number): number {
+    return Math.max(0, Math.ceil((this.#dueCount(nowMs) - lane.next) / this.lanes.length));
+  }
+
+  #dueCount(nowMs: number): number {
+    return Math.min(this.#length, Math.floor((nowMs - this.#startMs) / this.#stepMs) + 1);
+  }
+}

@@ -1,0 +1,16 @@
+/** Bytes of a txn in the log beside those of its request: checksum, a longer header, and the digest. */
+const txnExtraBytes = 45;
+/** Bytes of a request that opens or closes a session, or creates a znode, without path and data. */
+export const bareBytes = { session: 14, create: 52 };
+
+/** What a run has added to the log of each server. A refused write counts, too: servers log it as an error. */
+export class Written {
+  txns = 0;
+  /** An estimate, from the sizes of the requests. */
+  bytes = 0;
+
+  add(requestBytes: number): void {
+    this.txns++;
+    this.bytes += requestBytes + txnExtraBytes;
+  }
+}
