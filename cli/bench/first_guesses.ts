@@ -47,9 +47,8 @@ export class CommandWithHints extends Command {
       if (more.length > 0) return `saved runs are compared with: ${compare}`;
       return `${saved} is a saved run, not a server. Save a second one, and compare them: ${bench} --json > after.json && ${compare}`;
     }
-    if (excess.length !== 1) return undefined;
-    const near = nearest(excess[0], commands);
-    if (near !== null) return `unknown command '${excess[0]}'\n(Did you mean ${near}?)`;
+    // The program's own message answers a misspelt command.
+    if (excess.length !== 1 || nearest(excess[0], commands) !== null) return undefined;
     const flag = server === undefined
       ? "-s"
       : this.name() === "bench" && against === undefined

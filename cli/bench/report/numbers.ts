@@ -19,7 +19,7 @@ export function percentText(share: number): string {
 /** @returns The number with about three significant digits; a dash if there is none. */
 export function milliseconds(ms: number | null): string {
   if (ms === null) return "-";
-  return ms.toFixed(ms < 0.1 ? 3 : ms < 10 ? 2 : ms < 100 ? 1 : 0);
+  return ms.toFixed(ms > 0 && ms < 0.1 ? 3 : ms < 10 ? 2 : ms < 100 ? 1 : 0);
 }
 
 export function secondsText(ms: number): string {

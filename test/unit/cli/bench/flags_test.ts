@@ -132,7 +132,7 @@ describe("zoon bench", () => {
     ["compare a.json b.json --markdown out.md", "zoon bench compare a.json b.json --markdown > out.md"],
     ["--against before.json", "zoon bench compare before.json after.json"],
     ["a.json b.json", "zoon bench compare a.json b.json"],
-    ["compar", "Did you mean compare?"],
+    ["compar", "its commands are check, compare"],
   ])("answers the guess %s with what works", async (words, hint) => {
     const { err, exitCode } = await bench(...words.split(" "));
     expect(err).toContain(hint);
