@@ -60,6 +60,10 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     ],
     emulate353TTLNodes: ["`false`", "read TTLs as ZooKeeper 3.5.3 wrote them"],
     enforceQuota: ["`false`", "refuse writes over a hard quota"],
+    maxTreeBytes: [
+      "by the memory",
+      "the leader refuses writes that make [the tree larger](limits.md#size-of-the-tree) than this, such as `512m`; 0 is no limit. Only Zoon has this key",
+    ],
     "znode.container.checkIntervalMs": [
       "`60000`",
       "time between two searches for containers and TTL znodes to delete",

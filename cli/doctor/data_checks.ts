@@ -1,16 +1,19 @@
 import { statSync } from "node:fs";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
+import { memoryLimit } from "../../src/io/process/memory_limit.ts";
 import { JuteWriter } from "../../src/jute/writer.ts";
+import { defaultTreeBytesMax } from "../../src/server/tree_size.ts";
 import { listDated } from "../../src/storage/file_names.ts";
 import { hasTxns, misplacedData } from "../../src/storage/recovery/nearby_data.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
+import { type Subtree, SubtreeSearch } from "../../src/tree/subtree_search.ts";
 import { noZnode, type ZnodeRef } from "../../src/tree/znode_store.ts";
 import { dataDirsOf, loadData } from "../kit/files/load_data.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import { damageRemedy } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
-import { sequenceFinding } from "../servers/limit_findings.ts";
+import { limitFindings } from "../servers/limit_findings.ts";
 
 /** A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer. */
 const largePart = 0.8;
@@ -50,11 +53,22 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
     return undefined;
   }
   checkSizes(tree, config.limits.frameBytesMax, add);
-  if (tree.highestCounter !== undefined) {
-    const { severity, seen, advice } = sequenceFinding(tree.highestCounter);
-    add(severity, seen, advice, dataDir);
-  }
+  checkLimits(tree, config, add);
   return tree;
+}
+
+function checkLimits(
+  { store, bytes, highestCounter }: DataTree,
+  config: ServerConfig,
+  add: AddFinding,
+): void {
+  const search = new SubtreeSearch(store);
+  let largestSubtree: Subtree | undefined;
+  while (largestSubtree === undefined) largestSubtree = search.step();
+  const bytesMax = config.tree.bytesMax ?? defaultTreeBytesMax(memoryLimit());
+  const treeSize = { bytes, bytesMax, refusedWrites: 0, largestSubtree };
+  const findings = limitFindings([{ server: config.storage.dataDir, highestCounter, treeSize }]);
+  for (const { severity, seen, advice, where } of findings) add(severity, seen, advice, where);
 }
 
 /** @returns Why a standalone server would not start although it has data; undefined if that is not so. */

@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { sequenceRemedy } from "../../src/protocol/sequence_counter.ts";
 import { foreignProtocol } from "../../src/serving/foreign_protocol.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import type { Finding } from "../servers/finding.ts";
@@ -44,6 +45,18 @@ const signs: readonly {
     severity: "error",
     seen: () => "the disk was full or failing, and writes were refused",
     advice: "make room; never delete the newest snapshot or the logs since the one before it",
+  },
+  {
+    pattern: /Write refused: the tree is full/,
+    severity: "error",
+    seen: () => "the tree had reached maxTreeBytes, and writes were refused",
+    advice: "delete znodes in the subtree that the line names, or add memory and raise maxTreeBytes",
+  },
+  {
+    pattern: /Sequential create refused/,
+    severity: "error",
+    seen: () => "a znode had no sequence numbers left, and sequential creates were refused",
+    advice: sequenceRemedy,
   },
   {
     pattern: /TLS connection (?:of another server )?refused/,

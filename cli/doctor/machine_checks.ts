@@ -1,10 +1,10 @@
 import { statSync } from "node:fs";
-import { totalmem } from "node:os";
 import { performance } from "node:perf_hooks";
 import { join } from "node:path";
 import { DiskError } from "../../src/base/disk.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
+import { memoryLimit } from "../../src/io/process/memory_limit.ts";
 import { processIdentity } from "../../src/io/process/process_identity.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { AddFinding } from "../servers/finding.ts";
@@ -113,13 +113,6 @@ export function heapBytes(commandLine: string): number {
   const units: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
   const [, digits = "0", unit = ""] = [...commandLine.matchAll(/(?:^|\0)-Xmx(\d+)([kmg]?)/gi)].at(-1) ?? [];
   return Number(digits) * units[unit.toLowerCase()];
-}
-
-/** @returns Memory of this machine or container in bytes. */
-function memoryLimit(): number {
-  const limits = ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"]
-    .map((path) => Number(textOf(path).trim() || Infinity)).filter((bytes) => bytes > 0);
-  return Math.min(totalmem(), ...limits);
 }
 
 /** @returns The process of the server that uses a data directory now: Zoon by its lock, Apache by zkServer.sh's file. */

@@ -2,8 +2,8 @@ import { certificateEnding, diskProblem } from "../servers/status_text.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
-import { sequenceFinding } from "../servers/limit_findings.ts";
-import { highestCounterOf, waitingOf } from "../servers/server_report.ts";
+import { limitFindings } from "../servers/limit_findings.ts";
+import { highestCounterOf, treeSizeOf, waitingOf } from "../servers/server_report.ts";
 
 /** Checks one server. */
 type ServerCheck = (server: ServerEvidence) => Omit<Finding, "where"> | undefined;
@@ -186,12 +186,10 @@ const serverChecks: readonly ServerCheck[] = [
 ];
 
 const ensembleChecks: readonly EnsembleCheck[] = [
-  // All servers have the same counters, so one finding is enough.
   (servers) =>
-    servers.flatMap(({ server, figures }) => {
-      const counter = figures && highestCounterOf(figures);
-      return counter === undefined ? [] : [{ ...sequenceFinding(counter), where: server }];
-    }).slice(0, 1),
+    limitFindings(servers.map(({ server, figures = new Map() }) => (
+      { server, highestCounter: highestCounterOf(figures), treeSize: treeSizeOf(figures) }
+    ))),
   (servers) => {
     const leader = servers.find(({ figures }) => figures?.get("server_state") === "leader");
     const lines = leader?.members?.length ? `: ${leader.members.join(" ")}` : "";

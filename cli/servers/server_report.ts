@@ -1,5 +1,5 @@
 /** Reads the replies to `srvr` and `mntr`. */
-import type { ServerMode } from "../../src/admin/status_view.ts";
+import type { ServerMode, TreeSizeStatus } from "../../src/admin/status_view.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import type { HighCounter } from "../../src/protocol/sequence_counter.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
@@ -134,6 +134,7 @@ export interface MonitorReport {
   readonly certificateDaysLeft?: number;
   /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
   readonly highestCounter?: HighCounter;
+  readonly treeSize?: TreeSizeStatus;
 }
 
 /** Reads the reply to `mntr`. @returns Null if the server may not answer it. */
@@ -161,6 +162,20 @@ export function readMntr(text: string): MonitorReport | null {
     mirrorBehindTxns: number("mirror_behind_txns"),
     certificateDaysLeft: number("tls_certificate_days_left"),
     highestCounter: highestCounterOf(values),
+    treeSize: treeSizeOf(values),
+  };
+}
+
+/** @param figures The `mntr` of a server. @returns Undefined if it does not tell. */
+export function treeSizeOf(figures: ReadonlyMap<string, string>): TreeSizeStatus | undefined {
+  if (!figures.has("tree_bytes")) return undefined;
+  const number = (name: string) => Number(figures.get(name));
+  const path = figures.get("largest_subtree");
+  return {
+    bytes: number("tree_bytes"),
+    bytesMax: number("max_tree_bytes"),
+    refusedWrites: number("tree_full_refused_writes"),
+    largestSubtree: path === undefined ? undefined : { path, bytes: number("largest_subtree_bytes") },
   };
 }
 

@@ -2,7 +2,7 @@ import { durationText } from "../kit/text/quantities.ts";
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
-import { sequenceFinding } from "./limit_findings.ts";
+import { limitFindings } from "./limit_findings.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
 import { leadersOf, problemOf, reportOf, type ServerStatus } from "./server_status.ts";
@@ -42,10 +42,9 @@ export function statusText(servers: readonly ServerStatus[], paint: Paint, width
   lines.push("");
   const { text, style } = verdict(servers);
   say(text, style);
-  const { highestCounter } = (leader ?? servers[0]).monitor ?? {};
-  if (highestCounter !== undefined) {
-    const { severity, seen, advice } = sequenceFinding(highestCounter);
-    say(showText(`${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
+  const limits = limitFindings(servers.map(({ server, monitor }) => ({ server, ...monitor })));
+  for (const { severity, where, seen, advice } of limits) {
+    say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
   }
   for (const { server, monitor } of servers) {
     if (monitor?.diskError !== undefined) {

@@ -51,6 +51,21 @@ groups:
           summary: "{{ $labels.instance }} cannot write to its disk"
           description: "Make room on the disk of dataDir and dataLogDir. The server goes on by itself."
 
+      - alert: ZooKeeperTreeNearlyFull
+        expr: zoon_tree_bytes / (zoon_max_tree_bytes > 0) >= 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The tree of {{ $labels.instance }} takes {{ $value | humanizePercentage }} of maxTreeBytes"
+          description: "`zoon status -s HOSTS` names the largest subtree. Delete znodes, or add memory and raise maxTreeBytes."
+
+      - alert: ZooKeeperTreeFull
+        expr: increase(zoon_tree_full_refused_writes[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes: the tree has reached maxTreeBytes"
+          description: "`zoon status -s HOSTS` names the largest subtree. Writes go on as soon as znodes are deleted."
+
       - alert: ZooKeeperSlowDisk
         expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100
         for: 10m

@@ -134,6 +134,20 @@ export interface DiskErrorStatus {
   readonly path: string;
 }
 
+/** Operators are warned when the tree has reached this part of `maxTreeBytes`. */
+export const treeWarningPart = 0.8;
+
+/** The tree's size, as `maxTreeBytes` counts it. */
+export interface TreeSizeStatus {
+  readonly bytes: number;
+  /** 0 for no limit. */
+  readonly bytesMax: number;
+  /** Writes that this server has refused as leader since its start, because they did not fit. */
+  readonly refusedWrites: number;
+  /** An estimate. Only from {@link treeWarningPart} on; in a large tree it takes some seconds to find. */
+  readonly largestSubtree?: { readonly path: string; readonly bytes: number };
+}
+
 /** Facts about the process and its machine. They are read at each use. */
 export interface ProcessStatus {
   /** The full version text of version.ts. */
@@ -183,6 +197,7 @@ export interface StatusView {
   readonly znodeCount: number;
   readonly ephemeralCount: number;
   readonly approximateDataBytes: number;
+  readonly treeSize: TreeSizeStatus;
   /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
   readonly highestCounter?: HighCounter;
   /** Watches of every kind. */

@@ -40,6 +40,8 @@ export const limits = {
    * clients wait. These take up to 90 ms on a server that has just started, and a fifth of that later.
    */
   removedZnodesMax: 1_000,
+  /** Znodes of a tree. With more, writes that make it grow are refused: the store holds 2^26. */
+  znodesMax: 66_000_000,
   /** Bytes that wait for a slow learner or leader. With more, the connection is closed. */
   learnerOutboundBytesMax: 256 * 1024 * 1024,
   /** Bytes of a packet from a learner that is not up to date yet. A larger one closes the connection. */

@@ -13,6 +13,7 @@ import {
   path,
   port,
   serverIds,
+  size,
   someOf,
   text,
   type ValueOf,
@@ -95,6 +96,7 @@ export const knownKeys = {
   "keeper.disabledFeatures": someOf(keeperFeatureNames),
   preferredLeaders: serverIds,
   silentLeaderMs: whole({ min: 0, unit: ms }),
+  maxTreeBytes: size,
   // ----
   "4lw.commands.whitelist": text,
   snapCount: decoded(),

@@ -194,6 +194,8 @@ function buildTree(parts: ConfigParts, isEnsemble: boolean) {
     emulate353Ttl: values.emulate353TTLNodes ?? false,
     /** Refuse writes that exceed a hard quota. */
     enforceQuota: values.enforceQuota ?? false,
+    /** The leader lets the tree grow to this many bytes; 0 is no limit. Undefined follows the memory of the machine. */
+    bytesMax: values.maxTreeBytes,
     /** Compute the tree's digest, and compare it with the txns'. */
     digest: values["digest.enabled"] ?? true,
     /** List the deleted ephemerals in a closeSession txn. */

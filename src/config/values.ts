@@ -152,6 +152,16 @@ export function fraction(min: number, max: number): ValueType<number> {
   };
 }
 
+/** A number of bytes, or of KiB, MiB, GiB or TiB with the first letter after it, as in Java's `-Xmx512m`. */
+export const size: ValueType<number> = {
+  schema: () =>
+    matching(/^[0-9]{1,15} ?(?:[kmgt]i?)?b?$/i, (value) => {
+      const [unit = " "] = /[kmgt]/.exec(value.toLowerCase()) ?? [];
+      return parseInt(value, 10) * 1024 ** " kmgt".indexOf(unit);
+    }),
+  expected: "a whole number of bytes, or one followed by k, m or g, such as 512m; 0 for no limit",
+};
+
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 /** A time in ms, written as a number of hours or with a unit (`30m`). 0 and below mean never. (QuorumPeerConfig, Time) */

@@ -6,6 +6,7 @@ import { ZnodeStore } from "../tree/znode_store.ts";
 import { BunNetwork } from "./network/bun_network.ts";
 import { nodeDisk } from "./node_disk.ts";
 import { packerFor } from "./packers.ts";
+import { memoryLimit } from "./process/memory_limit.ts";
 import { processIdentity } from "./process/process_identity.ts";
 import { kerberosAcceptor } from "./gssapi.ts";
 import { kerberosPeer } from "./kerberos_tickets.ts";
@@ -39,6 +40,7 @@ export function machine(
     random,
     logger,
     process: processStatus,
+    memoryBytes: memoryLimit(),
     lockHolder: processIdentity,
     makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),
     packerFor,

@@ -201,6 +201,11 @@ export class PendingChanges {
     return paths;
   }
 
+  /** @returns At least the number of ephemerals that `session` will own once everything pending is applied. */
+  ephemeralCountOf(session: SessionId): number {
+    return this.#tree.ephemerals.of(session).size + (this.#createdBy.get(session)?.size ?? 0);
+  }
+
   /** Begins a multi: {@link rollBack} undoes it, {@link keep} ends it. */
   beginUndo(): void {
     this.#undo = new Map();

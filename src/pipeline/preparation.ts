@@ -1,7 +1,7 @@
 import type { Logger } from "../base/log.ts";
 import { JuteError, type JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
-import type { AuthId } from "../protocol/acl.ts";
+import { type Acl, type AuthId, encodeAcl, openAcl } from "../protocol/acl.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
@@ -16,6 +16,7 @@ import { sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Access } from "../auth/access.ts";
 import { PendingChanges } from "./pending_changes.ts";
 import { RequestPath } from "./request_path.ts";
+import { reserveEphemeralsMax, type Room, TreeLimit } from "./tree_limit.ts";
 import { TxnCopies } from "./txn_copies.ts";
 import { TxnParts } from "./txn_parts.ts";
 
@@ -68,6 +69,10 @@ export interface PreparationSettings {
   readonly entryBytesMax: number;
   /** Is told of refusals that an operator has to act on. Clients can cause any number of them. */
   readonly log: Pick<Logger, "warn">;
+  /** `maxTreeBytes`; Infinity for no limit. */
+  readonly treeBytesMax: number;
+  /** A write to this path was refused because of {@link treeBytesMax}. */
+  onTreeFull(path: string): void;
 }
 
 /** What a leader checks a reconfiguration against. */
@@ -98,6 +103,7 @@ export class Preparation {
   readonly access: Access;
   readonly settings: PreparationSettings;
   readonly pending: PendingChanges;
+  readonly treeLimit: TreeLimit;
   /** For the present op: the path in its request. */
   readonly path: RequestPath = new RequestPath();
   /** For the present op: it writes the txn's body here. */
@@ -133,6 +139,7 @@ export class Preparation {
     this.settings = settings;
     this.entryBytesMax = settings.entryBytesMax;
     this.pending = new PendingChanges(tree);
+    this.treeLimit = new TreeLimit(tree, settings.treeBytesMax);
     this.zxid = lastZxid;
   }
 
@@ -156,7 +163,8 @@ export class Preparation {
       throw thrown;
     }
     this.pending.endTxn();
-    if (error !== ErrorCode.ok) {
+    if (error === ErrorCode.ok) this.treeLimit.endTxn(this.zxid);
+    else {
       this.txn.rewind(txnHeaderBytes);
       this.txnType = OpCode.error;
       this.txn.int(error);
@@ -217,6 +225,14 @@ export class Preparation {
     });
   }
 
+  /** Writes an ACL to the txn. @returns Bytes that it adds to the tree: 0 if a znode has the same one. */
+  writeAcl(acl: readonly Acl[]): number {
+    const { txn } = this;
+    const start = txn.length;
+    txn.vector(acl, encodeAcl);
+    return acl === openAcl ? 0 : this.tree.acls.growthBy(txn.bytes, start, txn.length);
+  }
+
   /** True if a hard quota forbids this growth at {@link path}. @param znodes Number of new znodes. @param bytes Additional data. */
   exceedsQuota(znodes: number, bytes: number): boolean {
     if (!this.settings.enforceQuota) return false;
@@ -224,6 +240,31 @@ export class Preparation {
     if (!this.tree.quotas.exceeds(text, znodes, bytes)) return false;
     this.quotaExceededAt = text;
     return true;
+  }
+
+  /**
+   * Counts bytes that the present op adds to the tree. An op must call it before it changes {@link pending}.
+   *
+   * @returns True if they do not fit. Never in a multi, which is checked as a whole.
+   */
+  exceedsTreeLimit(bytes: number, room: Room): boolean {
+    this.treeLimit.add(bytes, room);
+    return !this.inMulti && this.treeLimit.isExceeded;
+  }
+
+  /** @returns The room that a small ephemeral of this session may use. */
+  roomForEphemeralOf(session: SessionId): Room {
+    return this.pending.ephemeralCountOf(session) < reserveEphemeralsMax ? "ephemerals" : "limit";
+  }
+
+  /**
+   * Refuses a write that does not fit into the tree.
+   *
+   * @returns The error for the client. It is that of a full disk: older clients fail on a code that they do not know.
+   */
+  refuseGrowth(): number {
+    this.settings.onTreeFull(this.path.text);
+    return ErrorCode.systemError;
   }
 
   /** Refuses a sequential child of a znode that has no numbers left. @returns The error for the client. */
@@ -252,12 +293,14 @@ export class Preparation {
   /** Forgets all txns after `zxid`, as the disk refused them. No other server knows them, so their zxids are used again. */
   forgetAfter(zxid: Zxid): void {
     this.pending.clear();
+    this.treeLimit.onApplied(Infinity);
     this.zxid = zxid;
   }
 
   /** Txn `zxid` was applied to the tree. */
   onApplied(zxid: Zxid): void {
     this.pending.onApplied(zxid);
+    this.treeLimit.onApplied(zxid);
   }
 
   #begin(
@@ -268,6 +311,7 @@ export class Preparation {
     timeMs: number,
   ): void {
     this.txn.reset(txnBytesKept);
+    this.treeLimit.resetTxn();
     this.zxid++;
     this.sessionId = sessionId;
     this.timeMs = timeMs;

@@ -55,6 +55,11 @@ export class TxnParts {
     this.#count = this.#countBefore;
   }
 
+  dropAll(): void {
+    this.#txn.rewind(this.#countAt);
+    this.begin();
+  }
+
   end(): void {
     this.#txn.intAt(this.#countAt, this.#count);
   }

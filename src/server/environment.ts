@@ -72,6 +72,8 @@ export interface ServerEnvironment {
   readonly random: Random;
   readonly logger: Logger;
   readonly process: ProcessStatus;
+  /** Bytes of memory for each process of this server; absent if that is not known. */
+  readonly memoryBytes?: number;
   readonly lockHolder: LockHolder;
   /** A leader collects writes into batches if at least this number of them is in flight. Default: 8. */
   readonly batchWritesFrom?: number;

@@ -20,6 +20,7 @@ import { authProviders } from "./auth_providers.ts";
 import { ClientPorts } from "./client_ports.ts";
 import { serverChores } from "./server_chores.ts";
 import { readStatus } from "./status.ts";
+import { defaultTreeBytesMax, TreeSize } from "./tree_size.ts";
 import { type Chore, Housekeeping } from "./housekeeping.ts";
 import { ClientHub } from "../serving/client_hub.ts";
 import type { ServerEnvironment } from "./environment.ts";
@@ -58,6 +59,7 @@ export class ServerCore {
   readonly dirs: DataDirs;
   readonly metrics = new ServerMetrics();
   readonly tree: DataTree;
+  readonly treeSize: TreeSize;
   readonly access: Access;
   readonly database: Database;
   readonly hub: ClientHub;
@@ -85,6 +87,8 @@ export class ServerCore {
       emulate353Ttl: config.tree.emulate353Ttl,
     };
     this.tree = this.makeTree();
+    const treeBytesMax = config.tree.bytesMax ?? defaultTreeBytesMax(world.memoryBytes ?? Infinity);
+    this.treeSize = new TreeSize(this.tree, treeBytesMax || Infinity, this.#refusals);
     this.access = new Access(authProviders(config, world, this.metrics), config.auth.skipAcl);
     const sessionIdShare = options.sessionIdShare ?? world.workers?.sessionIds;
     this.requestNumbers = new RequestNumbers(options.serverId, sessionIdShare?.index ?? 0, clock.wallMs());
@@ -172,6 +176,8 @@ export class ServerCore {
       containerNeverUsedMs: tree.containers.neverUsedMs,
       entryBytesMax: this.config.limits.fieldBytesMax,
       log: this.#refusals,
+      treeBytesMax: this.treeSize.bytesMax,
+      onTreeFull: (path) => this.treeSize.onRefused(path),
     }, lastZxid);
   }
 
@@ -180,7 +186,7 @@ export class ServerCore {
     const { config: { storage }, world: { clock }, database: { snapshots }, hub, tree } = this;
     const chores = serverChores({ config: this.config, clock, hub, tree, snapshots });
     snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
-    this.#housekeeping = new Housekeeping(clock, [...chores, ...this.regularChores()]);
+    this.#housekeeping = new Housekeeping(clock, [...chores, this.treeSize, ...this.regularChores()]);
   }
 
   /** @returns The chores of all processes that have a tree, workers included. */

@@ -15,12 +15,14 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Database } from "../storage/database.ts";
 import { joinPath, listDated } from "../storage/file_names.ts";
 import type { ServerEnvironment } from "./environment.ts";
+import type { TreeSize } from "./tree_size.ts";
 
 export interface StatusParts {
   readonly config: ServerConfig;
   readonly world: ServerEnvironment;
   readonly dirs: DataDirs;
   readonly hub: ClientHub;
+  readonly treeSize: TreeSize;
   readonly database: Pick<Database, "diskError" | "snapshots">;
   /** The port that clients connect to, once it is open. */
   readonly ports: { readonly port: number | undefined };
@@ -63,6 +65,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     znodeCount: tree.store.size,
     ephemeralCount: tree.ephemerals.count,
     approximateDataBytes: tree.store.approximateBytes,
+    treeSize: parts.treeSize.status,
     highestCounter: tree.highestCounter,
     watchCount: watches.watchCount,
     globalSessionCount: tree.sessions.size,

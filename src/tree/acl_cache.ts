@@ -6,6 +6,7 @@ import { LastView } from "../jute/byte_runs.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { type Acl, decodeAcl, encodeAcl, openAcl } from "../protocol/acl.ts";
 import { openAclBytes } from "../protocol/txn_fields.ts";
+import { aclBytes } from "./tree_bytes.ts";
 
 /** The key of world:anyone:cdrwa, which is never stored or counted (ReferenceCountedACLCache). */
 export const openAclKey = -1;
@@ -42,10 +43,23 @@ export class AclCache {
   readonly #writer = new JuteWriter(256);
   readonly #lists = new LastView();
   #lastKey = 0;
+  #bytes = 0;
 
   /** Number of ACLs, without the open one. */
   get size(): number {
     return this.#byKey.size;
+  }
+
+  /** What the ACLs count towards `maxTreeBytes`. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** @returns By how much {@link bytes} grows if a znode gets the ACL in `bytes[start, end)`. */
+  growthBy(bytes: Uint8Array, start: number, end: number): number {
+    const isKnown = isOpen(bytes, start, end) ||
+      this.#find(crc32(this.#lists.of(bytes), start, end, 0), bytes, start, end) !== undefined;
+    return isKnown ? 0 : aclBytes(end - start);
   }
 
   /** The newest key. Later ACLs get larger ones. */
@@ -63,9 +77,7 @@ export class AclCache {
 
   /** {@link keyOf} for an ACL as a jute vector in `bytes[start, end)`. A null vector is the open ACL. */
   keyOfBytes(bytes: Uint8Array, start: number, end: number): number {
-    const length = end - start;
-    if (length === openAclBytes.length && hasPrefix(bytes, start, length, openAclBytes)) return openAclKey;
-    if (length === 4 && bytes[start] === 0xff) return openAclKey;
+    if (isOpen(bytes, start, end)) return openAclKey;
     const entry = this.#findOrAdd(bytes, start, end);
     entry.references++;
     return entry.key;
@@ -125,32 +137,42 @@ export class AclCache {
   clear(): void {
     this.#byKey.clear();
     this.#byHash.clear();
+    this.#bytes = 0;
+  }
+
+  #find(hash: number, bytes: Uint8Array, start: number, end: number): AclEntry | undefined {
+    const length = end - start;
+    for (const entry of this.#byHash.get(hash) ?? []) {
+      if (entry.bytes.length === length && hasPrefix(bytes, start, length, entry.bytes)) return entry;
+    }
+    return undefined;
   }
 
   #findOrAdd(bytes: Uint8Array, start: number, end: number): AclEntry {
     const hash = crc32(this.#lists.of(bytes), start, end, 0);
-    let sameHash = this.#byHash.get(hash);
-    if (sameHash === undefined) {
-      sameHash = [];
-      this.#byHash.set(hash, sameHash);
-    }
-    for (const entry of sameHash) {
-      if (entry.bytes.length === end - start && hasPrefix(bytes, start, end - start, entry.bytes)) {
-        return entry;
-      }
-    }
+    const known = this.#find(hash, bytes, start, end);
+    if (known !== undefined) return known;
     this.#lastKey++;
     const entry = { key: this.#lastKey, bytes: bytes.slice(start, end), hash, acls: null, references: 0 };
-    sameHash.push(entry);
+    this.#byHash.set(hash, [...this.#byHash.get(hash) ?? [], entry]);
+    this.#bytes += aclBytes(end - start);
     this.#byKey.set(entry.key, entry);
     return entry;
   }
 
   #forget(entry: AclEntry): void {
     this.#byKey.delete(entry.key);
+    this.#bytes -= aclBytes(entry.bytes.length);
     const sameHash = this.#byHash.get(entry.hash);
     if (sameHash === undefined) return;
     sameHash.splice(sameHash.indexOf(entry), 1);
     if (sameHash.length === 0) this.#byHash.delete(entry.hash);
   }
+}
+
+/** True for the open ACL and for a null vector. */
+function isOpen(bytes: Uint8Array, start: number, end: number): boolean {
+  const length = end - start;
+  if (length === 4) return bytes[start] === 0xff;
+  return length === openAclBytes.length && hasPrefix(bytes, start, length, openAclBytes);
 }

@@ -16,6 +16,7 @@ import type { Namespaces } from "./namespaces.ts";
 import type { Quotas } from "./quotas.ts";
 import type { ReapCandidate } from "./reapable.ts";
 import { forEachDescendant } from "./subtree.ts";
+import { znodeOverheadBytes } from "./tree_bytes.ts";
 import type { TreeEvents, TxnResults } from "./tree_observer.ts";
 import { TxnApplier } from "./txn_applier.ts";
 import { noZnode, type ZnodeRef, type ZnodeStore } from "./znode_store.ts";
@@ -78,6 +79,12 @@ export class DataTree {
   /** Number of txns and snapshots whose digest differed from the tree's. */
   get digestMismatches(): number {
     return this.digestAudit.mismatches;
+  }
+
+  /** What the tree counts towards `maxTreeBytes`: see tree_bytes.ts. */
+  get bytes(): number {
+    const { store } = this;
+    return store.approximateBytes + store.size * znodeOverheadBytes + this.ephemerals.bytes + this.acls.bytes;
   }
 
   /** The newest czxid of all znodes so far. */

@@ -1,4 +1,5 @@
 import type { SessionId } from "../protocol/session_id.ts";
+import { ephemeralBytes } from "./tree_bytes.ts";
 
 const none: ReadonlySet<string> = new Set();
 
@@ -8,10 +9,16 @@ export class EphemeralIndex {
   beforeRemoval: ((count: number) => void) | undefined = undefined;
   readonly #bySession = new Map<SessionId, Set<string>>();
   #count = 0;
+  #bytes = 0;
 
   /** Ephemeral znodes of all sessions. */
   get count(): number {
     return this.#count;
+  }
+
+  /** What this index counts towards `maxTreeBytes`. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** @returns Paths of a session's ephemeral znodes. The set changes with the tree: copy it to keep it. */
@@ -38,17 +45,20 @@ export class EphemeralIndex {
     if (paths.has(path)) return;
     paths.add(path);
     this.#count++;
+    this.#bytes += ephemeralBytes(path);
   }
 
   remove(session: SessionId, path: string): void {
     const paths = this.#bySession.get(session);
     if (paths === undefined || !paths.delete(path)) return;
     this.#count--;
+    this.#bytes -= ephemeralBytes(path);
     if (paths.size === 0) this.#bySession.delete(session);
   }
 
   clear(): void {
     this.#bySession.clear();
     this.#count = 0;
+    this.#bytes = 0;
   }
 }

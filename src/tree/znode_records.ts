@@ -57,6 +57,16 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return this.#pages.totalBytes + this.#table.totalBytes + this.#slots.byteLength;
   }
 
+  /** All handles are below this number. */
+  get refsEnd(): number {
+    return this.#slotsUsed;
+  }
+
+  /** @param ref From 1 and below {@link refsEnd}. @returns False if the handle is free. */
+  has(ref: ZnodeRef): boolean {
+    return this.#slots[ref] >= 0;
+  }
+
   /** See {@link PathTable.expect}. */
   expect(count: number): void {
     this.#table.expect(count);

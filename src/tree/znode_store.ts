@@ -89,6 +89,16 @@ export class ZnodeStore {
     return this.#records.totalBytes + this.#pathCrcs.totalBytes;
   }
 
+  /** The numbers of all znodes are below this one. */
+  get refsEnd(): number {
+    return this.#records.refsEnd;
+  }
+
+  /** @param ref From 1 and below {@link refsEnd}. @returns True if a znode has this number. */
+  has(ref: ZnodeRef): boolean {
+    return this.#records.has(ref);
+  }
+
   /** Tells about how many znodes there will soon be, which makes their insertion faster; 0 if that is not known. */
   expect(size: number): void {
     this.#records.expect(size);

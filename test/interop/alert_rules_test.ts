@@ -61,6 +61,14 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
     },
     ["DataDiffers a", "ManyElections a", "ConnectionsRefused a"],
   ],
+  "the tree is nearly full, is full, or has no limit": [
+    {
+      a: [{ ...leader, zoon_tree_bytes: 80, zoon_max_tree_bytes: 100, zoon_tree_full_refused_writes: 7 }],
+      b: [{ ...leader, zoon_tree_full_refused_writes: "0+1x15" }],
+      c: [{ ...leader, zoon_tree_bytes: 80, zoon_max_tree_bytes: 0 }],
+    },
+    ["TreeNearlyFull a", "TreeFull b"],
+  ],
   "sequence numbers run out, or have": [
     {
       a: [{ ...leader, 'zoon_sequence_numbers_left path="/l"': 1e9 }],

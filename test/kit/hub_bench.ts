@@ -17,6 +17,7 @@ import { Majority } from "../../src/quorum/majority.ts";
 import { ClientHub } from "../../src/serving/client_hub.ts";
 import { LeaderRole } from "../../src/replication/leader/leader_role.ts";
 import { readStatus } from "../../src/server/status.ts";
+import { TreeSize } from "../../src/server/tree_size.ts";
 import { emptyDisk, openDatabase } from "./databases.ts";
 import { dirs } from "./log_files.ts";
 import { environmentWithDisk } from "./server_environment.ts";
@@ -188,7 +189,17 @@ export class HubBench {
       const disk = emptyDisk();
       const world = { ...environmentWithDisk(disk), clock: this.clock };
       const { database } = openDatabase(disk);
-      const parts = { config, world, dirs, hub: this.hub, database, ports: { port: 2181 }, startedMs: 0 };
+      const treeSize = new TreeSize(this.hub.tree, Infinity, world.logger);
+      const parts = {
+        config,
+        world,
+        dirs,
+        hub: this.hub,
+        treeSize,
+        database,
+        ports: { port: 2181 },
+        startedMs: 0,
+      };
       return readStatus(parts, undefined);
     };
     this.hub.words.settings = new FourLetterSettings(

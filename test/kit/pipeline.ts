@@ -57,6 +57,8 @@ export function makePreparation(
     createsTtl: true,
     entryBytesMax: 2_097_150,
     log: silentLogger,
+    treeBytesMax: Infinity,
+    onTreeFull() {},
     ...options,
   }, 0);
 }

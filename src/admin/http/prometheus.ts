@@ -29,6 +29,9 @@ export function prometheusText(view: StatusView): string {
   out.single("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
   out.single("process_resident_memory_bytes", "gauge", view.process.residentBytes());
   out.single("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
+  out.single("zoon_tree_bytes", "gauge", view.treeSize.bytes);
+  out.single("zoon_max_tree_bytes", "gauge", view.treeSize.bytesMax);
+  out.single("zoon_tree_full_refused_writes", "counter", view.treeSize.refusedWrites);
   if (view.highestCounter !== undefined) {
     const { path, numbersLeft } = view.highestCounter;
     out.labelled("zoon_sequence_numbers_left", "gauge", "path", new Map([[path, numbersLeft]]));

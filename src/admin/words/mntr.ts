@@ -34,6 +34,14 @@ export function mntr(view: StatusView): string {
   // Apache has no such value, as its server stops when the disk is full.
   show("disk_error", view.diskError === undefined ? 0 : 1);
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
+  const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
+  show("tree_bytes", bytes);
+  show("max_tree_bytes", bytesMax);
+  show("tree_full_refused_writes", refusedWrites);
+  if (largestSubtree !== undefined) {
+    show("largest_subtree", largestSubtree.path);
+    show("largest_subtree_bytes", largestSubtree.bytes);
+  }
   if (view.highestCounter !== undefined) {
     show("sequence_numbers_left", view.highestCounter.numbersLeft);
     show("sequence_path", view.highestCounter.path);

@@ -31,7 +31,9 @@ export async function startWithWorkers(
     onSilent: (index) => processes.kill(index),
   });
   try {
-    const server = await startServer(config, { ...world, workers });
+    // Each process has the whole tree.
+    const memoryBytes = world.memoryBytes && world.memoryBytes / (count + 1);
+    const server = await startServer(config, { ...world, workers, memoryBytes });
     processes.start();
     const stop = server.stop.bind(server);
     server.stop = async () => {

@@ -19,6 +19,7 @@ export const closeSession: WriteOp = {
       const parent = pending.findParent(path);
       const znode = pending.find(path);
       if (parent === null || znode === null) continue;
+      preparation.treeLimit.add(-znode.bytes);
       pending.delete(parent, znode, zxid);
     }
     if (preparation.settings.closeSessionTxn) {

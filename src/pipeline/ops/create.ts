@@ -1,5 +1,5 @@
 import { JuteError, type JuteReader } from "../../jute/reader.ts";
-import { decodeAcl, encodeAcl, openAcl, Perms } from "../../protocol/acl.ts";
+import { decodeAcl, openAcl, Perms } from "../../protocol/acl.ts";
 import {
   CreateFlag,
   isEphemeralFlag,
@@ -15,9 +15,11 @@ import { containerOwner } from "../../protocol/session_id.ts";
 import { skipAcl, skipBuffer, skipOpenAcl } from "../../protocol/txn_fields.ts";
 import { createdVersion } from "../../protocol/txn_types.ts";
 import { sequenceEnd, sequenceNumbersLeft } from "../../protocol/sequence_counter.ts";
+import { znodeBytes } from "../../tree/tree_bytes.ts";
 import { isReserved, missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import type { Preparation } from "../preparation.ts";
+import { type Room, smallBytesMax } from "../tree_limit.ts";
 
 type CreateCode =
   | typeof OpCode.create
@@ -119,11 +121,15 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   path.write(txn);
   txn.int(dataLength);
   txn.rawRun(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
-  txn.vector(stored, encodeAcl);
+  const bytes = znodeBytes(path.length, dataLength) + preparation.writeAcl(stored);
   if (type === OpCode.create || type === OpCode.create2) txn.bool(isEphemeralFlag(flags));
   txn.int(cversion);
   if (type === OpCode.createTTL) txn.longNumber(ttlMs);
   preparation.checkSize();
+  const isEphemeral = isEphemeralFlag(flags) && type !== OpCode.createContainer;
+  if (preparation.exceedsTreeLimit(bytes, roomFor(bytes, dataLength, isEphemeral, preparation))) {
+    return preparation.refuseGrowth();
+  }
 
   pending.touch(parent, zxid);
   parent.numChildren++;
@@ -136,6 +142,12 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   pending.setData(znode, body.dataView, dataStart, dataLength);
   pending.updateDigest(znode);
   return ErrorCode.ok;
+}
+
+function roomFor(bytes: number, dataLength: number, isEphemeral: boolean, preparation: Preparation): Room {
+  if (bytes > smallBytesMax) return "limit";
+  if (isEphemeral) return preparation.roomForEphemeralOf(preparation.sessionId);
+  return dataLength > 0 ? "limit" : "parents";
 }
 
 function ownerOf(type: CreateCode, flags: number, ttlMs: number, preparation: Preparation): bigint {

@@ -77,6 +77,7 @@ export const deleteContainer: WriteOp = {
 
 function writeDelete(preparation: Preparation, parent: PendingZnode, znode: PendingZnode): void {
   znode.writePath(preparation.txn);
+  preparation.treeLimit.add(-znode.bytes);
   preparation.pending.delete(parent, znode, preparation.zxid);
 }
 

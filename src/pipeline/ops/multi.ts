@@ -36,6 +36,7 @@ const opsInMulti = new Map<number, WriteOp>(
  * 2. Prepare them in order. Each sees the changes of those before it.
  * 3. If one fails, undo the pending changes and turn it and the later parts into errors. The txn is still made, with these
  *    errors, and changes nothing (PrepRequestProcessor.pRequestHelper).
+ * 4. If all parts together do not fit into the tree, the first one fails in the same way.
  */
 export const multi: WriteOp = {
   kind: "write",
@@ -52,9 +53,13 @@ export const multi: WriteOp = {
     for (let index = 0; index < count; index++) {
       const error = preparePart(preparation, body);
       if (error === ErrorCode.ok) continue;
-      pending.rollBack();
-      writeFailure(preparation, error, count - index - 1);
+      parts.dropPart();
+      fail(preparation, error, count - index - 1);
       break;
+    }
+    if (preparation.treeLimit.isExceeded) {
+      parts.dropAll();
+      fail(preparation, preparation.refuseGrowth(), count - 1);
     }
     parts.end();
     pending.keep();
@@ -83,13 +88,14 @@ function preparePart(preparation: Preparation, body: JuteReader): number {
 }
 
 /**
- * Writes the rest of a failed multi's txn: the part that failed becomes its error, and each later part the error -2. The parts
- * before it stay in the txn, but are not applied.
+ * Undoes a multi, and writes the rest of its txn: the part that failed becomes its error, and each later part
+ * the error -2. The parts before it stay in the txn, but are not applied.
  *
  * @param later Number of parts after the one that failed.
  */
-function writeFailure({ txn, parts }: Preparation, error: number, later: number): void {
-  parts.dropPart();
+function fail({ txn, parts, pending, treeLimit }: Preparation, error: number, later: number): void {
+  pending.rollBack();
+  treeLimit.resetTxn();
   for (let index = 0; index <= later; index++) {
     parts.beginPart();
     txn.int(index === 0 ? error : ErrorCode.runtimeInconsistency);

@@ -1,8 +1,9 @@
-import { decodeAcl, encodeAcl, Perms } from "../../protocol/acl.ts";
+import { decodeAcl, Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
+import { smallBytesMax } from "../tree_limit.ts";
 import { nextVersion } from "./set_data.ts";
 
 /** setACL: replaces the ACL, and increments its version, the aversion. */
@@ -25,9 +26,12 @@ export const setACL: WriteOp = {
 
     const aversion = nextVersion(znode.aversion);
     path.write(txn);
-    txn.vector(stored, encodeAcl);
+    const growth = preparation.writeAcl(stored);
     txn.int(aversion);
     preparation.checkSize();
+    if (preparation.exceedsTreeLimit(growth, growth > smallBytesMax ? "limit" : "parents")) {
+      return preparation.refuseGrowth();
+    }
     pending.touch(znode, zxid);
     znode.acl = stored;
     znode.aversion = aversion;

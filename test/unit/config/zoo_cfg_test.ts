@@ -89,6 +89,7 @@ describe("a zoo.cfg with nothing but a data directory and a port", () => {
         ttlCreation: "where some exist",
         emulate353Ttl: false,
         enforceQuota: false,
+        bytesMax: undefined,
         digest: true,
         closeSessionTxn: true,
         containers: { checkEveryMs: 60000, deletionsPerMinuteMax: 10000, neverUsedMs: 0 },
@@ -142,6 +143,7 @@ describe("a zoo.cfg", () => {
       globalOutstandingLimit=7
       skipACL=yes
       enforceQuota=true
+      maxTreeBytes=512m
       extendedTypesEnabled=false
       emulate353TTLNodes=true
       clientTcpKeepAlive=true
@@ -202,6 +204,7 @@ describe("a zoo.cfg", () => {
         ttlCreation: "never",
         emulate353Ttl: true,
         enforceQuota: true,
+        bytesMax: 512 * 2 ** 20,
         digest: false,
         closeSessionTxn: false,
         containers: { checkEveryMs: 1, deletionsPerMinuteMax: 2, neverUsedMs: 3 },

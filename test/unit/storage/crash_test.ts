@@ -105,6 +105,8 @@ class Life implements LogEffects {
       containerNeverUsedMs: 0,
       entryBytesMax: 2_097_150,
       log: { warn() {} },
+      treeBytesMax: Infinity,
+      onTreeFull() {},
     };
     this.#preparation = new Preparation(tree, new Access([new IpAuth()], false), settings, lastZxid);
     this.#log = openLog(disk, this, {

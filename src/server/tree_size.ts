@@ -1,0 +1,100 @@
+import { type TreeSizeStatus, treeWarningPart } from "../admin/status_view.ts";
+import type { LogFields, Logger } from "../base/log.ts";
+import type { DataTree } from "../tree/data_tree.ts";
+import { stepZnodes, type Subtree, SubtreeSearch } from "../tree/subtree_search.ts";
+import type { Chore } from "./housekeeping.ts";
+
+/** Memory of a busy server beside its tree, in bytes: the runtime, recent txns, buffers. */
+const baseBytes = 100 * 2 ** 20;
+
+/**
+ * @param memoryBytes Memory for each process of the server.
+ * @returns The default of `maxTreeBytes`: about the largest tree that fits.
+ */
+export function defaultTreeBytesMax(memoryBytes: number): number {
+  return Math.floor(Math.max(0.9 * (memoryBytes - baseBytes), memoryBytes / 4));
+}
+
+/** The largest subtree is searched again after this time, in ms, or when the tree's size has changed by 5 %. */
+const searchEveryMs = 60_000;
+
+/** Tells operators that the tree is near `maxTreeBytes` or has reached it, and which subtree fills it. */
+export class TreeSize implements Chore {
+  readonly everyMs = 100;
+  /** Infinity for no limit. */
+  readonly bytesMax: number;
+  readonly #tree: DataTree;
+  readonly #log: Pick<Logger, "warn">;
+  #search: SubtreeSearch | null = null;
+  /** The result of the last search; undefined while the tree is far from the limit. */
+  #largest: Subtree | undefined;
+  #searchedMs = 0;
+  #searchedBytes = 0;
+  #isWarned = false;
+  #refusedWrites = 0;
+
+  /** @param log Must limit the rate of its lines. */
+  constructor(tree: DataTree, bytesMax: number, log: Pick<Logger, "warn">) {
+    this.#tree = tree;
+    this.bytesMax = bytesMax;
+    this.#log = log;
+  }
+
+  get status(): TreeSizeStatus {
+    return {
+      bytes: this.#tree.bytes,
+      bytesMax: this.bytesMax === Infinity ? 0 : this.bytesMax,
+      refusedWrites: this.#refusedWrites,
+      largestSubtree: this.#isNearLimit ? this.#largestNow() : undefined,
+    };
+  }
+
+  run(nowMs: number): void {
+    if (!this.#isNearLimit) {
+      this.#search = null;
+      this.#largest = undefined;
+      // Not at once: a tree may stay near the threshold.
+      if (this.#tree.bytes < 0.9 * treeWarningPart * this.bytesMax) this.#isWarned = false;
+      return;
+    }
+    const { bytes, store } = this.#tree;
+    const isFresh = nowMs < this.#searchedMs + searchEveryMs &&
+      Math.abs(bytes / this.#searchedBytes - 1) < 0.05;
+    if (this.#largest !== undefined && this.#search === null && isFresh) return;
+    const found = (this.#search ??= new SubtreeSearch(store)).step();
+    if (found === undefined) return;
+    this.#search = null;
+    this.#largest = found;
+    this.#searchedMs = nowMs;
+    this.#searchedBytes = bytes;
+    if (!this.#isWarned) this.#log.warn("The tree has reached 80 % of maxTreeBytes", this.#fields());
+    this.#isWarned = true;
+  }
+
+  /** This server, as leader, has refused a write. */
+  onRefused(path: string): void {
+    this.#refusedWrites++;
+    this.#log.warn("Write refused: the tree is full", { path, ...this.#fields() });
+  }
+
+  get #isNearLimit(): boolean {
+    return this.#tree.bytes >= treeWarningPart * this.bytesMax;
+  }
+
+  /** Searches at once if the chore has not yet, and one step is enough. */
+  #largestNow(): Subtree | undefined {
+    const { store } = this.#tree;
+    return this.#largest ??= store.refsEnd <= stepZnodes ? new SubtreeSearch(store).step() : undefined;
+  }
+
+  #fields(): LogFields {
+    const largest = this.#largestNow();
+    return {
+      treeBytes: this.#tree.bytes,
+      maxTreeBytes: this.bytesMax,
+      znodes: this.#tree.store.size,
+      ...(largest && { largestSubtree: largest.path, subtreeBytes: largest.bytes }),
+      remedy: "delete znodes, or give all servers more memory and raise maxTreeBytes",
+    };
+  }
+}

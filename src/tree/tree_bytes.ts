@@ -1,0 +1,22 @@
+/**
+ * What the parts of a tree count towards `maxTreeBytes`. The figures are close to the memory that they take, but
+ * depend on the data alone: all servers count the same, and a delete frees at once what its create took.
+ */
+
+/** A znode without its path and data: the stat, and its entries in the tables. */
+export const znodeOverheadBytes = 64;
+
+/** @param dataLength -1 for null. */
+export function znodeBytes(pathLength: number, dataLength: number): number {
+  return znodeOverheadBytes + pathLength + Math.max(dataLength, 0);
+}
+
+/** What an ephemeral takes in addition: the list of its session has the path as a string. */
+export function ephemeralBytes(path: string): number {
+  return 80 + path.length;
+}
+
+/** An ACL counts once for all znodes that have it. It is kept both encoded and as objects. */
+export function aclBytes(encodedLength: number): number {
+  return 300 + 3 * encodedLength;
+}

@@ -1,0 +1,42 @@
+/** A tree that has reached `maxTreeBytes`. */
+import { expect, test } from "bun:test";
+import { WireSession } from "../wire/session.ts";
+import { freshPath, type ReadyServer, startServer } from "./process.ts";
+import { runProcess, zoonCommand } from "./shell_harness.ts";
+
+const systemError = -1;
+const data = new Uint8Array(10_000);
+const start = (dataDir: string, limit: string) =>
+  startServer(dataDir, ["--four-letter-words", "*", "--set", `maxTreeBytes=${limit}`]);
+const zoon = ({ host, port }: ReadyServer, name: string, ...words: string[]) =>
+  runProcess([...zoonCommand, name, "-s", `${host}:${port}`, ...words]);
+
+test("a leak is refused, locks go on, the data loads with a lower limit, and deleteall ends it", async () => {
+  const dataDir = freshPath();
+  const first = await start(dataDir, "2m");
+  const leaker = await WireSession.open(first);
+  await leaker.create("/leak");
+  const replies = await Promise.all(
+    Array.from({ length: 300 }, (_, index) => leaker.create(`/leak/${index}`, { data })),
+  );
+  expect(replies.map(({ err }) => err)).toEqual([
+    ...Array(208).fill(0),
+    ...Array(92).fill(systemError),
+  ]);
+  expect((await zoon(first, "lock", "/locks/new", "--", "echo", "held")).out).toBe("held\n");
+  for (const name of ["status", "doctor"]) {
+    expect((await zoon(first, name)).out)
+      .toMatch(/100 % of maxTreeBytes \(2\.1 MB\).*\(92 so far\).*largest subtree is \/leak,/s);
+  }
+  await first.stop();
+  expect(first.stderr()).toMatch(/Write refused: the tree is full.* maxTreeBytes=2097152 /);
+  expect(first.stderr()).toContain("largestSubtree=/leak ");
+
+  const second = await start(dataDir, "1m");
+  const session = await WireSession.open(second);
+  expect((await session.create("/new", { data })).err).toBe(systemError);
+  expect((await zoon(second, "shell", "deleteall", "/leak")).code).toBe(0);
+  expect((await session.create("/new", { data })).name).toBe("OK");
+  expect((await zoon(second, "status")).out).not.toContain("maxTreeBytes");
+  await second.stop();
+});

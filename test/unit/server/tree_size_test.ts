@@ -1,0 +1,60 @@
+import { expect, test } from "bun:test";
+import { cgroupMemoryLimit } from "../../../src/io/process/memory_limit.ts";
+import { defaultTreeBytesMax, TreeSize } from "../../../src/server/tree_size.ts";
+import { stepZnodes } from "../../../src/tree/subtree_search.ts";
+import { RecordedLogger } from "../../kit/log_files.ts";
+import { Applier, create, makeTree, remove } from "../../kit/txns.ts";
+
+/** /small has most znodes, and /apps/leak most bytes. */
+function treeOf(smallCount: number): Applier {
+  const applier = new Applier(makeTree());
+  for (const path of ["/small", "/apps", "/apps/leak", "/apps/other"]) applier.apply(create(path));
+  for (let index = 0; index < smallCount; index++) applier.apply(create(`/small/${index}`));
+  for (let index = 0; index < 12; index++) {
+    applier.apply(
+      create(`/apps/${index < 10 ? "leak" : "other"}/${index}`, { data: new Uint8Array(500_000) }),
+    );
+  }
+  applier.apply(remove("/small/0"));
+  return applier;
+}
+
+test("near the limit, one warning names the largest subtree, which is searched in steps", () => {
+  const applier = treeOf(stepZnodes + 100);
+  const log = new RecordedLogger();
+  const size = new TreeSize(applier.tree, applier.tree.bytes / 0.81, log);
+  size.run(100);
+  expect([log.lines, size.status.largestSubtree]).toEqual([[], undefined]);
+  for (const nowMs of [200, 300, 100_000, 100_100]) size.run(nowMs);
+  expect(log.lines).toEqual([expect.stringContaining("80 % of maxTreeBytes")]);
+  expect(size.status.largestSubtree?.path).toBe("/apps/leak");
+  expect(size.status.largestSubtree!.bytes / 5e6).toBeCloseTo(1, 1);
+
+  applier.apply(remove("/apps/leak/0"));
+  expect(size.status.largestSubtree).toBeUndefined();
+});
+
+test("in a small tree the first refusal names the largest subtree", () => {
+  const { tree } = treeOf(10);
+  const fields: unknown[] = [];
+  const size = new TreeSize(tree, tree.bytes, { warn: (_message, each) => fields.push(each) });
+  size.onRefused("/new");
+  expect(fields).toMatchObject([{ path: "/new", maxTreeBytes: tree.bytes, largestSubtree: "/apps/leak" }]);
+  expect(size.status.refusedWrites).toBe(1);
+});
+
+test("the default limit leaves room for the rest of the server", () => {
+  const mebibyte = 2 ** 20;
+  expect([100, 1100].map((memory) => defaultTreeBytesMax(memory * mebibyte) / mebibyte)).toEqual([25, 900]);
+});
+
+test("the memory of a service or container is the lowest limit of its control groups", () => {
+  const limitOf = (groups: string, files: Record<string, string>) =>
+    cgroupMemoryLimit((path) =>
+      path === "/proc/self/cgroup" ? groups : files[path.replace("/sys/fs/cgroup/", "")] ?? ""
+    );
+  expect(limitOf("0::/a/b\n", { "a/memory.max": "500\n", "a/b/memory.max": "max\n" })).toBe(500);
+  expect(limitOf("0::/\n", { "memory.max": "600\n" })).toBe(600);
+  expect(limitOf("4:memory:/docker/7\n0::/\n", { "memory/memory.limit_in_bytes": "700\n" })).toBe(700);
+  expect(limitOf("", {})).toBe(Infinity);
+});
