@@ -56,9 +56,9 @@ export class CommittedLog {
 
   /** Takes a copy of the entry of txn `zxid`; see {@link appendKept}. */
   append(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
-    if (this.#isNews(zxid)) {
-      this.appendKept({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
-    }
+    if (!this.#isNews(zxid)) return;
+    if (this.#countMax === 0) this.#base = this.#newest = zxid;
+    else this.appendKept({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
   }
 
   /** Appends an entry whose bytes nobody changes. Ignored unless it is newer than all others. */

@@ -26,6 +26,12 @@ export function copyWords(
   for (; from < end; from++, to++) target.setUint8(to, source.getUint8(from));
 }
 
+/** Copies eight bytes from `source[start]` to `target[at]`. */
+export function copyLong(source: DataView, start: number, target: DataView, at: number): void {
+  target.setInt32(at, source.getInt32(start, true), true);
+  target.setInt32(at + 4, source.getInt32(start + 4, true), true);
+}
+
 /**
  * True if `count` bytes at `one[start]` and at `other[at]` are equal. Compares from the end, where paths differ.
  */

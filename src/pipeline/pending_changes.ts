@@ -123,7 +123,7 @@ export class PendingChanges {
     const znode = this.#lookup(hash, view, start, length) ?? this.#make(hash, bytes, view, start, length);
     this.touch(znode, zxid);
     znode.exists = true;
-    znode.contentCrc = -1;
+    znode.contentCrc = null;
     this.#removeFromOwner(znode);
     znode.beNew(zxid, timeMs, owner);
     if (owner !== noSession) this.#addToOwner(znode);
@@ -173,8 +173,7 @@ export class PendingChanges {
   setData(znode: PendingZnode, view: DataView, start: number, length: number): void {
     znode.dataLength = length;
     if (!this.#tree.digestEnabled || !znode.isDigested) return;
-    if (znode.pathCrc < 0) znode.pathCrc = znode.crcOfPath();
-    znode.contentCrc = contentCrc(znode.pathCrc, view, start, length);
+    znode.contentCrc = contentCrc(znode.crcOfPath(), view, start, length);
   }
 
   /** Updates the tree's digest after the fields of a znode were set. */
@@ -340,13 +339,11 @@ export class PendingChanges {
     znode.numChildren = store.numChildrenOf(ref);
     store.copyStat(ref, znode.stat, 0);
     znode.digest = this.#tree.digestOf(ref);
-    if (this.#tree.digestEnabled) znode.pathCrc = store.pathCrcOf(ref);
   }
 
   /** @returns The CRC of path and data. If no pending txn changes the data, the tree knows it. */
   #contentCrcOf(znode: PendingZnode): number {
-    if (znode.contentCrc < 0) znode.contentCrc = this.#tree.store.contentCrcOf(znode.ref);
-    return znode.contentCrc;
+    return znode.contentCrc ??= this.#tree.store.contentCrcOf(znode.ref);
   }
 
   #insert(znode: PendingZnode): void {

@@ -26,9 +26,8 @@ export class PendingZnode {
   /** -1 for null data. */
   dataLength = 0;
   numChildren = 0;
-  /** CRC32 of the path, and of path and data; -1 if not computed yet. */
-  pathCrc = -1;
-  contentCrc = -1;
+  /** CRC32 of path and data; null if not computed yet. */
+  contentCrc: number | null = null;
   /** True if the znode counts in the tree's digest. {@link digest} is its present contribution. */
   isDigested = true;
   digest = 0;
@@ -132,8 +131,7 @@ export class PendingZnode {
     copyWords(path, start, length, this.#view, statPersistedBytes);
     this.pathLength = length;
     this.hash = hash;
-    this.pathCrc = -1;
-    this.contentCrc = -1;
+    this.contentCrc = null;
     this.next = null;
     this.zxid = 0;
     this.exists = true;
@@ -187,7 +185,6 @@ export class PendingZnode {
     this.acl = other.acl;
     this.dataLength = other.dataLength;
     this.numChildren = other.numChildren;
-    this.pathCrc = other.pathCrc;
     this.contentCrc = other.contentCrc;
     this.isDigested = other.isDigested;
     this.digest = other.digest;

@@ -85,6 +85,7 @@ export class AclCache {
 
   /** One more znode has this ACL. */
   retain(key: number): void {
+    if (key === openAclKey) return;
     const entry = this.#byKey.get(key);
     if (entry !== undefined) entry.references++;
   }

@@ -97,7 +97,7 @@ export class DataTree {
     return this.#derived.highCounters.highest;
   }
 
-  /** @returns What a znode adds to the tree digest: a CRC32, unsigned. */
+  /** @returns What a znode adds to the tree digest: a CRC32, as an int32. */
   digestOf(ref: ZnodeRef): number {
     return this.#derived.digest.of(ref);
   }
@@ -167,10 +167,10 @@ export class DataTree {
     this.#addFirstZnodes();
   }
 
-  /** Must be called for each znode of a snapshot that was added to the store. */
-  onLoaded(ref: ZnodeRef): void {
-    this.acls.retain(this.store.aclKeyOf(ref));
-    this.#derived.onLoaded(ref);
+  /** Must be called for each znode of a snapshot that was added to the store. @param crc Its digest. */
+  onLoaded(ref: ZnodeRef, aclKey: number, crc: number): void {
+    this.acls.retain(aclKey);
+    this.#derived.onLoaded(ref, crc);
   }
 
   /** Must be called for each znode of a snapshot that is not added to the store. @param crc What it adds to the digest. */

@@ -74,13 +74,15 @@ export class DerivedState {
     path: number,
     pathLength: number,
   ): void {
+    this.onChanged(ref);
     this.#add(ref, owner, zxid);
     if (isQuotaPath(bytes, path, pathLength)) this.quotas.onCreated(this.#store.pathOf(ref));
     if (this.quotas.active) this.quotas.account(this.#store.pathOf(ref), 1, this.#dataBytes(ref));
   }
 
   /** A znode of a snapshot was added. After the last one, {@link Quotas.rebuild} must be called. */
-  onLoaded(ref: ZnodeRef): void {
+  onLoaded(ref: ZnodeRef, crc: number): void {
+    if (this.#digestEnabled) this.digest.onLoaded(ref, crc);
     this.#add(ref, this.#store.ownerOf(ref), this.#store.czxidOf(ref));
     this.highCounters.onCounter(ref, this.#store.cversionOf(ref));
   }
@@ -137,7 +139,6 @@ export class DerivedState {
   }
 
   #add(ref: ZnodeRef, owner: bigint, czxid: Zxid): void {
-    this.onChanged(ref);
     if (czxid > this.#newestCzxid) this.#newestCzxid = czxid;
     if (owner === 0n) return;
     const kind = ownerKind(owner, this.#store.ownerRules);

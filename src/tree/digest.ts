@@ -10,9 +10,11 @@ import { int64Of } from "../jute/int_at.ts";
  *   60    czxid mzxid pzxid ctime mtime version cversion aversion ephemeralOwner, big-endian
  *
  * Znodes below /zookeeper/ count as 0, since each server writes its own quota usage there; /zookeeper itself counts.
+ *
+ * Every CRC here is an int32. The sum takes its bits as unsigned.
  */
 
-/** @returns CRC-32 of the path `view[start, start + length)`, unsigned. The path of the root is empty here. */
+/** @returns CRC-32 of the path `view[start, start + length)`. The path of the root is empty here. */
 export function pathCrc(view: DataView, start: number, length: number): number {
   return length > 1 ? crc32(view, start, start + length, 0) : 0;
 }
@@ -22,7 +24,6 @@ export function pathCrc(view: DataView, start: number, length: number): number {
  *
  * @param path From {@link pathCrc}.
  * @param data The data's bytes are `data[start, start + length)`; null data has length -1.
- * @returns Unsigned.
  */
 export function contentCrc(path: number, data: DataView, start: number, length: number): number {
   return length > 0 ? crc32(data, start, start + length, path) : path;
@@ -33,7 +34,6 @@ export function contentCrc(path: number, data: DataView, start: number, length: 
  *
  * @param content From {@link contentCrc}.
  * @param stat 60 bytes of StatPersisted at `stat[statStart]`, in the order of snapshots (pzxid last).
- * @returns CRC-32, unsigned.
  */
 export function znodeDigest(content: number, stat: DataView, statStart: number): number {
   const crc = crc32(stat, statStart + 52, statStart + 60, crc32(stat, statStart, statStart + 16, content));
@@ -51,23 +51,19 @@ export function isDigested(path: Uint8Array, start: number, length: number): boo
   return false;
 }
 
-const word = 0x100000000;
-
 /** A sum of 64 bits in two int32 halves, since bigints are slow. */
 export class DigestSum {
   high = 0;
   low = 0;
 
   add(crc: number): void {
-    const sum = (this.low >>> 0) + crc;
-    if (sum >= word) this.high = (this.high + 1) | 0;
-    this.low = sum | 0;
+    this.low = (this.low + crc) | 0;
+    if (this.low >>> 0 < crc >>> 0) this.high = (this.high + 1) | 0;
   }
 
   subtract(crc: number): void {
-    const difference = (this.low >>> 0) - crc;
-    if (difference < 0) this.high = (this.high - 1) | 0;
-    this.low = difference | 0;
+    if (this.low >>> 0 < crc >>> 0) this.high = (this.high - 1) | 0;
+    this.low = (this.low - crc) | 0;
   }
 
   set(high: number, low: number): void {

@@ -1,12 +1,11 @@
 import { assert } from "../base/assert.ts";
+import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef } from "./znode_record.ts";
 
 /** The records of a {@link PathTable}. */
 export interface PathRecords {
   /** @returns True if the path of the record is `view[start, start + length)`. */
   hasPath(ref: ZnodeRef, view: DataView, start: number, length: number): boolean;
-  /** The hash of the record's path. */
-  hashOf(ref: ZnodeRef): number;
 }
 
 /*
@@ -41,6 +40,8 @@ const moved = 1;
 export class PathTable {
   #expected = 0;
   readonly #records: PathRecords;
+  /** The hash of each record, so that moving an entry need not read its path from somewhere in memory. */
+  readonly #hashes = new ZnodeNumbers();
   #table: Int32Array = new Int32Array(capacityMin);
   /** The first place of a hash is `hash * scale`; it is capacity / 2^32. */
   #scale = capacityMin / 2 ** 32;
@@ -55,9 +56,9 @@ export class PathTable {
     this.#records = records;
   }
 
-  /** Bytes of the table, and of the old one while there is one. */
+  /** Bytes of memory in use. */
   get totalBytes(): number {
-    return this.#table.byteLength + (this.#old?.byteLength ?? 0);
+    return this.#table.byteLength + (this.#old?.byteLength ?? 0) + this.#hashes.totalBytes;
   }
 
   /** @returns The record with the path `view[start, start + length)` and this hash, or 0. */
@@ -76,8 +77,8 @@ export class PathTable {
   }
 
   /**
-   * Tells how many records there will be, as far as known; 0 when all are there. Growing reads the path of each record again, from all
-   * over the memory, so while a snapshot is loaded the table grows in few large steps.
+   * Tells how many records there will be, as far as known; 0 when all are there. While a snapshot is loaded,
+   * the table then grows in few large steps.
    */
   expect(count: number): void {
     this.#expected = count;
@@ -99,12 +100,14 @@ export class PathTable {
       this.#moveEntries(Infinity);
       this.#resize(loadGrown);
     }
+    this.#hashes.set(ref, hash);
     this.#put(hash, ref);
     this.#count++;
   }
 
-  /** Removes a record that the table has. It must still have its path. */
-  remove(hash: number, ref: ZnodeRef): void {
+  /** Removes a record that the table has. */
+  remove(ref: ZnodeRef): void {
+    const hash = this.#hashes.of(ref);
     if (this.#old !== null) this.#moveEntries(movedPerChange);
     const table = this.#table;
     const wanted = ((ref << tagBits) | (hash & tagMask)) | 0;
@@ -128,6 +131,7 @@ export class PathTable {
     this.#count = 0;
     this.#old = null;
     this.#expected = 0;
+    this.#hashes.clear();
   }
 
   #put(hash: number, ref: ZnodeRef): void {
@@ -146,7 +150,7 @@ export class PathTable {
       if (++at === capacity) at = 0;
       const entry = table[at];
       if (entry === 0) break;
-      const home = ((this.#records.hashOf(entry >>> tagBits) >>> 0) * this.#scale) | 0;
+      const home = ((this.#hashes.of(entry >>> tagBits) >>> 0) * this.#scale) | 0;
       // It stays if its first place is after the gap. The table is a ring.
       const isAfterGap = gap <= at ? home > gap && home <= at : home > gap || home <= at;
       if (isAfterGap) continue;
@@ -185,7 +189,7 @@ export class PathTable {
       const entry = old[place];
       if (entry === 0 || entry === moved) continue;
       const ref = entry >>> tagBits;
-      this.#put(this.#records.hashOf(ref), ref);
+      this.#put(this.#hashes.of(ref), ref);
       old[place] = moved;
     }
     this.#oldNext = end;

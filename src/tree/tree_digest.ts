@@ -44,10 +44,10 @@ export class TreeDigest {
     return this.#sum.value;
   }
 
-  /** @returns What a znode adds to the digest: a CRC32, unsigned. */
+  /** @returns What a znode adds to the digest: a CRC32, as an int32. */
   of(ref: ZnodeRef): number {
     if (this.#isMarked(ref)) this.#count(ref);
-    return this.#crcs.of(ref) >>> 0;
+    return this.#crcs.of(ref);
   }
 
   /** A znode is new, or has changed. */
@@ -59,6 +59,12 @@ export class TreeDigest {
     if (word >= this.#marks.length) this.#marks = grown(this.#marks, word);
     this.#marks[word] |= 1 << (ref & 31);
     this.#marked[this.#markedCount++] = ref;
+  }
+
+  /** A znode of a snapshot is new. @param crc What it adds. */
+  onLoaded(ref: ZnodeRef, crc: number): void {
+    this.#crcs.set(ref, crc);
+    this.#sum.add(crc);
   }
 
   /** A znode that the store does not have counts in the digest, too. @param crc What it adds. */
@@ -84,7 +90,7 @@ export class TreeDigest {
   }
 
   #subtract(ref: ZnodeRef): void {
-    this.#sum.subtract(this.#crcs.of(ref) >>> 0);
+    this.#sum.subtract(this.#crcs.of(ref));
     this.#crcs.set(ref, 0);
   }
 

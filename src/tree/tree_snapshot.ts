@@ -7,6 +7,7 @@ import { openAclKey, unknownAclKey } from "./acl_cache.ts";
 import type { DataTree } from "./data_tree.ts";
 import { contentCrc, isDigested, pathCrc, znodeDigest } from "./digest.ts";
 import type { TreeWalker } from "./derived_state.ts";
+import { longAt } from "./znode_record.ts";
 import { noZnode, type ZnodeRef } from "./znode_store.ts";
 
 /*
@@ -22,6 +23,7 @@ import { noZnode, type ZnodeRef } from "./znode_store.ts";
  */
 
 const znodeTailBytes = 8 + statPersistedBytes;
+const endBytes = 5;
 
 /** Bytes that a skipped znode counts as, so that skipping many of them causes no long pause. */
 const skipCostBytes = 64;
@@ -172,7 +174,7 @@ export class TreeSnapshotLoader {
   readonly #tree: DataTree;
   readonly #fieldBytesMax: number;
   /** From ACL keys in the file to those in the tree. */
-  readonly #aclKeys = new Map<bigint, number>([[BigInt(openAclKey), openAclKey]]);
+  readonly #aclKeys = new Map<number, number>();
   readonly #steps = this.#load();
   #done = false;
   #sawRoot = false;
@@ -181,8 +183,7 @@ export class TreeSnapshotLoader {
   #view: DataView = new DataView(this.#bytes.buffer);
   #position = 0;
   #end = 0;
-  /** See {@link #prefetch}. */
-  #prefetchedTo = 0;
+  /** Hashes of the paths of the next znodes: see {@link #prefetch}. */
   readonly #hashes = new Int32Array(prefetchedZnodes);
   readonly #choice: ZnodeChoice | null;
 
@@ -222,7 +223,6 @@ export class TreeSnapshotLoader {
     }
     this.#position = start;
     this.#end = end;
-    this.#prefetchedTo = start;
     this.#steps.next();
     return this.#position - start;
   }
@@ -242,30 +242,58 @@ export class TreeSnapshotLoader {
 
   /** @returns True at the end of the tree. Like the methods for single records, it returns false if more bytes are needed. */
   #takeZnodes(): boolean {
-    while (!this.#done) {
-      if (this.#position >= this.#prefetchedTo) this.#prefetch();
-      if (!this.#takeZnode()) return false;
+    for (;;) {
+      const count = this.#prefetch();
+      if (count === 0) return this.#takeEnd();
+      for (let index = 0; index < count; index++) this.#takeZnode(this.#hashes[index]);
     }
-    return true;
   }
 
   /**
-   * Prepares the store for the next znodes. Each has its place somewhere in a large table, and the processor can wait for the memory of
-   * many places at once. With 10^7 znodes, loading takes a quarter less CPU time.
+   * Prepares the store for the next znodes. Each has its place somewhere in a large table, and the processor
+   * can wait for the memory of many places at once.
+   *
+   * @returns The number of znodes, all of them complete. 0 if the end comes next, or more bytes are needed.
    */
-  #prefetch(): void {
+  #prefetch(): number {
     const { store } = this.#tree;
     let count = 0;
-    let at = this.#choice === null ? this.#position : this.#end;
-    while (count < prefetchedZnodes && at + 4 <= this.#end) {
-      const pathLength = this.#view.getInt32(at);
-      const data = at + 4 + pathLength;
-      if (pathLength < 0 || data + 4 > this.#end) break;
-      this.#hashes[count++] = store.hash(this.#bytes, at + 4, pathLength);
-      at = data + 4 + Math.max(this.#view.getInt32(data), 0) + znodeTailBytes;
+    for (let offset = 0; count < prefetchedZnodes; count++) {
+      const size = this.#znodeSizeAt(offset);
+      if (size === 0) break;
+      const at = this.#position + offset;
+      this.#hashes[count] = store.hash(this.#bytes, at + 4, this.#view.getInt32(at));
+      offset += size;
     }
     for (let index = 0; index < count; index++) store.prefetch(this.#hashes[index]);
-    this.#prefetchedTo = at;
+    return count;
+  }
+
+  /** @returns Bytes of the znode at `offset`; 0 if it is not complete, or the end is there. */
+  #znodeSizeAt(offset: number): number {
+    if (!this.#has(offset + 4)) return 0;
+    const pathLength = this.#lengthAt(offset);
+    if (pathLength < 0) throw new JuteError("a path of a snapshot is null");
+    if (!this.#has(offset + endBytes) || this.#isEndAt(offset) || !this.#has(offset + 8 + pathLength)) {
+      return 0;
+    }
+    const dataLength = this.#lengthAt(offset + 4 + pathLength, pathLength);
+    const size = 8 + pathLength + Math.max(dataLength, 0) + znodeTailBytes;
+    return this.#has(offset + size) ? size : 0;
+  }
+
+  #isEndAt(offset: number): boolean {
+    const at = this.#position + offset;
+    return at + endBytes <= this.#end && this.#view.getInt32(at) === 1 && this.#bytes[at + 4] === slash;
+  }
+
+  #takeEnd(): boolean {
+    if (!this.#isEndAt(0)) return false;
+    if (!this.#sawRoot) throw new JuteError("a snapshot has no root");
+    this.#position += endBytes;
+    this.#done = true;
+    this.#tree.finishLoad();
+    return true;
   }
 
   #takeSession(): boolean {
@@ -278,101 +306,96 @@ export class TreeSnapshotLoader {
 
   #takeAcl(): boolean {
     if (!this.#has(12)) return false;
-    const key = this.#view.getBigInt64(this.#position);
+    const key = longAt(this.#view, this.#position);
     const count = this.#view.getInt32(this.#position + 8);
     if (count < 0) throw new JuteError("an access control list of a snapshot is null");
     let size = 12;
     for (let index = 0; index < count; index++) {
       for (let field = 0; field < 2; field++) {
         if (field === 0) size += 4; // The permissions.
-        const length = this.#lengthAt(size);
-        if (length === null) return false;
-        size += 4 + Math.max(length, 0);
+        if (!this.#has(size + 4)) return false;
+        size += 4 + Math.max(this.#lengthAt(size), 0);
         if (!this.#has(size)) return false;
       }
     }
     const at = this.#position;
     const keyInTree = this.#tree.acls.load(this.#bytes, at + 8, at + size);
     this.#aclKeys.set(key, keyInTree);
-    this.#choice?.onAcl(Number(key), keyInTree);
+    this.#choice?.onAcl(key, keyInTree);
     this.#position += size;
     return true;
   }
 
-  #takeZnode(): boolean {
-    const pathLength = this.#lengthAt(0);
-    if (pathLength === null) return false;
-    if (pathLength < 0) throw new JuteError("a path of a snapshot is null");
-    const path = this.#position + 4;
-    if (!this.#has(4 + pathLength)) return false;
-    if (pathLength === 1 && this.#bytes[path] === slash) {
-      this.#finish(path + 1);
-      return true;
-    }
-    const dataLength = this.#lengthAt(4 + pathLength, () => `data of ${this.#text(path, pathLength)}`);
-    if (dataLength === null) return false;
-    const data = path + pathLength + 4;
-    const size = 8 + pathLength + Math.max(dataLength, 0) + znodeTailBytes;
-    if (!this.#has(size)) return false;
-    const tail = data + Math.max(dataLength, 0);
-    // If the map lacks the ACL, replay sets it (DataTree.createNode).
-    const aclKey = this.#aclKeys.get(this.#view.getBigInt64(tail)) ?? unknownAclKey;
-    if (this.#choice === null || pathLength === 0 || this.#choice.has(this.#bytes, path, pathLength)) {
-      this.#tree.onLoaded(this.#put(path, pathLength, data, dataLength, aclKey, tail + 8));
-    } else {
-      const content = contentCrc(pathCrc(this.#view, path, pathLength), this.#view, data, dataLength);
-      const isCounted = isDigested(this.#bytes, path, pathLength);
-      this.#tree.onOmitted(aclKey, isCounted ? znodeDigest(content, this.#view, tail + 8) : 0);
-    }
-    this.#position += size;
-    return true;
-  }
-
-  #put(
-    path: number,
-    pathLength: number,
-    data: number,
-    dataLength: number,
-    aclKey: number,
-    stat: number,
-  ): ZnodeRef {
-    const store = this.#tree.store;
+  #takeZnode(hash: number): void {
+    const tree = this.#tree;
     const bytes = this.#bytes;
+    const view = this.#view;
+    const pathLength = view.getInt32(this.#position);
+    const path = this.#position + 4;
+    const dataLength = view.getInt32(path + pathLength);
+    const data = path + pathLength + 4;
+    const stat = data + Math.max(dataLength, 0) + 8;
+    this.#position = stat + statPersistedBytes;
+
+    const keyInFile = longAt(view, stat - 8);
+    // If the map lacks the ACL, replay sets it (DataTree.createNode).
+    const aclKey = keyInFile === openAclKey ? openAclKey : this.#aclKeys.get(keyInFile) ?? unknownAclKey;
+    const crc = tree.digestEnabled && isDigested(bytes, path, pathLength)
+      ? znodeDigest(contentCrc(pathCrc(view, path, pathLength), view, data, dataLength), view, stat)
+      : 0;
     if (pathLength === 0) {
-      if (this.#sawRoot) throw new JuteError("a snapshot has two roots");
-      this.#sawRoot = true;
-      store.setStat(store.root, bytes, stat);
-      store.setData(store.root, bytes, data, dataLength);
-      store.setAclKey(store.root, aclKey);
-      return store.root;
-    }
-    const slashAt = bytes.lastIndexOf(slash, path + pathLength - 1);
-    const parent = this.#sawRoot && slashAt >= path ? store.find(bytes, path, slashAt - path) : noZnode;
-    if (parent === noZnode) {
-      throw new JuteError(`a snapshot lacks the parent of ${this.#text(path, pathLength)}`);
-    }
-    if (store.find(bytes, path, pathLength) !== noZnode) {
-      throw new JuteError(`a snapshot has ${this.#text(path, pathLength)} twice`);
-    }
-    return store.insert(parent, bytes, path, pathLength, bytes, data, dataLength, aclKey, bytes, stat);
+      tree.onLoaded(this.#putRoot(data, dataLength, aclKey, stat), aclKey, crc);
+    } else if (this.#choice === null || this.#choice.has(bytes, path, pathLength)) {
+      const parent = this.#parentOfNew(hash, path, pathLength);
+      const ref = tree.store.insert(
+        parent,
+        bytes,
+        path,
+        pathLength,
+        bytes,
+        data,
+        dataLength,
+        aclKey,
+        bytes,
+        stat,
+        hash,
+      );
+      tree.onLoaded(ref, aclKey, crc);
+    } else tree.onOmitted(aclKey, crc);
   }
 
-  #finish(position: number): void {
-    if (!this.#sawRoot) throw new JuteError("a snapshot has no root");
-    this.#position = position;
-    this.#done = true;
-    this.#tree.finishLoad();
+  #putRoot(data: number, dataLength: number, aclKey: number, stat: number): ZnodeRef {
+    if (this.#sawRoot) throw new JuteError("a snapshot has two roots");
+    this.#sawRoot = true;
+    const { store } = this.#tree;
+    store.setStat(store.root, this.#bytes, stat);
+    store.setData(store.root, this.#bytes, data, dataLength);
+    store.setAclKey(store.root, aclKey);
+    return store.root;
   }
 
-  /** @returns The length of the field at `offset` in the record; null if it is not there yet. */
-  #lengthAt(offset: number, what?: () => string): number | null {
-    if (!this.#has(offset + 4)) return null;
-    const length = this.#view.getInt32(this.#position + offset);
-    if (length < -1 || length > this.#fieldBytesMax) {
-      const field = what?.() ?? "a path or ACL";
-      throw new JuteError(`unreasonable length ${length} of ${field} (at most ${this.#fieldBytesMax} bytes)`);
+  /** @throws {JuteError} If the tree has the znode already, or lacks its parent. */
+  #parentOfNew(hash: number, path: number, length: number): ZnodeRef {
+    const { store } = this.#tree;
+    const bytes = this.#bytes;
+    const parent = this.#sawRoot && bytes[path] === slash ? store.findParent(bytes, path, length) : noZnode;
+    if (parent === noZnode) throw new JuteError(`a snapshot lacks the parent of ${this.#text(path, length)}`);
+    if (store.findHashed(hash, bytes, path, length) !== noZnode) {
+      throw new JuteError(`a snapshot has ${this.#text(path, length)} twice`);
     }
-    return length;
+    return parent;
+  }
+
+  /**
+   * @param pathLength For the length of data: that of the path before it.
+   * @returns The length of the field at `offset`.
+   */
+  #lengthAt(offset: number, pathLength = -1): number {
+    const at = this.#position + offset;
+    const length = this.#view.getInt32(at);
+    if (length >= -1 && length <= this.#fieldBytesMax) return length;
+    const field = pathLength < 0 ? "a path or ACL" : `data of ${this.#text(at - pathLength, pathLength)}`;
+    throw new JuteError(`unreasonable length ${length} of ${field} (at most ${this.#fieldBytesMax} bytes)`);
   }
 
   #has(size: number): boolean {

@@ -1,17 +1,11 @@
+import { copyLong } from "../jute/byte_runs.ts";
 import { JuteReader } from "../jute/reader.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { containerOwner, type SessionId } from "../protocol/session_id.ts";
-import { statPersistedBytes } from "../protocol/stat.ts";
+import { statAt, statPersistedBytes } from "../protocol/stat.ts";
 import { hasNoPaths, txnDigestBytes, UnknownTxnError } from "../protocol/txn.ts";
-import {
-  checkPath,
-  isMultiPart,
-  lastSlash,
-  readPathLength,
-  skipAcl,
-  skipBuffer,
-} from "../protocol/txn_fields.ts";
+import { checkPath, isMultiPart, readPathLength, skipAcl, skipBuffer } from "../protocol/txn_fields.ts";
 import { createdVersion } from "../protocol/txn_types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { AclCache } from "./acl_cache.ts";
@@ -209,10 +203,10 @@ export class TxnApplier {
     }
 
     const store = this.#store;
-    const parentLength = lastSlash(bytes, path, pathLength);
-    const parent = store.find(bytes, path, parentLength);
+    const parent = store.findParent(bytes, path, pathLength);
     if (parent === noZnode) return ErrorCode.noNode;
-    const present = store.find(bytes, path, pathLength);
+    const hash = store.hash(bytes, path, pathLength);
+    const present = store.findHashed(hash, bytes, path, pathLength);
     const aclKey = this.#acls.keyOfBytes(bytes, acl, aclEnd);
     if (present !== noZnode) {
       this.#derived.beforeChange(present);
@@ -236,6 +230,7 @@ export class TxnApplier {
       aclKey,
       this.#stat,
       0,
+      hash,
     );
     this.#derived.onCreated(ref, owner, this.#zxid, bytes, path, pathLength);
     this.#derived.namespaces.trafficOfChild(parent, ref).writes.record(pathLength + Math.max(dataLength, 0));
@@ -257,7 +252,7 @@ export class TxnApplier {
 
   #delete(bytes: Uint8Array, path: number, pathLength: number): number {
     const store = this.#store;
-    const parent = store.find(bytes, path, lastSlash(bytes, path, pathLength));
+    const parent = store.findParent(bytes, path, pathLength);
     if (parent === noZnode) return ErrorCode.noNode;
     if (this.#zxid > store.pzxidOf(parent)) {
       this.#derived.beforeChange(parent);
@@ -377,15 +372,15 @@ export class TxnApplier {
 
   /** Fills {@link #stat} for a new znode: the zxid and time of the txn, and zeros. */
   #fillStat(owner: bigint): void {
-    const stat = this.#stat;
-    const entry = this.#reader.bytes;
+    const stat = this.#statView;
+    const entry = this.#reader.dataView;
     const zxid = this.#start + zxidOffset;
-    for (let index = 0; index < 8; index++) {
-      stat[index] = stat[8 + index] = stat[52 + index] = entry[zxid + index];
-      stat[16 + index] = stat[24 + index] = entry[zxid + 8 + index];
-    }
-    if (owner === 0n) stat.fill(0, 44, 52);
-    else this.#statView.setBigInt64(44, owner);
+    copyLong(entry, zxid, stat, statAt.czxid);
+    copyLong(entry, zxid, stat, statAt.mzxid);
+    copyLong(entry, zxid, stat, statAt.pzxid);
+    copyLong(entry, zxid + 8, stat, statAt.ctime);
+    copyLong(entry, zxid + 8, stat, statAt.mtime);
+    stat.setBigInt64(statAt.owner, owner);
   }
 
   /** Removes all znodes below one. */

@@ -1,4 +1,4 @@
-import { copyWords } from "../jute/byte_runs.ts";
+import { copyLong, copyWords } from "../jute/byte_runs.ts";
 import { setLongNumber } from "../jute/writer.ts";
 import { statAt } from "../protocol/stat.ts";
 import type { Zxid } from "../protocol/zxid.ts";
@@ -123,19 +123,18 @@ export function beginGroup(view: DataView, at: number, group: Group): void {
 
 /** @returns The groups that a znode needs for the StatPersisted at `stat[from]`. */
 export function groupsOfStat(aclKey: number, stat: DataView, from: number): number {
-  const int = (at: number) => stat.getInt32(from + at);
   let set = 0;
   if (
-    int(statAt.mzxid + 4) !== int(statAt.czxid + 4) || int(statAt.mzxid) !== int(statAt.czxid) ||
-    int(statAt.mtime + 4) !== int(statAt.ctime + 4) || int(statAt.mtime) !== int(statAt.ctime) ||
-    int(statAt.version) !== 0
+    !isSameLong(stat, from + statAt.mzxid, from + statAt.czxid) ||
+    !isSameLong(stat, from + statAt.mtime, from + statAt.ctime) || stat.getInt32(from + statAt.version) !== 0
   ) set |= groups.modified;
   if (
-    int(statAt.pzxid + 4) !== int(statAt.czxid + 4) || int(statAt.pzxid) !== int(statAt.czxid) ||
-    int(statAt.cversion) !== 0
+    !isSameLong(stat, from + statAt.pzxid, from + statAt.czxid) || stat.getInt32(from + statAt.cversion) !== 0
   ) set |= groups.lineage;
-  if (aclKey !== openAclKey || int(statAt.aversion) !== 0) set |= groups.guarded;
-  if ((int(statAt.owner) | int(statAt.owner + 4)) !== 0) set |= groups.owned;
+  if (aclKey !== openAclKey || stat.getInt32(from + statAt.aversion) !== 0) set |= groups.guarded;
+  if ((stat.getInt32(from + statAt.owner) | stat.getInt32(from + statAt.owner + 4)) !== 0) {
+    set |= groups.owned;
+  }
   return set;
 }
 
@@ -143,23 +142,23 @@ export function groupsOfStat(aclKey: number, stat: DataView, from: number): numb
 export function setStatIn(view: DataView, at: number, stat: DataView, from: number): void {
   const set = groupsIn(view, at);
   const born = at + pathAt + pathLengthIn(view, at);
-  copyWords(stat, from + statAt.czxid, 8, view, born);
-  copyWords(stat, from + statAt.ctime, 8, view, born + 8);
+  copyLong(stat, from + statAt.czxid, view, born);
+  copyLong(stat, from + statAt.ctime, view, born + 8);
   if ((set & groups.modified) !== 0) {
     const start = groupIn(view, at, groups.modified);
-    copyWords(stat, from + statAt.mzxid, 8, view, start);
+    copyLong(stat, from + statAt.mzxid, view, start);
     copyWords(stat, from + statAt.mtime, 12, view, start + 8);
   }
   if ((set & groups.lineage) !== 0) {
     const start = groupIn(view, at, groups.lineage);
     copyWords(stat, from + statAt.cversion, 4, view, start);
-    copyWords(stat, from + statAt.pzxid, 8, view, start + 4);
+    copyLong(stat, from + statAt.pzxid, view, start + 4);
   }
   if ((set & groups.guarded) !== 0) {
     copyWords(stat, from + statAt.aversion, 4, view, groupIn(view, at, groups.guarded) + 4);
   }
   if ((set & groups.owned) !== 0) {
-    copyWords(stat, from + statAt.owner, 8, view, groupIn(view, at, groups.owned));
+    copyLong(stat, from + statAt.owner, view, groupIn(view, at, groups.owned));
   }
 }
 
@@ -321,7 +320,7 @@ export function longAt(view: DataView, at: number): number {
   return view.getInt32(at) * 0x100000000 + view.getUint32(at + 4);
 }
 
-function copyLong(from: DataView, start: number, to: DataView, at: number): void {
-  to.setInt32(at, from.getInt32(start, true), true);
-  to.setInt32(at + 4, from.getInt32(start + 4, true), true);
+function isSameLong(view: DataView, one: number, other: number): boolean {
+  return view.getInt32(one + 4, true) === view.getInt32(other + 4, true) &&
+    view.getInt32(one, true) === view.getInt32(other, true);
 }

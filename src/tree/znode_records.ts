@@ -124,6 +124,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     aclKey: number,
     stat: Uint8Array,
     statStart: number,
+    hash: number,
   ): ZnodeRef {
     assert(pathLength <= pathLengthMax, "a path is below 2^27 bytes");
     const statView = this.#stats.of(stat);
@@ -139,13 +140,13 @@ export class ZnodeRecords implements CellMover, PathRecords {
     setStatIn(view, at, statView, statStart);
     if ((set & groups.guarded) !== 0) setAclKeyIn(view, at, aclKey);
     if (dataLength > 0) this.#copyIn(data, dataStart, dataLength, ref, at + dataAt);
-    this.#table.insert(this.hash(path, pathStart, pathLength), ref);
+    this.#table.insert(hash, ref);
     return ref;
   }
 
   /** Removes a record. Others may move. */
   remove(ref: ZnodeRef): void {
-    this.#table.remove(this.hashOf(ref), ref);
+    this.#table.remove(ref);
     const address = this.#slots[ref];
     this.#slots[ref] = ~this.#freeSlot;
     this.#freeSlot = ref;
@@ -203,10 +204,9 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return pathLengthIn(view, at) === length && isSameRun(view, at + pathAt, path, start, length);
   }
 
-  hashOf(ref: ZnodeRef): number {
-    const view = this.viewOf(ref);
-    const at = this.atOf(ref);
-    return hashPath(view, at + pathAt, pathLengthIn(view, at), this.#key0, this.#key1);
+  /** {@link hasPath} for bytes without a view. */
+  isAt(ref: ZnodeRef, path: Uint8Array, start: number, length: number): boolean {
+    return this.hasPath(ref, this.#searched.of(path), start, length);
   }
 
   onMoved(from: CellAddress, to: CellAddress): void {

@@ -4,6 +4,7 @@ import { decodeText } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import { ownerKind, type OwnerRules } from "../protocol/create_mode.ts";
 import { statAt, statBytes, statPersistedBytes } from "../protocol/stat.ts";
+import { lastSlash } from "../protocol/txn_fields.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { contentCrc, isDigested, pathCrc, znodeDigest } from "./digest.ts";
 import {
@@ -37,7 +38,6 @@ import {
   versionIn,
   type ZnodeRef,
 } from "./znode_record.ts";
-import { ZnodeNumbers } from "./znode_numbers.ts";
 import { ZnodeRecords } from "./znode_records.ts";
 
 export { noZnode, type ZnodeRef };
@@ -62,8 +62,8 @@ export class ZnodeStore {
   readonly #records: ZnodeRecords;
   #size = 0;
   #approximateBytes = 0;
-  /** Checksums of paths, which never change. They are computed when the digest first needs them. */
-  readonly #pathCrcs = new ZnodeNumbers();
+  /** What {@link findParent} found last. Siblings often follow each other. */
+  #lastParent = noZnode;
   readonly #scratch = new Uint8Array(256);
   readonly #scratchView = new DataView(this.#scratch.buffer);
 
@@ -86,7 +86,7 @@ export class ZnodeStore {
 
   /** Bytes of memory in use. */
   get totalBytes(): number {
-    return this.#records.totalBytes + this.#pathCrcs.totalBytes;
+    return this.#records.totalBytes;
   }
 
   /** The numbers of all znodes are below this one. */
@@ -107,7 +107,7 @@ export class ZnodeStore {
   /** Removes all znodes but the root, which is as in a new store: empty data, ACL key -1, a stat of zeros. */
   clear(): void {
     this.#records.clear();
-    this.#pathCrcs.clear();
+    this.#lastParent = noZnode;
     this.#addRoot();
   }
 
@@ -125,6 +125,14 @@ export class ZnodeStore {
   findHashed(hash: number, bytes: Uint8Array, start: number, length: number): ZnodeRef {
     if (length <= 1) return length === 0 || bytes[start] === slash ? this.root : noZnode;
     return this.#records.find(hash, bytes, start, length);
+  }
+
+  /** @returns The parent of a path that has a slash, or {@link noZnode}. */
+  findParent(bytes: Uint8Array, start: number, length: number): ZnodeRef {
+    const parentLength = lastSlash(bytes, start, length);
+    const last = this.#lastParent;
+    if (last !== noZnode && this.#records.isAt(last, bytes, start, parentLength)) return last;
+    return this.#lastParent = this.find(bytes, start, parentLength);
   }
 
   /** Makes the next {@link findHashed} with this hash faster. For many znodes that will be looked up one after the other. */
@@ -156,6 +164,7 @@ export class ZnodeStore {
    * @param data Its bytes are `data[dataStart, dataStart + dataLength)`; a length of -1 stands for null data.
    * @param stat 60 bytes of StatPersisted at `stat[statStart]`, big-endian as in a snapshot: czxid mzxid ctime
    *   mtime version cversion aversion ephemeralOwner pzxid.
+   * @param hash The path's {@link hash}, if it is known.
    */
   insert(
     parent: ZnodeRef,
@@ -168,6 +177,7 @@ export class ZnodeStore {
     aclKey: number,
     stat: Uint8Array,
     statStart: number,
+    hash = this.hash(path, pathStart, pathLength),
   ): ZnodeRef {
     this.#records.ensure(parent, groups.children);
     const ref = this.#records.add(
@@ -180,6 +190,7 @@ export class ZnodeStore {
       aclKey,
       stat,
       statStart,
+      hash,
     );
     this.#size++;
     this.#approximateBytes += pathLength + Math.max(dataLength, 0);
@@ -216,7 +227,7 @@ export class ZnodeStore {
 
     this.#size--;
     this.#approximateBytes -= pathLengthIn(view, at) + Math.max(view.getInt32(at + dataLengthAt, true), 0);
-    this.#pathCrcs.forget(ref);
+    if (ref === this.#lastParent) this.#lastParent = noZnode;
     this.#records.remove(ref);
   }
 
@@ -419,24 +430,20 @@ export class ZnodeStore {
 
   /** @returns CRC32 of the path, unsigned. */
   pathCrcOf(ref: ZnodeRef): number {
-    let crc = this.#pathCrcs.of(ref) >>> 0;
-    if (crc === 0) {
-      const view = this.#records.viewOf(ref);
-      const at = this.#records.atOf(ref);
-      crc = pathCrc(view, at + pathAt, pathLengthIn(view, at));
-      this.#pathCrcs.set(ref, crc);
-    }
-    return crc;
+    const view = this.#records.viewOf(ref);
+    const at = this.#records.atOf(ref);
+    return pathCrc(view, at + pathAt, pathLengthIn(view, at)) >>> 0;
   }
 
-  /** @returns CRC32 of path and data, unsigned: the part of {@link digestOf} that does not depend on the stat. */
+  /** @returns CRC32 of path and data: the part of {@link digestOf} that does not depend on the stat. */
   contentCrcOf(ref: ZnodeRef): number {
     const view = this.#records.viewOf(ref);
     const at = this.#records.atOf(ref);
-    return contentCrc(this.pathCrcOf(ref), view, dataIn(view, at), view.getInt32(at + dataLengthAt, true));
+    const path = pathCrc(view, at + pathAt, pathLengthIn(view, at));
+    return contentCrc(path, view, dataIn(view, at), view.getInt32(at + dataLengthAt, true));
   }
 
-  /** @returns What the znode adds to the tree digest (digest.ts): a CRC32, unsigned; 0 below /zookeeper. */
+  /** @returns What the znode adds to the tree digest (digest.ts): a CRC32, as an int32; 0 below /zookeeper. */
   digestOf(ref: ZnodeRef): number {
     const view = this.#records.viewOf(ref);
     const at = this.#records.atOf(ref);
@@ -467,7 +474,7 @@ export class ZnodeStore {
   #addRoot(): void {
     const path = new Uint8Array([slash]);
     const stat = new Uint8Array(statPersistedBytes);
-    const ref = this.#records.add(path, 0, 1, stat, 0, 0, -1, stat, 0);
+    const ref = this.#records.add(path, 0, 1, stat, 0, 0, -1, stat, 0, this.hash(path, 0, 1));
     assert(ref === this.root, "the root is the first znode");
     this.#size = 1;
     this.#approximateBytes = path.length;

@@ -7,7 +7,7 @@ const bytes = viewOf(fox);
 
 test("crc32() gives the well-known values", () => {
   expect(crc32(bytes, 0, 0, 0)).toBe(0);
-  expect(crc32(viewOf(new TextEncoder().encode("123456789")), 0, 9, 0)).toBe(0xcbf43926);
+  expect(crc32(viewOf(new TextEncoder().encode("123456789")), 0, 9, 0)).toBe(0xcbf43926 | 0);
   expect(crc32(bytes, 0, fox.length, 0)).toBe(0x414fa339);
 });
 

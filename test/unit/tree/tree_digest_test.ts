@@ -29,7 +29,7 @@ function digested(store: ZnodeStore) {
     digest.onRemove(ref);
     store.remove(ref);
   };
-  const expected = () => refs.reduce((sum, ref) => (sum + BigInt(store.digestOf(ref))) % word, 0n);
+  const expected = () => refs.reduce((sum, ref) => (sum + BigInt(store.digestOf(ref) >>> 0)) % word, 0n);
   return { digest, refs, add, set, remove, expected };
 }
 

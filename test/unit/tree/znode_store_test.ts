@@ -144,7 +144,7 @@ class Pair {
       });
 
       const content = Buffer.concat([utf8.encode(path === "/" ? "" : path), data ?? new Uint8Array(0)]);
-      expect(store.contentCrcOf(ref)).toBe(Bun.hash.crc32(content));
+      expect(store.contentCrcOf(ref)).toBe(Bun.hash.crc32(content) | 0);
       const digested = new JuteWriter();
       digested.raw(content);
       for (const long of [fields.czxid, fields.mzxid, fields.pzxid, fields.ctimeMs, fields.mtimeMs]) {
@@ -152,7 +152,7 @@ class Pair {
       }
       for (const int of [fields.version, fields.cversion, fields.aversion]) digested.int(int);
       digested.long(fields.owner);
-      expect(store.digestOf(ref)).toBe(Bun.hash.crc32(digested.view()));
+      expect(store.digestOf(ref)).toBe(Bun.hash.crc32(digested.view()) | 0);
       bytes += path.length + (data?.length ?? 0);
     }
     expect([store.size, store.approximateBytes]).toEqual([znodes.size, bytes]);
