@@ -17,7 +17,7 @@ import { parseProperties } from "../../src/quorum/properties.ts";
 import { failure } from "../kit/errors.ts";
 import { launcherSocketName } from "../kit/launcher_socket.ts";
 import { type Layout, layoutSchema, type NodePlan } from "./layout.ts";
-import { newNodeConfig, type Setting, withPorts, withSettings } from "./node_config.ts";
+import { newNodeConfig, type Setting, withNewDefaults, withPorts, withSettings } from "./node_config.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 
 const layoutName = "ensemble.json";
@@ -167,7 +167,10 @@ interface Edits {
 }
 
 function editedConfig(text: string, { before, layout, home, data, settings }: Edits): string {
-  const moved = withSettings(withPorts(text, before, layout), [["dataDir", data], ...settings]);
+  const moved = withSettings(withPorts(withNewDefaults(text), before, layout), [
+    ["dataDir", data],
+    ...settings,
+  ]);
   const dynamic = parseProperties(moved).get("dynamicConfigFile")?.value;
   if (dynamic === undefined) return moved;
   const here = join(home, basename(dynamic));

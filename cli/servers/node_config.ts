@@ -17,6 +17,9 @@ export function isOwnKey(key: string): boolean {
   return ownKeys.includes(key) || /^(?:server\.|group|weight)/.test(key);
 }
 
+/** Whoever tries a container or a TTL znode should see it go. The usual interval is a minute. */
+const containerCheck: Setting = ["znode.container.checkIntervalMs", "1000"];
+
 /**
  * Short timeouts, as all nodes are on one machine. Session timeouts may still be as long as in real ensembles.
  */
@@ -31,6 +34,7 @@ const localSettings: readonly Setting[] = [
   ["4lw.commands.whitelist", "*"],
   ["reconfigEnabled", "true"],
   ["extendedTypesEnabled", "true"],
+  containerCheck,
 ];
 
 /**
@@ -54,6 +58,11 @@ export function newNodeConfig(
   for (const [key, value] of chosen) text += `${key}=${escapeValue(value)}\n`;
   for (const each of layout.nodes) text += `server.${each.id}=${serverLine(each)}\n`;
   return text;
+}
+
+/** @returns The zoo.cfg of a node with the defaults that an earlier release did not write. */
+export function withNewDefaults(text: string): string {
+  return text.includes(containerCheck[0]) ? text : withSettings(text, [containerCheck]);
 }
 
 function serverLine({ role, clientPort, quorumPort, electionPort }: NodePlan): string {

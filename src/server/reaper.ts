@@ -42,12 +42,14 @@ export class Reaper {
    * @param wallMs Wall time in ms, for the age of znodes.
    */
   tick(nowMs: number, wallMs: number): void {
+    // A search right after a deletion would find that znode again, as its txn is not applied yet.
+    if (nowMs < this.#nextMs) return;
     if (this.#candidates.length === 0 && nowMs - this.#searchedMs >= this.#config.checkEveryMs) {
       this.#searchedMs = nowMs;
       this.#candidates = this.#tree.reapCandidates(wallMs, this.#config.neverUsedMs);
-      this.#nextMs = Math.max(this.#nextMs, nowMs);
+      this.#nextMs = nowMs;
     }
-    if (this.#candidates.length === 0 || nowMs < this.#nextMs) return;
+    if (this.#candidates.length === 0) return;
     const everyMs = 60_000 / this.#config.deletionsPerMinuteMax;
     const allowed = Math.min(1 + Math.floor((nowMs - this.#nextMs) / everyMs), this.#candidates.length);
     this.#nextMs += allowed * everyMs;

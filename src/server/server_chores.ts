@@ -8,7 +8,7 @@ import { Reaper } from "./reaper.ts";
 
 /** Longest time between two checks for expired sessions, in ms. With a shorter tick they are checked each tick. */
 const sessionCheckMsMax = 500;
-/** Time between two checks for due deletions of containers, and for a due purge, in ms. */
+/** Time between two checks for a due purge, and the longest one for due deletions of containers, in ms. */
 const checkMs = 100;
 /** A server that does not serve purges nothing for this long after its start, in ms: a repair may need the old files. */
 const repairMs = 3_600_000;
@@ -30,7 +30,7 @@ export function serverChores({ config, clock, hub, tree, snapshots }: ServerPart
   const chores: Chore[] = [
     { everyMs: Math.min(config.tickMs, sessionCheckMsMax), run: (_nowMs, lateMs) => hub.tick(lateMs) },
     {
-      everyMs: checkMs,
+      everyMs: Math.min(checkMs, config.tree.containers.checkEveryMs),
       run: (now) => {
         if (hub.leads) reaper.tick(now, clock.wallMs());
       },
