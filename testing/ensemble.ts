@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { connect, type ZooKeeper } from "../mod.ts";
 import { zoonCommand } from "../src/io/zoon_program.ts";
+import { fsyncDelayMs } from "./fsync_delay.ts";
 import type { KeeperAnswer, KeeperOptions, KeeperOrder, KeptServerPlace } from "./keeper_protocol.ts";
 import { optionsProblem } from "../src/client/arguments.ts";
 
@@ -18,7 +19,7 @@ export interface EnsembleOptions {
   readonly config?: Readonly<Record<string, string | number | boolean>> | undefined;
 }
 
-/** One server of an {@linkcode Ensemble}. A test can cut its network, and pause or kill its process. */
+/** One server of an {@linkcode Ensemble}. A test can cut its network, slow its disk, and pause or kill its process. */
 export interface EnsembleServer {
   readonly id: number;
   /** `host:port` for clients of this server alone. */
@@ -35,6 +36,15 @@ export interface EnsembleServer {
   cut(): Promise<void>;
   /** Connects it again after {@linkcode cut}. */
   heal(): Promise<void>;
+  /**
+   * Makes each fsync of the server take longer, until {@linkcode fastDisk} or the end of its process.
+   *
+   * @param delayMs From 1 ms to an hour. Default: 2000.
+   * @throws {Error} The server is down, or the ensemble was started without `config: { forceSync: "yes" }`.
+   */
+  slowDisk(delayMs?: number): Promise<void>;
+  /** Gives the server its normal disk back after {@linkcode slowDisk}. */
+  fastDisk(): Promise<void>;
   /** @returns The server's log so far. */
   log(): string;
 }
@@ -109,8 +119,8 @@ class RunningEnsemble implements Ensemble {
     this.#keeper = keeper;
     this.connectionString = places.map(({ address }) => address).join(",");
     this.servers = places.map(({ id, address, log }): EnsembleServer => {
-      const order = (action: KeeperOrder["action"]) => async () => {
-        await keeper.ask({ action, server: id });
+      const order = (action: KeeperOrder["action"], delayMs = 0) => async () => {
+        await keeper.ask({ action, server: id, delayMs });
         // Connections that broke are reported in this turn of the event loop. So clients know it before the test goes on.
         await new Promise((done) => setImmediate(done));
       };
@@ -123,6 +133,15 @@ class RunningEnsemble implements Ensemble {
         resume: order("resume"),
         cut: order("cut"),
         heal: order("heal"),
+        async slowDisk(delayMs = fsyncDelayMs.default) {
+          if (!Number.isInteger(delayMs) || delayMs < 1 || delayMs > fsyncDelayMs.max) {
+            throw new RangeError(
+              `slowDisk() takes a whole number of ms from 1 to ${fsyncDelayMs.max}, not ${delayMs}`,
+            );
+          }
+          await order("delayFsyncs", delayMs)();
+        },
+        fastDisk: order("delayFsyncs"),
         log: () => readFileSync(log, "utf8"),
       };
     });

@@ -57,7 +57,10 @@ const cut = new Set<number>();
 /** @returns The servers' addresses. */
 async function start({ command, servers, config }: KeeperOptions): Promise<KeeperAnswer> {
   const make = (place: ServerPlace) =>
-    new LocalServer(place, { command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent"] });
+    new LocalServer(place, {
+      command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent", "--faults-by-stdin"],
+      hasInput: true,
+    });
   const plans = Array.from({ length: servers }, () => ({ make }));
   ensemble = await LocalEnsemble.create(plans, { dir, cfg: { ...defaults, ...config }, hasProxies: true });
   for (const server of ensemble.members) server.start();
@@ -72,7 +75,7 @@ async function ready(server: LocalServer): Promise<void> {
   throw new Error([`server ${server.id} did not start:`, ...lastLines].join("\n"));
 }
 
-async function carryOut({ action, server: id }: KeeperOrder): Promise<KeeperAnswer> {
+async function carryOut({ action, server: id, delayMs = 0 }: KeeperOrder): Promise<KeeperAnswer> {
   if (action === "leader") return { leader: (await ensemble.leader(reachable()))?.id ?? null };
   const server = ensemble.member(id);
   switch (action) {
@@ -95,6 +98,15 @@ async function carryOut({ action, server: id }: KeeperOrder): Promise<KeeperAnsw
         : { problem: "on Windows, pause works only if the test runs on Bun" };
     case "resume":
       server.resume();
+      return {};
+    case "delayFsyncs":
+      if (delayMs > 0 && !server.isRunning) return { problem: `server ${id} is down: start() it first` };
+      if (delayMs > 0 && !server.waitsForDisk) {
+        return {
+          problem: 'writes do not wait for the disk: use startEnsemble({ config: { forceSync: "yes" } })',
+        };
+      }
+      server.delayFsyncs(delayMs);
       return {};
     case "cut":
     case "heal": {

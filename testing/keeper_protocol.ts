@@ -12,9 +12,11 @@ export interface KeeperOptions {
 
 /** Every further message. */
 export interface KeeperOrder {
-  readonly action: "kill" | "start" | "pause" | "resume" | "cut" | "heal" | "leader";
+  readonly action: "kill" | "start" | "pause" | "resume" | "cut" | "heal" | "delayFsyncs" | "leader";
   /** Its id; 0 for `leader`. */
   readonly server: number;
+  /** For `delayFsyncs`. */
+  readonly delayMs?: number;
 }
 
 /** Address and log of a server. */

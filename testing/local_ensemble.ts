@@ -34,7 +34,6 @@ export async function freePorts(): Promise<ServerPorts> {
   return { client: await freePort(), quorum: await freePort(), election: await freePort() };
 }
 
-/** See the head of this file. */
 export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
   /** In the order of their ids, which start at 1. */
   readonly members: S[];

@@ -1,9 +1,18 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, fstatSync, mkdirSync, openSync, readSync, rmSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { setPaused } from "../src/io/process/windows_pause.ts";
-import { escapeValue } from "../src/quorum/properties.ts";
+import { escapeValue, parseProperties } from "../src/quorum/properties.ts";
 import { fourLetterWord } from "./four_letter_word.ts";
 import type { ServerPorts } from "./proxy_network.ts";
 
@@ -33,8 +42,10 @@ export interface ServerPlace {
 export interface ServerProgram {
   /** @returns The command line. Called at each start. */
   command(zooCfg: string): readonly string[];
-  /** True if the server reads commands from stdin. It then has a process group of its own, so that Ctrl-C does not reach it. */
+  /** True if the command has `--faults-by-stdin`. */
   readonly hasInput?: boolean;
+  /** True for a process group of its own, which Ctrl-C does not reach. */
+  readonly isDetached?: boolean;
   /** Called when the process has ended. @param sent The hardest signal that it was sent; undefined if it ended by itself. */
   onEnd?(how: string, sent: EndSignal | undefined): void;
 }
@@ -57,6 +68,7 @@ export class LocalServer {
   #ended: Promise<void> = Promise.resolve();
   #ready: Promise<boolean> = Promise.resolve(false);
   #isPaused = false;
+  #fsyncDelayMs = 0;
   #sent: EndSignal | undefined;
   /** Where the log of this run begins, in bytes. */
   #logStart = 0;
@@ -126,14 +138,14 @@ export class LocalServer {
   /** Starts the server if it does not run. @throws {Error} The log cannot be written. */
   start(): void {
     if (this.isRunning) return;
-    const { command, hasInput, onEnd } = this.#program;
+    const { command, hasInput, isDetached, onEnd } = this.#program;
     const [executable, ...args] = command(this.zooCfg);
     const output = openSync(this.logFile, "a");
     this.#logStart = fstatSync(output).size;
     const child = spawn(executable, args, {
       cwd: this.home,
       stdio: [hasInput ? "pipe" : "ignore", "pipe", output],
-      detached: hasInput,
+      detached: isDetached,
       windowsHide: true,
     });
     closeSync(output);
@@ -145,6 +157,7 @@ export class LocalServer {
         if (this.#child !== child) return;
         this.#child = undefined;
         this.#isPaused = false;
+        this.#fsyncDelayMs = 0;
         onEnd?.(how, this.#sent);
         done();
       };
@@ -169,6 +182,7 @@ export class LocalServer {
 
   /** Asks the server to end, and kills it after `graceMs`. @returns False if it had to be killed. */
   async stop(graceMs: number): Promise<boolean> {
+    this.delayFsyncs(0);
     let isLate = false;
     const late = setTimeout(() => {
       isLate = true;
@@ -187,6 +201,24 @@ export class LocalServer {
   resume(): void {
     this.#setPaused(false);
     this.#isPaused = false;
+  }
+
+  /** What each fsync takes beyond its real time; 0 if the disk is not slow. */
+  get fsyncDelayMs(): number {
+    return this.#fsyncDelayMs;
+  }
+
+  /** False if `forceSync=no` keeps writes from waiting for the disk. A slow disk then shows nothing. */
+  get waitsForDisk(): boolean {
+    const cfg = parseProperties(readFileSync(this.zooCfg, "latin1"));
+    return (cfg.get("forceSync") ?? cfg.get("zookeeper.forceSync"))?.value !== "no";
+  }
+
+  /** Makes the disk of a running server slow, or fast again with 0. A new process has a fast disk. */
+  delayFsyncs(delayMs: number): void {
+    if (!this.isRunning || delayMs === this.#fsyncDelayMs) return;
+    this.tell(`slow ${delayMs}`);
+    this.#fsyncDelayMs = delayMs;
   }
 
   /** @returns Its log since its last start, or the last `tailBytes` of that; "" if it cannot be read. */

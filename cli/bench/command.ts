@@ -26,8 +26,9 @@ Durations are 500ms, 10s, 2m or a number of seconds; sizes are 100, 4k or 0-4k.
 A goal limits any percentile, max, mean or deviation, of all requests or of some: 'p99<5ms,set:max<1s'. It also demands
 95 % of the rate and no errors. Without --rate the search takes steps of 3 s, and ends within 90 s.
 
-A fault is kill, stop, pause or cut, of the leader, a follower, an observer or a node's id in a local ensemble. It lasts
-until the end of the run, or as long as it says: kill:follower@3s+2s. 'run:COMMAND@3s' runs a command of the shell.
+A fault is kill, stop, pause, cut or slow, of the leader, a follower, an observer or a node's id in a local ensemble. It
+lasts until the end of the run, or as long as it says: kill:follower@3s+2s. slow adds 2 s to each fsync, or as much as it
+says: slow=300ms:leader@3s. 'run:COMMAND@3s' runs a command of the shell.
 
 Without -s the bench loads the servers in ZOON_SERVER, else the ensemble that runs in ./zoon-ensemble, else the
 installed server or 127.0.0.1:2181. It works below a znode of its own, /zoon-bench-<random>, and deletes that at the

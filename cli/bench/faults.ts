@@ -16,7 +16,7 @@ import { findMissingWrites, type Writes } from "./missing_writes.ts";
 import { maxOf, medianOf } from "./statistics.ts";
 import type { Target } from "./target.ts";
 
-export const remedies = { kill: "start", stop: "start", pause: "resume", cut: "heal" } as const;
+export const remedies = { kill: "start", stop: "start", pause: "resume", cut: "heal", slow: "fast" } as const;
 
 /** How long the end of a run waits for a command. It may be a server that stays in the foreground. */
 const commandWaitMs = 10_000;
@@ -139,7 +139,7 @@ export class Faults {
   }
 
   /** Carries out one fault at its time, and undoes it. Never rejects. */
-  async #cause({ text, action, subject, atMs, lengthMs }: Fault, durationMs: number): Promise<void> {
+  async #cause({ text, action, subject, atMs, lengthMs, delayMs }: Fault, durationMs: number): Promise<void> {
     const isOverBy = (ms: number) => within(this.#isOver.promise, Math.max(0, ms + 1 - this.#nowMs));
     if (await isOverBy(atMs)) return;
     const unknown = { node: null, state: null, endedAtMs: null, problem: null };
@@ -150,7 +150,7 @@ export class Faults {
       const node = chosen(subject, await this.#nodes(), this.#events);
       if (node === undefined) throw new Error(`the ensemble did not have ${nodeText(subject)} then`);
       Object.assign(event, { node: node.id, state: node.state, atMs: this.#nowMs });
-      await this.#order(action, node.id);
+      await this.#order(action, node.id, delayMs);
       await isOverBy(Math.min(atMs + lengthMs, durationMs));
       const endedAtMs = this.#nowMs;
       await this.#order(remedies[action], node.id);
@@ -177,8 +177,8 @@ export class Faults {
     return reply?.kind === "status" ? reply.nodes : [];
   }
 
-  async #order(command: NodeAction, node: number): Promise<void> {
-    const reply = await askLauncher(controlPath(this.#dataDir), { command, nodes: [String(node)] });
+  async #order(command: NodeAction, node: number, delayMs?: number): Promise<void> {
+    const reply = await askLauncher(controlPath(this.#dataDir), { command, nodes: [String(node)], delayMs });
     if (reply?.kind !== "results") {
       throw new Error(reply?.kind === "refused" ? reply.message : "the ensemble has ended");
     }
@@ -221,10 +221,11 @@ function chosen(subject: string, nodes: readonly NodeView[], events: readonly Fa
 }
 
 /** @returns The faults that a node has, and a word for each. */
-function faultsOf({ state, isCut }: NodeView): (readonly [keyof typeof remedies, string])[] {
+function faultsOf({ state, isCut, fsyncDelayMs }: NodeView): (readonly [keyof typeof remedies, string])[] {
   return [
     ...state === "down" ? [["kill", state] as const] : state === "paused" ? [["pause", state] as const] : [],
     ...isCut ? [["cut", "cut off"] as const] : [],
+    ...fsyncDelayMs > 0 ? [["slow", "on a slow disk"] as const] : [],
   ];
 }
 

@@ -1,6 +1,7 @@
 /** Reads the values of the flags of `zoon bench`. Each reader throws commander's own error, which names the flag. */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
-import { durationMs } from "../kit/flags.ts";
+import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
+import { durationMs, milliseconds } from "../kit/flags.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
 
 export interface SizeRange {
@@ -102,7 +103,9 @@ export function goal(text: string, earlier: readonly Condition[] = []): readonly
 export interface Fault {
   /** As the user wrote it. */
   readonly text: string;
-  readonly action: "kill" | "stop" | "pause" | "cut" | "run";
+  readonly action: "kill" | "stop" | "pause" | "cut" | "slow" | "run";
+  /** For `slow`: what each fsync takes more; undefined for the default. */
+  readonly delayMs?: number;
   /** `leader`, `follower`, `observer` or the id of a node; for `run` the command. */
   readonly subject: string;
   /** From the start of the measurement. */
@@ -111,18 +114,20 @@ export interface Fault {
   readonly lengthMs: number;
 }
 
-/** Reads `pause:leader@3s`, `kill:2@3s+1s` or `run:COMMAND@3s`, and adds it to the faults of earlier flags. */
+/** Reads `pause:leader@3s`, `kill:2@3s+1s`, `slow=300ms:1@3s` or `run:COMMAND@3s`, and adds it to the faults of earlier flags. */
 export function fault(text: string, earlier: readonly Fault[] = []): readonly Fault[] {
-  const [, action, subject, at, length] =
-    /^(kill|stop|pause|cut):(leader|follower|observer|\d+)@([^@+]+)(?:\+(.+))?$/.exec(text) ??
+  const [, what, subject, at, length] =
+    /^(kill|stop|pause|cut|slow(?:=[^:]+)?):(leader|follower|observer|\d+)@([^@+]+)(?:\+(.+))?$/.exec(text) ??
       /^(run):(\s*\S.*)@([^@+]+)$/s.exec(text) ?? [];
-  if (action === undefined) {
+  if (what === undefined) {
     throw new InvalidArgumentError(
       "It is ACTION:NODE@TIME or ACTION:NODE@TIME+LENGTH, such as pause:leader@3s, or run:COMMAND@TIME. " +
-        "ACTION is kill, stop, pause or cut. NODE is leader, follower, observer or an id.",
+        "ACTION is kill, stop, pause, cut, slow, or slow=DELAY such as slow=300ms. NODE is leader, follower, observer or an id.",
     );
   }
+  const [action, delay] = what.split(/=(.*)/);
+  const delayMs = delay === undefined ? undefined : milliseconds(fsyncDelayMs.max)(delay);
   const lengthMs = length === undefined ? Infinity : durationMs(length);
-  const read = { text, action: action as Fault["action"], subject, atMs: durationMs(at), lengthMs };
+  const read = { text, action: action as Fault["action"], delayMs, subject, atMs: durationMs(at), lengthMs };
   return [...earlier, read].sort((a, b) => a.atMs - b.atMs);
 }

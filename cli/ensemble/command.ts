@@ -1,11 +1,13 @@
 import { Command } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
+import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { collect, milliseconds, whole } from "../kit/flags.ts";
 import { defaultDataDir } from "../kit/local_ensemble.ts";
 import { selfName } from "../kit/self.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import type { OrderFlags } from "./run_orders.ts";
+import type { NodeAction } from "../servers/control_protocol.ts";
 import { basePortMax, observersMax, votersMax } from "../servers/ensemble_limits.ts";
 
 const more = `
@@ -79,6 +81,14 @@ export function defineEnsembleCommand() {
       defineNodeCommand("cut", "Cut servers off from the others; clients can still connect.", "cut leader"),
     )
     .addCommand(defineNodeCommand("heal", "Connect servers that were cut off.", "heal 3"))
+    .addCommand(
+      defineNodeCommand("slow", "Give servers a slow disk.", "slow leader --delay 300ms").option(
+        "--delay <time>",
+        `what each fsync takes more, such as 300ms or 30s (default: ${fsyncDelayMs.default / 1000}s)`,
+        milliseconds(fsyncDelayMs.max),
+      ),
+    )
+    .addCommand(defineNodeCommand("fast", "Give servers their normal disk again.", "fast 3"))
     .addCommand(defineEnsembleDown())
     .addHelpText("after", more)
     .action(async (n, flags) => {
@@ -102,9 +112,7 @@ function defineEnsembleStatus() {
     });
 }
 
-type NodeWord = "kill" | "stop" | "start" | "pause" | "resume" | "cut" | "heal";
-
-function defineNodeCommand(action: NodeWord, description: string, example: string) {
+function defineNodeCommand(action: NodeAction, description: string, example: string) {
   return new Command(action)
     .description(description)
     .argument("<id...>", "ids of servers, or the word leader")
@@ -130,8 +138,8 @@ function defineEnsembleDown() {
 }
 
 /** The flags may come before the command's name or after it. */
-function orderFlags(flags: { dataDir?: string; json?: true }): OrderFlags {
-  return { dataDir: flags.dataDir ?? defaultDataDir, json: flags.json === true };
+function orderFlags(flags: { dataDir?: string; json?: true; delay?: number }): OrderFlags {
+  return { dataDir: flags.dataDir ?? defaultDataDir, json: flags.json === true, delayMs: flags.delay };
 }
 
 function voters(text: string): number {

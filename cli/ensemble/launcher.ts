@@ -1,3 +1,4 @@
+import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
 import { LocalEnsemble } from "../../testing/local_ensemble.ts";
 import type { ControlReply, ControlRequest, NodeAction, NodeResult } from "../servers/control_protocol.ts";
 import { nodePaths } from "../servers/ensemble_directory.ts";
@@ -98,13 +99,13 @@ export class Launcher {
         }
         return {
           kind: "results",
-          results: await Promise.all(chosen.map((id) => this.#act(request.command, id))),
+          results: await Promise.all(chosen.map((id) => this.#act(request.command, id, request.delayMs))),
         };
       }
     }
   }
 
-  async #act(action: NodeAction, id: number): Promise<NodeResult> {
+  async #act(action: NodeAction, id: number, delayMs = fsyncDelayMs.default): Promise<NodeResult> {
     const node = this.#ensemble.member(id);
     const refusal = refusalOf(action, node, this.#viewOf(id));
     if (refusal !== undefined) return { node: id, done: false, message: refusal };
@@ -140,6 +141,15 @@ export class Launcher {
           done: true,
           message: `node ${id} ${action === "cut" ? "is cut off from" : "reaches"} the others`,
         };
+      case "slow":
+      case "fast": {
+        node.delayFsyncs(action === "slow" ? delayMs : 0);
+        this.#monitor.look(id);
+        const disk = action === "slow"
+          ? `a slow disk: each fsync takes ${delayMs} ms more`
+          : "its normal disk again";
+        return { node: id, done: true, message: `node ${id} has ${disk}` };
+      }
       case "start": {
         // The monitor would take any other process on this port for the node.
         const { layout } = this.#options;
@@ -247,9 +257,11 @@ export class Launcher {
 /** @returns Why a command cannot be carried out now; undefined if it can. */
 function refusalOf(
   action: NodeAction,
-  { id, pid, isPaused, isCut }: Node,
+  node: Node,
   { state }: NodeView,
 ): string | undefined {
+  const { id, pid, isPaused, isCut } = node;
+  const isSlow = node.fsyncDelayMs > 0;
   if (pid === undefined) {
     return action === "start" ? undefined : `node ${id} is down: start brings it back`;
   }
@@ -265,7 +277,15 @@ function refusalOf(
     case "cut":
       return isCut ? `node ${id} is cut off already` : undefined;
     case "heal":
-      return isCut ? undefined : `node ${id} is not cut off`;
+      return isCut
+        ? undefined
+        : `node ${id} is not cut off${isSlow ? "; fast gives it its normal disk again" : ""}`;
+    case "slow":
+      return node.waitsForDisk
+        ? undefined
+        : `node ${id} has forceSync=no, so its writes do not wait for the disk: start the ensemble with --set forceSync=yes`;
+    case "fast":
+      return isSlow ? undefined : `node ${id} has no slow disk`;
     default:
       return undefined;
   }

@@ -83,9 +83,11 @@ export class Monitor {
   look(id: number): void {
     const node = this.#find(id);
     if (node === undefined) return;
-    const { pid, isPaused, isCut } = node.server;
+    const { pid, isPaused, isCut, fsyncDelayMs } = node.server;
     const { state } = node.view;
-    if (isCut !== node.view.isCut) this.#set(node, { isCut });
+    if (isCut !== node.view.isCut || fsyncDelayMs !== node.view.fsyncDelayMs) {
+      this.#set(node, { isCut, fsyncDelayMs });
+    }
     if (pid === undefined) this.#set(node, { state: "down", pid: null, rssBytes: null, connections: null });
     else if (isPaused) this.#set(node, { state: "paused", pid });
     else if (state === "down") this.#set(node, { state: "starting", reason: null, pid, zxid: null });
@@ -99,7 +101,15 @@ export class Monitor {
   ended(id: number, reason: string): void {
     const node = this.#find(id);
     if (node === undefined) return;
-    this.#set(node, { state: "down", reason, pid: null, rssBytes: null, connections: null, isCut: false });
+    this.#set(node, {
+      state: "down",
+      reason,
+      pid: null,
+      rssBytes: null,
+      connections: null,
+      isCut: false,
+      fsyncDelayMs: 0,
+    });
     // The other nodes may begin an election.
     for (const each of this.#nodes) each.askAgainAt = 0;
     this.#changedAt = this.#host.now();
@@ -197,6 +207,7 @@ function firstView({ id, isObserver, address, ports, logFile }: Node): NodeView 
     connections: null,
     rssBytes: null,
     isCut: false,
+    fsyncDelayMs: 0,
     log: logFile,
   };
 }

@@ -31,8 +31,9 @@ export class Node extends LocalServer {
       logFile: paths.log,
       ports: { client: plan.clientPort, quorum: plan.quorumPort, election: plan.electionPort },
     }, {
-      command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent", "--cut-by-stdin"],
+      command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent", "--faults-by-stdin"],
       hasInput: true,
+      isDetached: true,
       onEnd: (how, sent) => {
         this.#endGuard();
         rmSync(paths.pidFile, { force: true });

@@ -29,7 +29,7 @@ const liveColumns: readonly Column[] = [
   { title: "" },
 ];
 
-/** @returns A table of the nodes' states. The last column says why a node is down. */
+/** @returns A table of the nodes' states. The last column says why a node is down, or which faults it was given. */
 export function nodeTable(nodes: readonly NodeView[], options: TableOptions): string[] {
   return tableLines(
     liveColumns,
@@ -47,8 +47,12 @@ export function nodeTable(nodes: readonly NodeView[], options: TableOptions): st
   );
 }
 
-function noteOf({ reason, isCut }: NodeView): Cell {
-  if (isCut) return { text: "cut off from the others", style: "yellow" };
+function noteOf({ reason, isCut, fsyncDelayMs }: NodeView): Cell {
+  const faults = [
+    isCut && "cut off from the others",
+    fsyncDelayMs > 0 && `slow disk: ${fsyncDelayMs} ms an fsync`,
+  ];
+  if (faults.some(Boolean)) return { text: faults.filter(Boolean).join("; "), style: "yellow" };
   return reason === null ? "" : { text: showText(reason), style: "red" };
 }
 

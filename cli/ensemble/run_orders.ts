@@ -15,6 +15,8 @@ import { leaderOf, type NodeView } from "../servers/node_view.ts";
 export interface OrderFlags {
   readonly dataDir: string;
   readonly json: boolean;
+  /** For `slow`. */
+  readonly delayMs?: number;
 }
 
 /** `zoon ensemble status`. @returns 0 if there is a leader. @throws {CliError} If no ensemble is running there. */
@@ -41,7 +43,7 @@ export async function showEnsemble({ dataDir, json }: OrderFlags): Promise<ExitC
 }
 
 /**
- * `zoon ensemble kill`, `stop`, `start`, `pause`, `resume`, `cut` and `heal`.
+ * `zoon ensemble kill`, `stop`, `start`, `pause`, `resume`, `cut`, `heal`, `slow` and `fast`.
  *
  * @returns 0 if it succeeded for all nodes.
  * @throws {CliError} If no ensemble is running there, or it has no such nodes.
@@ -49,9 +51,9 @@ export async function showEnsemble({ dataDir, json }: OrderFlags): Promise<ExitC
 export async function orderNodes(
   action: NodeAction,
   nodes: readonly string[],
-  { dataDir, json }: OrderFlags,
+  { dataDir, json, delayMs }: OrderFlags,
 ): Promise<ExitCode> {
-  const reply = await order(dataDir, { command: action, nodes: [...nodes] });
+  const reply = await order(dataDir, { command: action, nodes: [...nodes], delayMs });
   if (reply.kind !== "results") throw unexpected(reply);
   const { results } = reply;
   if (json) writeOut(`${JSON.stringify({ command: action, results })}\n`);

@@ -53,7 +53,7 @@ export function defineServerCommand() {
     )
     .option("--json", "print the ready line as one JSON object")
     .option("--exit-with-parent", "stop when the parent process ends")
-    .addOption(new Option("--cut-by-stdin").hideHelp())
+    .addOption(new Option("--cut-by-stdin, --faults-by-stdin").hideHelp())
     .addHelpText("after", more)
     .action(async (file, flags) => {
       const { runServer } = await import("../servers/run_server.ts");

@@ -25,6 +25,6 @@ export type ServerFlags =
     readonly workers?: string;
     readonly console?: number;
     readonly consoleWrite?: true;
-    /** The words "cut" and "heal" on stdin cut it off from the other servers. For `zoon ensemble`. */
-    readonly cutByStdin?: true;
+    /** For local ensembles: orders on stdin cut it off from the other servers, or slow its disk. */
+    readonly faultsByStdin?: true;
   };

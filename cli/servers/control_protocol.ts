@@ -2,17 +2,23 @@
  * How other terminals talk to the launcher over its socket: one line of JSON each way, then the connection ends.
  */
 import { z } from "zod";
+import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
 import { nodeView } from "./node_view.ts";
 
 /** Commands for single nodes. */
-const nodeActions = ["kill", "stop", "start", "pause", "resume", "cut", "heal"] as const;
+const nodeActions = ["kill", "stop", "start", "pause", "resume", "cut", "heal", "slow", "fast"] as const;
 
 export type NodeAction = (typeof nodeActions)[number];
 
 export const controlRequest = z.discriminatedUnion("command", [
   z.object({ command: z.literal("status") }),
   /** Ids of nodes, or `leader`, as the user typed them: only the launcher checks them. */
-  z.object({ command: z.enum(nodeActions), nodes: z.array(z.string()).min(1).max(1000) }),
+  z.object({
+    command: z.enum(nodeActions),
+    nodes: z.array(z.string()).min(1).max(1000),
+    /** For `slow`. */
+    delayMs: z.number().int().min(1).max(fsyncDelayMs.max).optional(),
+  }),
   z.object({ command: z.literal("down") }),
 ]);
 

@@ -39,6 +39,8 @@ export const nodeView = z.object({
   rssBytes: z.number().nullable(),
   /** True while nothing gets through between it and the other nodes. */
   isCut: z.boolean().default(false),
+  /** What a slow disk adds to each fsync; 0 if the disk is not slow. */
+  fsyncDelayMs: z.number().default(0),
   log: z.string(),
 });
 

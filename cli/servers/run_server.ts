@@ -42,7 +42,7 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   void stopAsked.then((reason) => stopStart.abort(reason));
   let server: RunningServer;
   try {
-    server = await serve(config, logger, workers, stopStart.signal, flags.cutByStdin && onCutAsked);
+    server = await serve(config, logger, workers, stopStart.signal, flags.faultsByStdin);
   } catch (error) {
     if (stopStart.signal.aborted) {
       logger.info("Stopped before it served", { reason: stopStart.signal.reason });
@@ -78,14 +78,6 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   }
   await drain();
   process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
-}
-
-/** Reads from stdin when `zoon ensemble` cuts this server off from the others, and when it connects it again. */
-async function onCutAsked(setCut: (isCut: boolean) => void): Promise<void> {
-  // Loaded only here, as it makes a start slower.
-  const { createInterface } = await import("node:readline");
-  createInterface({ input: process.stdin }).on("line", (word) => setCut(word === "cut"));
-  process.stdin.unref?.();
 }
 
 /** Opens the port of the console if `--console` is given. If the port is taken, the server warns and serves its clients anyway. */

@@ -14,7 +14,7 @@ const expiryCheckMs = 3_600_000;
  *
  * @param workers Default: this process only.
  * @param stopAsked Ends a start that still waits, for example for a name in DNS. Then `serve` throws the signal's reason.
- * @param onCut Called with a function that cuts the server off from the other servers (`zoon ensemble cut`).
+ * @param takesFaults True in a local ensemble: orders on stdin then cut the server off, or slow its disk.
  * @throws {ConfigError} If a file for TLS cannot be used.
  * @throws What {@link startServer} throws.
  */
@@ -23,7 +23,7 @@ export async function serve(
   logger: Logger,
   workers?: WorkersOptions,
   stopAsked?: AbortSignal,
-  onCut?: (setCut: (isCut: boolean) => void) => void,
+  takesFaults = false,
 ): Promise<RunningServer> {
   const certificates = expiryOf(config, logger);
   const { tls, ensemble, http: ports } = config;
@@ -34,14 +34,8 @@ export async function serve(
     (await import("./network/peer_network.ts")).securePeers(ensemble, config.serverId!, logger, certificates);
   const http = (ports.admin ?? ports.metrics ?? ports.secureMetrics) &&
     new (await import("./network/http_ports.ts")).HttpPorts(ports, logger, certificates);
-  const world: ServerEnvironment = {
-    ...here,
-    peerNetwork: onCut === undefined
-      ? peers
-      : (await import("./network/cuttable_network.ts")).cuttablePeers(peers ?? (() => here.network), onCut),
-    certificates,
-    stopAsked,
-  };
+  const healthy: ServerEnvironment = { ...here, peerNetwork: peers, certificates, stopAsked };
+  const world = takesFaults ? (await import("./fault_orders.ts")).withFaultOrders(healthy) : healthy;
   const server = workers === undefined
     ? await startServer(config, world)
     : await (await import("./workers/start_with_workers.ts")).startWithWorkers(config, world, workers);

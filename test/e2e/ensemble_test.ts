@@ -154,6 +154,23 @@ describe("three servers", () => {
     await ensemble.stop();
   });
 
+  test("get a slow disk and their normal one back, and delete an empty container", async () => {
+    const ensemble = await launch();
+    expect((await ensemble.order("slow", "1", "--delay", "5ms")).out).toContain("each fsync takes 5 ms more");
+    expect((await ensemble.order("status")).out).toMatch(/^ +1 .* slow disk: 5 ms an fsync$/m);
+    expect([(await ensemble.order("fast", "1")).code, (await ensemble.order("fast", "1")).code]).toEqual([
+      0,
+      1,
+    ]);
+    await using zk = await connect(ensemble.hosts);
+    await zk.create("/box", null, { mode: "container" });
+    await zk.create("/box/a");
+    await zk.delete("/box/a");
+    await until("the container to go", async () => await zk.exists("/box") === null || undefined);
+    await zk.close();
+    await ensemble.stop();
+  });
+
   test("lose their quorum, and status says so with exit code 1", async () => {
     const ensemble = await launch();
     const others = [1, 2, 3].filter((id) => id !== ensemble.leader).map(String);

@@ -37,6 +37,26 @@ test("a paused server does not reply until it is resumed", async () => {
   expect(await answer).not.toBeNull();
 });
 
+test("a write waits for a slow disk, and reads go on", async () => {
+  await using ensemble = await startEnsemble({ servers: 1, config: { forceSync: "yes" } });
+  const [server] = ensemble.servers;
+  await using writer = await connect(server.address);
+  await using reader = await connect(server.address);
+  await server.slowDisk(3_600_000);
+  const written = writer.create("/a");
+  expect(await Promise.race([written, Bun.sleep(200).then(() => "nothing yet")])).toBe("nothing yet");
+  expect(await reader.exists("/a")).toBeNull();
+  await server.fastDisk();
+  expect((await written).path).toBe("/a");
+});
+
+test("a slow disk is refused where writes do not wait for the disk", async () => {
+  await using ensemble = await startEnsemble({ servers: 1 });
+  const [server] = ensemble.servers;
+  expect((await server.slowDisk().catch((error) => error)).message).toContain('forceSync: "yes"');
+  expect(await server.slowDisk(-1).catch((error) => error)).toBeInstanceOf(RangeError);
+});
+
 test("servers that cannot start say why, and a wrong number is refused", async () => {
   const failure = await startEnsemble({ servers: 1, config: { tickTime: "soon" } }).catch((error) => error);
   expect(failure.message).toContain("server 1 did not start");

@@ -5,8 +5,14 @@ import type { LoadParameters } from "../result.ts";
 import { countText, plural, secondsText } from "./numbers.ts";
 import type { Line } from "./presentation.ts";
 
-const pastTense = { kill: "killed", stop: "stopped", pause: "paused", cut: "cut off" };
-const remedied = { start: "started again", resume: "resumed", heal: "healed" };
+const pastTense = {
+  kill: "killed",
+  stop: "stopped",
+  pause: "paused",
+  cut: "cut off",
+  slow: "given a slow disk",
+};
+const remedied = { start: "started again", resume: "resumed", heal: "healed", fast: "its normal one" };
 const roles: Record<string, string> = {
   leader: ", the leader,",
   follower: ", a follower,",

@@ -13,7 +13,6 @@ import type {
   SocketEvents,
   TlsUse,
 } from "../../base/network.ts";
-import type { ServerEnvironment } from "../../server/environment.ts";
 
 /** The network to the other servers, with a switch. */
 export class CuttableNetwork implements Network {
@@ -86,22 +85,6 @@ export class CuttableNetwork implements Network {
     link.events = open(link);
     return link;
   }
-}
-
-/**
- * Puts a switch into the network to the other servers.
- *
- * @param onCut Called with the function that cuts and heals.
- */
-export function cuttablePeers(
-  peers: NonNullable<ServerEnvironment["peerNetwork"]>,
-  onCut: (setCut: (isCut: boolean) => void) => void,
-): NonNullable<ServerEnvironment["peerNetwork"]> {
-  return (memberHosts) => {
-    const network = new CuttableNetwork(peers(memberHosts));
-    onCut((isCut) => network.setCut(isCut));
-    return network;
-  };
 }
 
 /** A connection to another server. It stands between the owner, who sees a socket, and the network's socket. */

@@ -74,8 +74,22 @@ describe("values of flags", () => {
       { action: "run", subject: "ssh root@a 'kill 1+2'", atMs: 1000 },
       { action: "pause", subject: "leader", atMs: 3000, lengthMs: 500 },
     ]);
+    expect(fault("slow=300ms:2@2s+1s", fault("slow:leader@1s"))).toMatchObject([
+      { action: "slow", subject: "leader", delayMs: undefined },
+      { action: "slow", subject: "2", delayMs: 300, lengthMs: 1000 },
+    ]);
     for (
-      const bad of ["kill:leader", "kill:boss@1s", "burn:1@1s", "run:@1s", "run:true@1s+1s", "cut:1@soon"]
+      const bad of [
+        "slow=0:1@1s",
+        "slow=x:1@1s",
+        "cut=1s:1@1s",
+        "kill:leader",
+        "kill:boss@1s",
+        "burn:1@1s",
+        "run:@1s",
+        "run:true@1s+1s",
+        "cut:1@soon",
+      ]
     ) {
       expect(() => fault(bad)).toThrow();
     }

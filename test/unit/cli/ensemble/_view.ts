@@ -16,6 +16,7 @@ export function view(id: number, state: NodeState, more: Partial<NodeView> = {})
     connections: down ? null : 0,
     rssBytes: down ? null : 50 * 1024 * 1024,
     isCut: false,
+    fsyncDelayMs: 0,
     log: `/ensemble/${id}/zoon.log`,
     ...more,
   };

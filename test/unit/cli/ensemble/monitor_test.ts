@@ -29,6 +29,8 @@ class World implements MonitorHost {
     ports: {},
     pid: undefined as number | undefined,
     isPaused: false,
+    isCut: false,
+    fsyncDelayMs: 0,
   }));
   readonly answers: ServerFinding[] = [refused, refused];
   /** `node state`, as they come. */

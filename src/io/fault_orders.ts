@@ -1,0 +1,31 @@
+/**
+ * The faults that a local ensemble gives to one of its servers. The orders are lines on the server's standard
+ * input, so only the process that started it can give them: `cut`, `heal` and `slow MILLISECONDS`.
+ */
+import { createInterface } from "node:readline";
+import type { ServerEnvironment } from "../server/environment.ts";
+import { CuttableNetwork } from "./network/cuttable_network.ts";
+import { FsyncDelay } from "./slow_disk.ts";
+
+/** @returns The same world, with a disk and a network to the other servers that obey standard input. */
+export function withFaultOrders(world: ServerEnvironment): ServerEnvironment {
+  const delay = new FsyncDelay();
+  let peers: CuttableNetwork | undefined;
+  let isCut = false;
+  createInterface({ input: process.stdin }).on("line", (line) => {
+    const [, delayMs] = /^slow (\d{1,9})$/.exec(line) ?? [];
+    if (delayMs !== undefined) return delay.set(Number(delayMs));
+    isCut = line === "cut";
+    peers?.setCut(isCut);
+  });
+  process.stdin.unref?.();
+  return {
+    ...world,
+    disk: delay.slow(world.disk),
+    peerNetwork: (memberHosts) => {
+      peers = new CuttableNetwork(world.peerNetwork?.(memberHosts) ?? world.network);
+      peers.setCut(isCut);
+      return peers;
+    },
+  };
+}

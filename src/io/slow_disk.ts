@@ -1,0 +1,58 @@
+/**
+ * Makes a disk's fsyncs slow, for `zoon ensemble slow` and `zoon/testing`. Other servers never load this file.
+ *
+ * Each fsync is carried out, and then takes the delay on top. One that blocks the event loop blocks it for the
+ * delay, too. Reads and writes stay fast, as they do with a real disk: they go to the operating system's cache.
+ */
+import type { Disk, DiskError, DiskFile } from "../base/disk.ts";
+
+type Done = (error: DiskError | null) => void;
+
+export class FsyncDelay {
+  #delayMs = 0;
+  /** Asynchronous fsyncs that have ended and are not reported yet, oldest first. */
+  readonly #held: { readonly endedMs: number; report(): void }[] = [];
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** Applies to asynchronous fsyncs in flight, too. So 0 ends a hang at once. */
+  set(delayMs: number): void {
+    this.#delayMs = delayMs;
+    this.#reportDue();
+  }
+
+  /** @returns A disk that is the given one with this delay. */
+  slow(disk: Disk): Disk {
+    return {
+      ...disk,
+      open: (path, mode) => this.#slowFile(disk.open(path, mode)),
+      fsyncDirectory: (path) => this.#block(() => disk.fsyncDirectory(path)),
+      fsyncDirectoryLater: (path, done) => disk.fsyncDirectoryLater(path, this.#hold(done)),
+    };
+  }
+
+  #slowFile(file: DiskFile): DiskFile {
+    const [fsync, fsyncLater] = [file.fsync.bind(file), file.fsyncLater.bind(file)];
+    file.fsync = () => this.#block(fsync);
+    file.fsyncLater = (done) => fsyncLater(this.#hold(done));
+    return file;
+  }
+
+  #block(fsync: () => void): void {
+    fsync();
+    if (this.#delayMs > 0) Bun.sleepSync(this.#delayMs);
+  }
+
+  #hold(done: Done): Done {
+    return (error) => {
+      this.#held.push({ endedMs: performance.now(), report: () => done(error) });
+      this.#reportDue();
+    };
+  }
+
+  #reportDue(): void {
+    const leftMs = () => this.#held[0].endedMs + this.#delayMs - performance.now();
+    while (this.#held.length > 0 && leftMs() <= 0) this.#held.shift()!.report();
+    clearTimeout(this.#timer);
+    if (this.#held.length > 0) this.#timer = setTimeout(() => this.#reportDue(), Math.ceil(leftMs()));
+  }
+}

@@ -1,0 +1,38 @@
+import { afterAll, expect, spyOn, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { FsyncDelay } from "../../../src/io/slow_disk.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "zoon-slow-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+test("asynchronous fsyncs are held while the event loop runs, and end when the delay is taken away", async () => {
+  const delay = new FsyncDelay();
+  const disk = delay.slow(nodeDisk);
+  using file = disk.open(join(directory, "a"), "create");
+  delay.set(3_600_000);
+  const both = Promise.all([
+    new Promise((done) => file.fsyncLater(done)),
+    new Promise((done) => disk.fsyncDirectoryLater(directory, done)),
+  ].map((fsync) => fsync.finally(() => ended++)));
+  let ended = 0;
+  await Bun.sleep(50);
+  expect(ended).toBe(0);
+  delay.set(1);
+  expect(await both).toEqual([null, null]);
+});
+
+test("blocking fsyncs block for the delay, and not without one", () => {
+  const delay = new FsyncDelay();
+  const disk = delay.slow(nodeDisk);
+  using file = disk.open(join(directory, "b"), "create");
+  using sleep = spyOn(Bun, "sleepSync").mockImplementation(() => {});
+  for (const delayMs of [0, 300]) {
+    delay.set(delayMs);
+    file.fsync();
+    disk.fsyncDirectory(directory);
+  }
+  expect(sleep.mock.calls).toEqual([[300], [300]]);
+});
