@@ -1,8 +1,9 @@
 /** Why a member serves nobody, and the step that an operator takes next. All members compute it from the same verdicts. */
 import type { DataSummary } from "../protocol/data_summary.ts";
+import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { allCommitted, answerOf, lacksDecision, newestTxnOf } from "./history.ts";
-import type { Self, Standing } from "./standing.ts";
+import { hasAllTxns, lacksCommitted, lacksDecision, newestTxnOf } from "./history.ts";
+import { hasQuorum, isLeftBehind, otherVoters, type View } from "./view.ts";
 
 export interface Step {
   readonly action:
@@ -47,43 +48,43 @@ const wait: Step = { action: "wait", servers: [] };
 /** Servers may still elect a leader by themselves if one of them has changed its vote within this time, ms. */
 const quietMs = 1000;
 
-/** How a member's search for a leader goes. */
-export interface Search {
-  /** When it stopped serving, or started. */
-  readonly sinceMs: number;
-  /** False once it has decided on a leader. */
-  readonly isLooking: boolean;
-  /** The election is about to begin a new ensemble. */
-  readonly beginsSoon: boolean;
+/** The rules of `standing.ts` that the advice depends on. */
+export interface Rules {
+  refuses(vote: Notification): boolean;
+  /** True if this server would begin a new ensemble with the senders of these votes. */
+  areAllNew(votes: ReadonlyMap<ServerId, Notification>): boolean;
 }
 
-export function advise(self: Self, standing: Standing, search: Search): Advice {
-  const { data, membership: { self: id, quorums, weightOf }, nowMs } = self;
+/** A part of `standingOf`. */
+export function advise(view: View, rules: Rules): Advice {
+  const { data, membership, nowMs } = view;
+  const id = membership.self;
   const election: Advice = { cause: "election", about: [], next: wait };
-  if (!search.isLooking) return election;
+  if (view.state !== "LOOKING") return election;
   // A server that stands still keeps its connection.
   const present = new Map(
-    [...standing.heard].filter(([, { isLinked, atMs }]) => isLinked && atMs >= search.sinceMs),
+    [...view.heard].filter(([, { isLinked, atMs }]) => isLinked && atMs >= view.idleSinceMs),
   );
-  const elsewhere = standing.goneOnAt(self);
-  for (const [server, { vote, isRival }] of present) {
+  const elsewhere = isLeftBehind(view, data.currentEpoch, data) ? view.elsewhere!.member : null;
+  for (const [server, { vote, hasLedOtherHistory }] of present) {
     const isRefused = data.state === "whole"
-      ? isRival
-      : vote.state === "LEADING" && standing.refuses(vote, self);
-    if (isRefused || server === elsewhere) return adviseBeside(self, server, vote.data, server === elsewhere);
+      ? hasLedOtherHistory
+      : vote.state === "LEADING" && rules.refuses(vote);
+    if (isRefused || server === elsewhere) return adviseBeside(view, server, vote.data, server === elsewhere);
   }
   const heard = [...present.values()];
   if (heard.some(({ vote }) => vote.state === "LEADING" && vote.data?.currentEpoch === vote.peerEpoch)) {
     return election;
   }
-  const voters = [...new Set(quorums.flatMap((quorum) => quorum.voters))];
-  const missing = voters.filter((voter) => voter !== id && !present.has(voter));
-  if (search.beginsSoon) return { cause: "new ensemble", about: missing, next: wait };
-  const told = voters.flatMap((voter) => {
+  const missing = otherVoters(membership).filter((voter) => !present.has(voter));
+  if (rules.areAllNew(new Map([...present].map(([server, { vote }]) => [server, vote])))) {
+    return { cause: "new ensemble", about: missing, next: wait };
+  }
+  const told = [...new Set(membership.quorums.flatMap((quorum) => quorum.voters))].flatMap((voter) => {
     const summary = voter === id ? data : present.get(voter)?.vote.data;
-    return summary === undefined ? [] : [{ id: voter, ...summary, mayLead: weightOf(voter) > 0 }];
+    return summary === undefined ? [] : [{ id: voter, ...summary, mayLead: membership.weightOf(voter) > 0 }];
   });
-  const step = decide(told, quorums.every((quorum) => quorum.contains(new Set([id, ...present.keys()]))));
+  const step = decide(told, hasQuorum(membership, [id, ...present.keys()]));
   if (missing.length > 0) {
     return {
       cause: "missing servers",
@@ -108,12 +109,12 @@ export function advise(self: Self, standing: Standing, search: Search): Advice {
  * @param isUnlisted That server's list of members lacks this one.
  */
 function adviseBeside(
-  { data, membership }: Self,
+  { data, membership }: View,
   server: ServerId,
   other: DataSummary | undefined,
   isUnlisted: boolean,
 ): Advice {
-  const takes = (own: DataSummary) => other === undefined ? isUnlisted : answerOf(own, other) !== "lacks";
+  const takes = (own: DataSummary) => other === undefined ? isUnlisted : !lacksCommitted(other, own);
   // What cannot be read may be given up by `initialize`.
   const readable = { ...data, committed: Math.min(data.committed, data.zxid) };
   const action = takes(data) && isUnlisted
@@ -139,13 +140,13 @@ function decide(voters: readonly Voter[], isQuorum: boolean): Step {
   if (best === undefined) return wait;
   if (!isQuorum) return best.zxid > 0 ? on("recover quorum", [best]) : wait;
   const whole = sorted.filter(({ state }) => state === "whole");
-  const rivalsOf = (one: Voter) => whole.filter((other) => answerOf(allCommitted(other), one) === "lacks");
+  const rivalsOf = (one: Voter) => whole.filter((other) => !hasAllTxns(one, other));
   // Of two histories, that one counts which more servers can take, and then the newer one.
   const [chosen] = whole.toSorted((one, other) => rivalsOf(one).length - rivalsOf(other).length);
   const rivals = chosen === undefined
     ? []
     : rivalsOf(chosen).filter((rival) =>
-      rival.currentEpoch >= chosen.currentEpoch || answerOf(rival, chosen) === "lacks"
+      rival.currentEpoch >= chosen.currentEpoch || lacksCommitted(chosen, rival)
     );
   if (rivals.length > 0) return on("move away", rivals);
   if (best.state === "damaged") return on("repair", [best]);
@@ -156,7 +157,7 @@ function decide(voters: readonly Voter[], isQuorum: boolean): Step {
       weak.filter(({ isDeclaredNew }) => !isDeclaredNew),
     );
   }
-  return on("move away", weak.filter((one) => answerOf(one, best) === "lacks"));
+  return on("move away", weak.filter((one) => lacksCommitted(best, one)));
 }
 
 function wholeness({ state }: DataSummary): number {

@@ -1,13 +1,6 @@
 import { assert } from "../base/assert.ts";
-import {
-  longMin,
-  type Notification,
-  notificationVersion,
-  type PeerState,
-  type SenderData,
-} from "../protocol/notification.ts";
+import { longMin, type Notification, notificationVersion, type PeerState } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { Backing, newEnsembleWaitMs, tellsNothing } from "./backing.ts";
 import { ElectedLeader } from "./elected_leader.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes, InitialVote } from "./election_host.ts";
 import { LookingServers } from "./looking_servers.ts";
@@ -16,16 +9,14 @@ import {
   beats,
   type HeardVote,
   isLaterRound,
-  lacksData,
   nextRound,
   nobody,
   sameVote,
   untrustedZxid,
   type Vote,
+  voteOf,
 } from "./vote.ts";
-import { finalizeMs, VoterLinks } from "./voter_links.ts";
-
-export type { ElectionEffects } from "./election_host.ts";
+import { VoterLinks } from "./voter_links.ts";
 
 /** A server without a vote learns of a new leader only by asking, so it asks at least this often. */
 const nonVoterNotificationMsMax = 1000;
@@ -45,6 +36,9 @@ const observerWaitMs = 1000;
  * - Apache always waits 200 ms once a quorum agrees. This election waits only for voters that can still say something, and so
  *   not at all once all have voted or are unreachable ({@link VoterLinks}).
  * - A vote is forgotten when the connection that brought it breaks. The server sends it again over the next one.
+ *
+ * It counts every vote that it is given. Which votes those are, and whether this server is a candidate, is
+ * decided in `standing.ts`.
  */
 export class Election {
   readonly #effects: ElectionEffects;
@@ -64,32 +58,20 @@ export class Election {
   #observes = false;
   /** When an observer takes part after all. */
   #takesPartMs = Infinity;
-  /** Chooses for whom to vote, if this server has no usable data; else null. */
-  #backing: Backing | null = null;
-  /** It has not chosen yet, so this server's vote does not count. */
+  /** This server is no candidate and backs nobody yet, so its vote does not count. */
   #abstains = false;
-  /** When a vote last changed what {@link #backing} knows. */
-  #toldMs = 0;
-  /** When a quorum of new voters was first there in this search. Connections that come and go do not change it. */
-  #newSinceMs = Infinity;
-  /** When {@link #backing} may choose, if the others have told nothing new until then. */
-  #chooseAtMs = Infinity;
   #hasVouched = true;
-  /** What this server tells of the data that it lacks, until it has that of a leader. */
-  #sender: SenderData | undefined;
   /** Its own data at the last decision. */
   #decidedWith: InitialVote | undefined;
   /** Set if the leader moved on within the round that elected it: {@link look} then continues that round. */
   #unfinishedWith: InitialVote | undefined;
   #proposal: Vote = { leader: nobody, zxid: longMin, electionEpoch: 0, peerEpoch: longMin };
-  /** Votes of this round. */
+  /** Votes of this round. A server that is no candidate has no round of its own, and keeps those of all. */
   #received: Votes = new Map();
   /** Votes of servers that have a leader, from any round, since this server started to look. */
   #settled: Votes = new Map();
-  /** Voters without usable data. Nobody waits for their votes, as they come only after others, if at all. */
+  /** Voters that abstain. Nobody waits for their votes, as they come only after others, if at all. */
   #untrusted = new Set<ServerId>();
-  /** The newest vote of each peer that arrived between {@link leave} and {@link look}. */
-  #early = new Map<ServerId, Notification>();
 
   readonly #links = new VoterLinks();
   readonly #looking = new LookingServers();
@@ -127,22 +109,14 @@ export class Election {
     return this.#hasVouched;
   }
 
-  /** True if this server waits only some seconds more before it begins a new ensemble. */
-  beginsSoon(nowMs: number): boolean {
-    if (this.#backing === null) return false;
-    // During the wait, connections count and not votes: a vote is missing for a moment whenever its connection is replaced.
-    const there = new Set([
-      this.#membership.self,
-      ...this.#peers().filter((voter) => this.#links.isUp(voter)),
-    ]);
-    const isWaiting = nowMs >= this.#newSinceMs && nowMs < this.#newSinceMs + newEnsembleWaitMs &&
-      this.#membership.quorums.every((quorum) => quorum.contains(there));
-    return isWaiting || this.#backing.choose(this.#membership).kind === "new ensemble";
+  /** True if the last leader moved on within the round that elected it, which {@link look} then continues. */
+  get isRoundUnfinished(): boolean {
+    return this.#unfinishedWith !== undefined;
   }
 
   /** When to call {@link onTimer}; Infinity for never. */
   get deadlineMs(): number {
-    return Math.min(this.#notifyAtMs, this.#decideAtMs, this.#chooseAtMs);
+    return Math.min(this.#notifyAtMs, this.#decideAtMs);
   }
 
   /**
@@ -153,32 +127,38 @@ export class Election {
     this.leave();
     const last = this.#unfinishedWith;
     this.#unfinishedWith = undefined;
-    // All voters were new in this round.
-    const isNew = own.sender?.isNew === true && last?.sender?.isNew === true;
-    const initial = this.#initial = isNew ? last : own;
-    this.#sender = initial.sender;
-    const hasData = isNew || (initial.sender === undefined && initial.zxid !== untrustedZxid);
-    this.#backing = hasData ? null : new Backing(initial);
+    this.#initial = own;
     this.#observes = this.#membership.selfObserves;
     this.#takesPartMs = nowMs + observerWaitMs;
-    if (hasData && last?.zxid === initial.zxid && last.peerEpoch === initial.peerEpoch) {
+    if (own.isCandidate && last?.zxid === own.zxid && last.peerEpoch === own.peerEpoch) {
       // Within a round a server never returns to a worse vote.
       this.#startVoting(this.#elected!.vote, nowMs);
     } else {
       this.#beginRound(nowMs);
     }
-    const early = [...this.#early];
-    this.#early.clear();
-    for (const [from, notification] of early) {
-      if (this.#initial !== undefined) this.#onVote(from, notification, nowMs);
-    }
-    // The only voter has nobody to wait for.
-    this.#chooseBacked(nowMs);
+  }
+
+  /** This server is a candidate after all, in the same round. The votes of the others must be given again. */
+  stand(nowMs: number): void {
+    assert(this.#initial?.isCandidate === false, "a server stands while it looks, and once");
+    this.#initial = { ...this.#initial, isCandidate: true };
+    this.#startVoting(this.#ownVote(), nowMs);
+  }
+
+  /** This server is no candidate, and votes for another one. Within a round it never returns to a worse vote. */
+  back(vote: Vote, nowMs: number): void {
+    assert(this.#initial?.isCandidate === false, "a candidate chooses its vote by itself");
+    if (this.#observes) return;
+    if (this.#abstains) this.#round = vote.electionEpoch;
+    else if (!beats(vote, this.#proposal, (sid) => this.#membership.weightOf(sid))) return;
+    this.#abstains = false;
+    this.#propose(vote, nowMs);
+    this.#evaluate(nowMs);
   }
 
   /**
    * The role ended, and the log is not at rest yet, so this server does not know what to vote with. It stops speaking for
-   * its old leader and keeps incoming votes for {@link look}.
+   * its old leader, and ignores votes until {@link look}.
    */
   leave(): void {
     if (this.#state !== "LOOKING") this.#looking.clear();
@@ -189,7 +169,6 @@ export class Election {
   /** Takes a leader without an election: the one that a reconfiguration designated. */
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.#endRound();
-    this.#early.clear();
     this.#unfinishedWith = undefined;
     this.#state = state;
     this.#elected = new ElectedLeader(vote);
@@ -205,7 +184,6 @@ export class Election {
       this.#state !== "LOOKING" && this.#elected !== undefined,
       "an epoch is established under a leader",
     );
-    this.#sender = undefined;
     if (!this.#elected.establish(peerEpoch)) return;
     for (const sid of this.#looking.waiting) this.#sendDecision(sid);
     this.#looking.clear();
@@ -225,7 +203,6 @@ export class Election {
       this.#settled.clear();
       this.#observes = this.#membership.selfObserves && nowMs < this.#takesPartMs;
       this.#beginRound(nowMs);
-      this.#chooseBacked(nowMs);
     }
   }
 
@@ -264,7 +241,6 @@ export class Election {
       this.#sendToAll(nowMs);
       this.#connect();
     }
-    if (nowMs >= this.#chooseAtMs) this.#chooseBacked(nowMs);
     this.#evaluate(nowMs);
   }
 
@@ -278,8 +254,7 @@ export class Election {
     }
     if (!this.#voters.has(from)) return this.#answerNonVoter(from, notification, nowMs);
     if (this.#initial !== undefined) return this.#onVote(from, notification, nowMs);
-    if (this.#state === "LOOKING") this.#early.set(from, notification);
-    else this.#onVoteWhileSettled(from, notification);
+    if (this.#state !== "LOOKING") this.#onVoteWhileSettled(from, notification);
   }
 
   #onVoteWhileSettled(from: ServerId, notification: Notification): void {
@@ -287,7 +262,6 @@ export class Election {
     const isLooking = notification.state === "LOOKING";
     if (isLooking && elected.hasMovedOn(from, notification)) {
       if (notification.electionEpoch === this.#round) this.#unfinishedWith = this.#decidedWith;
-      this.#early.set(from, notification);
       // The leader gets no answer: it could lead after all if it heard of followers, while they look again.
       return this.#effects.leaderLeft();
     }
@@ -323,12 +297,9 @@ export class Election {
     // An observer follows what voters decide. A server that is not listed does take part: a reconfiguration that the
     // others know of may have given it a vote, which they then need.
     if (this.#observes) return;
-    if (this.#backing !== null) return this.#onVoteToBack(from, notification, nowMs);
-    // Where all are new, they vote as usual.
-    if (lacksData(notification) && (notification.zxid !== 0 || this.#sender?.isNew !== true)) {
-      return this.#onVoteWithoutData(from, notification, nowMs);
-    }
+    if (notification.zxid === untrustedZxid) return this.#onAbstention(from, notification, nowMs);
     const vote = asLooking(voteOf(notification));
+    if (!this.#initial!.isCandidate) return this.#onVoteWhileNoCandidate(from, vote, nowMs);
     const isLater = isLaterRound(vote.electionEpoch, this.#round);
     if (vote.electionEpoch !== this.#round && !isLater) return this.#answerLooking(from, nowMs);
     // A voter that proposes nobody may still be in a later round, which this server then has to join.
@@ -360,13 +331,13 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
-  /** A voter has no usable data. Its vote does not count, and nobody waits for it. */
-  #onVoteWithoutData(from: ServerId, notification: Notification, nowMs: number): void {
-    const { electionEpoch } = notification;
+  /** A voter abstains. Its vote does not count, and nobody waits for it. */
+  #onAbstention(from: ServerId, { electionEpoch }: Notification, nowMs: number): void {
     this.#received.delete(from);
     this.#untrusted.add(from);
+    if (!this.#initial!.isCandidate) return this.#evaluate(nowMs);
     if (this.#proposal.leader === from) {
-      // This server votes for the data that the other one has lost. Votes are final within a round, so it begins the next one.
+      // This server votes for one that is no candidate any more. Votes are final within a round, so it begins the next one.
       if (isLaterRound(electionEpoch, this.#round)) this.#round = electionEpoch;
       return this.#beginRound(nowMs);
     }
@@ -374,74 +345,16 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
-  /** A voter's vote, while this server has no usable data to compare it with. */
-  #onVoteToBack(from: ServerId, notification: Notification, nowMs: number): void {
-    if (this.#backing!.onVote(from, notification)) this.#toldMs = nowMs;
-    const { electionEpoch } = notification;
-    if (!this.#abstains && !lacksData(notification) && isLaterRound(electionEpoch, this.#round)) {
-      this.#round = electionEpoch;
-      this.#startVoting(this.#ownVote(), nowMs);
-    }
-    this.#chooseBacked(nowMs);
-  }
-
-  /** Votes as {@link Backing} says, if this server has no usable data. */
-  #chooseBacked(nowMs: number): void {
-    const backing = this.#backing;
-    if (backing === null) return;
-    this.#chooseAtMs = Infinity;
-    const choice = backing.choose(this.#membership);
-    if (choice.kind === "nobody") return this.#evaluate(nowMs);
-    // Apache's servers repeat their last vote over a new connection, and it may be old. The present one follows at once.
-    // A server that has cast this vote already does not wait again: its leader would not wait for it.
-    const isCast = choice.kind === "vote" && !this.#abstains &&
-      sameVote(asLooking(choice.vote), this.#heardProposal());
-    let dueMs = choice.isProven || isCast ? 0 : this.#toldMs + finalizeMs;
-    if (choice.kind === "new ensemble" && choice.isAnyMissing) {
-      this.#newSinceMs = Math.min(this.#newSinceMs, nowMs);
-      const { isDeclaredNew, awaitsAllUntilMs = 0 } = this.#initial!;
-      dueMs = Math.max(dueMs, isDeclaredNew ? awaitsAllUntilMs : this.#newSinceMs + newEnsembleWaitMs);
-    }
-    if (nowMs < dueMs) {
-      this.#chooseAtMs = dueMs;
-      return;
-    }
-    if (choice.kind === "new ensemble") return this.#voteAsNew(backing, nowMs);
-    const { vote } = choice;
-    const isFirst = this.#abstains;
-    this.#abstains = false;
-    if (isFirst && vote.electionEpoch !== this.#round) {
-      this.#round = vote.electionEpoch;
-      this.#received.clear();
-      this.#untrusted.clear();
-    }
-    if (isFirst || beats(vote, this.#proposal, (sid) => this.#membership.weightOf(sid))) {
-      this.#propose(vote, nowMs);
-    }
-    for (const [voter, notification] of backing.votes) {
-      if (lacksData(notification)) this.#untrusted.add(voter);
-      else if (notification.electionEpoch === this.#round) {
-        this.#untrusted.delete(voter);
-        this.#received.set(voter, asLooking(voteOf(notification)));
-      }
-    }
-    this.#evaluate(nowMs);
-  }
-
-  /** The voters are new. From now on they vote as usual. */
-  #voteAsNew(backing: Backing, nowMs: number): void {
-    this.#backing = null;
+  /** Counts a vote, and does not adopt it. In a later round this server abstains again. */
+  #onVoteWhileNoCandidate(from: ServerId, vote: HeardVote, nowMs: number): void {
+    this.#untrusted.delete(from);
+    this.#received.set(from, vote);
+    if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) return this.#evaluate(nowMs);
+    this.#round = vote.electionEpoch;
     this.#startVoting(this.#ownVote(), nowMs);
-    for (const [voter, notification] of backing.votes) {
-      if (this.#initial !== undefined) this.#onVote(voter, notification, nowMs);
-    }
   }
 
   #onSettledVote(from: ServerId, notification: Notification, nowMs: number): void {
-    // A new server stays new until its leader is established.
-    if (notification.sender?.isNew !== true && !tellsNothing(notification)) this.#backing?.forget(from);
-    else if (this.#backing !== null) this.#onVoteToBack(from, notification, nowMs);
-    if (this.#initial === undefined) return;
     if (!this.#voters.has(notification.leader)) return;
     const vote: HeardVote = {
       ...voteOf(notification),
@@ -468,7 +381,7 @@ export class Election {
       // others have given up since. Apache requires a quorum of both, and such a server never finds its leader again.
       return quorums.some((quorum) => isQuorum(votes, vote, [quorum])) && saysItLeads(votes, vote.leader);
     }
-    if (this.#abstains || !isQuorum(votes, vote, quorums)) return false;
+    if (!this.#initial!.isCandidate || !isQuorum(votes, vote, quorums)) return false;
     // The others elected this server. Apache compares only the round, but a restarted leader may reach the same number
     // before its former followers notice the restart. So its data has to be the same, too.
     const own = this.#ownVote();
@@ -494,7 +407,7 @@ export class Election {
   /** See {@link InitialVote.awaitsAllUntilMs}. */
   get #awaitsUntilMs(): number {
     const isThere = (voter: ServerId) => this.#received.has(voter) || this.#untrusted.has(voter);
-    return this.#peers().every(isThere) ? 0 : this.#initial!.awaitsAllUntilMs ?? 0;
+    return this.#peers().every(isThere) ? 0 : this.#initial!.awaitsAllUntilMs;
   }
 
   /** True if a voter has nothing more to say about the proposal in this round. */
@@ -510,16 +423,17 @@ export class Election {
     const vote: Vote = { leader, zxid, electionEpoch, peerEpoch };
     const { self } = this.#membership;
     const state = leader === self ? "LEADING" : this.#observes ? "OBSERVING" : "FOLLOWING";
-    assert(leader !== self || !this.#abstains, "a server without usable data never leads");
+    const { isCandidate } = this.#initial!;
+    assert(leader !== self || isCandidate, "only a candidate leads");
     const decision = asLooking(vote);
     // Voters that agree decide by themselves. The others are told, or they would have to ask again.
     for (const sid of this.#untrusted) this.#looking.add(sid);
     for (const [sid, heard] of this.#received) {
       if (sid !== self && heard.state === "LOOKING" && !sameVote(heard, decision)) this.#looking.add(sid);
     }
-    this.#decidedWith = this.#backing === null ? this.#initial : undefined;
+    this.#decidedWith = isCandidate ? this.#initial : undefined;
     this.#hasVouched = this.#awaitsUntilMs < Infinity &&
-      (this.#backing === null || (!this.#abstains && this.#proposal.leader === leader));
+      (isCandidate || (!this.#abstains && this.#proposal.leader === leader));
     this.#effects.decided(vote, state);
     this.settle(state, vote);
   }
@@ -531,9 +445,12 @@ export class Election {
 
   /** Takes part in the current round, with this vote first. */
   #startVoting(vote: Vote, nowMs: number): void {
-    this.#abstains = this.#backing !== null;
-    this.#received.clear();
-    this.#untrusted.clear();
+    this.#abstains = !this.#initial!.isCandidate;
+    if (this.#abstains) this.#received.delete(this.#membership.self);
+    else {
+      this.#received.clear();
+      this.#untrusted.clear();
+    }
     this.#notificationMs = this.#times.notificationMsMin;
     this.#propose(vote, nowMs);
     this.#connect();
@@ -545,9 +462,6 @@ export class Election {
     this.#received.clear();
     this.#settled.clear();
     this.#untrusted.clear();
-    this.#backing = null;
-    this.#chooseAtMs = Infinity;
-    this.#newSinceMs = Infinity;
     this.#agreedSinceMs = undefined;
     this.#notifyAtMs = Infinity;
     this.#decideAtMs = Infinity;
@@ -589,7 +503,6 @@ export class Election {
   }
 
   #send(to: ServerId, { leader, zxid, peerEpoch }: Vote, electionEpoch: number): void {
-    const sender = this.#sender;
     this.#effects.send(to, {
       state: this.#state,
       leader,
@@ -598,7 +511,6 @@ export class Election {
       peerEpoch,
       version: notificationVersion,
       configText: this.#membership.configText,
-      ...(sender && { sender }),
     });
   }
 
@@ -606,8 +518,6 @@ export class Election {
     this.#received.delete(sid);
     this.#settled.delete(sid);
     this.#untrusted.delete(sid);
-    this.#early.delete(sid);
-    this.#backing?.forget(sid);
   }
 
   /** This server's vote before it hears of a better candidate. */
@@ -630,10 +540,6 @@ export class Election {
   #peers(): ServerId[] {
     return [...this.#voters].filter((sid) => sid !== this.#membership.self);
   }
-}
-
-function voteOf({ leader, zxid, electionEpoch, peerEpoch }: Notification): Vote {
-  return { leader, zxid, electionEpoch, peerEpoch };
 }
 
 /** @returns The vote as one of a server that looks in the same round. */

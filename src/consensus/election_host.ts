@@ -1,4 +1,4 @@
-import type { Notification, PeerState, SenderData } from "../protocol/notification.ts";
+import type { Notification, PeerState } from "../protocol/notification.ts";
 import type { Quorum, ServerId } from "../quorum/quorum.ts";
 import type { Vote } from "./vote.ts";
 
@@ -51,19 +51,11 @@ export interface ElectionTimes {
 
 /** What a server votes with when it starts to look: its own data. */
 export interface InitialVote {
-  /** Newest zxid of its log, committed or not; `untrustedZxid` if it has no data that it can trust. */
+  /** If false, it votes only as `Election.back` says. */
+  readonly isCandidate: boolean;
+  /** Newest zxid of its log, committed or not; `untrustedZxid` if others must not elect it. */
   readonly zxid: number;
   readonly peerEpoch: number;
-  /** What a server without such data knows of the data that it had. */
-  readonly sender?: SenderData;
-  /** An operator says that a server without such data need not wait for absent voters. */
-  readonly isDeclaredNew?: boolean;
-  /**
-   * Until this time its vote decides nothing unless all voters are there, monotonic ms.
-   *
-   * - Shortly after a start: the others may be starting, too, and one of them may be the only one with all txns.
-   * - Infinity if it has forgotten which epochs it has accepted. A leader that it followed may still be at work, and a second one could
-   *   get the same epoch.
-   */
-  readonly awaitsAllUntilMs?: number;
+  /** Until this time its vote decides nothing unless all voters are there, monotonic ms. May be Infinity. */
+  readonly awaitsAllUntilMs: number;
 }

@@ -46,6 +46,21 @@ export function answerOf(own: DataSummary, other: HistoryUpTo): Answer {
   return replacesIf(contains(other, own.history, allCommitted(own).committed));
 }
 
+/** True if `other` lacks a txn that the server with the data `own` knows was committed. */
+export function lacksCommitted(other: HistoryUpTo, own: DataSummary): boolean {
+  return answerOf(own, other) === "lacks";
+}
+
+/** True if `other` has every txn of `own`, committed or not, or a decision that covers them. */
+export function hasAllTxns(other: HistoryUpTo, own: DataSummary): boolean {
+  return !lacksCommitted(other, allCommitted(own));
+}
+
+/** True if `other` has a decision that covers every txn of `own`. */
+export function replaces(other: HistoryUpTo, own: DataSummary): boolean {
+  return answerOf(allCommitted(own), other) === "replaces";
+}
+
 /** @returns The same data, as if all its txns were known to be committed. */
 export function allCommitted(data: DataSummary): DataSummary {
   return { ...data, committed: Math.max(data.committed, data.zxid) };

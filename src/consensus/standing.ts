@@ -1,242 +1,376 @@
 /**
- * Where a member stands among the others: it asks the question of `history.ts` about all that it hears, before the election does.
+ * The vote on one page: is this server a candidate, whom may it back, and what should an operator do?
  *
- * - It votes for no candidate, and follows no leader, that lacks a txn which it knows was committed.
- * - It **yields** if the order of votes puts it first, although another voter has committed txns that it lacks, and has all of its own.
- *   Then it is no candidate, and takes a snapshot. A leader steps down for that.
- * - It yields, too, if the best candidate lacks such txns of a voter, even of a damaged one. Then a person may have to decide.
- * - It **stays out** if others serve another history. Then it is no candidate either, and keeps its files.
- * - If the ensemble has **gone on elsewhere** without it, as after `zoon recover-quorum`, it helps no older data to a quorum.
+ * ZAB elects the first server in the order of data (vote.ts). That is safe while each voter has all that it
+ * has acknowledged, and all share one history (history.ts). These rules hold where that is not so:
+ *
+ * 1. It backs no server that lacks a txn which it knows was committed.
+ * 2. After its start it waits a moment for all voters, and backs no server that it has not heard itself.
+ *    If it has forgotten its accepted epoch, it waits for all voters for good.
+ * 3. Without whole data it is no candidate. It backs the best candidate if that has all that it can have
+ *    acknowledged, or if those who may have had more are no quorum, or if all are there and none had more.
+ * 4. A quorum of empty servers begins anew after 5 s, unless one of them has heard of data.
+ * 5. It gives way if the order of data would erase committed txns of a voter that has all of its own txns.
+ * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
+ * 7. If the ensemble has gone on without it, it helps no older data to a quorum.
+ *
+ * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
  */
-import type { DataState, DataSummary } from "../protocol/data_summary.ts";
+import { assert } from "../base/assert.ts";
+import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, SenderData } from "../protocol/notification.ts";
-import { epochMax, epochOf, makeZxid, type Zxid } from "../protocol/zxid.ts";
-import { type ServerId, votesInAny } from "../quorum/quorum.ts";
-import type { ElectionMembership, InitialVote } from "./election_host.ts";
-import { allCommitted, answerOf, type HistoryUpTo, lacksDecision } from "./history.ts";
-import { lacksData, untrustedZxid } from "./vote.ts";
+import { epochOf } from "../protocol/zxid.ts";
+import type { ServerId } from "../quorum/quorum.ts";
+import { type Advice, advise } from "./advice.ts";
+import type { InitialVote } from "./election_host.ts";
+import { allCommitted, hasAllTxns, lacksCommitted, replaces } from "./history.ts";
+import {
+  dataOfVoters,
+  hasQuorum,
+  historyOf,
+  isLeftBehind,
+  isOtherHistory,
+  otherVoters,
+  rememberedMs,
+  type View,
+} from "./view.ts";
+import { abstains, beats, compare, isLaterRound, rankOf, untrustedZxid, type Vote, voteOf } from "./vote.ts";
+import { finalizeMs } from "./voter_links.ts";
 
-/** How long it counts that others serve without this server, ms. They are asked each minute, and may restart. */
-const rememberedMs = 120_000;
+/** How long a quorum of empty servers waits for the other voters, ms. */
+export const newEnsembleWaitMs = 5000;
 
-/** A member as it is now. */
-export interface Self {
-  readonly data: DataSummary;
-  readonly membership: ElectionMembership;
-  readonly isLeading: boolean;
-  readonly nowMs: number;
+export type Stance =
+  | "candidate"
+  /** Rule 3. */
+  | "lacks data"
+  /** Rule 4: a candidate with an empty disk. */
+  | "begins anew"
+  /** Rule 5: it takes a snapshot of the next leader. A leader steps down for that. */
+  | "gives way"
+  /** Rule 6: it keeps its files. */
+  | "stays out"
+  /** Rule 7. */
+  | "is left behind";
+
+/** The part of an answer that the next one in the same search for a leader builds on. */
+export interface Progress {
+  readonly stance: Stance;
+  /** When the wait of rule 4 began; Infinity before. Connections that come and go do not change it. */
+  readonly waitsSinceMs: number;
 }
 
-export type Stance = "takes part" | "yields" | "stays out" | "is left behind";
+export const noProgress: Progress = { stance: "candidate", waitsSinceMs: Infinity };
 
-/** What a member said last. */
-export interface Heard {
-  readonly vote: Notification;
-  readonly isLinked: boolean;
-  /** When it said that, and when it first did, monotonic ms. */
-  readonly atMs: number;
-  readonly changedMs: number;
-  /** It has served a history that excludes the one here. */
-  readonly isRival: boolean;
+export interface Standing extends Progress {
+  /** What this server votes with, and whether it is a candidate. */
+  readonly own: OwnVote;
+  /** The current votes of the others, as the election may count them. A candidate may back each of them. */
+  readonly votes: Votes;
+  /** If it is no candidate: the one vote that it may back now, or null. */
+  readonly backs: Vote | null;
+  /** When a wait ends, so that the answer changes without news; Infinity for never. */
+  readonly dueMs: number;
+  readonly advice: Advice;
 }
 
-export class Standing {
-  /** Bound: one entry for each member. */
-  readonly heard = new Map<ServerId, Heard>();
-  /** A member of the ensemble that has gone on without this server. */
-  #elsewhere: { readonly member: ServerId; readonly vote: Notification; readonly untilMs: number } | null =
-    null;
-
-  onVote(from: ServerId, vote: Notification, self: Self): void {
-    const isSettled = vote.state !== "LOOKING";
-    const isListed = listsServer(vote.configText, self.membership.self);
-    if (isListed && from === this.#elsewhere?.member) this.#elsewhere = null;
-    if (!isListed && isSettled && vote.peerEpoch >= (this.#elsewhere?.vote.peerEpoch ?? 0)) {
-      this.#elsewhere = { member: from, vote, untilMs: self.nowMs + rememberedMs };
-    }
-    const last = this.heard.get(from);
-    const hasServed = last?.isRival === true || (vote.state === "LEADING" && isListed && !self.isLeading);
-    const isSame = last?.vote.state === vote.state && last.vote.leader === vote.leader &&
-      last.vote.zxid === vote.zxid;
-    this.heard.set(from, {
-      vote,
-      isLinked: true,
-      atMs: self.nowMs,
-      changedMs: isSame ? last.changedMs : self.nowMs,
-      isRival: hasServed && exclude(self.data, vote),
-    });
-  }
-
-  onLinkDown(server: ServerId): void {
-    const heard = this.heard.get(server);
-    if (heard !== undefined) this.heard.set(server, { ...heard, isLinked: false });
-  }
-
-  /** @returns A member of the ensemble that has gone on without this server; null if there is none. */
-  goneOnAt({ data, nowMs }: Self): ServerId | null {
-    return this.#isLeftBehind(data.currentEpoch, data, nowMs) ? this.#elsewhere!.member : null;
-  }
-
-  /** The newest epoch that a member without a leader has accepted. One that stays out counts for another history. */
-  get newestPromise(): number {
-    const promises = this.heard.values().map(({ vote }) =>
-      vote.state !== "LOOKING" || (vote.data?.state === "whole" && lacksData(vote))
-        ? 0
-        : vote.data?.acceptedEpoch ?? 0
-    );
-    return Math.max(0, ...promises.filter((epoch) => epoch < epochMax));
-  }
-
-  stance(self: Self): Stance {
-    const { data, membership, isLeading } = self;
-    // A leader is deposed by a decision only: a later epoch shows in its own followers.
-    if (this.#isLeftBehind(isLeading ? Infinity : data.currentEpoch, data, self.nowMs)) {
-      return "is left behind";
-    }
-    if (data.state !== "whole") return "takes part";
-    const excludes = ({ vote, isRival, isLinked, atMs }: Heard) =>
-      isRival && (isLinked || self.nowMs < atMs + rememberedMs) && exclude(data, vote);
-    if (!isLeading && this.heard.values().some(excludes)) {
-      return "stays out";
-    }
-    if (!isLeading && this.#wouldPassOver(self)) return "yields";
-    for (const [vote, other] of this.#voters(membership, "whole")) {
-      if (!isLeading && !ranksFirst(data.currentEpoch, data.zxid, other)) continue;
-      const answer = answerOf(allCommitted(data), other);
-      if (answer === "lacks") continue;
-      if (answerOf(other, data) === "lacks" || (answer === "replaces" && vote.state === "LEADING")) {
-        return "yields";
-      }
-    }
-    return "takes part";
-  }
-
-  /** True if this server must not help the candidate or leader of that vote. */
-  refuses(vote: Notification, self: Self): boolean {
-    const { data, membership, nowMs } = self;
-    const isLooking = vote.state === "LOOKING";
-    if ((isLooking && lacksData(vote)) || vote.zxid < 0) return false;
-    const isOwn = vote.leader === membership.self;
-    const told = vote.state === "LEADING" ? vote : this.heard.get(vote.leader)?.vote;
-    const candidate = isOwn ? data : historyOf(told, isLooking ? vote.zxid : undefined);
-    if (this.#isLeftBehind(vote.peerEpoch, isOwn || told ? candidate : undefined, nowMs)) return true;
-    if (isOwn || (!isLooking && vote.state !== "LEADING")) return false;
-    const stance = this.stance(self);
-    const hasOwnVote = data.state === "whole" && !isAside(stance);
-    // It would lose against this server anyway.
-    if (isLooking && hasOwnVote && !ranksFirst(vote.peerEpoch, vote.zxid, data)) return false;
-    if (answerOf(demandOf(data, stance), candidate) === "lacks") return true;
-    // A server without data does not choose between two histories.
-    const standsAgainst = ([heard, other]: [Notification, DataSummary]) =>
-      (other.state === "damaged" || (heard.leader !== vote.leader && !lacksData(heard))) &&
-      answerOf(other, candidate) === "lacks";
-    return isLooking && !hasOwnVote && this.#voters(membership, "whole", "damaged").some(standsAgainst);
-  }
-
-  /** True if an ensemble that does not list this server has reached a later epoch, or has a decision that `data` lacks. */
-  #isLeftBehind(epoch: number, data: HistoryUpTo | undefined, nowMs: number): boolean {
-    if (this.#elsewhere === null || nowMs >= this.#elsewhere.untilMs) return false;
-    const { peerEpoch, data: there } = this.#elsewhere.vote;
-    return epoch < peerEpoch ||
-      (data !== undefined && there !== undefined && lacksDecision(data.history, there.history));
-  }
-
-  /** True if a voter had all txns of this server, and committed ones that the best candidate for this server lacks. */
-  #wouldPassOver({ data, membership }: Self): boolean {
-    let best = data;
-    for (const [, other] of this.#voters(membership, "whole")) {
-      if (!ranksFirst(best.currentEpoch, best.zxid, other) && answerOf(data, other) !== "lacks") best = other;
-    }
-    return this.#voters(membership, "whole", "damaged").some(([, other]) =>
-      answerOf(allCommitted(data), { ...other, zxid: other.hadAtLeast }) === "contains" &&
-      answerOf(other, best) === "lacks"
-    );
-  }
-
-  /** The connected voters that have weight, and data in one of these states. */
-  *#voters(
-    { quorums, weightOf }: ElectionMembership,
-    ...states: DataState[]
-  ): Generator<[Notification, DataSummary]> {
-    for (const [server, { vote, isLinked }] of this.heard) {
-      const mayLead = votesInAny(quorums, server) && weightOf(server) > 0;
-      if (isLinked && mayLead && vote.data && states.includes(vote.data.state)) yield [vote, vote.data];
-    }
-  }
+export interface OwnVote extends InitialVote {
+  /** What it tells of its data instead of a zxid. */
+  readonly sender?: SenderData;
 }
 
-/** True if a server has usable data, and is no candidate all the same. */
+type Votes = ReadonlyMap<ServerId, Notification>;
+
+/** The one function. It changes nothing, and reads no clock. */
+export function standingOf(view: View, last: Progress): Standing {
+  const { data, nowMs } = view;
+  let stance = stanceOf(view);
+  const votes = acceptedVotes(view, stance);
+  const ballots = ballotsOf(view, votes);
+
+  let { waitsSinceMs } = last;
+  let dueMs = Infinity;
+  if (stance === "lacks data" && last.stance === "begins anew" && data.state === "empty") {
+    stance = last.stance;
+  } else if (stance === "lacks data" && areAllNew(view, ballots)) {
+    waitsSinceMs = Math.min(waitsSinceMs, nowMs);
+    dueMs = beginsAnewAtMs(view, ballots, waitsSinceMs);
+    if (nowMs >= dueMs) [stance, dueMs] = ["begins anew", Infinity];
+  }
+
+  const own = ownVoteOf(view, stance);
+  const choice = own.isCandidate || dueMs < Infinity ? null : choiceOf(view, own, ballots);
+  const backs = choice !== null && nowMs >= choice.fromMs ? choice.vote : null;
+  if (choice !== null && backs === null) dueMs = choice.fromMs;
+
+  const advice = advise(view, {
+    refuses: (vote) => refuses(view, stance, vote),
+    areAllNew: (present) => stance === "lacks data" && areAllNew(view, ballotsOf(view, present)),
+  });
+  const standing = { stance, waitsSinceMs, own, votes: forElection(votes, stance), backs, dueMs, advice };
+  assertPromises(view, standing);
+  return standing;
+}
+
+function assertPromises(view: View, { stance, own, votes, backs, dueMs, advice }: Standing): void {
+  const { data, membership: { self }, nowMs } = view;
+  const state = stance === "begins anew" ? "empty" : "whole";
+  assert(!own.isCandidate || data.state === state, "a candidate has whole data, unless all are new");
+  assert(own.isCandidate || abstains(own), "others can tell that a server is no candidate");
+  assert(backs === null || !own.isCandidate, "a candidate follows the order of data");
+  assert(backs === null || (backs.leader !== self && backs.zxid >= 0), "it backs another server, with data");
+  const leaders = [...votes.values()].filter(({ state, zxid }) => state === "LEADING" && zxid >= 0);
+  assert(
+    leaders.every((vote) => vote.leader === self || !lacksCommitted(historyOf(vote), data)),
+    "no leader counts that lacks a committed txn",
+  );
+  assert(dueMs > nowMs, "a wait ends in the future");
+  assert(advice.next.action === "wait" || advice.next.servers.length > 0, "advice names its servers");
+}
+
+// Is it a candidate?
+
+function stanceOf(view: View): Stance {
+  const { data, state } = view;
+  // Only a decision deposes a leader: its own followers would show it a later epoch.
+  if (isLeftBehind(view, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "is left behind";
+  if (data.state !== "whole") return "lacks data";
+  if (state !== "LEADING" && staysOut(view)) return "stays out";
+  return wouldErase(view) || (state !== "LEADING" && wouldHelpToErase(view)) ? "gives way" : "candidate";
+}
+
+/** Rule 6. */
+function staysOut({ data, heard, nowMs }: View): boolean {
+  return heard.values().some(({ vote, hasLedOtherHistory, isLinked, atMs }) =>
+    hasLedOtherHistory && (isLinked || nowMs < atMs + rememberedMs) && isOtherHistory(data, vote)
+  );
+}
+
+/** Rule 5: this server would lead a voter that has all of its txns, and committed ones beyond them. */
+function wouldErase(view: View): boolean {
+  const { data, state } = view;
+  return dataOfVoters(view).some(({ vote, data: other }) =>
+    other.state === "whole" && (state === "LEADING" || compare(rankOf(data), rankOf(other)) >= 0) &&
+    hasAllTxns(other, data) &&
+    // Servers that were restored from one backup may have got different epochs.
+    (lacksCommitted(data, other) || (vote.state === "LEADING" && replaces(other, data)))
+  );
+}
+
+/** Rule 5: the best candidate would do that to a voter, even to a damaged one. A person may have to decide. */
+function wouldHelpToErase(view: View): boolean {
+  const { data } = view;
+  const others = dataOfVoters(view).map(({ data }) => data);
+  const best = others.filter((other) => other.state === "whole" && !lacksCommitted(other, data))
+    .reduce((best, other) => compare(rankOf(other), rankOf(best)) > 0 ? other : best, data);
+  return others.some((other) => {
+    const had = { history: other.history, zxid: other.hadAtLeast };
+    return hasAllTxns(had, data) && !replaces(had, data) && lacksCommitted(best, other);
+  });
+}
+
+/** Rule 4: this server and the voters that are there are empty, and a quorum. */
+function areAllNew(view: View, ballots: Votes): boolean {
+  const { data, zxid, membership } = view;
+  const others = [...ballots].filter(([voter]) => membership.weightOf(voter) > 0).map(([, vote]) => vote);
+  if (data.state !== "empty" || zxid !== 0 || !others.every(isNew)) return false;
+  const hasHeardOfData = [data, ...others.map((vote) => vote.data)].some((each) =>
+    each?.state === "empty" && !each.isDeclaredNew && each.hadAtLeast > 0
+  );
+  if (hasHeardOfData && waitsForAbsent(view, ballots)) return false;
+  return hasQuorum(membership, [membership.self, ...ballots.keys()]);
+}
+
+function beginsAnewAtMs(view: View, ballots: Votes, waitsSinceMs: number): number {
+  const isApacheThere = ballots.values().some(({ sender }) => sender === undefined);
+  const certainMs = isApacheThere ? quietFromMs(view, ballots) : 0;
+  if (!isAnyAbsent(view, ballots)) return certainMs;
+  return Math.max(certainMs, view.data.isDeclaredNew ? view.startEndsMs : waitsSinceMs + newEnsembleWaitMs);
+}
+
+function ownVoteOf({ data, zxid, acknowledgedMax, startEndsMs }: View, stance: Stance): OwnVote {
+  const { state, currentEpoch, isDeclaredNew, isPromiseKnown } = data;
+  // Rule 2. A leader that it has followed may still be at work, and a second one could get the same epoch.
+  const awaitsAllUntilMs = isPromiseKnown || isDeclaredNew ? startEndsMs : Infinity;
+  if (isAside(stance)) {
+    const sender = { acknowledgedMax: 0, isNew: false };
+    return { isCandidate: false, zxid: untrustedZxid, peerEpoch: 0, sender, awaitsAllUntilMs };
+  }
+  if (state === "whole") return { isCandidate: true, zxid, peerEpoch: currentEpoch, awaitsAllUntilMs };
+  return {
+    isCandidate: stance === "begins anew",
+    zxid,
+    // With `initialize` only what can be read counts.
+    peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
+    sender: {
+      acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax,
+      isNew: state === "empty" && zxid === 0,
+    },
+    awaitsAllUntilMs,
+  };
+}
+
+/** True if a server has whole data that must not be spread: rules 5 and 6. */
 export function isAside(stance: Stance): boolean {
-  return stance === "yields" || stance === "stays out";
+  return stance === "gives way" || stance === "stays out";
 }
 
-/** @returns What a server asks a leader's history for. Against the order of votes, it gives up no txn at all. */
+/** @returns What a leader's history must contain. Against the order of data, a server gives up no txn at all. */
 export function demandOf(data: DataSummary, stance: Stance): DataSummary {
   return isAside(stance) ? allCommitted(data) : data;
 }
 
-/**
- * @param zxid That of its tree.
- * @param acknowledgedMax For damaged data: the newest txn that it can have acknowledged, if that is known.
- * @returns What a server votes with: its data, or what it knows of data that it has lost.
- */
-export function initialVoteOf(
-  data: DataSummary,
-  stance: Stance,
-  zxid: Zxid,
-  acknowledgedMax: Zxid | null,
-): InitialVote {
-  const { state, currentEpoch, isDeclaredNew } = data;
-  if (isAside(stance)) {
-    return { zxid: untrustedZxid, peerEpoch: 0, sender: { acknowledgedMax: 0, isNew: false } };
+// Whom may it back?
+
+/** @returns The current votes. A refused vote for a candidate is an abstention, and one for a leader is left out. */
+function acceptedVotes(view: View, stance: Stance): Votes {
+  const votes = new Map<ServerId, Notification>();
+  for (const [server, { vote, isCurrent }] of view.heard) {
+    if (!isCurrent || isHearsay(view, vote)) continue;
+    if (!refuses(view, stance, vote)) votes.set(server, vote);
+    else if (vote.state === "LOOKING") {
+      const sender = { acknowledgedMax: null, isNew: false };
+      votes.set(server, { ...vote, zxid: untrustedZxid, peerEpoch: 0, sender, data: undefined });
+    }
   }
-  if (state === "whole") return { zxid, peerEpoch: currentEpoch };
-  // An empty disk may be that of a new server, unless db.autocreate=false.
-  const sender = senderOf({ acknowledgedMax, isNew: state === "empty" && zxid === 0 }, data);
-  return { zxid, peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch, sender, isDeclaredNew };
+  return votes;
 }
 
-/** @returns A vote as the election counts it. One that is refused counts as an abstention, or not at all. */
-export function asCounted(vote: Notification, isRefused: boolean): Notification | null {
-  if (!isRefused) {
-    return vote.sender && vote.data ? { ...vote, sender: senderOf(vote.sender, vote.data) } : vote;
+/** Rule 2. */
+function isHearsay(
+  { membership, heard, nowMs, startEndsMs }: View,
+  { state, leader }: Notification,
+): boolean {
+  return state === "LOOKING" && nowMs < startEndsMs && otherVoters(membership).includes(leader) &&
+    !heard.has(leader);
+}
+
+/** Rules 1 and 7. */
+function refuses(view: View, stance: Stance, vote: Notification): boolean {
+  const { data, membership, heard } = view;
+  const isLooking = vote.state === "LOOKING";
+  if (vote.zxid < 0 || (isLooking && abstains(vote))) return false;
+  if (vote.leader === membership.self) return isLeftBehind(view, vote.peerEpoch, data);
+  const told = vote.state === "LEADING" ? vote : heard.get(vote.leader)?.vote;
+  const candidate = historyOf(told, isLooking ? vote.zxid : undefined);
+  if (isLeftBehind(view, vote.peerEpoch, told && candidate)) return true;
+  // A follower's vote elects nobody without that of its leader.
+  if (!isLooking) return vote.state === "LEADING" && lacksCommitted(candidate, demandOf(data, stance));
+  if (data.state === "whole" && !isAside(stance)) {
+    // A candidate behind this server loses anyway.
+    return compare(vote, rankOf(data)) >= 0 && lacksCommitted(candidate, data);
   }
-  if (vote.state !== "LOOKING") return null;
-  return { ...vote, zxid: untrustedZxid, peerEpoch: 0, sender: { acknowledgedMax: null, isNew: false } };
+  // Without data of its own it speaks for all voters that have not agreed, so it never picks one of two histories.
+  const opposed = dataOfVoters(view).filter((other) =>
+    other.data.state === "damaged" || (other.vote.leader !== vote.leader && !abstains(other.vote))
+  );
+  return [demandOf(data, stance), ...opposed.map(({ data }) => data)]
+    .some((each) => lacksCommitted(candidate, each));
 }
 
-/** True if this server and the sender of a vote each have a committed txn that the other one lacks. */
-function exclude(own: DataSummary, vote: Notification): boolean {
-  if (answerOf(own, historyOf(vote)) !== "lacks") return false;
-  return vote.data === undefined || (vote.data.state === "whole" && answerOf(vote.data, own) === "lacks");
-}
+/** Rule 3. @returns The vote that a server which is no candidate may cast, and from when on. */
+function choiceOf(view: View, own: OwnVote, ballots: Votes): { vote: Vote; fromMs: number } | null {
+  const { data, membership } = view;
+  const best = bestVote(view, ballots);
+  if (best === null) return null;
+  const had = hadOf({ ...own, data });
+  if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 
-/**
- * @param vote The latest vote of a server. Earlier releases tell only the marks of their epochs, and Apache's servers nothing.
- * @param zxid That of a vote for this server.
- */
-function historyOf(vote: Notification | undefined, zxid?: Zxid): HistoryUpTo {
-  if (vote?.data !== undefined) {
-    return { history: vote.data.history, zxid: Math.max(vote.data.zxid, zxid ?? 0) };
+  // A voter in another round will vote in this one too, and may know a better candidate.
+  if (ballots.values().some((vote) => !abstains(vote) && vote.electionEpoch !== best.electionEpoch)) {
+    return null;
   }
-  const history = (vote?.marks ?? []).filter(({ epoch }) => epoch > 0 && epoch <= epochMax).map((
-    { epoch, mark },
-  ) => ({ epoch, mark, follows: makeZxid(epoch, 0) }));
-  return { history, zxid: zxid ?? Infinity };
+  const others = [...ballots].filter(([, vote]) => abstains(vote)).map(([id, vote]) => ({
+    id,
+    ...hadOf(vote),
+  }));
+  const mayHaveHadMore = new Set([
+    membership.self,
+    ...absentVoters(view, ballots),
+    ...others.filter((other) => !other.isExact || compare(other, best) > 0).map(({ id }) => id),
+  ]);
+  const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));
+  const isAllThereIs = !waitsForAbsent(view, ballots) &&
+    [had, ...others].every((each) => compare(best, each) >= 0);
+  return isSafe || isAllThereIs ? { vote: best, fromMs: quietFromMs(view, ballots) } : null;
 }
 
-/** @returns What a server without usable data may have acknowledged. With `initialize` only that counts which it can read. */
-function senderOf(sender: SenderData, { state, zxid, hadAtLeast, isDeclaredNew }: DataSummary): SenderData {
-  if (state === "whole") return sender;
-  return isDeclaredNew ? { ...sender, acknowledgedMax: zxid } : { ...sender, hadAtLeast };
+/** @returns The newest txn that an abstaining server had. `isExact`: it has acknowledged no later one. */
+function hadOf({ peerEpoch, sender, data }: Pick<Notification, "peerEpoch" | "sender" | "data">) {
+  const lost = data?.state === "whole" ? undefined : data;
+  const max = lost?.isDeclaredNew ? lost.zxid : sender?.acknowledgedMax ?? null;
+  // A new server has only heard of its `hadAtLeast`.
+  return { peerEpoch, zxid: sender?.isNew ? 0 : max ?? lost?.hadAtLeast ?? 0, isExact: max !== null };
 }
 
-/** True if data of this epoch and zxid does not come after `other` in the order of votes. */
-function ranksFirst(epoch: number, zxid: Zxid, other: DataSummary): boolean {
-  return epoch === other.currentEpoch ? zxid >= other.zxid : epoch > other.currentEpoch;
+/** @returns The first vote of the latest round in the order of data. */
+function bestVote(view: View, ballots: Votes): Vote | null {
+  const weightOf = (server: ServerId) => view.membership.weightOf(server);
+  let best: Vote | null = null;
+  for (const vote of ballots.values()) {
+    if (abstains(vote) || vote.leader === view.membership.self || isForLostData(view, ballots, vote)) {
+      continue;
+    }
+    const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
+      (vote.electionEpoch === best.electionEpoch && beats(vote, best, weightOf));
+    if (isBetter) best = voteOf(vote);
+  }
+  return best;
 }
 
-/** True unless the text is a list of members without this server. */
-function listsServer(configText: string | null, server: ServerId): boolean {
-  return !configText?.includes("server.") || `\n${configText}`.includes(`\nserver.${server}=`);
+/** @returns The votes of the voters that have no leader. A new server counts so until its leader is established. */
+function ballotsOf({ membership }: View, votes: Votes): Votes {
+  const voters = otherVoters(membership);
+  return new Map(
+    [...votes].filter(([server, vote]) =>
+      voters.includes(server) && (vote.state === "LOOKING" || (vote.state !== "OBSERVING" && isNew(vote)))
+    ),
+  );
+}
+
+/** @returns The voters that have not told what data there is. */
+function absentVoters(view: View, ballots: Votes): ServerId[] {
+  return otherVoters(view.membership).filter((voter) => {
+    const vote = ballots.get(voter);
+    return vote === undefined || isForLostData(view, ballots, vote);
+  });
+}
+
+/** Votes without weight elect nobody, so nobody waits for them. */
+function isAnyAbsent(view: View, ballots: Votes): boolean {
+  return absentVoters(view, ballots).some((voter) => view.membership.weightOf(voter) > 0);
+}
+
+function waitsForAbsent(view: View, ballots: Votes): boolean {
+  return !view.data.isDeclaredNew && isAnyAbsent(view, ballots);
+}
+
+/** True for a vote for data that its server has lost since. It says nothing about the data of the voter. */
+function isForLostData({ membership }: View, ballots: Votes, vote: Notification): boolean {
+  if (abstains(vote) || isForEmptyServer(vote)) return false;
+  const candidate = ballots.get(vote.leader);
+  return vote.leader === membership.self || (candidate !== undefined && abstains(candidate));
+}
+
+/** Apache's servers repeat an old vote over a new connection. The present one follows at once. */
+function quietFromMs({ heard }: View, ballots: Votes): number {
+  return Math.max(0, ...ballots.keys().map((voter) => heard.get(voter)!.castMs)) + finalizeMs;
+}
+
+/** Apache's servers do not say that they are new. But with any data they would not vote for an empty server. */
+function isNew(vote: Notification): boolean {
+  return vote.sender?.isNew === true || isForEmptyServer(vote);
+}
+
+function isForEmptyServer({ zxid, peerEpoch }: Notification): boolean {
+  return zxid === 0 && peerEpoch === 0;
+}
+
+/** @returns The votes in Apache's terms, where only zxid -1 abstains. New servers vote as usual once all are new. */
+function forElection(votes: Votes, stance: Stance): Votes {
+  if (stance === "begins anew") return votes;
+  return new Map([...votes].map(([server, vote]) => [
+    server,
+    vote.state === "LOOKING" && abstains(vote) ? { ...vote, zxid: untrustedZxid } : vote,
+  ]));
 }

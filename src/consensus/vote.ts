@@ -1,3 +1,4 @@
+import type { DataSummary } from "../protocol/data_summary.ts";
 import { longMin, type Notification, type PeerState, roundLimit } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 
@@ -40,18 +41,34 @@ export const nobody: ServerId = longMin;
 export const untrustedZxid = -1;
 
 /**
- * True if the sender of a vote has no usable data, so that its vote counts for nothing yet. One that may be new votes for itself, because
- * Apache's servers ignore all other such votes, and could not elect it.
+ * True if the sender is no candidate and backs nobody yet. One that may be new votes for itself all the same,
+ * because Apache's servers ignore zxid -1, and could not elect it.
  */
-export function lacksData(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender">): boolean {
+export function abstains(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender">): boolean {
   const { zxid, peerEpoch, sender } = vote;
   // The first leader may have begun its epoch without a txn. A vote for that one counts.
   return zxid === untrustedZxid || (zxid === 0 && peerEpoch === 0 && sender?.isNew === true);
 }
 
+export function voteOf({ leader, zxid, electionEpoch, peerEpoch }: Vote): Vote {
+  return { leader, zxid, electionEpoch, peerEpoch };
+}
+
+/** The place of some data in the order of data. */
+export type Rank = Pick<Vote, "peerEpoch" | "zxid">;
+
+/** The one order of data: the later epoch, then the higher zxid. @returns Above 0 if `one` comes first. */
+export function compare(one: Rank, other: Rank): number {
+  return one.peerEpoch - other.peerEpoch || one.zxid - other.zxid;
+}
+
+export function rankOf({ currentEpoch, zxid }: DataSummary): Rank {
+  return { peerEpoch: currentEpoch, zxid };
+}
+
 /**
- * The order of votes: the later epoch, then the higher zxid, then the higher server id. A server without weight never
- * wins (ZOOKEEPER-764), and any leader is better than none.
+ * The order of votes: that of their data, then the higher server id. A server without weight never wins
+ * (ZOOKEEPER-764), and any leader is better than none.
  *
  * @see Apache's FastLeaderElection.totalOrderPredicate
  */
@@ -62,9 +79,7 @@ export function beats(
 ): boolean {
   if (candidate.leader === nobody || weightOf(candidate.leader) === 0) return false;
   if (current.leader === nobody) return true;
-  if (candidate.peerEpoch !== current.peerEpoch) return candidate.peerEpoch > current.peerEpoch;
-  if (candidate.zxid !== current.zxid) return candidate.zxid > current.zxid;
-  return candidate.leader > current.leader;
+  return (compare(candidate, current) || candidate.leader - current.leader) > 0;
 }
 
 /**

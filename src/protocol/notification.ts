@@ -65,8 +65,6 @@ export interface SenderData {
   readonly acknowledgedMax: Zxid | null;
   /** Its disk is empty, so it may belong to a new ensemble. */
   readonly isNew: boolean;
-  /** It had this txn, or a client has seen it. From its {@link DataSummary}. */
-  readonly hadAtLeast?: Zxid;
 }
 
 const unknownData = -1;

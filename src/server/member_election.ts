@@ -1,19 +1,11 @@
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
-import { type Advice, advise } from "../consensus/advice.ts";
-import { Election } from "../consensus/election.ts";
-import type { ElectionEffects } from "../consensus/election_host.ts";
-import {
-  asCounted,
-  demandOf,
-  initialVoteOf,
-  isAside,
-  type Self,
-  type Stance,
-  Standing,
-} from "../consensus/standing.ts";
+import type { Advice } from "../consensus/advice.ts";
+import { demandOf, isAside } from "../consensus/standing.ts";
+import type { Self } from "../consensus/view.ts";
 import type { Vote } from "../consensus/vote.ts";
+import { Voter, type VoterHost } from "../consensus/voter.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import {
   decodeNotification,
@@ -47,10 +39,10 @@ export interface MemberElectionHost {
   takeMembership(from: ServerId, text: string): boolean;
 }
 
-/** A server's part in elections: connects the pure {@link Election} and {@link Standing} with the election port and the membership. */
+/** A server's part in elections: connects the pure {@link Voter} with the election port and the membership. */
 export class MemberElection {
   readonly port: ElectionPort;
-  readonly #election: Election;
+  readonly #voter: Voter;
   readonly #members: MembershipKeeper;
   readonly #clock: Clock;
   readonly #logger: Logger;
@@ -61,15 +53,8 @@ export class MemberElection {
   /** The leader that {@link #warnOfMissingLeader} has logged in this election, so that it is logged once. */
   #missingLeader: ServerId | undefined;
   readonly #database: Pick<Database, "summary" | "damage" | "tree" | "recallPromise">;
-  readonly #standing = new Standing();
-  /** With which this server began to look. */
-  #stance: Stance = "takes part";
-  /** Votes that {@link #standing} refused. News of their candidate may change that. */
-  readonly #refused = new Map<ServerId, Notification>();
   /** The newest zxid that a client has seen, if this server is empty. */
   #seenZxid: Zxid = 0;
-  readonly #startWaitMs: number;
-  #startedMs: number | undefined;
   #askAtMs = Infinity;
   #isLooking = false;
   #isClosed = false;
@@ -83,12 +68,12 @@ export class MemberElection {
     host: MemberElectionHost,
   ) {
     this.#database = database;
-    this.#startWaitMs = Math.min(startWaitMsMax, 2 * ensemble.tickMs);
     this.#clock = world.clock;
     this.#logger = world.log;
     this.#members = members;
     this.#host = host;
-    this.#election = new Election(members.forElection(), ensemble, this.#effects());
+    const startWaitMs = Math.min(startWaitMsMax, 2 * ensemble.tickMs);
+    this.#voter = new Voter(members.forElection(), { ...ensemble, startWaitMs }, this.#voterHost());
     this.port = new ElectionPort(world, {
       self,
       connectMs: ensemble.electionConnectMs,
@@ -99,77 +84,51 @@ export class MemberElection {
       onMessage: (from, bytes) => {
         const notification = decodeNotification(bytes);
         if (notification === null) return;
-        this.#step(() => this.#onNotification(from, notification));
+        this.#step((nowMs) => this.#voter.onNotification(from, notification, nowMs));
         this.#warnOfMissingLeader(from, notification);
       },
-      onLinkUp: (sid) => this.#step((nowMs) => this.#election.onLinkUp(sid, nowMs)),
-      onLinkDown: (sid) =>
-        this.#step((nowMs) => {
-          this.#standing.onLinkDown(sid);
-          this.#refused.delete(sid);
-          this.#election.onLinkDown(sid, nowMs);
-          this.#followStance();
-        }),
+      onLinkUp: (sid) => this.#step((nowMs) => this.#voter.onLinkUp(sid, nowMs)),
+      onLinkDown: (sid) => this.#step((nowMs) => this.#voter.onLinkDown(sid, nowMs)),
     });
   }
 
   get state(): PeerState {
-    return this.#election.state;
+    return this.#voter.election.state;
   }
 
   /** Id of the last leader, elected or designated; -1 before the first. */
   get leader(): ServerId {
-    return this.#election.currentVote?.leader ?? -1;
+    return this.#voter.election.currentVote?.leader ?? -1;
   }
 
   /** When {@link onTimer} is due; Infinity for never. */
   get deadlineMs(): number {
-    return Math.min(this.#election.deadlineMs, this.#askAtMs);
+    return Math.min(this.#voter.deadlineMs, this.#askAtMs);
   }
 
-  /** @param sinceMs When this server stopped serving, or started. */
-  advise(sinceMs: number): Advice {
-    const self = this.#self();
-    const beginsSoon = this.#election.beginsSoon(self.nowMs);
-    return advise(self, this.#standing, { sinceMs, isLooking: this.state === "LOOKING", beginsSoon });
+  get advice(): Advice {
+    return this.#voter.standing(this.#clock.monotonicMs()).advice;
   }
 
   /** True if this server has usable data, and is no candidate all the same. */
   get isAside(): boolean {
-    return isAside(this.#stance);
+    return isAside(this.#voter.stance);
   }
 
   /** See {@link demandOf}. */
   get demand(): DataSummary {
-    return demandOf(this.#database.summary, this.#stance);
+    return demandOf(this.#database.summary, this.#voter.stance);
   }
 
   get hasVouched(): boolean {
-    return this.#election.hasVouched;
+    return this.#voter.election.hasVouched;
   }
 
   /** Begins an election. This server proposes itself, with the newest txn and the epoch on its disk. */
   look(): void {
     this.#missingLeader = undefined;
-    this.#startedMs ??= this.#clock.monotonicMs();
-    this.#step(() => this.#look());
-  }
-
-  #look(): void {
-    const self = this.#self();
-    const { damage, tree } = this.#database;
-    const { isPromiseKnown, isDeclaredNew } = self.data;
     this.#isLooking = true;
-    this.#stance = this.#standing.stance(self);
-    this.#election.look({
-      ...initialVoteOf(
-        this.#told(),
-        this.#stance,
-        tree.lastProcessedZxid,
-        damage?.isExact ? damage.had : null,
-      ),
-      awaitsAllUntilMs: isPromiseKnown || isDeclaredNew ? this.#startedMs! + this.#startWaitMs : Infinity,
-    }, self.nowMs);
+    this.#step((nowMs) => this.#voter.look(nowMs));
   }
 
   /** A client was refused. If it has seen data, empty servers are no new ensemble. */
@@ -183,38 +142,33 @@ export class MemberElection {
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.port.rest();
     this.#isLooking = false;
-    this.#stance = "takes part";
-    this.#election.settle(state, vote);
+    this.#voter.settle(state, vote);
   }
 
   /** The leader's epoch is established. */
   setPeerEpoch(epoch: number): void {
-    this.#election.setPeerEpoch(epoch);
-    this.#startedMs = -Infinity;
-    this.#stance = "takes part";
+    this.#voter.setPeerEpoch(epoch);
     if (this.state === "LEADING") this.#askAtMs = this.#clock.monotonicMs() + askAbsentMs;
   }
 
   /** This server neither leads nor follows any more. */
   leave(): void {
-    this.#election.leave();
+    this.#voter.leave(this.#clock.monotonicMs());
     this.#askAtMs = Infinity;
   }
 
   onLeaderSilent(leader: ServerId): void {
-    this.#election.onSilent(leader);
+    this.#voter.election.onSilent(leader);
   }
 
   onMembershipChanged(): void {
-    this.#election.setMembership(this.#members.forElection(), this.#clock.monotonicMs());
+    this.#voter.setMembership(this.#members.forElection(), this.#clock.monotonicMs());
   }
 
   onTimer(): void {
     this.#step((nowMs) => {
       if (nowMs >= this.#askAtMs) this.#askAbsent(nowMs);
-      this.#election.onTimer(nowMs);
-      this.#followStance();
-      this.#countRefused();
+      this.#voter.onTimer(nowMs);
     });
   }
 
@@ -227,65 +181,18 @@ export class MemberElection {
     this.#askAtMs = nowMs + askAbsentMs;
     const { self, quorums } = this.#members.forElection();
     for (const voter of quorums[0].voters) {
-      if (voter !== self && !this.#host.isFollowing(voter)) this.#election.announce(voter);
-    }
-  }
-
-  #onNotification(from: ServerId, notification: Notification): void {
-    if (this.#members.find(from) === undefined) {
-      return this.#election.onNotification(from, notification, this.#clock.monotonicMs());
-    }
-    this.#standing.onVote(from, notification, this.#self());
-    this.#followStance();
-    this.#count(from, notification, true);
-    this.#countRefused(from);
-  }
-
-  /** Asks again about the refused votes of all other servers. */
-  #countRefused(but?: ServerId): void {
-    for (const [server, vote] of [...this.#refused]) if (server !== but) this.#count(server, vote, false);
-  }
-
-  #count(from: ServerId, vote: Notification, isNew: boolean): void {
-    const self = this.#self();
-    const isHearsay = this.#isHearsay(vote, self);
-    const isRefused = isHearsay || this.#standing.refuses(vote, self);
-    if (isRefused) this.#refused.set(from, vote);
-    else this.#refused.delete(from);
-    const counted = isHearsay || (isRefused && !isNew) ? null : asCounted(vote, isRefused);
-    if (counted !== null) this.#election.onNotification(from, counted, self.nowMs);
-  }
-
-  /** While it waits for all voters after its start, this server backs no candidate that has not told its history yet. */
-  #isHearsay({ state, leader }: Notification, { membership, nowMs }: Self): boolean {
-    return state === "LOOKING" && nowMs < (this.#startedMs ?? nowMs) + this.#startWaitMs &&
-      leader !== membership.self && this.#members.find(leader) !== undefined &&
-      !this.#standing.heard.has(leader);
-  }
-
-  /** Begins the election anew, or ends the leadership, if what others said has changed where this server stands. */
-  #followStance(): void {
-    if (!this.#isLooking && this.state !== "LEADING") return;
-    const stance = this.#standing.stance(this.#self());
-    if (this.#isLooking && stance !== this.#stance) this.#look();
-    else if (!this.#isLooking && stance !== "takes part") {
-      this.#host.scheduleEnd(
-        stance === "yields"
-          ? "a voter has all txns of this server, and committed ones that this server lacks"
-          : "an operator has let a member go on without this server",
-      );
+      if (voter !== self && !this.#host.isFollowing(voter)) this.#voter.election.announce(voter);
     }
   }
 
   #self(): Self {
-    const [data, membership] = [this.#database.summary, this.#members.forElection()];
-    return { data, membership, isLeading: this.state === "LEADING", nowMs: this.#clock.monotonicMs() };
-  }
-
-  /** What others are told. For an empty server, a client is the only witness of earlier data. */
-  #told(): DataSummary {
-    const data = this.#database.summary;
-    return data.state === "empty" ? { ...data, hadAtLeast: this.#seenZxid } : data;
+    const { summary: data, damage, tree } = this.#database;
+    return {
+      // For an empty server, a client is the only witness of earlier data.
+      data: data.state === "empty" ? { ...data, hadAtLeast: this.#seenZxid } : data,
+      zxid: tree.lastProcessedZxid,
+      acknowledgedMax: damage?.isExact ? damage.had : null,
+    };
   }
 
   /**
@@ -320,23 +227,29 @@ export class MemberElection {
     const decision = this.#decision;
     this.#decision = null;
     if (decision !== null) {
-      this.#database.recallPromise(this.#standing.newestPromise);
+      this.#database.recallPromise(this.#voter.newestPromise);
       this.#host.onElected(decision, this.state);
     }
     this.#host.onElectionStep();
   }
 
-  #effects(): ElectionEffects {
+  #voterHost(): VoterHost {
     return {
-      send: (to, notification) =>
-        this.port.send(to, encodeNotification({ ...notification, data: this.#told() })),
+      self: () => this.#self(),
+      isMember: (server) => this.#members.find(server) !== undefined,
+      stepDown: (stance) =>
+        this.#host.scheduleEnd(
+          stance === "gives way"
+            ? "a voter has all txns of this server, and committed ones that this server lacks"
+            : "an operator has let a member go on without this server",
+        ),
+      send: (to, notification) => this.port.send(to, encodeNotification(notification)),
       connect: (peers) => this.port.connect(peers),
       decided: (vote) => {
         // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for the decision.
         this.port.rest();
         this.#decision = vote;
         this.#isLooking = false;
-        this.#refused.clear();
       },
       configSeen: (from, text) => {
         const isNewer = this.#host.takeMembership(from, text);

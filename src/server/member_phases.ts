@@ -58,7 +58,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     const isPreferred = ensemble.preferredLeaders.includes(self);
     this.#handOver = new HandOver({ clock, logger, host: this, isPreferred });
     this.#availability = new Availability(core.metrics, clock.monotonicMs());
-    this.#waiting = new Waiting(core, (sinceMs) => this.#election.advise(sinceMs));
+    this.#waiting = new Waiting(core, () => this.#election.advice);
     core.hub.onClientRefused = (seenZxid) => this.#election.onClient(seenZxid);
     core.hub.words.settings.actions.leadership = this;
     const world = { network: network.withoutLogins, clock, log: logger, logins: network.logins };

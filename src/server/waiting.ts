@@ -1,7 +1,7 @@
 import type { HealedStatus, WaitingStatus } from "../admin/status_view.ts";
 import { isDiskFull } from "../base/disk.ts";
 import type { Advice, Step } from "../consensus/advice.ts";
-import { newEnsembleWaitMs } from "../consensus/backing.ts";
+import { newEnsembleWaitMs } from "../consensus/standing.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import { zxidToHex } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
@@ -19,7 +19,7 @@ export class Waiting {
   /** The last time that the data of a leader replaced that of this server, since the start. */
   healed: HealedStatus | undefined;
   readonly #core: ServerCore;
-  readonly #advise: (sinceMs: number) => Advice;
+  readonly #advise: () => Advice;
   /** Why this server needs the data of a leader; null if its own is good. */
   #damage: string | null = null;
   /** Infinity while it serves. */
@@ -29,7 +29,7 @@ export class Waiting {
   /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
   readonly #startMs: number;
 
-  constructor(core: ServerCore, advise: (sinceMs: number) => Advice) {
+  constructor(core: ServerCore, advise: () => Advice) {
     this.#core = core;
     this.#advise = advise;
     this.#startMs = core.world.clock.wallMs();
@@ -40,7 +40,7 @@ export class Waiting {
     const { database, world: { clock } } = this.#core;
     if (clock.monotonicMs() - this.#sinceMs < tellAfterMs) return undefined;
     const data = database.summary;
-    const { cause, about, next, ifLost } = this.#advise(this.#sinceMs);
+    const { cause, about, next, ifLost } = this.#advise();
     const damage = data.state === "empty" ? "its disk is empty" : database.damage?.problems[0];
     const common = { has: dataText(data, damage), damage, awaited: next.action === "start" ? about : [] };
     const { diskError } = database;

@@ -1,13 +1,10 @@
 import { type Random, randomBelow } from "../../src/base/random.ts";
-import { Election } from "../../src/consensus/election.ts";
-import type { InitialVote } from "../../src/consensus/election_host.ts";
 import type { Vote } from "../../src/consensus/vote.ts";
+import { Voter } from "../../src/consensus/voter.ts";
 import { decodeNotification, encodeNotification, type PeerState } from "../../src/protocol/notification.ts";
 import { Majority } from "../../src/quorum/majority.ts";
 import type { ServerId } from "../../src/quorum/quorum.ts";
-
-/** What a server has on its disk. */
-export type Standing = InitialVote;
+import { type Disk, selfOf } from "./histories.ts";
 
 /** How the world treats its servers; all times in milliseconds. */
 export interface Weather {
@@ -36,8 +33,8 @@ const quorumWaitMsMax = 300;
 
 class Server {
   readonly sid: ServerId;
-  readonly standing: Standing;
-  election!: Election;
+  readonly disk: Disk;
+  voter!: Voter;
   /** Changes with each process: what was meant for an older one never arrives. */
   process = 0;
   running = false;
@@ -48,9 +45,9 @@ class Server {
   hopelessSinceMs: number | undefined;
   timerMs = Infinity;
 
-  constructor(sid: ServerId, standing: Standing) {
+  constructor(sid: ServerId, disk: Disk) {
     this.sid = sid;
-    this.standing = standing;
+    this.disk = disk;
   }
 }
 
@@ -77,7 +74,7 @@ export class ElectionWorld {
 
   constructor(
     random: Random,
-    voters: ReadonlyMap<ServerId, Standing>,
+    voters: ReadonlyMap<ServerId, Disk>,
     observers: readonly ServerId[],
     weather: Weather,
   ) {
@@ -85,7 +82,7 @@ export class ElectionWorld {
     this.#weather = weather;
     this.#voters = [...voters.keys()];
     this.servers = [
-      ...[...voters].map(([sid, standing]) => new Server(sid, standing)),
+      ...[...voters].map(([sid, disk]) => new Server(sid, disk)),
       ...observers.map((sid) => new Server(sid, { zxid: 0, peerEpoch: 0 })),
     ];
   }
@@ -98,7 +95,7 @@ export class ElectionWorld {
     server.sought.clear();
     server.last.clear();
     const observes = !this.#voters.includes(sid);
-    server.election = new Election(
+    server.voter = new Voter(
       {
         self: sid,
         selfVotes: !observes,
@@ -107,8 +104,11 @@ export class ElectionWorld {
         weightOf: () => 1,
         configText: "version=0",
       },
-      { notificationMsMin: 200, notificationMsMax: 60_000 },
+      { notificationMsMin: 200, notificationMsMax: 60_000, startWaitMs: 0 },
       {
+        self: () => selfOf(server.disk),
+        isMember: () => true,
+        stepDown: () => {},
         send: (to, notification) => {
           const bytes = encodeNotification(notification);
           server.last.set(to, bytes);
@@ -130,7 +130,7 @@ export class ElectionWorld {
         peerLooking: () => {},
         leaderLeft: () =>
           this.#at(this.nowMs, () => {
-            if (server.running && server.election.state !== "LOOKING") this.#look(server);
+            if (server.running && server.voter.election.state !== "LOOKING") this.#look(server);
           }),
       },
     );
@@ -181,11 +181,11 @@ export class ElectionWorld {
 
   /** The leader that all running servers have, if it is so. */
   leader(): ServerId | undefined {
-    const leader = this.servers.find((server) => server.running && server.election.state === "LEADING");
+    const leader = this.servers.find((server) => server.running && server.voter.election.state === "LEADING");
     if (leader === undefined) return undefined;
     const all = this.servers.filter((server) => server !== leader && server.running).every((server) =>
-      server.election.state !== "LOOKING" && server.election.state !== "LEADING" &&
-      server.election.currentVote!.leader === leader.sid
+      server.voter.election.state !== "LOOKING" && server.voter.election.state !== "LEADING" &&
+      server.voter.election.currentVote!.leader === leader.sid
     );
     return all ? leader.sid : undefined;
   }
@@ -199,7 +199,7 @@ export class ElectionWorld {
   lookAgain(sid: ServerId, afterMs: number): void {
     const server = this.#server(sid);
     const { process } = server;
-    server.election.leave();
+    server.voter.leave(this.nowMs);
     this.#at(this.nowMs + afterMs, () => {
       if (server.process === process) this.#look(server);
     });
@@ -207,7 +207,7 @@ export class ElectionWorld {
 
   #look(server: Server): void {
     server.hopelessSinceMs = undefined;
-    server.election.look(server.standing, this.nowMs);
+    server.voter.look(this.nowMs);
     this.#arm(server);
   }
 
@@ -216,7 +216,7 @@ export class ElectionWorld {
   }
 
   #arm(server: Server): void {
-    const dueMs = server.election.deadlineMs;
+    const dueMs = server.voter.deadlineMs;
     if (dueMs === server.timerMs) return;
     server.timerMs = dueMs;
     if (dueMs === Infinity) return;
@@ -224,7 +224,7 @@ export class ElectionWorld {
     this.#at(Math.max(dueMs, server.pausedUntilMs), () => {
       if (server.process !== process || server.timerMs !== dueMs) return;
       server.timerMs = Infinity;
-      server.election.onTimer(this.nowMs);
+      server.voter.onTimer(this.nowMs);
       this.#arm(server);
     });
   }
@@ -239,7 +239,7 @@ export class ElectionWorld {
       if (!from.running || this.#links.has(key)) return;
       if (to.running && !this.#cut.has(key)) return this.#join(from, to);
       if (from.process !== process) return;
-      from.election.onLinkDown(to.sid, this.nowMs);
+      from.voter.onLinkDown(to.sid, this.nowMs);
       this.#arm(from);
       if (!from.sought.has(to.sid)) return;
       this.#at(this.nowMs + 10 + randomBelow(this.#random, 500), () => {
@@ -252,7 +252,7 @@ export class ElectionWorld {
     const link: Link = { arrivesAtMs: [this.nowMs, this.nowMs], broken: false };
     this.#links.set(pair(a.sid, b.sid), link);
     for (const [from, to] of [[a, b], [b, a]]) {
-      from.election.onLinkUp(to.sid, this.nowMs);
+      from.voter.onLinkUp(to.sid, this.nowMs);
       const last = from.last.get(to.sid);
       if (last !== undefined) this.#carry(link, from, to, last);
     }
@@ -268,7 +268,7 @@ export class ElectionWorld {
       if (link.broken || to.process !== process) return;
       // What comes while a process stands still waits in its socket.
       if (to.pausedUntilMs > this.nowMs) return this.#at(to.pausedUntilMs, arrive);
-      to.election.onNotification(from.sid, decodeNotification(bytes)!, this.nowMs);
+      to.voter.onNotification(from.sid, decodeNotification(bytes)!, this.nowMs);
       this.#arm(to);
     };
     this.#at(arriveAtMs, arrive);
@@ -282,7 +282,7 @@ export class ElectionWorld {
     this.#links.delete(key);
     for (const [server, other] of [[a, b], [b, a]]) {
       if (!server.running) continue;
-      server.election.onLinkDown(other.sid, this.nowMs);
+      server.voter.onLinkDown(other.sid, this.nowMs);
       this.#arm(server);
       if (server.sought.has(other.sid)) this.#dial(server, other);
     }
@@ -317,7 +317,7 @@ export class ElectionWorld {
 
   #judgeRoles(): void {
     for (const server of this.servers) {
-      if (!server.running || server.pausedUntilMs > this.nowMs || server.election.state === "LOOKING") {
+      if (!server.running || server.pausedUntilMs > this.nowMs || server.voter.election.state === "LOOKING") {
         continue;
       }
       if (this.#fares(server)) {
@@ -331,26 +331,27 @@ export class ElectionWorld {
 
   #fares(server: Server): boolean {
     const leads = (candidate: Server) =>
-      candidate.running && candidate.pausedUntilMs <= this.nowMs && candidate.election.state === "LEADING";
+      candidate.running && candidate.pausedUntilMs <= this.nowMs &&
+      candidate.voter.election.state === "LEADING";
     const reaches = (other: Server) => !this.#cut.has(pair(server.sid, other.sid));
-    if (server.election.state !== "LEADING") {
-      const leader = this.#server(server.election.currentVote!.leader);
+    if (server.voter.election.state !== "LEADING") {
+      const leader = this.#server(server.voter.election.currentVote!.leader);
       return leads(leader) && reaches(leader);
     }
     const followers = this.servers.filter((other) =>
       other === server ||
-      (other.running && other.election.state === "FOLLOWING" &&
-        other.election.currentVote!.leader === server.sid && reaches(other))
+      (other.running && other.voter.election.state === "FOLLOWING" &&
+        other.voter.election.currentVote!.leader === server.sid && reaches(other))
     );
     if (!new Majority(this.#voters).contains(new Set(followers.map((follower) => follower.sid)))) {
       return false;
     }
     // An established leader has a new epoch, and so have its followers, though not all at the same moment.
     const epoch = server.hopelessSinceMs === undefined
-      ? server.election.currentVote!.peerEpoch
+      ? server.voter.election.currentVote!.peerEpoch
       : ++this.#epoch;
     for (const follower of followers) {
-      if (follower === server || randomBelow(this.#random, 2) === 0) follower.election.setPeerEpoch(epoch);
+      if (follower === server || randomBelow(this.#random, 2) === 0) follower.voter.setPeerEpoch(epoch);
     }
     return true;
   }
@@ -372,7 +373,7 @@ export class ElectionWorld {
 }
 
 /** The voters from the best to the worst: by epoch, then by zxid, then by id. */
-export function ranking(voters: ReadonlyMap<ServerId, Standing>): ServerId[] {
+export function ranking(voters: ReadonlyMap<ServerId, Disk>): ServerId[] {
   const key = (sid: ServerId) => {
     const { peerEpoch, zxid } = voters.get(sid)!;
     return [peerEpoch, zxid, sid].map((part) => String(part).padStart(20, "0")).join();
@@ -381,7 +382,7 @@ export function ranking(voters: ReadonlyMap<ServerId, Standing>): ServerId[] {
 }
 
 /** @returns True if a majority of the voters is no better than this one. */
-export function mayLead(leader: ServerId, voters: ReadonlyMap<ServerId, Standing>): boolean {
+export function mayLead(leader: ServerId, voters: ReadonlyMap<ServerId, Disk>): boolean {
   return ranking(voters).indexOf(leader) < voters.size / 2;
 }
 

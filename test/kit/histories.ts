@@ -1,4 +1,6 @@
 /** Summaries of servers' data, written in a few words. */
+import type { Self } from "../../src/consensus/view.ts";
+import type { SenderData } from "../../src/protocol/notification.ts";
 import type { DataSummary, Decision, HistoryEntry } from "../../src/protocol/data_summary.ts";
 import { epochOf, makeZxid, type Zxid } from "../../src/protocol/zxid.ts";
 
@@ -36,4 +38,25 @@ export function dataOf(text: string, changes: Partial<DataSummary> = {}): DataSu
     isDeclaredNew: false,
     ...changes,
   };
+}
+
+/** A server as its vote shows it. Zxid -1 is damaged data, and `sender.isNew` an empty disk. */
+export interface Disk {
+  readonly zxid: Zxid;
+  readonly peerEpoch: number;
+  readonly sender?: SenderData;
+}
+
+/** @returns Such a server, without a history and without a txn that it knows was committed. */
+export function selfOf({ zxid, peerEpoch, sender }: Disk, changes: Partial<DataSummary> = {}): Self {
+  const acknowledgedMax = sender?.acknowledgedMax ?? null;
+  const data = dataOf("", {
+    state: sender?.isNew ? "empty" : zxid < 0 ? "damaged" : "whole",
+    currentEpoch: peerEpoch,
+    acceptedEpoch: peerEpoch,
+    zxid: Math.max(0, zxid),
+    hadAtLeast: Math.max(0, zxid, acknowledgedMax ?? 0),
+    ...changes,
+  });
+  return { data, zxid, acknowledgedMax };
 }

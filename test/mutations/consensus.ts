@@ -7,8 +7,8 @@ const learner = "src/consensus/learner_protocol.ts";
 export const consensus: readonly Mutation[] = [
   {
     bug: "servers that an ensemble has gone on without elect a leader beside it",
-    file: "src/consensus/standing.ts",
-    from: "nowMs >= this.#elsewhere.untilMs",
+    file: "src/consensus/view.ts",
+    from: "nowMs >= elsewhere.atMs + rememberedMs",
     to: "nowMs >= 0",
     noticedBy: ["test/simulation/lost_quorum_test.ts"],
   },
@@ -66,14 +66,14 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "elections compare the zxid the wrong way round",
     file: "src/consensus/vote.ts",
-    from: "return candidate.zxid > current.zxid;",
-    to: "return candidate.zxid < current.zxid;",
+    from: "|| one.zxid - other.zxid",
+    to: "|| other.zxid - one.zxid",
     noticedBy: ["test/unit/consensus/election_test.ts", "zookeeper-2832"],
   },
   {
     bug: "elections do not compare epochs",
     file: "src/consensus/vote.ts",
-    from: "if (candidate.peerEpoch !== current.peerEpoch) return candidate.peerEpoch > current.peerEpoch;",
+    from: "one.peerEpoch - other.peerEpoch || ",
     to: "",
     noticedBy: ["test/unit/consensus/election_test.ts", "zookeeper-2832"],
   },

@@ -1,9 +1,9 @@
 import type { Mutation } from "./mutation.ts";
 
-const backing = "src/consensus/backing.ts";
+const standing = "src/consensus/standing.ts";
 const database = "src/storage/database.ts";
 const mirror = "src/server/mirror_phases.ts";
-const backingTest = "test/unit/consensus/backing_test.ts";
+const standingTest = "test/unit/consensus/standing_test.ts";
 const damagedTest = "test/unit/storage/damaged_data_test.ts";
 const databaseTest = "test/unit/storage/database_test.ts";
 const recoveryTest = "test/e2e/recover_quorum_test.ts";
@@ -12,10 +12,10 @@ const recoveryTest = "test/e2e/recover_quorum_test.ts";
 export const damage: readonly Mutation[] = [
   {
     bug: "a server without data helps to elect one that may lack writes",
-    file: backing,
-    from: "const isSafe = !quorums.some((quorum) => quorum.contains(doubtful));",
-    to: "const isSafe = doubtful.size > 0;",
-    noticedBy: [backingTest, "weak-servers-wait"],
+    file: standing,
+    from: "const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));",
+    to: "const isSafe = mayHaveHadMore.size > 0;",
+    noticedBy: [standingTest, "weak-servers-wait"],
   },
   {
     bug: "a server that may have forgotten an epoch votes before all others are there",
@@ -26,16 +26,16 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a server without data votes before it has heard all of this round",
-    file: backing,
-    from: "      } else if (electionEpoch !== best.electionEpoch) {\n",
-    to: "      } else if (electionEpoch < 0) {\n",
-    noticedBy: [backingTest],
+    file: standing,
+    from: "vote.electionEpoch !== best.electionEpoch",
+    to: "vote.electionEpoch < 0",
+    noticedBy: [standingTest],
   },
   {
     bug: "an emptied server votes like one that has all data",
-    file: "src/consensus/standing.ts",
-    from: 'if (state === "whole") return { zxid,',
-    to: 'if (state !== "damaged") return { zxid,',
+    file: standing,
+    from: 'if (data.state !== "whole") return "lacks data";',
+    to: 'if (data.state !== "whole") return data.zxid > 0 ? "lacks data" : "begins anew";',
     noticedBy: ["weak-servers-wait"],
   },
   {
@@ -90,8 +90,9 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server without data follows its leader only when that has given up",
     file: "src/consensus/election.ts",
-    from: "choice.isProven || isCast ?",
-    to: "choice.isProven ?",
+    from:
+      "if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) return this.#evaluate(nowMs);",
+    to: "if (this.#abstains || !isLaterRound(vote.electionEpoch, this.#round)) return;",
     noticedBy: ["test/unit/consensus/election_test.ts", "most-disks-empty"],
   },
   {
@@ -118,7 +119,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a leader does not ask whether the ensemble has gone on without it",
     file: "src/server/member_election.ts",
-    from: "this.#election.announce(voter);",
+    from: "this.#voter.election.announce(voter);",
     to: "continue;",
     noticedBy: ["bad days"],
   },

@@ -1,9 +1,10 @@
-import { Election } from "../../../src/consensus/election.ts";
 import type { ElectionMembership } from "../../../src/consensus/election_host.ts";
 import { nobody } from "../../../src/consensus/vote.ts";
+import { Voter } from "../../../src/consensus/voter.ts";
 import { longMin, type Notification, type PeerState } from "../../../src/protocol/notification.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import type { Quorum, ServerId } from "../../../src/quorum/quorum.ts";
+import { selfOf } from "../../kit/histories.ts";
 
 /** The words of a command that have the form `key=value`. */
 class Options {
@@ -59,7 +60,8 @@ class WeightedVoters implements Quorum {
  * did. Time stands still but for `wait`.
  */
 export class ElectionScript {
-  #election!: Election;
+  #voter!: Voter;
+  #self = selfOf({ zxid: 0, peerEpoch: 0 });
   #nowMs = 0;
   #seen: string[] = [];
   /** What `configSeen` is answered. */
@@ -72,10 +74,18 @@ export class ElectionScript {
       case "server":
         this.#nowMs = 0;
         this.#takesConfigs = words.includes("takesConfigs");
-        this.#election = new Election(
+        this.#self = selfOf({ zxid: 0, peerEpoch: 0 });
+        this.#voter = new Voter(
           membershipOf(Number(words[1]), words, options),
-          { notificationMsMin: 200, notificationMsMax: options.number("notificationMsMax", 60_000) },
           {
+            notificationMsMin: 200,
+            notificationMsMax: options.number("notificationMsMax", 60_000),
+            startWaitMs: options.number("startWait", 0),
+          },
+          {
+            self: () => this.#self,
+            isMember: () => true,
+            stepDown: (stance) => this.#seen.push(`steps down: ${stance}`),
             send: (to, notification) => this.#sent(to, notification),
             connect: (peers) => this.#seen.push(`connect ${peers.join(",")}`),
             decided: (vote, state) => this.#seen.push(`decided ${state} ${voteText(vote)}`),
@@ -89,25 +99,24 @@ export class ElectionScript {
         );
         break;
       case "members":
-        this.#election.setMembership(membershipOf(Number(words[1]), words, options), this.#nowMs);
+        this.#voter.setMembership(membershipOf(Number(words[1]), words, options), this.#nowMs);
         break;
       case "look":
-        this.#election.look(
+        this.#self = selfOf(
           {
             zxid: options.number("zxid", 0),
             peerEpoch: options.number("epoch", 0),
             ...senderOf(words, options),
-            isDeclaredNew: words.includes("initialize"),
-            awaitsAllUntilMs: options.number("awaitsAll", 0),
           },
-          this.#nowMs,
+          { isDeclaredNew: words.includes("initialize"), isPromiseKnown: !words.includes("forgotten") },
         );
+        this.#voter.look(this.#nowMs);
         break;
       case "leave":
-        this.#election.leave();
+        this.#voter.leave(this.#nowMs);
         break;
       case "settle":
-        this.#election.settle(words[1] as Exclude<PeerState, "LOOKING">, {
+        this.#voter.settle(words[1] as Exclude<PeerState, "LOOKING">, {
           leader: Number(words[2]),
           zxid: options.number("zxid", 0),
           electionEpoch: options.number("round", 1),
@@ -115,27 +124,27 @@ export class ElectionScript {
         });
         break;
       case "established":
-        this.#election.setPeerEpoch(options.number("epoch", 0));
+        this.#voter.setPeerEpoch(options.number("epoch", 0));
         break;
       case "up":
       case "down":
         for (const sid of words[1].split(",").map(Number)) {
-          if (words[0] === "up") this.#election.onLinkUp(sid, this.#nowMs);
-          else this.#election.onLinkDown(sid, this.#nowMs);
+          if (words[0] === "up") this.#voter.onLinkUp(sid, this.#nowMs);
+          else this.#voter.onLinkDown(sid, this.#nowMs);
         }
         break;
       case "hear":
         for (const from of words[1].split(",").map(Number)) {
-          this.#election.onNotification(from, notificationOf(words, options), this.#nowMs);
+          this.#voter.onNotification(from, notificationOf(words, options), this.#nowMs);
         }
         break;
       case "wait":
         this.#wait(Number(words[1]));
         break;
       case "state": {
-        const { state, round, deadlineMs, hasVouched } = this.#election;
+        const { election: { state, round, hasVouched }, deadlineMs } = this.#voter;
         const due = deadlineMs === Infinity ? "never" : `in ${deadlineMs - this.#nowMs} ms`;
-        const waits = this.#election.beginsSoon(this.#nowMs)
+        const waits = this.#voter.standing(this.#nowMs).advice.cause === "new ensemble"
           ? ", begins a new ensemble soon"
           : hasVouched
           ? ""
@@ -151,10 +160,10 @@ export class ElectionScript {
   #wait(delayMs: number): void {
     const startMs = this.#nowMs;
     const endMs = startMs + delayMs;
-    while (this.#election.deadlineMs <= endMs) {
-      this.#nowMs = this.#election.deadlineMs;
+    while (this.#voter.deadlineMs <= endMs) {
+      this.#nowMs = this.#voter.deadlineMs;
       const before = this.#seen.length;
-      this.#election.onTimer(this.#nowMs);
+      this.#voter.onTimer(this.#nowMs);
       for (let index = before; index < this.#seen.length; index++) {
         this.#seen[index] = `after ${this.#nowMs - startMs} ms: ${this.#seen[index]}`;
       }
@@ -208,13 +217,13 @@ function notificationOf(words: readonly string[], options: Options): Notificatio
 }
 
 /** `new` or `acked=ZXID` of a server without usable data. */
-function senderOf(words: readonly string[], options: Options): Pick<Notification, "sender"> {
+function senderOf(words: readonly string[], options: Options): Pick<Notification, "sender" | "data"> {
   const isNew = words.includes("new");
   const acknowledged = options.number("acked", -1);
   if (!isNew && acknowledged < 0) return {};
-  return {
-    sender: { isNew, acknowledgedMax: isNew ? null : acknowledged, hadAtLeast: options.number("had", 0) },
-  };
+  const sender = { isNew, acknowledgedMax: isNew ? null : acknowledged };
+  const hadAtLeast = options.number("had", Math.max(0, acknowledged));
+  return { sender, data: selfOf({ zxid: isNew ? 0 : -1, peerEpoch: 0, sender }, { hadAtLeast }).data };
 }
 
 function voteText(

@@ -2,13 +2,14 @@ import { describe, expect, test } from "bun:test";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
 import type { Vote } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import { ElectionWorld, mayLead, ranking, type Standing, type Weather } from "../../kit/election_world.ts";
+import { ElectionWorld, mayLead, ranking, type Weather } from "../../kit/election_world.ts";
+import type { Disk } from "../../kit/histories.ts";
 
 const calm: Weather = { latencyMsMax: 5, breaks: 0, crashes: 0, pauses: 0 };
 
 /** 3 to 7 voters with few different epochs and zxids, so that all three parts of a vote decide now and then. */
-function someVoters(random: Random): Map<ServerId, Standing> {
-  const voters = new Map<ServerId, Standing>();
+function someVoters(random: Random): Map<ServerId, Disk> {
+  const voters = new Map<ServerId, Disk>();
   for (let sid = 1, count = 3 + randomBelow(random, 5); sid <= count; sid++) {
     voters.set(sid, { zxid: 0x100000000 + randomBelow(random, 4), peerEpoch: 1 + randomBelow(random, 2) });
   }

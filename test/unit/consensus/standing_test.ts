@@ -1,226 +1,164 @@
-/** Server 1 of three hears of the others: where it stands, whom it refuses, and what it advises. */
-import { describe, expect, test } from "bun:test";
-import { advise } from "../../../src/consensus/advice.ts";
-import { asCounted, initialVoteOf, type Self, Standing } from "../../../src/consensus/standing.ts";
+/** The table of `standingOf`. Server 1 of three hears the others; each row is one second after the last of them. */
+import { expect, test } from "bun:test";
+import { noProgress, standingOf } from "../../../src/consensus/standing.ts";
+import { Hearing, type View } from "../../../src/consensus/view.ts";
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
 import type { Notification } from "../../../src/protocol/notification.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import { dataOf, zxidOf } from "../../kit/histories.ts";
 
 const configText = "server.1=a\nserver.2=b\nserver.3=c";
-const membership = {
-  self: 1,
-  selfVotes: true,
-  selfObserves: false,
-  quorums: [new Majority([1, 2, 3])],
-  weightOf: () => 1,
-  configText,
-};
 
-const search = { sinceMs: 0, isLooking: true, beginsSoon: false };
+/** A server's vote, or the end of the connection to it. */
+type Event = Notification & { readonly from: number } | { readonly down: number };
 
 /** A server votes for itself. */
-function looking(leader: number, data: DataSummary, changes: Partial<Notification> = {}): Notification {
+function looking(from: number, data: DataSummary, changes: Partial<Notification> = {}): Event {
   const { state, zxid, currentEpoch: peerEpoch } = data;
   const sender = state === "whole" ? undefined : { acknowledgedMax: null, isNew: state === "empty" };
-  return {
-    state: "LOOKING",
-    leader,
-    zxid: state === "damaged" ? -1 : zxid,
-    peerEpoch,
-    electionEpoch: 1,
-    version: 2,
-    configText,
-    data,
-    sender,
-    ...changes,
-  };
+  const vote = { leader: from, zxid: state === "damaged" ? -1 : zxid, peerEpoch, electionEpoch: 1 };
+  return { from, state: "LOOKING", ...vote, version: 2, configText, data, sender, ...changes };
 }
 
-const leading = (leader: number, data: DataSummary, changes: Partial<Notification> = {}) =>
-  looking(leader, data, { state: "LEADING", ...changes });
+const leading = (from: number, data: DataSummary, changes: Partial<Notification> = {}) =>
+  looking(from, data, { state: "LEADING", ...changes });
 
-function hearing(data: DataSummary, votes: readonly Notification[], isLeading = false) {
-  const self: Self = { data, membership, isLeading, nowMs: 0 };
-  const standing = new Standing();
-  for (const vote of votes) standing.onVote(vote.leader, vote, self);
-  return {
-    self,
-    standing,
-    stance: standing.stance(self),
-    refuses: votes.map((vote) => standing.refuses(vote, self)),
-    advice: advise({ ...self, nowMs: 1000 }, standing, search),
-  };
-}
+/** Servers 2 and 3 vote for themselves. */
+const beside = (...others: DataSummary[]) => others.map((data, at) => looking(at + 2, data));
 
+const empty = dataOf("");
+const whole = dataOf("1a5");
 const damaged = (text: string, had = text) =>
   dataOf(text, { state: "damaged", hadAtLeast: dataOf(had).zxid, committed: dataOf(had).zxid });
+/** It was set back, and has begun an epoch since. */
+const setBack = dataOf("1a3", { currentEpoch: 2 });
+const other = dataOf("1x9");
+const alone = leading(2, dataOf("1a5 1001r0:restore:1.5 1002s1"), { configText: "server.2=b" });
+const earlierRelease = (letter: string) =>
+  leading(2, dataOf("1a9"), { data: undefined, marks: [{ epoch: 1, mark: letter.charCodeAt(0) }] });
+const twoMinutesLater = { nowMs: 120_000 };
+const leads = { state: "LEADING" } as const;
 
-describe("a whole server", () => {
-  test("takes part beside newer and older data of its history", () => {
-    const heard = hearing(dataOf("1a5"), [looking(2, dataOf("1a3")), looking(3, dataOf("1a5 2b1"))]);
-    expect([heard.stance, heard.refuses, heard.advice.cause]).toEqual([
-      "takes part",
-      [false, false],
-      "election",
-    ]);
-  });
+/** The answer has: the stance; whom it refuses, or backs; the cause and the steps of the advice. */
+type Row = [what: string, own: DataSummary, heard: Event[], answer: string, changes?: Changes];
+type Changes = Partial<View> & { readonly waitsSinceMs?: number };
 
-  test("refuses a later epoch that lacks a committed txn, and counts that vote as an abstention", () => {
-    const vote = looking(2, dataOf("1a3", { currentEpoch: 2 }));
-    expect(hearing(dataOf("1a5"), [vote])).toMatchObject({ stance: "takes part", refuses: [true] });
-    expect([asCounted(vote, true)?.zxid, asCounted({ ...vote, state: "LEADING" }, true)]).toEqual([-1, null]);
-  });
+// deno-fmt-ignore
+const table: Row[] = [
+  ["newer and older data of one history", whole, beside(dataOf("1a3"), dataOf("1a5 2b1")), "candidate; election"],
+  ["nobody else", whole, [], "candidate; missing servers: start 2,3, else recover quorum 1"],
 
-  test("yields to committed txns that it lacks, as long as their server is there and it has none of its own", () => {
-    const [own, other] = [dataOf("1a3", { currentEpoch: 2 }), looking(2, dataOf("1a5"))];
-    const { self, standing, stance } = hearing(own, [other]);
-    expect([stance, hearing(own, [other], true).stance]).toEqual(["yields", "yields"]);
-    expect(initialVoteOf(own, stance, own.zxid, null).zxid).toBe(-1);
-    standing.onLinkDown(2);
-    expect(standing.stance(self)).toBe("takes part");
-    expect(hearing(dataOf("1a3 2b1", { committed: zxidOf("1.3") }), [other]).stance).toBe("takes part");
-  });
+  // Rule 1.
+  ["a later epoch that lacks a committed txn", whole, beside(setBack, whole), "candidate; refuses 2; election"],
+  ["a leader that lacks one", whole, [leading(2, setBack)], "candidate; refuses 2; election"],
+  ["Apache's vote for such data", whole, [looking(2, setBack, { data: undefined }), looking(3, whole)], "candidate; refuses 2; election"],
+  ["an earlier release with the same history", whole, [earlierRelease("a")], "candidate; missing servers: start 3"],
+  ["an empty server between two histories", empty, beside(whole, other), "lacks data; refuses 2,3; other history: move away 2"],
+  ["two histories, of which one has a majority", other, beside(whole, whole), "candidate; other history: move away 1"],
+  ["a damaged server, and a leader without what it cannot read", damaged("1a3", "1a5"), [leading(2, dataOf("1a3 2b1"))], "lacks data; refuses 2; other history: initialize 1"],
+  ["a damaged server, and a leader without what it can read", damaged("1a4", "1a5"), [leading(2, dataOf("1a3 2b1"))], "lacks data; refuses 2; other history: move away 1"],
 
-  test("yields to a damaged voter with more of its history, unless a whole one has that, too", () => {
-    const [own, ahead] = [dataOf("1a3"), looking(3, damaged("1a3", "1a5"))];
-    expect([
-      hearing(own, [ahead]).stance,
-      hearing(own, [ahead], true).stance,
-      hearing(own, [ahead, looking(2, dataOf("1a5"))]).stance,
-      hearing(own, [looking(3, damaged("1x5"))]).stance,
-    ]).toEqual(["yields", "takes part", "takes part", "takes part"]);
-  });
+  // Rule 2.
+  ["a vote for a server not heard yet, after a start", whole, [looking(2, whole, { leader: 3 })], "candidate; refuses 2; missing servers: start 3", { startEndsMs: 1001 }],
+  ["the same a moment later", whole, [looking(2, whole, { leader: 3 })], "candidate; missing servers: start 3", { startEndsMs: 1000 }],
+  ["a forgotten epoch", dataOf("1a5", { isPromiseKnown: false }), beside(whole), "candidate; awaits all; missing servers: start 3, else initialize 1"],
 
-  test("yields to a leader with the same backup in an earlier epoch, but not to a deposed one", () => {
-    expect(
-      hearing(dataOf("1003r0:restore:1.2"), [
-        leading(2, dataOf("1001r0:restore:1.2", { currentEpoch: 1002 })),
-      ]).stance,
-    ).toBe("yields");
-    expect(
-      hearing(dataOf("1a5", { currentEpoch: 2 }), [leading(2, dataOf("1a6", { committed: zxidOf("1.5") }))])
-        .stance,
-    ).toBe("takes part");
-  });
+  // Rule 3.
+  ["an empty server alone", empty, [], "lacks data; missing servers: start 2,3"],
+  ["an empty server beside one whole one", empty, beside(whole), "lacks data; missing servers: start 3, else initialize 1"],
+  ["the same with initialize", dataOf("", { isDeclaredNew: true }), beside(whole), "lacks data; backs 2; missing servers: start 3"],
+  ["an empty server beside two whole ones", empty, beside(whole, whole), "lacks data; backs 3; election", { nowMs: 200 }],
+  ["the same before their votes are certain", empty, beside(whole, whole), "lacks data; until 200; election", { nowMs: 199 }],
+  ["the same while one is in an earlier round", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole)], "lacks data; election", { nowMs: 200 }],
+  ["an empty server beside a damaged one", empty, beside(damaged("1a5")), "lacks data; missing servers: start 3, else repair 2"],
+  ["a damaged server that knows its end", damaged("1a5"), beside(whole), "lacks data; backs 2; missing servers: start 3, else initialize 1", { acknowledgedMax: zxidOf("1.5") }],
+  ["one that does not", damaged("1a5"), beside(whole), "lacks data; missing servers: start 3, else initialize 1"],
+  ["all are there, and the whole one has what the others had", damaged("1a5"), beside(whole, empty), "lacks data; backs 2; election", { nowMs: 200 }],
+  ["all are there, and it has less", { ...damaged("1a5"), committed: 0 }, beside(dataOf("1a4"), empty), "lacks data; lost data: repair 1"],
+  ["damage on all", damaged("1a5"), beside(damaged("1a6"), damaged("1a4")), "lacks data; lost data: repair 2"],
 
-  test("stays out once another history has served, until that server has other data", () => {
-    const rival = dataOf("1x9");
-    const { self, standing, stance, advice } = hearing(dataOf("1a5"), [leading(2, rival)]);
-    expect([stance, advice]).toEqual(["stays out", {
-      cause: "other history",
-      about: [2],
-      next: { action: "move away", servers: [1] },
-    }]);
-    standing.onVote(2, looking(2, rival), self);
-    expect(standing.stance({ ...self, nowMs: 120_000 })).toBe("stays out");
-    standing.onLinkDown(2);
-    expect([0, 120_000].map((nowMs) => standing.stance({ ...self, nowMs }))).toEqual([
-      "stays out",
-      "takes part",
-    ]);
-    standing.onVote(2, looking(2, dataOf("")), self);
-    expect(standing.stance(self)).toBe("takes part");
-    expect(hearing(dataOf("1a5"), [looking(2, rival)]).stance).toBe("takes part");
-  });
+  // Rule 4.
+  ["three empty servers", empty, beside(empty, empty), "begins anew; election", { nowMs: 0 }],
+  ["two empty servers", empty, beside(empty), "lacks data; until 6000; new ensemble"],
+  ["the same after 5 s", empty, beside(empty), "begins anew; missing servers: start 3, else initialize 1,2", { nowMs: 5000, waitsSinceMs: 0 }],
+  ["a client has told one of them of data", empty, beside({ ...empty, hadAtLeast: 1 }), "lacks data; missing servers: start 3, else initialize 1,2"],
 
-  test("recognizes another ensemble by the marks of an earlier release, and older data by Apache's vote", () => {
-    const old = (mark: string) =>
-      leading(2, dataOf("1a9"), { data: undefined, marks: [{ epoch: 1, mark: mark.charCodeAt(0) }] });
-    const apache = looking(2, dataOf("1a3", { currentEpoch: 2 }), { data: undefined });
-    expect([old("a"), old("x"), apache].map((vote) => hearing(dataOf("1a5"), [vote]).refuses[0])).toEqual([
-      false,
-      true,
-      true,
-    ]);
-  });
-});
+  // Rule 5.
+  ["a voter has committed txns that it lacks", setBack, beside(whole), "gives way; backs 2; missing servers: start 3"],
+  ["the same while it leads", setBack, beside(whole), "gives way; backs 2; election", leads],
+  ["that voter has gone", setBack, [...beside(whole), { down: 2 }], "candidate; missing servers: start 2,3, else recover quorum 1"],
+  ["it has a txn of its own", dataOf("1a3 2b1", { committed: zxidOf("1.3") }), beside(whole), "candidate; missing servers: start 3, else move away 2"],
+  ["a damaged voter has more of its history", dataOf("1a3"), beside(damaged("1a5"), empty), "gives way; lost data: repair 2"],
+  ["the same while it leads", dataOf("1a3"), beside(damaged("1a5")), "candidate; election", leads],
+  ["a whole voter has that, too", dataOf("1a3"), beside(damaged("1a5"), whole), "candidate; election", { nowMs: 0 }],
+  ["a damaged voter has another history", dataOf("1a3"), beside(damaged("1x5")), "candidate; missing servers: start 3, else repair 2"],
+  ["nobody can read the txns that it lacks", dataOf("1a3"), beside(empty, damaged("1a3", "1a5")), "gives way; lost data: initialize 2,3"],
+  ["a repair of older data", dataOf("1a3 1001r0:repair:1.3"), beside(damaged("1a5"), damaged("1a5")), "candidate; lost data: repair 3"],
+  ["a leader has the same backup in an earlier epoch", dataOf("1003r0:restore:1.2"), [leading(2, dataOf("1001r0:restore:1.2", { currentEpoch: 1002 }))], "gives way; election"],
+  ["a deposed leader has an uncommitted txn", dataOf("1a5", { currentEpoch: 2 }), [leading(2, dataOf("1a6", { committed: zxidOf("1.5") }))], "candidate; election"],
 
-describe("a server that others have gone on without", () => {
-  const alone = leading(2, dataOf("1a5 1001r0:restore:1.5 1002s1"), { configText: "server.2=b" });
+  // Rule 6.
+  ["another history leads", whole, [leading(2, other)], "stays out; refuses 2; other history: move away 1"],
+  ["an earlier release leads one", whole, [earlierRelease("x")], "stays out; refuses 2; other history: move away 1"],
+  ["it has led, and looks now", whole, [leading(2, other), looking(2, other)], "stays out; refuses 2; other history: move away 1", twoMinutesLater],
+  ["it has led, and has just gone", whole, [leading(2, other), { down: 2 }], "stays out; missing servers: start 2,3, else recover quorum 1"],
+  ["the same two minutes later", whole, [leading(2, other), { down: 2 }], "candidate; missing servers: start 2,3, else recover quorum 1", twoMinutesLater],
+  ["it has led, and is empty now", whole, [leading(2, other), looking(2, empty)], "candidate; missing servers: start 3, else initialize 2"],
+  ["it has never led", whole, beside(other), "candidate; refuses 2; missing servers: start 3, else move away 1"],
 
-  test("helps no older data to a quorum, for two minutes", () => {
-    const old = looking(3, dataOf("1a5"));
-    const { self, standing, stance, refuses } = hearing(dataOf("1a5"), [alone, old]);
-    expect([stance, refuses]).toEqual(["is left behind", [false, true]]);
-    expect(standing.refuses(old, { ...self, nowMs: 120_000 })).toBe(false);
-  });
+  // Rule 7.
+  ["a member has gone on alone", whole, [alone, looking(3, whole)], "is left behind; refuses 3; left behind: add 1"],
+  ["the same two minutes later", whole, [alone, looking(3, whole)], "candidate; election", twoMinutesLater],
+  ["it lacks a txn of this server", dataOf("1a6"), [alone], "is left behind; refuses 2; left behind: move away 1"],
+  ["this server is empty", empty, [alone], "is left behind; not a member: add 1"],
+  ["a leader hears of that decision", dataOf("1a5 2b1"), [alone], "is left behind; refuses 2; election", leads],
+  ["a leader hears of a later epoch only", whole, [leading(2, dataOf("1a5 7c0", { committed: 0 }), { configText: "server.2=b" })], "candidate; election", leads],
 
-  test("ends its leadership only for a decision", () => {
-    expect(hearing(dataOf("1a5 2b1"), [alone], true).stance).toBe("is left behind");
-    expect(
-      hearing(
-        dataOf("1a5"),
-        [leading(2, dataOf("1a5 7c0", { committed: 0 }), { configText: "server.2=b" })],
-        true,
-      ).stance,
-    ).toBe("takes part");
-  });
+  // Nobody is told to give up data too soon.
+  ["votes still change", damaged("1a5"), beside(empty, empty), "lacks data; election", { nowMs: 999 }],
+  ["they have come to rest", damaged("1a5"), beside(empty, empty), "lacks data; lost data: repair 1"],
+  ["it joins a leader", damaged("1a5"), beside(empty, empty), "lacks data; election", { state: "FOLLOWING" }],
+  ["a voter does", damaged("1a5"), [looking(2, empty), looking(3, whole, { state: "FOLLOWING" })], "lacks data; election"],
+  ["the others spoke before they stood still", whole, beside(whole, whole), "candidate; missing servers: start 2,3, else recover quorum 1", { idleSinceMs: 1 }],
+  ["a deposed leader still speaks", dataOf("1a5 2b1"), [leading(2, dataOf("1a6", { committed: zxidOf("1.5") })), looking(3, dataOf("1a5 2b1"))], "candidate; refuses 2; election"],
+];
 
-  test("is told to move its data away only if the others lack some", () => {
-    expect(["", "1a5", "1a6"].map((own) => hearing(dataOf(own), [alone]).advice.next.action)).toEqual([
-      "add",
-      "add",
-      "move away",
-    ]);
-  });
-});
-
-test("an empty server does not choose between two histories", () => {
-  expect(hearing(dataOf(""), [looking(2, dataOf("1a5")), looking(3, dataOf("1x9"))]).refuses).toEqual([
-    true,
-    true,
-  ]);
-});
-
-test.each<[string, DataSummary, DataSummary[], string]>([
-  ["a lone server", dataOf("1a5"), [], "start 2,3, else recover quorum 1"],
-  ["a lone empty server", dataOf(""), [], "start 2,3"],
-  ["an empty server beside a whole one", dataOf(""), [dataOf("1a5")], "start 3, else initialize 1"],
-  ["an empty server beside a damaged one", dataOf(""), [damaged("1a5")], "start 3, else repair 2"],
-  [
-    "a forgotten promise",
-    dataOf("1a5", { isPromiseKnown: false }),
-    [dataOf("1a5")],
-    "start 3, else initialize 1",
-  ],
-  ["damage on all", damaged("1a5"), [damaged("1a6"), damaged("1a4")], "repair 2"],
-  ["damaged data with more than the whole one", dataOf("1a3"), [damaged("1a5"), dataOf("")], "repair 2"],
-  ["a repair of older data", dataOf("1a3 1001r0:repair:1.3"), [damaged("1a5"), damaged("1a5")], "repair 3"],
-  ["txns that nobody can read", dataOf("1a3"), [dataOf(""), damaged("1a3", "1a5")], "initialize 2,3"],
-  ["two histories", dataOf("1x9"), [dataOf("1a5"), dataOf("1a5")], "move away 1"],
-  ["two histories and an empty server", dataOf("1x9"), [dataOf("1a5"), dataOf("")], "move away 2"],
-])("the advice for %s", (_what, own, others, expected) => {
-  const { next, ifLost } = hearing(own, others.map((data, at) => looking(at + 2, data))).advice;
-  expect([next, ifLost].flatMap((step) => step ? [`${step.action} ${step.servers}`] : []).join(", else "))
-    .toBe(expected);
-});
-
-test("a damaged server may give up what it cannot read, to follow a leader without it", () => {
-  const leader = leading(2, dataOf("1a3 2b1"));
-  expect(hearing(damaged("1a3", "1a5"), [leader]).advice.next.action).toBe("initialize");
-  expect(hearing(damaged("1a4", "1a5"), [leader]).advice.next.action).toBe("move away");
-});
-
-describe("nobody is told to give up data", () => {
-  const votes = [looking(2, dataOf("")), looking(3, dataOf("1a5"))];
-  const { self, standing, advice } = hearing(dataOf(""), votes);
-  const later = { ...self, nowMs: 1000 };
-
-  test("while votes still change, or a leader is being joined", () => {
-    expect(advice.cause).toBe("lost data");
-    expect(advise({ ...self, nowMs: 999 }, standing, search).cause).toBe("election");
-    expect(advise(later, standing, { ...search, isLooking: false }).cause).toBe("election");
-    expect(hearing(dataOf(""), [votes[0], { ...votes[1], state: "FOLLOWING" }]).advice.cause).toBe(
-      "election",
-    );
-  });
-
-  test("by what a leader said before it stood still, or by one that was deposed", () => {
-    expect(advise(later, standing, { ...search, sinceMs: 1 }).about).toEqual([2, 3]);
-    expect(
-      hearing(dataOf("1a5 2b1"), [leading(2, dataOf("1a6", { committed: zxidOf("1.5") }))]).advice.next
-        .action,
-    ).toBe("wait");
-  });
+test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, events, expected, changes]) => {
+  const hearing = new Hearing();
+  const quorums = [new Majority([1, 2, 3])];
+  const membership = {
+    self: 1,
+    selfVotes: true,
+    selfObserves: false,
+    quorums,
+    weightOf: () => 1,
+    configText,
+  };
+  const state = changes?.state ?? "LOOKING";
+  for (const event of events) {
+    if ("down" in event) hearing.onLinkDown(event.down);
+    else hearing.onVote(event.from, event, { data, membership, state, nowMs: 0 });
+  }
+  const { heard, elsewhere } = hearing;
+  const self = { data, zxid: data.state === "damaged" ? -1 : data.zxid, acknowledgedMax: null };
+  const times = { nowMs: 1000, startEndsMs: 0, idleSinceMs: 0 };
+  const { stance, own, votes, backs, dueMs, advice } = standingOf(
+    { ...self, membership, state, heard, elsewhere, ...times, ...changes },
+    { ...noProgress, ...changes },
+  );
+  const refused = [...heard].filter(([id, { vote, isCurrent }]) =>
+    isCurrent && vote.zxid > 0 && votes.get(id)?.zxid !== vote.zxid
+  ).map(([id]) => id);
+  const steps = [advice.next, advice.ifLost].flatMap((step) =>
+    step === undefined || step.action === "wait" ? [] : [`${step.action} ${step.servers}`]
+  );
+  const answer = [
+    stance,
+    own.awaitsAllUntilMs === Infinity && "awaits all",
+    refused.length > 0 && `refuses ${refused}`,
+    backs !== null && `backs ${backs.leader}`,
+    dueMs < Infinity && `until ${dueMs}`,
+    steps.length > 0 ? `${advice.cause}: ${steps.join(", else ")}` : advice.cause,
+  ];
+  expect(answer.filter(Boolean).join("; ")).toBe(expected);
 });

@@ -1,0 +1,168 @@
+/** The input of `standing.ts`: a member's own data, and what it has heard and remembers of the others. */
+import type { DataSummary } from "../protocol/data_summary.ts";
+import type { Notification, PeerState } from "../protocol/notification.ts";
+import { epochMax, makeZxid, type Zxid } from "../protocol/zxid.ts";
+import { type ServerId, votesInAny } from "../quorum/quorum.ts";
+import type { ElectionMembership } from "./election_host.ts";
+import { type HistoryUpTo, lacksCommitted, lacksDecision } from "./history.ts";
+import { abstains } from "./vote.ts";
+
+/** How long it counts that others serve without this server, ms. They are asked each minute, and may restart. */
+export const rememberedMs = 120_000;
+
+/** What a server knows of itself. */
+export interface Self {
+  /** `hadAtLeast` of an empty server is the newest txn that it has heard of. */
+  readonly data: DataSummary;
+  /** The zxid of its tree; -1 if its data is damaged, or is missing where `db.autocreate=false`. */
+  readonly zxid: Zxid;
+  /** For damaged data: the newest txn that it can have acknowledged; null if that is unknown. */
+  readonly acknowledgedMax: Zxid | null;
+}
+
+/** All times are monotonic ms. */
+export interface View extends Self {
+  readonly membership: ElectionMembership;
+  readonly state: PeerState;
+  readonly heard: ReadonlyMap<ServerId, Heard>;
+  readonly elsewhere: Elsewhere | null;
+  readonly nowMs: number;
+  /** Until then the other voters may be starting together with this one. */
+  readonly startEndsMs: number;
+  /** When it stopped serving, or started. */
+  readonly idleSinceMs: number;
+}
+
+/** What a member said last. */
+export interface Heard {
+  readonly vote: Notification;
+  readonly isLinked: boolean;
+  /** It came over the present connection, and since this server has no leader. */
+  readonly isCurrent: boolean;
+  /** When it came. */
+  readonly atMs: number;
+  /** Since when it is current, with this round and epoch. */
+  readonly castMs: number;
+  /** Since when the member is in this state and votes for this data, in any round. */
+  readonly changedMs: number;
+  /** It has been a leader, and has had another history than this server ever since. */
+  readonly hasLedOtherHistory: boolean;
+}
+
+/** A member that has a leader, and whose list of members lacks this server. */
+export interface Elsewhere {
+  readonly member: ServerId;
+  readonly vote: Notification;
+  readonly atMs: number;
+}
+
+/** Records what the other members say. It decides nothing. */
+export class Hearing {
+  /** Bound: one entry for each member. */
+  readonly heard = new Map<ServerId, Heard>();
+  elsewhere: Elsewhere | null = null;
+
+  onVote(
+    from: ServerId,
+    vote: Notification,
+    { data, membership, state, nowMs }: Pick<View, "data" | "membership" | "state" | "nowMs">,
+  ): void {
+    const isListed = listsServer(vote.configText, membership.self);
+    if (isListed && from === this.elsewhere?.member) this.elsewhere = null;
+    if (!isListed && vote.state !== "LOOKING" && vote.peerEpoch >= (this.elsewhere?.vote.peerEpoch ?? 0)) {
+      this.elsewhere = { member: from, vote, atMs: nowMs };
+    }
+    const last = this.heard.get(from);
+    const hasLed = last?.hasLedOtherHistory === true ||
+      (vote.state === "LEADING" && isListed && state !== "LEADING");
+    const keeps = (...fields: (keyof Notification)[]) =>
+      fields.every((field) => last?.vote[field] === vote[field]);
+    this.heard.set(from, {
+      vote,
+      isLinked: true,
+      isCurrent: true,
+      atMs: nowMs,
+      castMs: last?.isCurrent && keeps("leader", "zxid", "peerEpoch", "electionEpoch") ? last.castMs : nowMs,
+      changedMs: keeps("state", "leader", "zxid") ? last!.changedMs : nowMs,
+      hasLedOtherHistory: hasLed && isOtherHistory(data, vote),
+    });
+  }
+
+  onLinkDown(server: ServerId): void {
+    this.#change(server, { isLinked: false, isCurrent: false });
+  }
+
+  /** The last vote of this server no longer counts. */
+  outdate(server: ServerId): void {
+    this.#change(server, { isCurrent: false });
+  }
+
+  /** The newest epoch that a member without a leader has accepted. One that stays out counts for another history. */
+  get newestPromise(): number {
+    const promises = this.heard.values().map(({ vote }) =>
+      vote.state !== "LOOKING" || (vote.data?.state === "whole" && abstains(vote))
+        ? 0
+        : vote.data?.acceptedEpoch ?? 0
+    );
+    return Math.max(0, ...promises.filter((epoch) => epoch < epochMax));
+  }
+
+  #change(server: ServerId, changes: Partial<Heard>): void {
+    const heard = this.heard.get(server);
+    if (heard !== undefined) this.heard.set(server, { ...heard, ...changes });
+  }
+}
+
+export function otherVoters({ self, quorums }: ElectionMembership): ServerId[] {
+  return [...new Set(quorums.flatMap((quorum) => quorum.voters))].filter((voter) => voter !== self);
+}
+
+/** True if these servers suffice to elect a leader. */
+export function hasQuorum({ quorums }: ElectionMembership, servers: readonly ServerId[]): boolean {
+  return quorums.every((quorum) => quorum.contains(new Set(servers)));
+}
+
+/** @returns The connected voters that have weight, and whole or damaged data that they tell of. */
+export function dataOfVoters({ heard, membership }: View): { vote: Notification; data: DataSummary }[] {
+  return [...heard].flatMap(([server, { vote, isLinked }]) => {
+    const mayLead = votesInAny(membership.quorums, server) && membership.weightOf(server) > 0;
+    return isLinked && mayLead && vote.data && vote.data.state !== "empty" ? [{ vote, data: vote.data }] : [];
+  });
+}
+
+/** True if an ensemble that does not list this server has reached a later epoch, or a decision that `data` lacks. */
+export function isLeftBehind(
+  { elsewhere, nowMs }: View,
+  epoch: number,
+  data: HistoryUpTo | undefined,
+): boolean {
+  if (elsewhere === null || nowMs >= elsewhere.atMs + rememberedMs) return false;
+  const { peerEpoch, data: there } = elsewhere.vote;
+  return epoch < peerEpoch ||
+    (data !== undefined && there !== undefined && lacksDecision(data.history, there.history));
+}
+
+/** True if this server and the sender of a vote each have a committed txn that the other one lacks. */
+export function isOtherHistory(own: DataSummary, vote: Notification): boolean {
+  if (!lacksCommitted(historyOf(vote), own)) return false;
+  return vote.data === undefined || (vote.data.state === "whole" && lacksCommitted(own, vote.data));
+}
+
+/**
+ * @param vote The latest vote of a server. Earlier releases tell only the checksums of their epochs, and
+ *   Apache's servers nothing.
+ * @param zxid That of a vote for this server.
+ */
+export function historyOf(vote: Notification | undefined, zxid?: Zxid): HistoryUpTo {
+  if (vote?.data !== undefined) {
+    return { history: vote.data.history, zxid: Math.max(vote.data.zxid, zxid ?? 0) };
+  }
+  const history = (vote?.marks ?? []).filter(({ epoch }) => epoch > 0 && epoch <= epochMax)
+    .map((entry) => ({ ...entry, follows: makeZxid(entry.epoch, 0) }));
+  return { history, zxid: zxid ?? Infinity };
+}
+
+/** True unless the text is a list of members without this server. */
+function listsServer(configText: string | null, server: ServerId): boolean {
+  return !configText?.includes("server.") || `\n${configText}`.includes(`\nserver.${server}=`);
+}
