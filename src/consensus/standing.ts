@@ -13,6 +13,8 @@
  * 5. It gives way if the order of data would erase committed txns of a voter that has all of its own txns.
  * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
  * 7. If the ensemble has gone on without it, it helps no older data to a quorum.
+ * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a candidate
+ *    again if the others cannot elect one without it, or have not done so within 5 s.
  *
  * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
  */
@@ -39,6 +41,10 @@ import { finalizeMs } from "./voter_links.ts";
 
 /** How long a quorum of empty servers waits for the other voters, ms. */
 export const newEnsembleWaitMs = 5000;
+/** How long a server that cannot lead leaves the election to others that could hold it, ms. */
+const standBackMs = 5000;
+/** How long it waits if those that it has heard cannot, ms: for absent voters, and for less hindered ones. */
+const graceMs = 500;
 
 export type Stance =
   | "candidate"
@@ -51,12 +57,16 @@ export type Stance =
   /** Rule 6: it keeps its files. */
   | "stays out"
   /** Rule 7. */
-  | "is left behind";
+  | "is left behind"
+  /** Rule 8. */
+  | "stands back"
+  /** Rule 8: a candidate although it cannot lead well. */
+  | "is needed";
 
 /** The part of an answer that the next one in the same search for a leader builds on. */
 export interface Progress {
   readonly stance: Stance;
-  /** When the wait of rule 4 began; Infinity before. Connections that come and go do not change it. */
+  /** When the wait of rule 4 or 8 began; Infinity before. Connections that come and go do not change it. */
   readonly waitsSinceMs: number;
 }
 
@@ -83,42 +93,35 @@ type Votes = ReadonlyMap<ServerId, Notification>;
 
 /** The one function. It changes nothing, and reads no clock. */
 export function standingOf(view: View, last: Progress): Standing {
-  const { data, nowMs } = view;
-  let stance = stanceOf(view);
-  const votes = acceptedVotes(view, stance);
-  const ballots = ballotsOf(view, votes);
-
-  let { waitsSinceMs } = last;
-  let dueMs = Infinity;
-  if (stance === "lacks data" && last.stance === "begins anew" && data.state === "empty") {
-    stance = last.stance;
-  } else if (stance === "lacks data" && areAllNew(view, ballots)) {
-    waitsSinceMs = Math.min(waitsSinceMs, nowMs);
-    dueMs = beginsAnewAtMs(view, ballots, waitsSinceMs);
-    if (nowMs >= dueMs) [stance, dueMs] = ["begins anew", Infinity];
-  }
-
+  const first = stanceOf(view);
+  const accepted = acceptedVotes(view, first);
+  const { stance, waitsSinceMs, standsAtMs } = afterWaiting(view, first, accepted, last);
   const own = ownVoteOf(view, stance);
-  const choice = own.isCandidate || dueMs < Infinity ? null : choiceOf(view, own, ballots);
-  const backs = choice !== null && nowMs >= choice.fromMs ? choice.vote : null;
-  if (choice !== null && backs === null) dueMs = choice.fromMs;
-
+  const choice = own.isCandidate ? null : choiceOf(view, stance, own, ballotsOf(view, accepted));
+  const backs = choice !== null && view.nowMs >= choice.fromMs ? choice.vote : null;
+  const dueMs = Math.min(standsAtMs, choice === null || backs !== null ? Infinity : choice.fromMs);
   const advice = advise(view, {
     refuses: (vote) => refuses(view, stance, vote),
     areAllNew: (present) => stance === "lacks data" && areAllNew(view, ballotsOf(view, present)),
   });
-  const standing = { stance, waitsSinceMs, own, votes: forElection(votes, stance), backs, dueMs, advice };
+  const standing = { stance, waitsSinceMs, own, votes: forElection(accepted, own), backs, dueMs, advice };
   assertPromises(view, standing);
   return standing;
 }
 
 function assertPromises(view: View, { stance, own, votes, backs, dueMs, advice }: Standing): void {
   const { data, membership: { self }, nowMs } = view;
-  const state = stance === "begins anew" ? "empty" : "whole";
-  assert(!own.isCandidate || data.state === state, "a candidate has whole data, unless all are new");
+  assert(
+    !own.isCandidate || data.state === "whole" || own.sender?.isNew === true,
+    "a candidate is whole or new",
+  );
   assert(own.isCandidate || abstains(own), "others can tell that a server is no candidate");
   assert(backs === null || !own.isCandidate, "a candidate follows the order of data");
   assert(backs === null || (backs.leader !== self && backs.zxid >= 0), "it backs another server, with data");
+  assert(
+    backs === null || stance !== "stands back" || compare(backs, rankOf(data)) >= 0,
+    "the vote of a whole server says that the candidate has all of its txns",
+  );
   const leaders = [...votes.values()].filter(({ state, zxid }) => state === "LEADING" && zxid >= 0);
   assert(
     leaders.every((vote) => vote.leader === self || !lacksCommitted(historyOf(vote), data)),
@@ -136,7 +139,44 @@ function stanceOf(view: View): Stance {
   if (isLeftBehind(view, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "is left behind";
   if (data.state !== "whole") return "lacks data";
   if (state !== "LEADING" && staysOut(view)) return "stays out";
-  return wouldErase(view) || (state !== "LEADING" && wouldHelpToErase(view)) ? "gives way" : "candidate";
+  if (wouldErase(view) || (state !== "LEADING" && wouldHelpToErase(view))) return "gives way";
+  return view.hindrance === null ? "candidate" : "stands back";
+}
+
+/** Rules 4 and 8: a server that is no candidate becomes one after a wait. It stays one until the search ends. */
+function afterWaiting(view: View, stance: Stance, votes: Votes, last: Progress) {
+  const { data, hindrance, membership, nowMs } = view;
+  const unchanged = { stance, waitsSinceMs: last.waitsSinceMs, standsAtMs: Infinity };
+  const isEmpty = stance === "lacks data" && data.state === "empty";
+  if (!isEmpty && stance !== "stands back") return unchanged;
+  const next: Stance = hindrance === null ? "begins anew" : "is needed";
+  if (last.stance === next) return { ...unchanged, stance: next };
+
+  const ballots = ballotsOf(view, votes);
+  const couldWin = isEmpty
+    ? areAllNew(view, ballots)
+    : hasQuorum(membership, [membership.self, ...votes.keys()]);
+  if (!couldWin) return unchanged;
+  const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
+  const readyMs = isEmpty ? beginsAnewAtMs(view, ballots, waitsSinceMs) : 0;
+  const standsAtMs = Math.max(readyMs, waitsSinceMs) + standsBackForMs(view, votes);
+  return nowMs < standsAtMs
+    ? { stance, waitsSinceMs, standsAtMs }
+    : { ...unchanged, stance: next, waitsSinceMs };
+}
+
+/** Rule 8. */
+function standsBackForMs(view: View, votes: Votes): number {
+  const { data, hindrance, membership } = view;
+  if (hindrance === null) return 0;
+  // Empty servers are candidates beside each other.
+  const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
+  if (hasQuorum(membership, able.map(([voter]) => voter))) return standBackMs;
+  const best = bestVote(view, ballotsOf(view, votes));
+  if (best !== null && compare(best, rankOf(data)) >= 0) return standBackMs;
+  const isAnyUnheard = otherVoters(membership).some((voter) => !votes.has(voter));
+  // A leader with a slow disk is better than one that nobody can reach.
+  return (isAnyUnheard ? graceMs : 0) + (hindrance === "no followers" ? graceMs : 0);
 }
 
 /** Rule 6. */
@@ -188,7 +228,7 @@ function beginsAnewAtMs(view: View, ballots: Votes, waitsSinceMs: number): numbe
   return Math.max(certainMs, view.data.isDeclaredNew ? view.startEndsMs : waitsSinceMs + newEnsembleWaitMs);
 }
 
-function ownVoteOf({ data, zxid, acknowledgedMax, startEndsMs }: View, stance: Stance): OwnVote {
+function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View, stance: Stance): OwnVote {
   const { state, currentEpoch, isDeclaredNew, isPromiseKnown } = data;
   // Rule 2. A leader that it has followed may still be at work, and a second one could get the same epoch.
   const awaitsAllUntilMs = isPromiseKnown || isDeclaredNew ? startEndsMs : Infinity;
@@ -196,10 +236,15 @@ function ownVoteOf({ data, zxid, acknowledgedMax, startEndsMs }: View, stance: S
     const sender = { acknowledgedMax: 0, isNew: false };
     return { isCandidate: false, zxid: untrustedZxid, peerEpoch: 0, sender, awaitsAllUntilMs };
   }
+  if (stance === "stands back") {
+    const sender = { acknowledgedMax: data.zxid, isNew: false };
+    return { isCandidate: false, zxid: untrustedZxid, peerEpoch: currentEpoch, sender, awaitsAllUntilMs };
+  }
   if (state === "whole") return { isCandidate: true, zxid, peerEpoch: currentEpoch, awaitsAllUntilMs };
+  const isCandidate = stance === "begins anew" || stance === "is needed";
   return {
-    isCandidate: stance === "begins anew",
-    zxid,
+    isCandidate,
+    zxid: isCandidate || hindrance === null ? zxid : untrustedZxid,
     // With `initialize` only what can be read counts.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
     sender: {
@@ -268,11 +313,18 @@ function refuses(view: View, stance: Stance, vote: Notification): boolean {
     .some((each) => lacksCommitted(candidate, each));
 }
 
-/** Rule 3. @returns The vote that a server which is no candidate may cast, and from when on. */
-function choiceOf(view: View, own: OwnVote, ballots: Votes): { vote: Vote; fromMs: number } | null {
+/** Rules 3 and 8. @returns The vote that a server which is no candidate may cast, and from when on. */
+function choiceOf(
+  view: View,
+  stance: Stance,
+  own: OwnVote,
+  ballots: Votes,
+): { vote: Vote; fromMs: number } | null {
   const { data, membership } = view;
   const best = bestVote(view, ballots);
-  if (best === null) return null;
+  if (best === null || areAllNew(view, ballots)) return null;
+  // A leader gives up if a follower that has voted for it turns out to have more.
+  if (stance === "stands back") return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
   const had = hadOf({ ...own, data });
   if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 
@@ -367,8 +419,8 @@ function isForEmptyServer({ zxid, peerEpoch }: Notification): boolean {
 }
 
 /** @returns The votes in Apache's terms, where only zxid -1 abstains. New servers vote as usual once all are new. */
-function forElection(votes: Votes, stance: Stance): Votes {
-  if (stance === "begins anew") return votes;
+function forElection(votes: Votes, own: OwnVote): Votes {
+  if (own.isCandidate && own.sender?.isNew) return votes;
   return new Map([...votes].map(([server, vote]) => [
     server,
     vote.state === "LOOKING" && abstains(vote) ? { ...vote, zxid: untrustedZxid } : vote,

@@ -10,6 +10,9 @@ import { abstains } from "./vote.ts";
 /** How long it counts that others serve without this server, ms. They are asked each minute, and may restart. */
 export const rememberedMs = 120_000;
 
+/** Why a server cannot lead now. "no followers": it has won an election, and nobody could follow it. */
+export type Hindrance = "sick disk" | "no followers";
+
 /** What a server knows of itself. */
 export interface Self {
   /** `hadAtLeast` of an empty server is the newest txn that it has heard of. */
@@ -18,6 +21,7 @@ export interface Self {
   readonly zxid: Zxid;
   /** For damaged data: the newest txn that it can have acknowledged; null if that is unknown. */
   readonly acknowledgedMax: Zxid | null;
+  readonly hindrance: Hindrance | null;
 }
 
 /** All times are monotonic ms. */
@@ -100,7 +104,7 @@ export class Hearing {
   /** The newest epoch that a member without a leader has accepted. One that stays out counts for another history. */
   get newestPromise(): number {
     const promises = this.heard.values().map(({ vote }) =>
-      vote.state !== "LOOKING" || (vote.data?.state === "whole" && abstains(vote))
+      vote.state !== "LOOKING" || (vote.data?.state === "whole" && abstains(vote) && vote.peerEpoch === 0)
         ? 0
         : vote.data?.acceptedEpoch ?? 0
     );

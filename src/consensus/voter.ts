@@ -1,8 +1,15 @@
-import type { Notification, PeerState, SenderData } from "../protocol/notification.ts";
+import type { Notification, PeerState } from "../protocol/notification.ts";
 import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import { Election } from "./election.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes } from "./election_host.ts";
-import { noProgress, type Progress, type Stance, type Standing, standingOf } from "./standing.ts";
+import {
+  noProgress,
+  type OwnVote,
+  type Progress,
+  type Stance,
+  type Standing,
+  standingOf,
+} from "./standing.ts";
 import { Hearing, type Self, type View } from "./view.ts";
 import { untrustedZxid, type Vote } from "./vote.ts";
 
@@ -33,8 +40,8 @@ export class Voter {
   /** "between": its role has ended or is about to, and {@link look} follows. Votes are kept for that. */
   #phase: "between" | "looking" | "settled" = "between";
   #progress: Progress = noProgress;
-  /** What this server tells of the data that it lacks, until it has that of a leader. */
-  #sender: SenderData | undefined;
+  /** What this server votes with, until a leader is established. */
+  #own: OwnVote | undefined;
   /** How the election has counted the current vote of each voter. Missing: not at all yet. */
   readonly #counted = new Map<ServerId, "abstention" | "vote">();
   #dueMs = Infinity;
@@ -47,7 +54,7 @@ export class Voter {
     this.#startWaitMs = times.startWaitMs;
     this.#election = new Election(membership, times, {
       ...host,
-      send: (to, vote) => host.send(to, { ...vote, sender: this.#sender, data: host.self().data }),
+      send: (to, vote) => host.send(to, { ...vote, sender: this.#own?.sender, data: host.self().data }),
       decided: (vote, state) => {
         this.#onSettled();
         host.decided(vote, state);
@@ -115,7 +122,7 @@ export class Voter {
   /** The leader's epoch is established. */
   setPeerEpoch(epoch: number): void {
     this.#progress = noProgress;
-    this.#sender = undefined;
+    this.#own = undefined;
     this.#startEndsMs = -Infinity;
     this.#idleSinceMs = Infinity;
     this.#election.setPeerEpoch(epoch);
@@ -169,24 +176,26 @@ export class Voter {
   }
 
   #follow(standing: Standing, nowMs: number): void {
-    if (standing.stance !== this.stance) {
-      // Apache's servers have counted the vote of a new server already, so it stays in its round.
-      if (standing.stance !== "begins anew") return this.#beginWith(standing, nowMs);
-      this.#take(standing);
-      this.#counted.clear();
-      return this.#election.stand(nowMs);
+    const [{ stance, own }, last] = [standing, this.#own!];
+    // Apache's servers have counted the vote of a new server already, so it stays in its round.
+    const stands = stance === "begins anew" && !last.isCandidate;
+    if (own.zxid !== last.zxid || (stance !== this.stance && !stands)) {
+      return this.#beginWith(standing, nowMs);
     }
     this.#take(standing);
+    if (!stands) return;
+    this.#counted.clear();
+    this.#election.stand(nowMs);
   }
 
   #beginWith(standing: Standing, nowMs: number): void {
     this.#take(standing);
     this.#counted.clear();
-    this.#sender = standing.own.sender;
     this.#election.look(standing.own, nowMs);
   }
 
-  #take({ stance, waitsSinceMs, dueMs }: Standing): void {
+  #take({ stance, waitsSinceMs, own, dueMs }: Standing): void {
+    this.#own = own;
     this.#progress = { stance, waitsSinceMs };
     this.#dueMs = dueMs;
   }

@@ -3,7 +3,7 @@ import type { Logger } from "../base/log.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
 import type { Advice } from "../consensus/advice.ts";
 import { demandOf, isAside } from "../consensus/standing.ts";
-import type { Self } from "../consensus/view.ts";
+import type { Hindrance, Self } from "../consensus/view.ts";
 import type { Vote } from "../consensus/vote.ts";
 import { Voter, type VoterHost } from "../consensus/voter.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
@@ -55,6 +55,7 @@ export class MemberElection {
   readonly #database: Pick<Database, "summary" | "damage" | "tree" | "recallPromise">;
   /** The newest zxid that a client has seen, if this server is empty. */
   #seenZxid: Zxid = 0;
+  #hindrance: Hindrance | null = null;
   #askAtMs = Infinity;
   #isLooking = false;
   #isClosed = false;
@@ -131,6 +132,13 @@ export class MemberElection {
     this.#step((nowMs) => this.#voter.look(nowMs));
   }
 
+  /** Says why this server cannot lead now; null if it can again. It acts on elections, and ends no leadership. */
+  setHindrance(hindrance: Hindrance | null): void {
+    if (hindrance === this.#hindrance) return;
+    this.#hindrance = hindrance;
+    if (this.#isLooking) this.#step((nowMs) => this.#voter.review(nowMs));
+  }
+
   /** A client was refused. If it has seen data, empty servers are no new ensemble. */
   onClient(seenZxid: Zxid): void {
     if (seenZxid <= 0 || this.#seenZxid > 0 || this.#database.summary.state !== "empty") return;
@@ -192,6 +200,7 @@ export class MemberElection {
       data: data.state === "empty" ? { ...data, hadAtLeast: this.#seenZxid } : data,
       zxid: tree.lastProcessedZxid,
       acknowledgedMax: damage?.isExact ? damage.had : null,
+      hindrance: this.#hindrance,
     };
   }
 

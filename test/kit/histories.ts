@@ -1,5 +1,5 @@
 /** Summaries of servers' data, written in a few words. */
-import type { Self } from "../../src/consensus/view.ts";
+import type { Hindrance, Self } from "../../src/consensus/view.ts";
 import type { SenderData } from "../../src/protocol/notification.ts";
 import type { DataSummary, Decision, HistoryEntry } from "../../src/protocol/data_summary.ts";
 import { epochOf, makeZxid, type Zxid } from "../../src/protocol/zxid.ts";
@@ -45,10 +45,14 @@ export interface Disk {
   readonly zxid: Zxid;
   readonly peerEpoch: number;
   readonly sender?: SenderData;
+  readonly hindrance?: Hindrance;
 }
 
 /** @returns Such a server, without a history and without a txn that it knows was committed. */
-export function selfOf({ zxid, peerEpoch, sender }: Disk, changes: Partial<DataSummary> = {}): Self {
+export function selfOf(
+  { zxid, peerEpoch, sender, hindrance }: Disk,
+  changes: Partial<DataSummary> = {},
+): Self {
   const acknowledgedMax = sender?.acknowledgedMax ?? null;
   const data = dataOf("", {
     state: sender?.isNew ? "empty" : zxid < 0 ? "damaged" : "whole",
@@ -58,5 +62,5 @@ export function selfOf({ zxid, peerEpoch, sender }: Disk, changes: Partial<DataS
     hadAtLeast: Math.max(0, zxid, acknowledgedMax ?? 0),
     ...changes,
   });
-  return { data, zxid, acknowledgedMax };
+  return { data, zxid, acknowledgedMax, hindrance: hindrance ?? null };
 }

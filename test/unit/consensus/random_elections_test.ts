@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
-import type { Vote } from "../../../src/consensus/vote.ts";
+import { compare, type Vote } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { ElectionWorld, mayLead, ranking, type Weather } from "../../kit/election_world.ts";
 import type { Disk } from "../../kit/histories.ts";
@@ -92,5 +92,54 @@ describe("any number of servers", () => {
       expect(world.leader()).toBe(leader);
     });
     expect(decisions).toBeGreaterThan(1000);
+  });
+});
+
+describe("servers that cannot lead", () => {
+  const stormy = (random: Random): Weather => ({
+    latencyMsMax: [5, 40][randomBelow(random, 2)],
+    breaks: randomBelow(random, 30),
+    crashes: randomBelow(random, 10),
+    pauses: randomBelow(random, 10),
+  });
+
+  /** Hinders each voter with a chance of one half. @returns The others. */
+  function hinderSome(random: Random, voters: Map<ServerId, Disk>): ServerId[] {
+    for (const [sid, disk] of voters) {
+      const hindrance = (["sick disk", "no followers"] as const)[randomBelow(random, 4)];
+      voters.set(sid, { ...disk, hindrance });
+    }
+    return [...voters.keys()].filter((sid) => voters.get(sid)!.hindrance === undefined);
+  }
+
+  test("are not elected while the others are a quorum, also in a new ensemble", () => {
+    eachSeed(60, (random) => {
+      const voters = someVoters(random);
+      const empty = { zxid: 0, peerEpoch: 0, sender: { isNew: true, acknowledgedMax: null } };
+      if (randomBelow(random, 4) === 0) { for (const sid of voters.keys()) voters.set(sid, empty); }
+      const healthy = hinderSome(random, voters);
+      const world = new ElectionWorld(random, voters, [], calm);
+      for (const sid of voters.keys()) world.start(sid);
+      world.linkAll();
+      world.run(1500);
+      expect(healthy.length * 2 > voters.size ? healthy : [...voters.keys()]).toContain(world.leader()!);
+    });
+  });
+
+  test("never help to elect a server while a majority has better data, and leave nobody without a leader", () => {
+    eachSeed(60, (random) => {
+      const voters = someVoters(random);
+      hinderSome(random, voters);
+      const world = new ElectionWorld(random, voters, [], stormy(random));
+      world.onDecided = (_sid, { leader }) => {
+        const better = voters.values().filter((disk) => compare(disk, voters.get(leader)!) > 0);
+        expect(better.toArray().length).toBeLessThan(voters.size / 2);
+      };
+      for (const sid of voters.keys()) world.start(sid);
+      world.run(2000);
+      world.heal(calm);
+      world.run(8000);
+      expect(world.leader()).toBeDefined();
+    });
   });
 });

@@ -1,6 +1,6 @@
 /** The table of `standingOf`. Server 1 of three hears the others; each row is one second after the last of them. */
 import { expect, test } from "bun:test";
-import { noProgress, standingOf } from "../../../src/consensus/standing.ts";
+import { noProgress, type Progress, standingOf } from "../../../src/consensus/standing.ts";
 import { Hearing, type View } from "../../../src/consensus/view.ts";
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
 import type { Notification } from "../../../src/protocol/notification.ts";
@@ -37,11 +37,17 @@ const alone = leading(2, dataOf("1a5 1001r0:restore:1.5 1002s1"), { configText: 
 const earlierRelease = (letter: string) =>
   leading(2, dataOf("1a9"), { data: undefined, marks: [{ epoch: 1, mark: letter.charCodeAt(0) }] });
 const twoMinutesLater = { nowMs: 120_000 };
+const sick = { hindrance: "sick disk" } as const;
+const unreachable = { hindrance: "no followers" } as const;
+/** Its last txn is not known to be committed. */
+const ahead = dataOf("1a6", { committed: zxidOf("1.5") });
+const standsBack = (from: number) =>
+  looking(from, whole, { zxid: -1, sender: { acknowledgedMax: whole.zxid, isNew: false } });
 const leads = { state: "LEADING" } as const;
 
 /** The answer has: the stance; whom it refuses, or backs; the cause and the steps of the advice. */
 type Row = [what: string, own: DataSummary, heard: Event[], answer: string, changes?: Changes];
-type Changes = Partial<View> & { readonly waitsSinceMs?: number };
+type Changes = Partial<View & Progress>;
 
 // deno-fmt-ignore
 const table: Row[] = [
@@ -114,6 +120,22 @@ const table: Row[] = [
   ["a leader hears of that decision", dataOf("1a5 2b1"), [alone], "is left behind; refuses 2; election", leads],
   ["a leader hears of a later epoch only", whole, [leading(2, dataOf("1a5 7c0", { committed: 0 }), { configText: "server.2=b" })], "candidate; election", leads],
 
+  // Rule 8.
+  ["it cannot lead, and is alone", whole, [], "stands back; missing servers: start 2,3, else recover quorum 1", sick],
+  ["the others have its txns", whole, beside(whole, whole), "stands back; backs 3; until 6000; election", sick],
+  ["one other has them", whole, beside(whole), "stands back; backs 2; until 6000; missing servers: start 3", unreachable],
+  ["the others have less, and are a quorum", ahead, beside(whole, whole), "stands back; until 6000; election", sick],
+  ["they have elected nobody in 5 s", ahead, beside(whole, whole), "is needed; election", { ...sick, nowMs: 5000, waitsSinceMs: 0 }],
+  ["one other has less, and the third may come", ahead, beside(whole), "stands back; until 1500; missing servers: start 3", sick],
+  ["it does not come", ahead, beside(whole), "is needed; missing servers: start 3", { ...sick, waitsSinceMs: 500 }],
+  ["the others lack a committed txn", whole, beside(setBack, setBack), "is needed; refuses 2,3; election", { ...sick, nowMs: 0 }],
+  ["all are sick", whole, [standsBack(2), standsBack(3)], "is needed; election", sick],
+  ["a sick server goes before one that nobody could follow", whole, [standsBack(2), standsBack(3)], "stands back; until 1500; election", unreachable],
+  ["it was needed, and stays a candidate", whole, beside(whole, whole), "is needed; election", { ...sick, stance: "is needed" }],
+  ["it has recovered", whole, beside(whole, whole), "candidate; election", { stance: "stands back" }],
+  ["it leaves a new ensemble to the others", empty, beside(empty, empty), "lacks data; until 6000; new ensemble", unreachable],
+  ["an empty server beside one that stands back with more", empty, [standsBack(2), looking(3, dataOf("1a4", { committed: 0 }))], "lacks data; election", { nowMs: 200 }],
+
   // Nobody is told to give up data too soon.
   ["votes still change", damaged("1a5"), beside(empty, empty), "lacks data; election", { nowMs: 999 }],
   ["they have come to rest", damaged("1a5"), beside(empty, empty), "lacks data; lost data: repair 1"],
@@ -140,7 +162,12 @@ test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, eve
     else hearing.onVote(event.from, event, { data, membership, state, nowMs: 0 });
   }
   const { heard, elsewhere } = hearing;
-  const self = { data, zxid: data.state === "damaged" ? -1 : data.zxid, acknowledgedMax: null };
+  const self = {
+    data,
+    zxid: data.state === "damaged" ? -1 : data.zxid,
+    acknowledgedMax: null,
+    hindrance: null,
+  };
   const times = { nowMs: 1000, startEndsMs: 0, idleSinceMs: 0 };
   const { stance, own, votes, backs, dueMs, advice } = standingOf(
     { ...self, membership, state, heard, elsewhere, ...times, ...changes },
