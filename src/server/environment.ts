@@ -74,6 +74,8 @@ export interface ServerEnvironment {
   readonly process: ProcessStatus;
   /** Bytes of memory for each process of this server; absent if that is not known. */
   readonly memoryBytes?: number;
+  /** Frees dead buffers earlier than the runtime would. It takes the bytes of the tree's pages. */
+  readonly collectBuffers?: (treeBytes: number) => void;
   readonly lockHolder: LockHolder;
   /** A leader collects writes into batches if at least this number of them is in flight. Default: 8. */
   readonly batchWritesFrom?: number;

@@ -51,6 +51,7 @@ export interface ServerCoreOptions {
 }
 
 const digestCheckMs = 1000;
+const bufferCheckMs = 100;
 
 /** Creates and connects the parts that every server has: the tree, its database, the hub of the clients and their ports. */
 export class ServerCore {
@@ -194,7 +195,11 @@ export class ServerCore {
     const checkDigest = () => {
       if (this.findsDigestMismatch()) this.#options.onDigestMismatch?.();
     };
-    return [{ everyMs: digestCheckMs, run: checkDigest }];
+    const collectBuffers = () => {
+      const { tree, treeSize, world } = this;
+      if (tree.bytes > treeSize.bytesMax / 2) world.collectBuffers?.(tree.store.totalBytes);
+    };
+    return [{ everyMs: digestCheckMs, run: checkDigest }, { everyMs: bufferCheckMs, run: collectBuffers }];
   }
 
   /** @returns True if the tree's digest has differed from that of a txn since the last call. */

@@ -5,14 +5,14 @@ import { stepZnodes, type Subtree, SubtreeSearch } from "../tree/subtree_search.
 import type { Chore } from "./housekeeping.ts";
 
 /** Memory of a busy server beside its tree, in bytes: the runtime, recent txns, buffers. */
-const baseBytes = 100 * 2 ** 20;
+const baseBytes = 150 * 2 ** 20;
 
 /**
  * @param memoryBytes Memory for each process of the server.
  * @returns The default of `maxTreeBytes`: about the largest tree that fits.
  */
 export function defaultTreeBytesMax(memoryBytes: number): number {
-  return Math.floor(Math.max(0.9 * (memoryBytes - baseBytes), memoryBytes / 4));
+  return Math.floor(Math.max(0.95 * (memoryBytes - baseBytes), memoryBytes / 4));
 }
 
 /** The largest subtree is searched again after this time, in ms, or when the tree's size has changed by 5 %. */

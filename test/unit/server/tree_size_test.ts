@@ -45,7 +45,7 @@ test("in a small tree the first refusal names the largest subtree", () => {
 
 test("the default limit leaves room for the rest of the server", () => {
   const mebibyte = 2 ** 20;
-  expect([100, 1100].map((memory) => defaultTreeBytesMax(memory * mebibyte) / mebibyte)).toEqual([25, 900]);
+  expect([100, 1150].map((memory) => defaultTreeBytesMax(memory * mebibyte) / mebibyte)).toEqual([25, 950]);
 });
 
 test("the memory of a service or container is the lowest limit of its control groups", () => {
