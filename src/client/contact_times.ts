@@ -16,10 +16,17 @@ export class ContactTimes {
   #timedSentAtMs = 0;
   /** When the pings without a reply were sent. */
   readonly #pingsSentAtMs = new Deque<number>(4);
+  /** How many of them the network has taken. */
+  #pingsTaken = 0;
 
   /** Requests that the network took and that have no reply. */
   get unanswered(): number {
     return this.#taken - this.#answered;
+  }
+
+  /** True while a request or ping that the network took has no reply. */
+  get awaitsReply(): boolean {
+    return this.#taken > this.#answered || this.#pingsTaken > 0;
   }
 
   /** A request was added to the bytes to send. */
@@ -34,6 +41,7 @@ export class ContactTimes {
       this.#timedSentAtMs = nowMs;
     }
     this.#taken = this.#submitted;
+    this.#pingsTaken = this.#pingsSentAtMs.length;
   }
 
   /** The oldest request was answered. @returns When it was sent; -Infinity if it was not timed. */
@@ -49,6 +57,7 @@ export class ContactTimes {
 
   /** @returns When the answered ping was sent; -Infinity if none was sent. */
   onPingReply(): number {
+    this.#pingsTaken--;
     return this.#pingsSentAtMs.shift() ?? -Infinity;
   }
 
@@ -59,5 +68,6 @@ export class ContactTimes {
     this.#answered = 0;
     this.#timed = Infinity;
     this.#pingsSentAtMs.clear();
+    this.#pingsTaken = 0;
   }
 }

@@ -33,6 +33,11 @@ export function isTlsRefusal(error: Error): boolean {
   return /^ERR_(?:SSL|TLS)_|CERT|SIGNATURE/.test(codeOf(error));
 }
 
+/** @returns True if nothing came back from the server's machine. */
+export function isUnreachable(error: unknown): boolean {
+  return error instanceof Error && /^E(?:TIMEDOUT|HOSTUNREACH|HOSTDOWN|NETUNREACH)$/.test(codeOf(error));
+}
+
 function codeOf(error: Error): string {
   return (error as { code?: string }).code ?? "";
 }

@@ -26,6 +26,8 @@ export interface ConnectionOwner {
   nowMs(): number;
   /** Tells the machine something that may change its next deadline. */
   drive(step: (machine: SessionMachine, nowMs: number) => void): void;
+  /** Bytes were received. */
+  onHeard(): void;
   /** Sends what the pipe has. */
   flush(): void;
   hangUp(attempt: Attempt): void;
@@ -143,7 +145,7 @@ export class LinkConnection implements SocketEvents, LoginOwner {
 
   onData(bytes: Uint8Array): void {
     if (this.#dropped) return;
-    this.#owner.machine.onHeard(this.#owner.nowMs());
+    this.#owner.onHeard();
     this.#splitter.push(bytes, this);
   }
 

@@ -48,7 +48,6 @@ export function xidAfter(xid: number): number {
   return xid >= xidMax ? 1 : xid + 1;
 }
 
-/** See the head of this file. */
 export class RequestPipe {
   readonly #requestBytesMax: number;
   readonly #requestsMax: number;
@@ -89,6 +88,11 @@ export class RequestPipe {
   /** Bytes to send. */
   get outBytes(): number {
     return this.#frameAt === -1 ? this.#out.length : this.#frameAt;
+  }
+
+  /** True while a request or ping has been sent and has no reply. */
+  get awaitsReply(): boolean {
+    return this.#contacts.awaitsReply;
   }
 
   /** @returns The error for one more request if a bound is reached, or null. */

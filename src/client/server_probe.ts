@@ -1,30 +1,51 @@
 import type { Socket, SocketEvents } from "../base/network.ts";
 
-/** `isro`. Four-letter words are sent without a frame. */
-const isroWord = new Uint8Array([0x69, 0x73, 0x72, 0x6f]);
+/** A four-letter word, and what its answer contains if it means yes. */
+export interface Question {
+  readonly word: string;
+  readonly yes: RegExp;
+}
 
-/** Asks one server with `isro` whether it takes writes. It answers `rw`, or `ro` while it is read-only. */
+/** Every server answers `srvr`, whatever its `4lw.commands.whitelist` says. `isro` is allowed in read-only mode. */
+export const questions = {
+  takesWrites: { word: "isro", yes: /^rw/ },
+  servesClients: { word: "srvr", yes: /^Mode: (?:leader|follower|observer|standalone)/m },
+  runs: { word: "srvr", yes: /./s },
+} as const satisfies Record<string, Question>;
+
+/** A longer answer means no. */
+const answerCharsMax = 4096;
+
+/** Asks one server a question, on a connection of its own and without a session. */
 export class ServerProbe implements SocketEvents {
-  readonly #onAnswer: (writable: boolean) => void;
+  readonly #question: Question;
+  readonly #onAnswer: (isYes: boolean) => void;
+  readonly #dropped = new AbortController();
   #socket: Socket | null = null;
   #text = "";
-  #done = false;
 
-  /** @param onAnswer Called once, unless the probe is dropped before. */
-  constructor(onAnswer: (writable: boolean) => void) {
+  /** @param onAnswer Called once, unless the probe is dropped before. A closed connection means no. */
+  constructor(question: Question, onAnswer: (isYes: boolean) => void) {
+    this.#question = question;
     this.#onAnswer = onAnswer;
+  }
+
+  /** Aborts when the probe is dropped or answered. */
+  get signal(): AbortSignal {
+    return this.#dropped.signal;
   }
 
   open(socket: Socket): SocketEvents {
     this.#socket = socket;
-    if (this.#done) socket.destroy();
-    else socket.write(isroWord);
+    if (this.signal.aborted) socket.destroy();
+    else socket.write(new TextEncoder().encode(this.#question.word));
     return this;
   }
 
   onData(bytes: Uint8Array): void {
-    for (const byte of bytes) this.#text += String.fromCharCode(byte);
-    if (this.#text.length >= 2) this.answer(this.#text.startsWith("rw"));
+    this.#text += String.fromCharCode(...bytes.subarray(0, answerCharsMax));
+    const isYes = this.#question.yes.test(this.#text);
+    if (isYes || this.#text.length >= answerCharsMax) this.answer(isYes);
   }
 
   onDrain(): void {}
@@ -33,14 +54,14 @@ export class ServerProbe implements SocketEvents {
     this.answer(false);
   }
 
-  answer(writable: boolean): void {
-    if (this.#done) return;
+  answer(isYes: boolean): void {
+    if (this.signal.aborted) return;
     this.drop();
-    this.#onAnswer(writable);
+    this.#onAnswer(isYes);
   }
 
   drop(): void {
-    this.#done = true;
+    this.#dropped.abort();
     this.#socket?.destroy();
   }
 }

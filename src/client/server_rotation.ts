@@ -123,6 +123,13 @@ export class ServerRotation {
     return this.#servers[this.#probeIndex];
   }
 
+  /** @returns The next server to ask while the one that serves the session seems frozen. */
+  nextOther(): ServerAddress {
+    const server = this.nextProbed();
+    const isOwn = this.#probeIndex === this.#index && this.#addressCounts[this.#index] === 1;
+    return isOwn ? this.nextProbed() : server;
+  }
+
   /** Makes {@linkcode next} give the server that was probed last. */
   preferProbed(): void {
     this.#index = this.#probeIndex - 1;

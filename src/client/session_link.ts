@@ -10,14 +10,16 @@ import type { ConnectRequest } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { AddressChoice } from "./address_choice.ts";
 import { formatServer, type ServerAddress, shuffled } from "./connection_string.ts";
-import { dialProblem } from "./dial_problem.ts";
+import { dialProblem, isUnreachable } from "./dial_problem.ts";
 import type { ClientEnvironment } from "./environment.ts";
 import { badArguments, clientClosedCode, errorOf } from "./errors.ts";
 import type { EventDelivery } from "./event_delivery.ts";
+import { FreezeCheck } from "./freeze_check.ts";
 import { type ConnectionOwner, LinkConnection } from "./link_connection.ts";
 import { type Credential, RequestPipe } from "./request_pipe.ts";
 import { loginOf } from "./sasl_login.ts";
-import { ServerProbe } from "./server_probe.ts";
+import { type Question, questions, ServerProbe } from "./server_probe.ts";
+import { nameOf } from "./server_rotation.ts";
 import { type Attempt, type SessionEffects, SessionMachine } from "./session_machine.ts";
 import type { ClientOptions, ClientState, FailedAttempt, SaslMechanism, StateChange } from "./types.ts";
 
@@ -29,7 +31,6 @@ const flushBytes = 64 * 1024;
 /** If a server has not answered within this time, in ms, the next one is tried as well. */
 const overlapAfterMs = 200;
 
-/** See the head of this file. */
 export class SessionLink implements SessionEffects, ConnectionOwner {
   readonly environment: ClientEnvironment;
   readonly machine: SessionMachine;
@@ -48,6 +49,8 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   /** The one of them that serves the session. */
   #connection: LinkConnection | null = null;
   #probe: ServerProbe | null = null;
+  /** Of that connection, if there is another server to go to. */
+  #freezeCheck: FreezeCheck | null = null;
   #timer: Timer | null = null;
   #timerAtMs = Infinity;
   #flushDue = false;
@@ -99,6 +102,12 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
 
   nowMs(): number {
     return this.environment.clock.monotonicMs();
+  }
+
+  onHeard(): void {
+    const nowMs = this.nowMs();
+    this.machine.onHeard(nowMs);
+    this.#freezeCheck?.onAlive(nowMs);
   }
 
   /** Sends a credential on this connection and on all later ones. */
@@ -158,24 +167,17 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   }
 
   sendClose(): void {
+    this.#dropProbes();
     this.pipe.closeSession();
     this.flush();
   }
 
   probe(server: ServerAddress, timeoutMs: number): void {
     this.#probe?.drop();
-    let probed = server.host;
-    const probe = new ServerProbe((writable) => {
-      if (this.#probe !== probe) return;
-      this.#probe = null;
-      if (writable) this.#addresses.prefer(server.host, probed);
-      this.drive((machine, nowMs) => machine.onProbed(writable, nowMs));
+    this.#probe = this.#ask(server, questions.takesWrites, timeoutMs, (address) => {
+      this.#addresses.prefer(server.host, address);
+      this.drive((machine, nowMs) => machine.onProbed(true, nowMs));
     });
-    this.#probe = probe;
-    this.#reach(server, timeoutMs, (socket) => probe.open(socket), (address) => {
-      probed = address;
-      return this.#probe === probe ? timeoutMs : null;
-    }).catch(() => probe.answer(false));
   }
 
   attemptFailed(attempt: FailedAttempt): void {
@@ -185,19 +187,20 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
 
   established(readOnly: boolean, attempt: Attempt): void {
     this.#connection = this.#connections.get(attempt)!;
+    if (!readOnly && this.machine.hasOtherServers) this.#freezeCheck = this.#freezeCheckOf(attempt);
     this.pipe.connect(this.#credentials);
     this.#change(readOnly ? "connectedReadOnly" : "connected", null);
     this.flush();
   }
 
   lost(reason: string): void {
-    this.#dropProbe();
+    this.#dropProbes();
     this.pipe.disconnect(reason);
     this.#change("disconnected", reason);
   }
 
   died(state: "expired" | "authFailed" | "closed", reason: string | null): void {
-    this.#dropProbe();
+    this.#dropProbes();
     const code = codeOfEnd(state);
     this.pipe.fail(code, reason ?? "the client was closed");
     for (const { settle, scheme } of this.#credentials.splice(0)) {
@@ -222,7 +225,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     signal?: AbortSignal,
   ): Promise<void> {
     const { network, random } = this.environment;
-    const tls = this.#options.tls && { serverName: host, ...this.#options.tls };
+    const tls = this.#tlsFor(host);
     if (network.resolve === undefined) {
       await network.dial(host, port, timeoutMs, open, tls, signal);
       return;
@@ -235,9 +238,71 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     if (dialTimeoutMs !== null) await network.dial(address, port, dialTimeoutMs, open, tls, signal);
   }
 
-  #dropProbe(): void {
+  /** @param onYes Gets the address that has answered. */
+  #ask(
+    server: ServerAddress,
+    question: Question,
+    timeoutMs: number,
+    onYes: (address: string) => void,
+  ): ServerProbe {
+    let asked = server.host;
+    const probe = new ServerProbe(question, (isYes) => isYes && onYes(asked));
+    const onResolved = (address: string) => {
+      asked = address;
+      return probe.signal.aborted ? null : timeoutMs;
+    };
+    this.#reach(server, timeoutMs, (socket) => probe.open(socket), onResolved, probe.signal).catch(() =>
+      probe.drop()
+    );
+    return probe;
+  }
+
+  #freezeCheckOf(own: Attempt): FreezeCheck {
+    const { machine, environment: { clock, network } } = this;
+    return new FreezeCheck(clock, {
+      awaitsReply: () => this.pipe.awaitsReply,
+      askOwn: (onAlive) => {
+        const { host, port } = own.server;
+        // A refusal is a sign of life, too: the server may have too many connections from this address.
+        const probe = new ServerProbe(questions.runs, onAlive);
+        network.dial(
+          own.address ?? host,
+          port,
+          machine.timeoutMs,
+          (socket) => probe.open(socket),
+          this.#tlsFor(host),
+          probe.signal,
+        )
+          .catch((error: unknown) => isUnreachable(error) || probe.answer(false));
+        return probe;
+      },
+      askOther: (onServing) => {
+        const server = machine.nextOtherServer();
+        return this.#ask(
+          server,
+          questions.servesClients,
+          machine.timeoutMs,
+          (address) =>
+            onServing((silenceMs) => {
+              this.#addresses.prefer(server.host, address);
+              const reason = `${nameOf(own)} has not answered for ${
+                Math.round(silenceMs)
+              } ms, and another server does`;
+              this.drive((machine, nowMs) => machine.moveToProbed(reason, nowMs));
+            }),
+        );
+      },
+    }, machine.timeoutMs);
+  }
+
+  #tlsFor(host: string) {
+    return this.#options.tls && { serverName: host, ...this.#options.tls };
+  }
+
+  #dropProbes(): void {
     this.#probe?.drop();
-    this.#probe = null;
+    this.#freezeCheck?.stop();
+    this.#probe = this.#freezeCheck = null;
   }
 
   readonly #onEndOfTurn = (): void => {
@@ -249,6 +314,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     const connection = this.#connection;
     if (connection === null || connection.blocked || this.pipe.outBytes === 0) return;
     const nowMs = this.nowMs();
+    this.#freezeCheck?.onSending(nowMs);
     connection.write(this.pipe.take(nowMs));
     this.pipe.taken();
     this.machine.onSent(nowMs);

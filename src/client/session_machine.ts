@@ -10,6 +10,8 @@
  * | 2T/3 | drops the connection and tries the next server |
  * | 4T/3 | regards the session as expired: the server certainly does |
  *
+ * A server that is shown to be frozen is left sooner: see `freeze_check.ts`.
+ *
  * A machine that is off does not refuse connections; it is just silent. So attempts overlap: if one is slow, the next server is tried
  * as well, and the first that answers wins. An existing session is offered to only one server at a time, because the later request
  * would take it away from the earlier one. For such a session only the dialling overlaps.
@@ -100,7 +102,7 @@ const cutOff: Readonly<Record<Attempt["step"], (reason: string) => string>> = {
   loggingIn: (reason) => ` ended the connection during the login: ${reason}`,
 };
 
-/** See the head of this file. Times are monotonic milliseconds. */
+/** Times are monotonic milliseconds. */
 export class SessionMachine {
   readonly #config: SessionConfig;
   readonly #effects: SessionEffects;
@@ -201,6 +203,16 @@ export class SessionMachine {
     const isAwaited = !this.#seenReadWrite && roundLength > 1;
     const firstMsMax = isAwaited ? (this.#config.connectTimeoutMs ?? Infinity) / 2 : Infinity;
     return Math.ceil(Math.min(this.#timeoutMs / roundLength, firstMsMax));
+  }
+
+  /** True if the connection string leads to more than one server. */
+  get hasOtherServers(): boolean {
+    return this.#servers.roundLength > 1;
+  }
+
+  /** @returns The next server to ask while the one that serves the session seems frozen. */
+  nextOtherServer(): ServerAddress {
+    return this.#servers.nextOther();
   }
 
   /** Begins with the first attempt, at once. */
@@ -331,9 +343,14 @@ export class SessionMachine {
 
   /** @param writable Whether the server asked with `probe` takes writes. */
   onProbed(writable: boolean, nowMs: number): void {
-    if (this.#phase !== "established" || !this.#readOnly || !writable) return;
+    if (this.#readOnly && writable) this.moveToProbed("a read-write server is back", nowMs);
+  }
+
+  /** Leaves the server that serves the session, for the one that was asked last. */
+  moveToProbed(reason: string, nowMs: number): void {
+    if (this.#phase !== "established") return;
     this.#effects.hangUp(this.#last!);
-    this.#lose("a read-write server is back", nowMs);
+    this.#lose(reason, nowMs);
     this.#servers.preferProbed();
   }
 

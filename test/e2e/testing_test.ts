@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { connect } from "../../mod.ts";
+import { Mutex } from "../../recipes.ts";
 import { startEnsemble } from "../../testing.ts";
 
 setDefaultTimeout(60_000);
@@ -35,6 +36,18 @@ test("a paused server does not reply until it is resumed", async () => {
   expect(first).toBe("nothing yet");
   await server.resume();
   expect(await answer).not.toBeNull();
+});
+
+test("a lock outlives the freeze of its server", async () => {
+  await using ensemble = await startEnsemble({ servers: 3 });
+  await using zk = await connect(ensemble.connectionString);
+  const lock = await new Mutex(zk, "/lock").acquire();
+  const frozen = ensemble.servers.find(({ address }) => address === zk.server)!;
+  await frozen.pause();
+  expect(await zk.sync().catch((error) => error.message)).toContain("and another server does");
+  await zk.sync();
+  expect([zk.server === frozen.address, lock.held]).toEqual([false, true]);
+  await lock.release();
 });
 
 test("a write waits for a slow disk, and reads go on", async () => {

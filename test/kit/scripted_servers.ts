@@ -156,10 +156,8 @@ export class ServerSide {
 
   #onWord(bytes: Uint8Array): void {
     this.word = String.fromCharCode(...bytes);
-    const answer = this.#server.isro;
-    if (this.word === "isro" && answer !== null) {
-      this.sendBytes(Uint8Array.from(answer, (char) => char.charCodeAt(0)));
-    }
+    const answer = this.word === "isro" ? this.#server.isro : this.#server.srvr;
+    if (answer !== null) this.sendBytes(Uint8Array.from(answer, (char) => char.charCodeAt(0)));
   }
 }
 
@@ -170,6 +168,8 @@ export class FakeServer {
   mode: "accept" | "refuse" | "silent" = "accept";
   /** The answer to `isro`. */
   isro: string | null = null;
+  /** The answer to `srvr`. */
+  srvr: string | null = null;
   /** Answers a handshake; null leaves it open. */
   greet: (seen: SeenConnect) => Greeting | null = (seen) => ({
     sessionId: seen.sessionId === 0n ? 0x77n : seen.sessionId,

@@ -1,0 +1,117 @@
+/**
+ * Finds out early that the server of a session is frozen, or that its machine is gone.
+ *
+ * Problem: such a server closes no connection. ZooKeeper's rule leaves it after two thirds of the session timeout,
+ * and by then the holder of a lock has had to give up. But silence alone is no reason to leave sooner. A server
+ * answers in order, so a ping waits behind a slow write, and leaving would fail that write for nothing.
+ *
+ * Idea: ask on other connections, and keep the session's own one until the answers are in.
+ *
+ * 1. A request or ping is in flight, and no byte has come for a while. Ask the own server whether it runs.
+ * 2. If it reacts in any way, it is only slow, or waits for a leader. Stay, and begin again.
+ * 3. If it does not, ask the other servers in turn whether they serve clients.
+ * 4. Leave for the first one that does. If none does, leaving would not help.
+ *
+ * None of this counts as contact with the session: its timeouts and its lease do not change.
+ */
+import type { Clock, Timer } from "../base/clock.ts";
+
+/** A question to a server, which is no longer answered once it is dropped. */
+export interface Asking {
+  drop(): void;
+}
+
+export interface FreezeHost {
+  /** True while a request or ping has been sent and has no reply. */
+  awaitsReply(): boolean;
+  askOwn(onAlive: () => void): Asking;
+  /** Asks the next other server. @param onServing Gets the function that moves the session there. */
+  askOther(onServing: (leave: (silenceMs: number) => void) => void): Asking;
+}
+
+/**
+ * The silence after which a frozen server is left, in ms. An eighth of the session timeout leaves the holder of
+ * a lock time to confirm its session elsewhere.
+ */
+const silence = { share: 1 / 8, min: 750, max: 2_500 };
+/** The part of that silence which each server has for its answer. */
+const answer = { share: 0.4, min: 500 };
+
+/** Watches one connection. Times are monotonic ms. */
+export class FreezeCheck {
+  readonly #clock: Clock;
+  readonly #host: FreezeHost;
+  readonly #answerMs: number;
+  /** Silence before step 1. */
+  readonly #quietMs: number;
+  /** Start of the present silence. */
+  #sinceMs = 0;
+  #own: Asking | null = null;
+  #other: Asking | null = null;
+  #leave: ((silenceMs: number) => void) | null = null;
+  #timer: Timer | null = null;
+
+  constructor(clock: Clock, host: FreezeHost, sessionTimeoutMs: number) {
+    this.#clock = clock;
+    this.#host = host;
+    const silenceMs = Math.min(silence.max, Math.max(silence.min, sessionTimeoutMs * silence.share));
+    this.#answerMs = Math.max(answer.min, silenceMs * answer.share);
+    this.#quietMs = silenceMs - this.#answerMs;
+  }
+
+  /** Call this before bytes count as sent. */
+  onSending(nowMs: number): void {
+    if (!this.#host.awaitsReply()) this.#sinceMs = nowMs;
+    if (this.#timer === null) this.#arm(this.#quietMs);
+  }
+
+  /** The server has shown that it runs. */
+  onAlive(nowMs: number): void {
+    this.#sinceMs = nowMs;
+    if (this.#own === null) return;
+    this.stop();
+    this.#arm(this.#quietMs);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    this.#own?.drop();
+    this.#other?.drop();
+    this.#timer =
+      this.#own =
+      this.#other =
+      this.#leave =
+        null;
+  }
+
+  #arm(delayMs: number): void {
+    this.#timer?.cancel();
+    const dueMs = this.#clock.monotonicMs() + delayMs;
+    // If this process stood still, answers wait in its sockets. They are read first.
+    const timer = this.#timer = this.#clock.setTimer(Math.ceil(delayMs), () =>
+      this.#clock.endOfTurn(() => {
+        if (this.#timer === timer) this.#onTime(dueMs);
+      }));
+  }
+
+  #onTime(dueMs: number): void {
+    this.#timer = null;
+    if (!this.#host.awaitsReply()) return;
+    const nowMs = this.#clock.monotonicMs();
+    const silenceMs = nowMs - this.#sinceMs;
+    if (silenceMs < this.#quietMs) return this.#arm(this.#quietMs - silenceMs);
+    if (this.#leave !== null) return this.#leave(silenceMs);
+    if (this.#own === null) this.#own = this.#host.askOwn(() => this.onAlive(this.#clock.monotonicMs()));
+    // After a standstill of this process the question may not have gone out yet. It gets its time again.
+    else if (nowMs - dueMs < this.#answerMs / 2) this.#askOther();
+    this.#arm(this.#answerMs);
+  }
+
+  #askOther(): void {
+    this.#other?.drop();
+    this.#other = this.#host.askOther((leave) => {
+      this.#leave = leave;
+      this.#arm(0);
+    });
+  }
+}
