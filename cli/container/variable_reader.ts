@@ -45,6 +45,7 @@ export class Variables {
     return [...this.#unread].sort();
   }
 
+  /** True even if it is empty. */
   has(name: string): boolean {
     return this.#values.has(name) || this.#values.has(`${name}_FILE`);
   }

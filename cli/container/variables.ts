@@ -99,7 +99,7 @@ export function containerFiles(
     // An ensemble of one, as in the official image.
     servers.push(`server.${id.myId}=localhost:2888:3888`);
   }
-  if (variables.has("ZOOKEEPER_SERVERS") && servers.length > 1 && id.idVariable === undefined) {
+  if (variables.get("ZOOKEEPER_SERVERS") !== undefined && servers.length > 1 && id.idVariable === undefined) {
     throw new VariableError(
       "ZOOKEEPER_SERVER_ID",
       "it is needed with ZOOKEEPER_SERVERS: this server's place in that list, from 1",
@@ -166,7 +166,7 @@ function extraLines(variables: Variables): string[] {
 
 function readId(variables: Variables): Pick<ContainerFiles, "myId" | "idVariable"> {
   const idVariable = ["ZOO_MY_ID", "ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID"].find((name) =>
-    variables.has(name)
+    variables.get(name) !== undefined
   );
   if (idVariable === undefined) return { myId: "1", idVariable };
   const myId = variables.get(idVariable) ?? "";

@@ -4,6 +4,7 @@ import type { Finding } from "../servers/finding.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 import { limitFindings } from "../servers/limit_findings.ts";
 import { highestCounterOf, treeSizeOf, waitingOf } from "../servers/server_report.ts";
+import { checkBalance } from "./balance_check.ts";
 
 /** Checks one server. */
 type ServerCheck = (server: ServerEvidence) => Omit<Finding, "where"> | undefined;
@@ -12,6 +13,14 @@ type EnsembleCheck = (servers: readonly ServerEvidence[]) => Finding[];
 
 /** @returns All that is wrong with running servers. */
 export function checkServers(servers: readonly ServerEvidence[]): Finding[] {
+  const limits = servers.map(({ server, figures = new Map() }) => (
+    { server, highestCounter: highestCounterOf(figures), treeSize: treeSizeOf(figures) }
+  ));
+  return [...checkHealth(servers), ...limitFindings(limits), ...checkBalance(servers)];
+}
+
+/** @returns What is wrong with the servers themselves, apart from their clients' data and where the clients are. */
+export function checkHealth(servers: readonly ServerEvidence[]): Finding[] {
   const single = servers.flatMap((server) =>
     serverChecks.flatMap((check) => {
       const finding = check(server);
@@ -186,10 +195,6 @@ const serverChecks: readonly ServerCheck[] = [
 ];
 
 const ensembleChecks: readonly EnsembleCheck[] = [
-  (servers) =>
-    limitFindings(servers.map(({ server, figures = new Map() }) => (
-      { server, highestCounter: highestCounterOf(figures), treeSize: treeSizeOf(figures) }
-    ))),
   (servers) => {
     const leader = servers.find(({ figures }) => figures?.get("server_state") === "leader");
     const lines = leader?.members?.length ? `: ${leader.members.join(" ")}` : "";

@@ -12,7 +12,7 @@ groups:
           description: "Look at its log. The others serve as long as more than half of the voters run."
 
       # Servers with the same labels in "by" are one ensemble. Only a leader has synced_followers. A standalone server of Apache has
-      # znodes and no quorum_size.
+      # znodes and no quorum_size. So has a read-only one, but that has looked for a leader.
       - alert: ZooKeeperNoLeader
         expr: >-
           count by (job, ensemble, cluster, namespace, service) (up{job=~".*zookeeper.*"})
@@ -20,7 +20,7 @@ groups:
           count by (job, ensemble, cluster, namespace, service) (
             synced_followers
             or zoon_role{role="standalone"} == 1
-            or (znode_count unless quorum_size unless ignoring (role) zoon_role)
+            or (znode_count unless quorum_size unless looking_count > 0 unless ignoring (role) zoon_role)
           )
         for: 30s
         labels: { severity: critical }
@@ -37,7 +37,7 @@ groups:
           description: "Run `zoon status -s HOSTS`, and look at its log."
 
       - alert: ZooKeeperFollowerMissing
-        expr: synced_followers + 1 < quorum_size
+        expr: synced_followers - synced_non_voting_followers + 1 < quorum_size
         for: 2m
         labels: { severity: warning }
         annotations:

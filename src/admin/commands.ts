@@ -70,7 +70,7 @@ export const adminCommands = [
     aliases: ["obsr"],
     fields: ({ view }) => ({ synced_observers: view.ensemble?.leader?.syncedObservers ?? 0, observers: [] }),
   },
-  // `restore` and `snapshot` are run by AdminService itself.
+  // `restore`, `shed_connections` and `snapshot` are run by AdminService itself.
   { name: "restore", aliases: ["rest"], changes: true, fields: () => ({}) },
   { word: "ruok", text: () => "imok", answersUnserved: "word", name: "ruok", fields: () => ({}) },
   { word: "srvr", text: srvr, name: "server_stats", fields: ({ view }) => serverStats(view) },
@@ -82,6 +82,7 @@ export const adminCommands = [
     changes: true,
     fields: setTraceMask,
   },
+  { name: "shed_connections", aliases: ["shed"], changes: true, fields: () => ({}) },
   { name: "snapshot", aliases: ["snap"], fields: () => ({}) },
   {
     word: "srst",

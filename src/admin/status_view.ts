@@ -75,6 +75,7 @@ export interface LeaderStatus {
 export interface EnsembleStatus {
   /** Such as `following - broadcast`. */
   readonly peerState: string;
+  /** Number of voters. */
   readonly quorumSize: number;
   /** Undefined for a mirror. `leaderId` is undefined during an election. */
   readonly member?: { readonly membership: Membership; readonly leaderId: ServerId | undefined };

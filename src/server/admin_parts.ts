@@ -2,6 +2,7 @@ import type { AdminServiceParts } from "../admin/http/admin_service.ts";
 import type { RestoreAccess } from "../admin/http/restore_command.ts";
 import { X509Auth } from "../auth/x509_auth.ts";
 import type { ServerCore } from "./server_core.ts";
+import { shedClients } from "./shed_clients.ts";
 
 /** Gives the HTTP commands access to a server. @param restore Absent if the server cannot replace its data while it runs. */
 export function adminPartsOf(core: ServerCore, restore?: RestoreAccess["restore"]): AdminServiceParts {
@@ -42,6 +43,18 @@ export function adminPartsOf(core: ServerCore, restore?: RestoreAccess["restore"
       errors: metrics.restoreErrors,
       rateLimited: metrics.restoresRateLimited,
       restore,
+    },
+    shedding: {
+      authenticate: common.authenticate,
+      shed: (percentage, done) => {
+        const own = shedClients(hub, percentage);
+        const finish = (others: number) => {
+          world.logger.info("Clients disconnected by shed_connections", { count: own + others, percentage });
+          done(own + others);
+        };
+        if (hub.workers === undefined) finish(0);
+        else hub.workers.words.shed(percentage, finish);
+      },
     },
   };
 }

@@ -6,7 +6,7 @@ import type { Vote } from "../consensus/vote.ts";
 import type { PeerState } from "../protocol/notification.ts";
 import { LearnerFeature } from "../protocol/quorum_packet.ts";
 import { makeZxid, zxidOrNone, zxidToHex } from "../protocol/zxid.ts";
-import { membershipText } from "../quorum/membership.ts";
+import { membershipText, votersOf } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { ElectionBackoff } from "../replication/election/election_backoff.ts";
 import { FollowerPeer } from "../replication/learner/follower_peer.ts";
@@ -85,7 +85,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     const membership = this.members.committed;
     return {
       peerState: peer === undefined ? "looking" : `${this.#election.state.toLowerCase()} - ${peer.phaseName}`,
-      quorumSize: membership.servers.length,
+      quorumSize: votersOf(membership).length,
       member: { membership, leaderId: peer && this.leaderId },
       leader: this.leader?.status,
       refusedPeers: this.network.refused,

@@ -58,7 +58,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     return {
       // As `mntr` names the phase of an observer.
       peerState: peer === undefined ? "looking" : `observing - ${peer.phaseName}`,
-      quorumSize: this.members.committed.servers.length,
+      quorumSize: votersOf(this.members.committed).length,
       mirror: this.#progress(peer),
     };
   }

@@ -17,6 +17,8 @@ export interface HubWorkers {
   readonly words: WordRelay & {
     /** Calls back with what all processes of this server know that a four-letter word tells. */
     collect(word: FourLetterWord, done: (view: StatusView) => void): void;
+    /** Makes each worker disconnect this percentage of its clients. Calls back with their number. */
+    shed(percentage: number, done: (count: number) => void): void;
   };
   /** The txn `bytes[start, end)` was applied. The bytes are valid during the call only. */
   onApplied(zxid: Zxid, bytes: Uint8Array, start: number, end: number): void;

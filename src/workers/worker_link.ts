@@ -82,10 +82,11 @@ export class WorkerLink implements SessionOwner {
     this.link.send(WorkerPacketType.serve, -1, out.view());
   }
 
-  ask(number: number, word: string): void {
+  /** @param question A four-letter word, or `shed` and a percentage. */
+  ask(number: number, question: string): void {
     const out = this.#begin();
     out.int(number);
-    out.string(word);
+    out.string(question);
     this.link.send(WorkerPacketType.ask, -1, out.view());
   }
 

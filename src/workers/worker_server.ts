@@ -22,6 +22,7 @@ import {
 import type { LearnerRole } from "../replication/learner/learner_role.ts";
 import type { ServerEnvironment } from "../server/environment.ts";
 import { ServerCore } from "../server/server_core.ts";
+import { shedClients } from "../server/shed_clients.ts";
 import { Pieces, sendPieces } from "./pieces.ts";
 import { VolatileDatabase } from "./volatile_database.ts";
 import { sessionIdsOf } from "./worker_limits.ts";
@@ -243,8 +244,12 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     }
   }
 
-  /** The main process asks for this worker's part of the reply to a four-letter word. */
-  #onAsk(number: number, name: string | null): void {
+  /** The main process asks for this worker's part of the reply to a four-letter word, or to shed clients. */
+  #onAsk(number: number, question: string | null): void {
+    const [name, percentage] = question!.split(" ");
+    if (name === "shed") {
+      return sendPieces(this.#main!.link!, number, String(shedClients(this.#core.hub, Number(percentage))));
+    }
     const { status, settings } = this.#core.hub.words;
     const word = fourLetterWords.find((one) => one === name)!;
     // The main process has checked the whitelist, which does not hold for HTTP commands.

@@ -13,7 +13,8 @@ const shareMs = 1000;
 /** A four-letter word that waits for the workers' parts of its answer. */
 interface PendingWord {
   readonly waitingFor: Map<WorkerLink, Pieces>;
-  readonly shares: StatusShare[];
+  /** Decoded from JSON. */
+  readonly answers: unknown[];
   readonly timer: Timer;
   finish(): void;
 }
@@ -45,20 +46,42 @@ export class WorkerWords {
   /** Collects what all processes of the server know that `word` tells. Calls `done` once, now or within {@link shareMs}. */
   collect(word: FourLetterWord, done: (view: StatusView) => void): void {
     const { status } = this.#own;
+    if (!groupWords.has(word)) return done(status());
+    // These reset statistics, which each process does by itself: there is nothing to collect.
+    const isReset = word === "srst" || word === "crst";
+    this.#askAll(
+      word,
+      (shares) => done(isReset || shares.length === 0 ? status() : groupStatus(status(), shares)),
+    );
+  }
+
+  /** Makes each worker disconnect this percentage of its clients. `done` gets their number. */
+  shed(percentage: number, done: (count: number) => void): void {
+    this.#askAll<number>(
+      `shed ${percentage}`,
+      (counts) => done(counts.reduce((sum, count) => sum + count, 0)),
+    );
+  }
+
+  #askAll<Answer = StatusShare>(question: string, done: (answers: Answer[]) => void): void {
     const workers = this.#workers();
-    if (workers.length === 0 || !groupWords.has(word)) return done(status());
+    if (workers.length === 0) return done([]);
     const number = ++this.#lastNumber & 0x7fffffff;
-    const shares: StatusShare[] = [];
+    const answers: Answer[] = [];
     const finish = () => {
       this.#open.delete(number);
       pending.timer.cancel();
-      // These reset statistics, which each process does by itself: there is nothing to collect.
-      done(word === "srst" || word === "crst" ? status() : groupStatus(status(), shares));
+      done(answers);
     };
     const waitingFor = new Map(workers.map((worker) => [worker, new Pieces()]));
-    const pending: PendingWord = { waitingFor, shares, timer: this.#clock.setTimer(shareMs, finish), finish };
+    const pending: PendingWord = {
+      waitingFor,
+      answers,
+      timer: this.#clock.setTimer(shareMs, finish),
+      finish,
+    };
     this.#open.set(number, pending);
-    for (const worker of workers) worker.ask(number, word);
+    for (const worker of workers) worker.ask(number, question);
   }
 
   /** ASK: a worker's client sent a four-letter word. @throws {JuteError} */
@@ -79,7 +102,7 @@ export class WorkerWords {
     const pending = this.#open.get(reader.int());
     const text = pending?.waitingFor.get(worker)?.take(reader) ?? null;
     if (pending === undefined || text === null) return;
-    pending.shares.push(decodeStatusShare(text));
+    pending.answers.push(decodeStatusShare(text));
     this.#removeFrom(pending, worker);
   }
 

@@ -15,7 +15,7 @@ const roles = (own: string) =>
   Object.fromEntries(
     ["leader", "follower", "standalone"].map((role) => [`zoon_role role="${role}"`, Number(role === own)]),
   );
-const apacheLeader = { ...member, synced_followers: 2 };
+const apacheLeader = { ...member, synced_followers: 2, synced_non_voting_followers: 0 };
 const leader = { ...apacheLeader, ...roles("leader") };
 const follower = { ...member, ...roles("follower") };
 const looking = { ...member, ...roles("") };
@@ -30,7 +30,7 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
   "all is well": [{ a: [leader, follower] }, []],
   "an Apache server leads": [{ a: [apacheLeader, follower] }, []],
   "standalone servers": [{
-    a: [{ up: 1, znode_count: 5 }],
+    a: [{ up: 1, znode_count: 5, looking_count: 0 }],
     b: [{ up: 1, znode_count: 5, ...roles("standalone") }],
   }, []],
   "one of two ensembles has no leader": [
@@ -38,6 +38,10 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
     ["NoLeader b", "ServerDoesNotServe b", "ServerDown b"],
   ],
   "Apache's servers have no leader": [{ a: [member, member] }, ["NoLeader a"]],
+  "an Apache server is read-only": [{ a: [{ up: 1, znode_count: 5, looking_count: 1 }] }, ["NoLeader a"]],
+  "a follower without a vote does not replace a voter": [{
+    a: [{ ...leader, synced_non_voting_followers: 1 }],
+  }, ["FollowerMissing a"]],
   "all servers are down": [{ a: [{ up: 0 }] }, ["NoLeader a", "ServerDown a"]],
   "a follower is missing": [{ a: [{ ...leader, synced_followers: 1 }] }, ["FollowerMissing a"]],
   "files run out, or the system does not tell": [{ a: [files(900, 1000)], b: [files(-1, -1)] }, [

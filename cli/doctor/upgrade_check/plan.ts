@@ -1,7 +1,7 @@
 import { zookeeperVersion, zoonVersion } from "../../../src/admin/version.ts";
 import { buildDate } from "../../../src/io/process_info.ts";
 import type { Finding } from "../../servers/finding.ts";
-import { checkServers } from "../server_checks.ts";
+import { checkHealth } from "../server_checks.ts";
 import type { ServerEvidence } from "../../servers/server_evidence.ts";
 import type { ServerReport } from "../../servers/server_report.ts";
 
@@ -41,7 +41,7 @@ export const observerMasterAdvice =
 
 /** @param servers Their replies to `srvr`, `conf`, `mntr` and `hash`. */
 export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
-  const obstacles = checkServers(servers).filter(({ severity }) => severity === "error");
+  const obstacles = checkHealth(servers).filter(({ severity }) => severity === "error");
   for (const { server, report } of servers) {
     const old = /^3\.[0-7]\./.exec(report?.version ?? "");
     if (old === null || report?.mode === "standalone") continue;

@@ -5,6 +5,7 @@ import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
 import { prometheusText } from "./prometheus.ts";
 import { type RestoreAccess, RestoreCommand } from "./restore_command.ts";
+import { type ShedAccess, shedConnections } from "./shed_command.ts";
 import {
   type ByteStream,
   type Caller,
@@ -40,6 +41,7 @@ export interface AdminServiceParts {
   readonly settings: FourLetterSettings;
   readonly snapshots: SnapshotAccess;
   readonly restore: RestoreAccess;
+  readonly shedding: ShedAccess;
   /** Path of the commands (`admin.commandURL`; default: `/commands`). */
   readonly commandPath: string;
 }
@@ -113,6 +115,7 @@ export class AdminService {
       if (!view.serving && command.answersUnserved !== "http" && command.answersUnserved !== "both") {
         return done(commandReply({}, name, notServing));
       }
+      if (command.name === "shed_connections") return void this.#shed(request).then(done);
       const fields = command.fields({ view, settings, parameter: request.parameter });
       done(commandReply(fields, command.name, null));
     });
@@ -130,6 +133,13 @@ export class AdminService {
         (outcome) => done(fileReply(name, outcome)),
       );
     });
+  }
+
+  async #shed(request: AdminRequest): Promise<AdminReply> {
+    if (request.method !== "POST") return notAllowed("POST");
+    const outcome = await shedConnections(this.#server.admin.shedding, callerOf(request), request.body);
+    const { status, fields = {}, error = null } = outcome;
+    return { ...commandReply(fields, "shed_connections", error), status };
   }
 
   async #restoreFrom(name: string, request: AdminRequest): Promise<AdminReply> {

@@ -91,8 +91,8 @@ export class SnapshotCommand {
 
 /** Checks that a request comes from the super user, and that the command is enabled. @returns The reply if not. */
 export function refusalOf(
-  command: "snapshot" | "restore",
-  { authenticate, isEnabled }: CommandAccess,
+  command: string,
+  { authenticate, isEnabled }: Pick<CommandAccess, "authenticate" | "isEnabled">,
   { authorization, certificate }: Caller,
 ): FileOutcome | undefined {
   if (authorization === undefined) return { status: 401, error: "Auth info is missing for the command" };

@@ -33,21 +33,20 @@ export function lgif(view: StatusView): string {
   return lines.map(([name, value]) => `${name}\t${value}\n`).join("");
 }
 
-const noMember = "this server is not a member of an ensemble";
-
-/** `ydld`: the leader hands its leadership over to a follower. */
-export function ydld(_view: StatusView, { actions: { leadership } }: FourLetterSettings): string {
-  return outcome("yield leadership request", leadership ? leadership.yieldLeadership() : noMember);
+/**
+ * `ydld`: the leader hands its leadership over to a follower. Other servers have nothing to do. Hooks for Keeper
+ * send the word before they stop any server, and expect its first line from all.
+ */
+export function ydld(view: StatusView, { actions: { leadership } }: FourLetterSettings): string {
+  const obstacle = view.mode === "leader" ? leadership?.yieldLeadership() : null;
+  return `Sent yield leadership request to leader.\n${obstacle ? `The leader stays: ${obstacle}.\n` : ""}`;
 }
 
 /** `rqld`: a follower asks for the leadership. */
 export function rqld(_view: StatusView, { actions: { leadership } }: FourLetterSettings): string {
-  return outcome("leadership request", leadership ? leadership.askForLeadership() : noMember);
-}
-
-/** Scripts written for Keeper look for the first words. */
-function outcome(request: string, obstacle: string | null): string {
+  const obstacle = leadership ? leadership.askForLeadership() : "this server is not a member of an ensemble";
+  // Scripts written for Keeper look for the first words.
   return obstacle === null
-    ? `Sent ${request} to leader.\n`
-    : `Failed to send ${request} to leader: ${obstacle}.\n`;
+    ? "Sent leadership request to leader.\n"
+    : `Failed to send leadership request to leader: ${obstacle}.\n`;
 }

@@ -64,7 +64,7 @@ export function serveHttpPrivately(path: string, service: HttpService, certifica
 
 function optionsFor(service: HttpService, certificate?: Uint8Array) {
   return {
-    // Only a restore has a body. It is not held in memory, but written to the disk as it arrives.
+    // Only a restore has a large body. It is not held in memory, but written to the disk as it arrives.
     maxRequestBodySize: Number.MAX_SAFE_INTEGER,
     fetch: (request: Request) => answer(service, request, certificate),
   };

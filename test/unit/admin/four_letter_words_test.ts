@@ -285,3 +285,18 @@ test("gtmk returns the mask that stmk set, and an incomplete mask gets no reply"
   expect(answerFourLetter("stmk", statusOf(), settings, mask.subarray(0, 7))).toBe("");
   expect(answerFourLetter("gtmk", statusOf(), settings)).toBe("256");
 });
+
+test("ydld has Keeper's reply on every server, and acts on the leader only", () => {
+  let asked = 0;
+  const reply = (mode: StatusView["mode"], obstacle: string | null) => {
+    const leadership = { yieldLeadership: () => (asked++, obstacle), askForLeadership: () => null };
+    const settings = new FourLetterSettings(new Set(["ydld"]), { resetConnectionStats() {}, leadership });
+    return answerFourLetter("ydld", statusOf({ mode }), settings);
+  };
+  const sent = "Sent yield leadership request to leader.\n";
+  for (const mode of ["follower", "observer", "standalone", "leader"] as const) {
+    expect(reply(mode, null)).toBe(sent);
+  }
+  expect(asked).toBe(1);
+  expect(reply("leader", "it is alone")).toBe(`${sent}The leader stays: it is alone.\n`);
+});

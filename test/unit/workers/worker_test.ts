@@ -207,6 +207,16 @@ describe("HTTP commands", () => {
     const reset = { packets_received: 0 };
     expect((await run(group, "connections")).connections).toMatchObject([reset, reset, reset]);
   });
+
+  test("shed clients in all processes, and leave their sessions open", async () => {
+    const group = await Group.start(2);
+    for (const index of [0, 0, 1, 1, 2, 2]) await group.session(index);
+    let count = -1;
+    group.main.admin.shedding.shed(50, (shed) => count = shed);
+    await group.settle();
+    expect(count).toBe(3);
+    expect(await run(group, "monitor")).toMatchObject({ num_alive_connections: 3, global_sessions: 6 });
+  });
 });
 
 test("the metrics count the checks of scheme ensemble that workers make", async () => {

@@ -53,6 +53,7 @@ function ask({ path, method = "GET", query = {}, headers = {}, view = {}, snapsh
     settings: new FourLetterSettings(new Set(), { resetConnectionStats: () => resets++ }),
     snapshots: snapshots ?? snapshotAccess(),
     restore: restoreAccess(),
+    shedding: { ...snapshotAccess(), shed: (_percentage, done) => done(0) },
     commandPath: "/commands",
   };
   let answer: AdminReply | undefined;

@@ -257,3 +257,18 @@ test("ZOO_STANDALONE_ENABLED=false alone gives an ensemble of one", () => {
   const { ensemble, client } = configOf({ ZOO_STANDALONE_ENABLED: "false" });
   expect([ensemble?.membership.servers.length, client?.port]).toEqual([1, 2181]);
 });
+
+test("an empty variable counts as not set", () => {
+  const unset = filesOf({});
+  const names = [
+    "ZOO_MY_ID",
+    "ZOO_MY_ID_FILE",
+    "ZOO_SERVER_ID",
+    "ZOOKEEPER_SERVER_ID",
+    "ZOO_SERVERS",
+    "ZOO_TICK_TIME",
+  ];
+  for (const name of names) expect(filesOf({ [name]: "" })).toEqual(unset);
+  expect(filesOf({ ZOO_MY_ID: "", ZOO_SERVER_ID: "3" }).myId).toBe("3");
+  expect(filesOf({ ZOOKEEPER_SERVERS: "", ZOO_SERVERS: "a:2888:3888,b:2888:3888" }).myId).toBe("1");
+});

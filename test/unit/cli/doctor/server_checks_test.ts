@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { checkMembers, checkServers } from "../../../../cli/doctor/server_checks.ts";
 import type { ServerEvidence } from "../../../../cli/servers/server_evidence.ts";
+import type { ServerReport } from "../../../../cli/servers/server_report.ts";
 
 const members = ["server.1=a:1:2;3", "server.2=b:1:2;3", "server.3=c:1:2;3"];
 
@@ -23,6 +24,40 @@ const seen = (...servers: ServerEvidence[]) =>
 
 test("a healthy ensemble has no findings", () => {
   expect(seen(well(1), well(2), well(3))).toEqual([]);
+});
+
+test("clients that sit on some servers only are noted, with the command that spreads them", () => {
+  const check = (...counts: number[]) =>
+    checkServers(
+      counts.map((connections, at) =>
+        well(at + 1, {
+          members: [],
+          report: { mode: at === 3 ? "observer" : "follower", connections } as ServerReport,
+        })
+      ),
+    );
+  expect(check(31, 29, 0)).toMatchObject([{
+    severity: "note",
+    seen: "clients are spread unevenly: 31, 29, 0",
+    advice: expect.stringMatching(/zk1:2181 and zk2:2181.*"percentage": 67.*shed_connections/),
+  }]);
+  expect([check(25, 22, 13), check(5, 4, 0), check(20, 20, 20, 0), check(500)].flat()).toEqual([]);
+});
+
+test("servers with the same maxTreeBytes share one finding about it", () => {
+  const sized = (id: number, limit: number) =>
+    well(id, {
+      figures: new Map([["tree_bytes", "80000"], ["max_tree_bytes", `${limit}`], [
+        "tree_full_refused_writes",
+        "0",
+      ]]),
+    });
+  const found = (...limits: number[]) =>
+    checkServers(limits.map((limit, at) => sized(at + 1, limit))).map(({ severity, where }) =>
+      `${severity} ${where}`
+    );
+  expect(found(100_000, 100_000, 50_000)).toEqual(["warning zk1:2181, zk2:2181", "error zk3:2181"]);
+  expect(found(0, 101_000, 0)).toEqual([]);
 });
 
 describe("one server", () => {

@@ -1,0 +1,29 @@
+import type { Finding } from "../servers/finding.ts";
+import type { ServerEvidence } from "../servers/server_evidence.ts";
+
+/** With fewer clients for each server, chance explains an imbalance, and it does no harm. */
+const clientsPerServerMin = 10;
+
+/** Finds clients that sit on some servers only, as after a rolling restart. Observers have clients of their own. */
+export function checkBalance(servers: readonly ServerEvidence[]): Finding[] {
+  const voters = servers.flatMap(({ server, report }) =>
+    report?.mode === "leader" || report?.mode === "follower" ? [{ server, count: report.connections }] : []
+  );
+  const counts = voters.map(({ count }) => count);
+  const mean = counts.reduce((sum, count) => sum + count, 0) / counts.length;
+  const fewest = Math.min(...counts);
+  if (!(mean >= clientsPerServerMin && fewest < mean / 3)) return [];
+  // A client that is shed chooses one of the other servers. So the emptiest one gets only a part of them.
+  const percentage = Math.min(
+    100,
+    Math.round(100 * (1 - fewest / mean) * (voters.length - 1) / voters.length),
+  );
+  return [{
+    severity: "note",
+    where: voters.map(({ server }) => server).join(", "),
+    seen: `clients are spread unevenly: ${counts.join(", ")}`,
+    advice: `unless that is intended, run this for the AdminServer of ${
+      voters.filter(({ count }) => count > mean).map(({ server }) => server).join(" and ")
+    }: curl -H "Authorization: digest super:PASSWORD" -d '{"percentage": ${percentage}}' http://HOST:8080/commands/shed_connections`,
+  }];
+}

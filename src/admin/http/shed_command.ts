@@ -1,0 +1,53 @@
+import * as z from "zod/mini";
+import { type Caller, type CommandAccess, type FileOutcome, refusalOf } from "./snapshot_command.ts";
+
+/** What the command `shed_connections` needs of a server. */
+export interface ShedAccess extends Pick<CommandAccess, "authenticate"> {
+  /** Disconnects this percentage of the clients, in all processes of the server. `done` gets their number. */
+  shed(percentage: number, done: (count: number) => void): void;
+}
+
+export interface ShedOutcome extends FileOutcome {
+  readonly fields?: { readonly connections_shed: number; readonly percentage_requested: number };
+}
+
+const bodyBytesMax = 4096;
+const example = 'send a body such as {"percentage": 25}';
+
+/**
+ * The command `shed_connections`: disconnects a part of the clients, which then spread over all servers
+ * (ZOOKEEPER-5015). It is for the super user. Errors begin as Apache's do.
+ */
+export async function shedConnections(
+  { authenticate, shed }: ShedAccess,
+  caller: Caller,
+  body: AsyncIterable<Uint8Array> | null,
+): Promise<ShedOutcome> {
+  const refusal = refusalOf("shed_connections", { authenticate, isEnabled: true }, caller);
+  if (refusal !== undefined) return refusal;
+  const percentage = body === null ? `Request body is required: ${example}` : await readPercentage(body);
+  if (typeof percentage === "string") return { status: 400, error: percentage };
+  const count = await new Promise<number>((done) => shed(percentage, done));
+  return { status: 200, fields: { connections_shed: count, percentage_requested: percentage } };
+}
+
+/** @returns The percentage, or what is wrong with the body. */
+async function readPercentage(body: AsyncIterable<Uint8Array>): Promise<number | string> {
+  let json: unknown;
+  try {
+    const decoder = new TextDecoder();
+    let text = "";
+    for await (const chunk of body) {
+      text += decoder.decode(chunk, { stream: true });
+      if (text.length > bodyBytesMax) throw new RangeError("the body is too long");
+    }
+    json = JSON.parse(text);
+  } catch {
+    return `Invalid JSON or failed to read request body: ${example}`;
+  }
+  const request = z.object({ percentage: z.union([z.number(), z.string()]) }).safeParse(json);
+  if (!request.success) return `Missing required field: percentage; ${example}`;
+  // Apache takes a number in quotes, too, and drops a fraction.
+  const number = z.coerce.number().check(z.gte(0), z.lte(100)).safeParse(request.data.percentage);
+  return number.success ? Math.trunc(number.data) : "Percentage must be between 0 and 100";
+}
