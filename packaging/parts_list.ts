@@ -15,27 +15,40 @@ export interface Part {
   readonly externalReferences?: readonly [{ readonly type: "vcs"; readonly url: string }];
 }
 
-/** The libraries that Bun links statically: name, licence, source, and the key of its version in `process.versions`. */
+/**
+ * The libraries in Bun: name, licence, source, and the key of its version in `process.versions`. Their notices are
+ * in runtime_licenses/. At an upgrade of Bun, compare both with node_modules/bun-types/docs/project/license.mdx.
+ */
 const linkedByBun = [
   ["JavaScriptCore", "LGPL-2.0-or-later AND BSD-2-Clause", "oven-sh/WebKit", "webkit"],
   ["TinyCC", "LGPL-2.1-or-later", "oven-sh/tinycc", "tinycc"],
   ["BoringSSL", "Apache-2.0 AND OpenSSL AND ISC", "oven-sh/boringssl", "boringssl"],
   ["Brotli", "MIT", "google/brotli"],
   ["c-ares", "MIT", "c-ares/c-ares", "ares"],
+  ["esbuild", "MIT", "evanw/esbuild"],
+  ["HdrHistogram_c", "CC0-1.0", "HdrHistogram/HdrHistogram_c"],
   ["Highway", "Apache-2.0", "google/highway"],
   ["ICU", "Unicode-3.0", "unicode-org/icu", "icu"],
+  ["libarchive", "BSD-2-Clause", "libarchive/libarchive", "libarchive"],
   ["libbase64", "BSD-2-Clause", "aklomp/base64"],
   ["libdeflate", "MIT", "ebiggers/libdeflate", "libdeflate"],
+  ["libjpeg-turbo", "IJG AND BSD-3-Clause AND Zlib", "libjpeg-turbo/libjpeg-turbo"],
+  ["libspng", "BSD-2-Clause AND libpng-2.0", "randy408/libspng"],
   ["libuv", "MIT", "libuv/libuv", "uv"],
+  ["libwebp", "BSD-3-Clause", "webmproject/libwebp"],
+  ["Lightning CSS", "MPL-2.0", "parcel-bundler/lightningcss"],
+  ["llhttp", "MIT", "nodejs/llhttp", "llhttp"],
   ["lol-html", "BSD-3-Clause", "cloudflare/lol-html", "lolhtml"],
   ["ls-hpack", "MIT", "litespeedtech/ls-hpack", "lshpack"],
   ["ls-qpack", "MIT", "litespeedtech/ls-qpack"],
   ["lsquic", "MIT AND BSD-3-Clause", "litespeedtech/lsquic"],
   ["mimalloc", "MIT", "microsoft/mimalloc", "mimalloc"],
+  ["picohttpparser", "MIT", "h2o/picohttpparser", "picohttpparser"],
   ["simdutf", "Apache-2.0", "simdutf/simdutf"],
   ["SQLite", "blessing", "sqlite/sqlite", "sqlite"],
   ["uSockets", "Apache-2.0", "uNetworking/uSockets", "usockets"],
   ["uWebSockets", "Apache-2.0", "uNetworking/uWebSockets", "uwebsockets"],
+  ["xxHash", "BSD-2-Clause", "Cyan4973/xxHash"],
   ["zlib-ng", "Zlib", "zlib-ng/zlib-ng", "zlib"],
   ["Zstandard", "BSD-3-Clause", "facebook/zstd", "zstd"],
 ] as const;

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
-import { zoonBinary } from "../interop/apache_server.ts";
+import { fourLetterWord, zoonBinary } from "../interop/apache_server.ts";
 import { until } from "../wire/until.ts";
 import { freshPath, type Run, runZoon } from "./process.ts";
 import { RunningProcess } from "./shell_harness.ts";
@@ -194,6 +194,8 @@ test("observers follow without a vote, settings reach every node, and --json pri
   const ready = JSON.parse((await run.line(/"event":"ready"/)).input);
   expect(ready).toMatchObject({ event: "ready", leader: 1, dataDir, startMs: expect.any(Number) });
   expect(ready.connectionString.split(",")).toHaveLength(2);
+  const [host, port] = ready.connectionString.split(",")[0].split(":");
+  expect(await fourLetterWord({ host, port: Number(port) }, "mntr")).toContain("zk_quorum_size\t1\n");
   for (const id of [1, 2]) {
     expect(readFileSync(join(dataDir, String(id), "zoo.cfg"), "utf8")).toMatch(/^snapCount=1234$/m);
     expect(readFileSync(join(dataDir, String(id), "data", "myid"), "utf8")).toBe(`${id}\n`);
