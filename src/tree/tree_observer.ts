@@ -8,6 +8,10 @@ import type { ZnodeRef } from "./znode_store.ts";
 export interface TreeEvents {
   /** True while there are no watches: then the tree calls nothing and builds no strings. */
   readonly idle: boolean;
+  /** False if nobody needs {@link onDataChanged} for the path `bytes[start, start + length)`. */
+  mayWatchData(bytes: Uint8Array, start: number, length: number): boolean;
+  /** The same for {@link onCreated} and {@link onDeleted}. */
+  mayWatchExistence(bytes: Uint8Array, start: number, length: number): boolean;
   onCreated(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void;
   /** `path` was deleted; `aclKey` is the one it had. */
   onDeleted(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void;

@@ -235,7 +235,7 @@ export class TxnApplier {
     this.#derived.onCreated(ref, owner, this.#zxid, bytes, path, pathLength);
     this.#derived.namespaces.trafficOfChild(parent, ref).writes.record(pathLength + Math.max(dataLength, 0));
     this.#resultRef = ref;
-    if (this.#events !== null) {
+    if (this.#events?.mayWatchExistence(bytes, path, pathLength)) {
       const parentPath = store.pathOf(parent);
       this.#events.onCreated(store.pathOf(ref), aclKey, parentPath, store.aclKeyOf(parent), this.#zxid);
     }
@@ -262,7 +262,7 @@ export class TxnApplier {
     const ref = store.find(bytes, path, pathLength);
     if (ref === noZnode) return ErrorCode.noNode;
     if (store.numChildrenOf(ref) > 0) this.#removeBelow(ref);
-    const events = this.#events;
+    const events = this.#events?.mayWatchExistence(bytes, path, pathLength) ? this.#events : null;
     this.#derived.namespaces.trafficOfChild(parent, ref).writes.record(pathLength);
     const aclKey = store.aclKeyOf(ref);
     const text = events !== null ? store.pathOf(ref) : "";
@@ -296,7 +296,9 @@ export class TxnApplier {
     this.#derived.onDataChanged(ref, growth);
     this.#derived.namespaces.trafficOf(ref).writes.record(pathLength + Math.max(dataLength, 0));
     this.#resultRef = ref;
-    if (this.#events !== null) this.#events.onDataChanged(store.pathOf(ref), store.aclKeyOf(ref), this.#zxid);
+    if (this.#events?.mayWatchData(bytes, path, pathLength)) {
+      this.#events.onDataChanged(store.pathOf(ref), store.aclKeyOf(ref), this.#zxid);
+    }
     return ErrorCode.ok;
   }
 

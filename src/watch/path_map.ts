@@ -1,3 +1,5 @@
+import { hashOf, PathFilter } from "./path_filter.ts";
+
 /** Entries of the first map. */
 const firstSizeMax = 32_768;
 const partCount = 61;
@@ -7,6 +9,8 @@ const partCount = 61;
  * once the first map has been full, new paths are spread over many maps, by their hash.
  */
 export class PathMap<Value> {
+  /** Has the paths of this map. Null until the first one is set, as it takes a megabyte. */
+  filter: PathFilter | null = null;
   readonly #first = new Map<string, Value>();
   /** Empty until the first map is full. */
   #parts: Map<string, Value>[] = [];
@@ -24,12 +28,16 @@ export class PathMap<Value> {
       this.#parts = Array.from({ length: partCount }, () => new Map());
     }
     const part = this.#partOf(path);
-    (part === undefined || this.#first.has(path) ? this.#first : part).set(path, value);
+    const map = part === undefined || this.#first.has(path) ? this.#first : part;
+    const { size } = map;
+    if (map.set(path, value).size > size) (this.filter ??= new PathFilter()).count(hashOf(path), 1);
   }
 
   /** @returns False if it did not have the path. */
   delete(path: string): boolean {
-    return this.#first.delete(path) || this.#partOf(path)?.delete(path) === true;
+    const had = this.#first.delete(path) || this.#partOf(path)?.delete(path) === true;
+    if (had) this.filter!.count(hashOf(path), -1);
+    return had;
   }
 
   *[Symbol.iterator](): IterableIterator<[string, Value]> {

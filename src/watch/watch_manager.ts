@@ -2,6 +2,7 @@ import { assert } from "../base/assert.ts";
 import { Deque } from "../base/deque.ts";
 import type { Summary } from "../metrics/histogram.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
+import { lastSlash } from "../protocol/txn_fields.ts";
 import { EventType, WatcherType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { PathMap } from "./path_map.ts";
@@ -11,8 +12,7 @@ export type { Watcher, WatcherPaths };
 
 /*
  * Cost with Bun 1.4.5 and paths of 26 characters. Memory: 180 to 215 bytes per watch if a connection has 10 or more, 245 for
- * its only one. Time: 50 ns per change that nobody watches, plus up to 40 ns per level of its path once any recursive watch
- * exists; 0.8 ms to fire 10,000 watches on one znode.
+ * its only one. To fire 10,000 watches on one znode takes 0.8 ms.
  */
 
 /** Watches that reads set: on the znode (getData, exists) or on its list of children (getChildren). */
@@ -163,6 +163,20 @@ export class WatchManager {
       this.#sweeping = null;
       this.#removed.shift();
     }
+  }
+
+  /** @returns False only if no watch is about the data of the path `bytes[start, start + length)`. */
+  mayWatchData(bytes: Uint8Array, start: number, length: number): boolean {
+    return this.#data.filter?.mayHave(bytes, start, length) === true ||
+      this.#recursive.filter?.mayHaveAncestor(bytes, start, length) === true;
+  }
+
+  /** @returns False only if no watch is about the creation or deletion of the path. */
+  mayWatchExistence(bytes: Uint8Array, start: number, length: number): boolean {
+    if (this.mayWatchData(bytes, start, length)) return true;
+    const { filter } = this.#child;
+    return filter !== null &&
+      (filter.mayHave(bytes, start, lastSlash(bytes, start, length)) || filter.mayHave(bytes, start, length));
   }
 
   /** A znode was created: NodeCreated for its path, NodeChildrenChanged for the parent. */

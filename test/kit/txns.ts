@@ -77,6 +77,9 @@ export class Applier implements TxnResults, TreeEvents {
     this.outcomes.push(`${type} ${error} ${path}`);
   }
 
+  readonly mayWatchData = () => true;
+  readonly mayWatchExistence = () => true;
+
   onCreated(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: number): void {
     this.told.push(`created ${path} acl=${aclKey} in ${parentPath} acl=${parentAclKey} zxid=${zxid}`);
   }

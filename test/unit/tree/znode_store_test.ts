@@ -347,6 +347,18 @@ describe("memory", () => {
     expect(store.numChildrenOf(store.findPath("/bench"))).toBe(0);
   });
 
+  test("a parent that was removed is not found again", () => {
+    const store = makeStore();
+    const child = new TextEncoder().encode("/parent/child");
+    const parentOfChild = () => store.findParent(child, 0, child.length);
+    for (const remove of [(ref: number) => store.remove(ref), () => store.clear()]) {
+      const parent = put(store, "/parent");
+      expect([parentOfChild(), parentOfChild()]).toEqual([parent, parent]);
+      remove(parent);
+      expect(parentOfChild()).toBe(noZnode);
+    }
+  });
+
   test("deleting everything gives the memory back, and making it again takes no more than before", () => {
     const store = makeStore();
     const random = seededRandom(3);

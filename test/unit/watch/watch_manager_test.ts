@@ -21,6 +21,12 @@ class RecordingWatcher implements Watcher {
 const nodeAcl = 11;
 const parentAcl = 22;
 
+/** @returns The path amid other bytes, with its start and length. */
+function bytesOf(path: string): [Uint8Array, number, number] {
+  const bytes = new TextEncoder().encode(`/x${path}/y`);
+  return [bytes, 2, bytes.length - 4];
+}
+
 class World {
   readonly manager = new WatchManager(new ServerMetrics());
   readonly log: string[] = [];
@@ -29,16 +35,24 @@ class World {
   watcher(name = "w"): RecordingWatcher {
     return new RecordingWatcher(name, this.log);
   }
+  /** Like the tree, these three report a change only if it may be watched. */
   create(path: string): string[] {
-    this.manager.onCreated(path, nodeAcl, parentPath(path), parentAcl, ++this.zxid);
+    this.zxid++;
+    if (this.manager.mayWatchExistence(...bytesOf(path))) {
+      this.manager.onCreated(path, nodeAcl, parentPath(path), parentAcl, this.zxid);
+    }
     return this.taken();
   }
   delete(path: string): string[] {
-    this.manager.onDeleted(path, nodeAcl, parentPath(path), parentAcl, ++this.zxid);
+    this.zxid++;
+    if (this.manager.mayWatchExistence(...bytesOf(path))) {
+      this.manager.onDeleted(path, nodeAcl, parentPath(path), parentAcl, this.zxid);
+    }
     return this.taken();
   }
   set(path: string): string[] {
-    this.manager.onDataChanged(path, nodeAcl, ++this.zxid);
+    this.zxid++;
+    if (this.manager.mayWatchData(...bytesOf(path))) this.manager.onDataChanged(path, nodeAcl, this.zxid);
     return this.taken();
   }
   taken(): string[] {
@@ -186,7 +200,7 @@ class PlainWatches {
 }
 
 test("under random use the events are those of a simple list of watches", () => {
-  const paths = ["/", "/a", "/a/b", "/a/b/c", "/a/bb", "/ab", "/c"];
+  const paths = ["/", "/a", "/a/b", "/a/b/c", "/a/bb", "/ab", "/c", "/ä", "/ö", "/ä/日本", "/ä/日本/c"];
   const none = new Set<string>();
   for (let seed = 1; seed <= 40; seed++) {
     const random = seededRandom(seed);
@@ -261,6 +275,41 @@ test("under random use the events are those of a simple list of watches", () => 
     expect(world.manager.idle).toBe(true);
     expect(world.manager.dataWatcherCount).toBe(0);
   }
+});
+
+test("changes of other znodes are not reported, nor those of a znode that is no longer watched", () => {
+  const { manager } = new World();
+  const watcher = new RecordingWatcher("w", []);
+  manager.add(watcher, "data", "/a/data");
+  manager.addPersistent(watcher, "/a/data");
+  manager.add(watcher, "child", "/a/list");
+  manager.addRecursive(watcher, "/a/tree");
+  const paths = [
+    "/a",
+    "/a/data",
+    "/a/other",
+    "/a/list",
+    "/a/list/b",
+    "/a/list/b/c",
+    "/a/tree/b/c",
+    "/a/trees",
+  ];
+  const watched = () => [
+    paths.filter((path) => manager.mayWatchData(...bytesOf(path))),
+    paths.filter((path) => manager.mayWatchExistence(...bytesOf(path))),
+  ];
+  expect(watched()).toEqual([["/a/data", "/a/tree/b/c"], ["/a/data", "/a/list", "/a/list/b", "/a/tree/b/c"]]);
+  manager.removeAll(watcher);
+  expect(watched()).toEqual([[], []]);
+});
+
+test("watches fire however many of their paths have the same hash", () => {
+  const world = new World();
+  const watcher = world.watcher();
+  // They differ only outside ASCII.
+  const paths = Array.from({ length: 600 }, (_, at) => `/${String.fromCharCode(0x4e00 + at)}`);
+  for (const path of paths) world.manager.add(watcher, "data", path);
+  expect(paths.flatMap((path) => world.set(path)).length).toBe(paths.length);
 });
 
 test("each change that fires watches is counted in the metric of its kind", () => {
