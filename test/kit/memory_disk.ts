@@ -150,6 +150,9 @@ export class MemoryDisk implements Disk {
     return this.#usedBytes;
   }
 
+  /** Puts other work into the queue of those calls: the next step of a snapshot. */
+  readonly giveWay = (run: () => void): void => this.#startLater({ run, onCrash() {} });
+
   /** Carries out the pending call of `fsyncLater` or `writeLater` at `index` in the queue. */
   runLater(index = 0): void {
     const [later] = this.#later.splice(index, 1);

@@ -2,7 +2,7 @@ import type { Clock } from "../../base/clock.ts";
 
 /** Longest wait for an fsync, ms. A slower one waits for the disk, not for a core. */
 const waitMsMax = 2;
-/** Longest time for which steps follow each other without a gap, ms. */
+/** Longest time for which steps do not wait for fsyncs, ms. */
 const burstMsMax = 5;
 
 /**
@@ -10,7 +10,7 @@ const burstMsMax = 5;
  *
  * An fsync needs a core at its start and at its end. Steps without a gap keep it waiting for many ms, although each step is
  * short. So a step waits until the sockets are read and the fsync in flight has ended. On a busy server that takes long, and
- * the snapshot must end all the same: after each wait, steps run freely for half as long.
+ * the snapshot must end all the same: after each wait, steps do not wait for fsyncs for half as long.
  */
 export class BackgroundSteps {
   readonly #clock: Clock;
@@ -24,11 +24,11 @@ export class BackgroundSteps {
     this.#isLogBusy = isLogBusy;
   }
 
-  /** Runs `step` now or soon. */
+  /** Runs `step` soon, after the sockets were read. */
   run(step: () => void): void {
     const clock = this.#clock;
     const askedMs = clock.monotonicMs();
-    if (askedMs < this.#freeUntilMs) return step();
+    if (askedMs < this.#freeUntilMs) return clock.endOfTurn(step);
     const begin = () => {
       const nowMs = clock.monotonicMs();
       this.#freeUntilMs = nowMs + Math.min((nowMs - askedMs) / 2, burstMsMax);

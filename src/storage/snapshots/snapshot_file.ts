@@ -1,4 +1,5 @@
 import { type Disk, type DiskError, diskErrorOf, type DiskFile } from "../../base/disk.ts";
+import { JuteWriter } from "../../jute/writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type Compression, joinPath, partialName, snapshotName } from "../file_names.ts";
 import { removeQuietly } from "../small_files.ts";
@@ -29,6 +30,10 @@ export class SnapshotFile {
   readonly #partialPath: string;
   #file: DiskFile | null = null;
   #position = 0;
+  #isDiscarded = false;
+  /** Bytes for the next {@link flushLater}, and those that the last one took. */
+  #collected = new JuteWriter();
+  #flushed = new JuteWriter();
 
   constructor(target: SnapshotTarget, zxid: Zxid) {
     this.#target = target;
@@ -50,10 +55,20 @@ export class SnapshotFile {
     this.#file!.writeAt(packed, this.#advance(packed));
   }
 
-  /** The same without blocking. `bytes` must not change until `done` is called. */
-  appendLater(bytes: Uint8Array, done: (error: DiskError | null) => void): void {
-    const packed = this.#pack(bytes);
-    this.#file!.writeLater(packed, this.#advance(packed), done);
+  /** Keeps the next bytes in memory, until {@link flushLater}. */
+  collect(bytes: Uint8Array): void {
+    this.#collected.raw(this.#pack(bytes));
+  }
+
+  /** Writes what was collected and makes it durable, without blocking. One call at a time. */
+  flushLater(done: (error: DiskError | null) => void): void {
+    [this.#flushed, this.#collected] = [this.#collected, this.#flushed];
+    this.#collected.reset();
+    const bytes = this.#flushed.view();
+    this.#file!.writeLater(bytes, this.#advance(bytes), (error) => {
+      if (error !== null || this.#isDiscarded) done(error);
+      else this.fsyncLater(done);
+    });
   }
 
   /** Makes what was written durable. @throws {DiskError} */
@@ -82,6 +97,7 @@ export class SnapshotFile {
   /** Removes the unfinished file. */
   discard(): void {
     this.#file?.close();
+    this.#isDiscarded = true;
     removeQuietly(this.#target.disk, this.#partialPath);
   }
 

@@ -10,12 +10,12 @@ export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
   giveWay?(work: () => void): void;
 }
 
-/** The file is fsynced each time after this number of bytes. With more, the fsyncs of the txn log would take longer. */
-const fsyncEveryBytes = 1024 * 1024;
+/** A batch of this size is written and fsynced at once. With more, fsyncs of the txn log would take longer. */
+const batchBytes = 1024 * 1024;
 
 /**
- * Writes a snapshot while the server serves and the tree changes. It makes a small chunk, writes it on a thread, and then makes the
- * next. So neither the event loop nor the txn log has to wait for long.
+ * Writes a snapshot while the server serves and the tree changes. It makes one small chunk at a time, so the
+ * event loop never waits for long. While a thread writes and fsyncs a batch of chunks, the next batch is made.
  */
 export class SnapshotWriter {
   /** The snapshot has all txns up to this one. It may also have parts of later ones. */
@@ -24,7 +24,8 @@ export class SnapshotWriter {
   readonly #file: SnapshotFile;
   readonly #giveWay: (work: () => void) => void;
   readonly #onEnd: (error: DiskError | null) => void;
-  #unfsyncedBytes = 0;
+  #batchedBytes = 0;
+  #isFlushing = false;
   #ended = false;
 
   /** @param onEnd Called once: with null if the snapshot is durable, or with the error. */
@@ -42,7 +43,7 @@ export class SnapshotWriter {
   }
 
   start(): void {
-    this.#goOn(diskErrorOf(() => this.#file.open()), this.#writeChunk);
+    this.#goOn(diskErrorOf(() => this.#file.open()), this.#makeChunk);
   }
 
   /** Stops and removes the unfinished file. `onEnd` is not called. */
@@ -70,23 +71,30 @@ export class SnapshotWriter {
     return source.zxid;
   }
 
-  readonly #writeChunk = (): void => {
+  readonly #makeChunk = (): void => {
     if (this.#ended) return;
     const bytes = this.#source.next();
-    this.#unfsyncedBytes += bytes.length;
-    this.#file.appendLater(bytes, (error) => this.#goOn(error, this.#onWritten));
+    this.#file.collect(bytes);
+    this.#batchedBytes += bytes.length;
+    if (!this.#isBatchFull) this.#giveWay(this.#makeChunk);
+    else if (!this.#isFlushing) this.#flush();
   };
 
-  readonly #onWritten = (): void => {
-    if (!this.#source.isDone && this.#unfsyncedBytes < fsyncEveryBytes) {
-      return this.#giveWay(this.#writeChunk);
-    }
-    this.#unfsyncedBytes = 0;
-    this.#file.fsyncLater((error) => this.#goOn(error, this.#onFsynced));
-  };
+  get #isBatchFull(): boolean {
+    return this.#batchedBytes >= batchBytes || (this.#source.isDone && this.#batchedBytes > 0);
+  }
 
-  readonly #onFsynced = (): void => {
-    if (!this.#source.isDone) return this.#giveWay(this.#writeChunk);
+  #flush(): void {
+    this.#batchedBytes = 0;
+    this.#isFlushing = true;
+    this.#file.flushLater((error) => this.#goOn(error, this.#onFlushed));
+    if (!this.#source.isDone) this.#giveWay(this.#makeChunk);
+  }
+
+  readonly #onFlushed = (): void => {
+    this.#isFlushing = false;
+    if (this.#isBatchFull) return this.#flush();
+    if (!this.#source.isDone) return;
     this.#file.publishLater((error) =>
       this.#goOn(error, () => {
         this.#ended = true;

@@ -31,8 +31,10 @@ test("steps get a third of the time even if the log is always busy", () => {
   clock.fireDue(clock.nowMs += 2);
   clock.endTurn();
   ask();
+  clock.endTurn();
   expect(state.steps).toBe(2);
   clock.nowMs += 1;
   ask();
+  clock.endTurn();
   expect(state.steps).toBe(2);
 });

@@ -65,7 +65,7 @@ describe("a snapshot that was written while its tree changed", () => {
     }
     const disk = new MemoryDisk();
     disk.makeDirectory(dirs.snapshots);
-    const writer = new SnapshotWriter(snapshotOptions(disk, tree), () => {});
+    const writer = new SnapshotWriter({ ...snapshotOptions(disk, tree), giveWay: disk.giveWay }, () => {});
     writer.start();
     for (let zxid = 301; disk.laterCount > 0; zxid++) {
       if (zxid <= 302) tree.apply(entryFor(zxid), 0, entryFor(zxid).length, null, null);

@@ -156,7 +156,8 @@ class Life implements LogEffects {
 
   onSnapshotWanted(): void {
     if (this.#snapshot !== null) return;
-    this.#snapshot = new SnapshotWriter(this.#snapshotOptions(), (error) => {
+    const options = this.#snapshotOptions();
+    this.#snapshot = new SnapshotWriter({ ...options, giveWay: options.disk.giveWay }, (error) => {
       this.#snapshot = null;
       expect(error?.code ?? "ENOSPC").toBe("ENOSPC");
     });

@@ -40,7 +40,7 @@ class Server {
     const { disk, tree } = this;
     const packer = packerFor(compression);
     const options = { disk, directory: dirs.snapshots, tree, compression, packer, withLastZxid: true };
-    const writer = new SnapshotWriter(options, () => {});
+    const writer = new SnapshotWriter({ ...options, giveWay: disk.giveWay }, () => {});
     writer.start();
     meanwhile();
     disk.settle();

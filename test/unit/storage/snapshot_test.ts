@@ -240,22 +240,30 @@ test.each<Compression>(["none", "gz", "snappy"])(
 describe("writing while the tree changes", () => {
   function begin(disk: MemoryDisk, tree: DataTree): { writer: SnapshotWriter; ends: (DiskError | null)[] } {
     const ends: (DiskError | null)[] = [];
-    return { writer: new SnapshotWriter(options(disk, tree), (error) => ends.push(error)), ends };
+    const writer = new SnapshotWriter(
+      { ...options(disk, tree), giveWay: disk.giveWay },
+      (error) => ends.push(error),
+    );
+    return { writer, ends };
   }
 
   test("takes a piece at a time, and the txns since bring the loaded tree up to date", () => {
     const disk = newDisk();
-    const tree = treeOf(900, 2000);
-    const { writer, ends } = begin(disk, tree);
-    writer.start();
+    const tree = treeOf(900, 5000);
+    const ends: (DiskError | null)[] = [];
+    const steps: (() => void)[] = [];
+    const giveWay = (step: () => void) => steps.push(step);
+    new SnapshotWriter({ ...options(disk, tree), giveWay }, (error) => ends.push(error)).start();
     const later: Uint8Array[] = [];
     let pieces = 0;
-    for (let zxid = 901; disk.laterCount > 0; zxid++, pieces++) {
+    for (let zxid = 901; steps.length + disk.laterCount > 0; zxid++, pieces++) {
       const entry = entryFor(zxid);
       tree.apply(entry, 0, entry.length, null, null);
       later.push(entry);
-      expect(disk.laterCount).toBe(1);
-      disk.runLater();
+      expect(Math.max(steps.length, disk.laterCount)).toBe(1);
+      // The disk is slow, so that the next batch is full before the last one is written.
+      if (steps.length > 0) steps.pop()!();
+      else disk.runLater();
     }
     expect(ends).toEqual([null]);
     expect(pieces).toBeGreaterThan(6);
@@ -267,19 +275,18 @@ describe("writing while the tree changes", () => {
 
   test("fsyncs several times, so that the txn log never waits for a large backlog", () => {
     const disk = newDisk();
-    let writes = 0;
-    let writesUnsyncedMax = 0;
+    const operations: string[] = [];
     const { writer } = begin(disk, treeOf(400, 60_000));
     disk.fault = ({ operation }) => {
-      if (operation === "fsync") writes = 0;
-      if (operation === "write") writesUnsyncedMax = Math.max(writesUnsyncedMax, ++writes);
+      if (operation === "fsync" || operation === "write") operations.push(operation);
       return null;
     };
     writer.start();
     disk.settle();
-    // Each write takes 64 KiB or more, and a mebibyte is synced before more is written.
-    expect(writesUnsyncedMax).toBeGreaterThan(1);
-    expect(writesUnsyncedMax).toBeLessThanOrEqual(17);
+    // A batch ends with the chunk that makes it a mebibyte.
+    const batches = Math.floor(disk.sizeOf(writer.path) / (1.125 * 2 ** 20));
+    expect(batches).toBeGreaterThan(1);
+    expect(operations.join(" ")).toMatch(new RegExp(`^(write fsync ?){${batches},}$`));
   });
 
   test("shows no file before it is complete and durable", () => {
