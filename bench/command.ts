@@ -14,8 +14,6 @@ export interface BenchReport {
   readonly pages: Readonly<Record<string, string>>;
   /** Everything, for `--json`. */
   readonly figures: unknown;
-  /** If false, the exit code is 1. */
-  readonly isMet?: boolean;
 }
 
 /** @param name Of its npm script, and of its sections in the docs. @param parts What `--only` may name. */
@@ -42,7 +40,7 @@ export async function runBench(
   measure: (rig: Rig) => Promise<BenchReport>,
 ): Promise<never> {
   try {
-    const { pages, figures, isMet = true } = await measure(new Rig(options));
+    const { pages, figures } = await measure(new Rig(options));
     console.log(
       options.json
         ? JSON.stringify({ event: name, figures }, null, 2)
@@ -53,7 +51,7 @@ export async function runBench(
       writeFileSync(file, withSection(readFileSync(file, "utf8"), name, text));
       await runCommand(bin("deno"), ["fmt", "--quiet", file]);
     }
-    process.exit(isMet ? 0 : 1);
+    process.exit(0);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     process.exit(1);

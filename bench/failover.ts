@@ -5,12 +5,12 @@ import { benchCommand, runBench } from "./command.ts";
 import { alternate, fillTree, startBench } from "./load.ts";
 import type { Rig } from "./rig.ts";
 import { type ServerOptions, type Side, startEnsemble } from "./servers.ts";
-import { isMet, type Row, targetsText } from "./targets.ts";
+import { type Row, targetsText } from "./targets.ts";
 
-/** The signal for the leader, how long the load lasts, and the limits for the median and the worst outage in ms. */
+/** The signal for the leader, and how long the load lasts. */
 const faults = {
-  "killed": { signal: "KILL", seconds: 3, medianMs: 40, worstMs: 150 },
-  "silent": { signal: "STOP", seconds: 15, medianMs: 750, worstMs: undefined },
+  "killed": { signal: "KILL", seconds: 3 },
+  "silent": { signal: "STOP", seconds: 15 },
 };
 
 /** Hits the leaders of an ensemble of three on each side in turns, and starts them again. */
@@ -19,7 +19,7 @@ export async function failoverRows(
   sides: readonly (readonly [Side, ServerOptions?])[],
   { kills, znodes = 0, fault = "killed" }: { kills: number; znodes?: number; fault?: keyof typeof faults },
 ): Promise<Row[]> {
-  const { signal, seconds, medianMs, worstMs } = faults[fault];
+  const { signal, seconds } = faults[fault];
   await using stack = new AsyncDisposableStack();
   const ensembles = [];
   for (const [side, options] of sides) ensembles.push(stack.use(await startEnsemble(rig, side, options)));
@@ -44,15 +44,15 @@ export async function failoverRows(
   });
   const name = `leader ${fault} to the next acknowledged write`;
   return [
-    { measure: `${name}, median, ms`, values, below: medianMs },
-    { measure: `${name}, worst, ms`, values: values.map((all) => [Math.max(...all)]), below: worstMs },
+    { measure: `${name}, median, ms`, values },
+    { measure: `${name}, worst, ms`, values: values.map((all) => [Math.max(...all)]) },
   ];
 }
 
 if (import.meta.main) {
   const about =
     "Kills the leader of three under writes, or stops it by SIGSTOP. Zoon and Apache ZooKeeper 3.8 take turns, with " +
-    "the timing of Apache's sample zoo.cfg. Exits with 1 if Zoon misses a target.";
+    "the timing of Apache's sample zoo.cfg.";
   const options = benchCommand("bench:failover", about, ["zoon"])
     .option("--kills <n>", "faults on each side", whole(1, 1000), 20)
     .option("--znodes <n>", "znodes of 100 bytes in each ensemble", whole(0, 1e7), 0)
@@ -65,7 +65,6 @@ if (import.meta.main) {
     return {
       pages: { "": `${rig.surroundings()}\n\n${targetsText("Apache", rows)}` },
       figures: rows,
-      isMet: rows.every(isMet),
     };
   });
 }

@@ -1,10 +1,10 @@
 #!/usr/bin/env bun
 /** `npm run bench:growth`: how rates, latencies, CPU time and memory change while one thing grows. */
 import { type ReportedResult, type SeriesFlag, stepOf } from "../cli/bench/report/report.ts";
-import { connect } from "../mod.ts";
 import { benchCommand, runBench } from "./command.ts";
-import { fillTree, hostsOf, resultsOf, type Target } from "./load.ts";
+import { fillTree, resultsOf, type Target } from "./load.ts";
 import { numberText, tableText } from "./markdown.ts";
+import { watchesText, workersText } from "./pairs.ts";
 import { pausesText } from "./pauses.ts";
 import { type Rig, startChild } from "./rig.ts";
 import { coresText, memoryMb, type ServerOptions, start } from "./servers.ts";
@@ -52,36 +52,12 @@ const sweeps: Readonly<Record<string, Sweep>> = {
       prepare: (target) => fillTree(target, count),
     })),
   },
-  watches: {
-    about: "100 other sessions hold the watches, each of another path; 50 connections, 8 in flight.",
-    flags: "--in-flight 8",
-    setups: [0, 25_000, 50_000, 100_000].map((count) => ({
-      at: count.toLocaleString("en"),
-      async prepare(target, stack) {
-        for (let session = 0; session < 100; session++) {
-          const client = stack.use(await connect(hostsOf(target)));
-          await Promise.all(
-            Array.from(
-              { length: count / 100 },
-              (_, at) => client.exists(`/w-${session}-${at}`, { watch() {} }),
-            ),
-          );
-        }
-      },
-    })),
-  },
   servers: {
     about: "48 connections over all of them, 8 in flight; servers and generator share the cores.",
     flags: "--connections 48 --in-flight 8",
     setups: [[1, 0], [3, 0], [5, 0], [3, 2]].map(([voters, observers]) => (
       { at: `${voters}${observers > 0 ? ` and ${observers} observers` : ""}`, voters, observers, flags: [] }
     )),
-  },
-  workers: {
-    about:
-      "`zoon server --workers N`, 50 connections, 32 in flight; processes and generator share the cores.",
-    flags: "--in-flight 32",
-    setups: ["1", "2", "3"].map((at) => ({ at, flags: ["--workers", at], prepare() {} })),
   },
   churn: {
     about:
@@ -117,8 +93,11 @@ const sweeps: Readonly<Record<string, Sweep>> = {
   },
 };
 
+/** Tables that are measured in their own ways. */
+const others = { watches: watchesText, workers: workersText, pauses: pausesText };
+
 const about = "Measures dist/zoon with zoon bench. A table that the system does not allow is left out.";
-const options = benchCommand("bench:growth", about, [...Object.keys(sweeps), "pauses"]).parse().opts();
+const options = benchCommand("bench:growth", about, Object.keys({ ...sweeps, ...others })).parse().opts();
 const figures: Record<string, unknown> = {};
 
 await runBench("bench:growth", options, async (rig) => {
@@ -130,7 +109,7 @@ await runBench("bench:growth", options, async (rig) => {
     );
     parts.push(`**By ${name}.** ${sweep.about}`, table);
   }
-  if (rig.wants("pauses")) parts.push(await pausesText(rig));
+  for (const [name, text] of Object.entries(others)) if (rig.wants(name)) parts.push(await text(rig));
   const method =
     `One Zoon server; ${coresText}, unless a table says otherwise. 1,000 znodes of 100 bytes. CPU is the servers' ` +
     "CPU time for each request. \\* marks where the generator used nearly a whole core and may have been the limit.";
@@ -156,7 +135,7 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
     const dataDir = rig.directory(name);
     const target = stack.use(await start(rig, "zoon", { ...setup, dataDir }));
     await setup.prepare?.(target, stack, rig, dataDir);
-    // By then the server has returned the memory that filling used, and its workers have the tree.
+    // By then the server has returned the memory that filling used.
     if (setup.prepare !== undefined) await Bun.sleep(rig.quick ? 1000 : 4000);
     const before = memoryMb(target.pids[0]);
     const byMix: ReportedResult[][] = figures[`${name} ${setup.at ?? ""}`.trim()] = [];

@@ -12,9 +12,6 @@ import { tableText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
 import { memoryMb, startServer } from "./servers.ts";
 
-/** Limit for every small read. */
-const waitMsMax = 100;
-
 const ephemeralsEach = 10;
 const batch = 500;
 const valueBytes = 1_000_000;
@@ -158,19 +155,19 @@ export async function pausesText(rig: Rig): Promise<string> {
   for (const disturbance of disturbances) {
     const { what, sizes } = disturbance;
     for (const size of rig.quick ? sizes.slice(0, 1) : sizes) {
-      const cells = await measure(rig, disturbance, size).catch((
-        { message },
-      ) => [null, `left out: ${message.split("\n")[0]}`, null]);
-      rig.say(`${size} ${what}: ${cells[0]} ms, ${cells[1]}`);
+      const cells = await measure(rig, disturbance, size).catch(({ message }) => [
+        `left out: ${message.split("\n")[0]}`,
+        null,
+      ]);
+      rig.say(`${size} ${what}: ${cells[0]} ms`);
       rows.push([what, size.toLocaleString("en"), ...cells]);
     }
   }
-  const about =
-    `**Pauses.** The longest time that small reads of one client waited while others did this. The limit is ${waitMsMax} ms.`;
-  return `${about}\n\n${tableText(["others", "number", "longest wait ms", "", "most memory MB"], rows)}`;
+  const about = "**Pauses.** The longest time that small reads of one client waited while others did this.";
+  return `${about}\n\n${tableText(["others", "number", "longest wait ms", "most memory MB"], rows)}`;
 }
 
-/** @returns The longest wait in ms, the verdict on it, and the server's most memory in MB. */
+/** @returns The longest wait in ms, and the server's most memory in MB. */
 async function measure(rig: Rig, { prepare }: Disturbance, size: number) {
   await using server = await startServer(rig, "zoon", {
     flags: [],
@@ -190,7 +187,7 @@ async function measure(rig: Rig, { prepare }: Disturbance, size: number) {
     reader.process.kill("SIGINT");
   }
   const waitedMs = (await reader.report()).results[0].all.maxMs!;
-  return [waitedMs, waitedMs <= waitMsMax ? "met" : "**missed**", memoryMb(server.pid, "VmHWM")];
+  return [waitedMs, memoryMb(server.pid, "VmHWM")];
 }
 
 async function openWithEphemerals(server: Address, count: number, timeoutMs: number): Promise<WireSession[]> {

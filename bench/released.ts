@@ -7,6 +7,7 @@ import { whole } from "../cli/kit/flags.ts";
 import { root } from "../scripts/suites.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
+import { largeTreeRows } from "./large_tree.ts";
 import { against, alternate } from "./load.ts";
 import type { Rig } from "./rig.ts";
 import { readyMs, start, startServer } from "./servers.ts";
@@ -21,17 +22,18 @@ const loads = {
 };
 
 const about =
-  "Compares dist/zoon with a release, which it builds from git once: CPU time of requests, starts, and failover.";
-const options = benchCommand("bench:released", about, ["starts", "loads", "failover"])
-  .option("--release <commit>", "the release", "41516712")
-  .option("--rounds <n>", "rounds of each load", whole(1, 1000), 3)
+  "Compares dist/zoon with a release, which it builds from git once: CPU time of requests, starts, a large tree, and failover.";
+const options = benchCommand("bench:released", about, ["starts", "loads", "large", "failover"])
+  .option("--release <commit>", "the release, or the path of its executable", "f7c2ab65")
+  .option("--rounds <n>", "rounds of each load, and of the large tree", whole(1, 1000), 3)
   .option("--runs <n>", "how often the rounds are run, each time with new processes", whole(1, 1000), 1)
   .option("--servers <n>", "servers under load; more than one are an ensemble", whole(1, 9), 1)
   .option("--starts <n>", "starts of each program", whole(1, 1000), 15)
   .option("--kills <n>", "leaders that are killed on each side", whole(1, 1000), 8).parse().opts();
 
 await runBench("bench:released", options, async (rig) => {
-  const binaries = [rig.binary, buildRelease(rig, options.release)];
+  const release = existsSync(options.release) ? options.release : buildRelease(rig, options.release);
+  const binaries = [rig.binary, rig.copyOf(release)];
   const rows = rig.wants("starts") ? await startRows(rig, binaries) : [];
   const cpuUs = Object.keys(loads).map((name) => ({
     measure: `${name}, CPU µs/request`,
@@ -39,16 +41,16 @@ await runBench("bench:released", options, async (rig) => {
   }));
   for (let run = 0; run < options.runs && rig.wants("loads"); run++) {
     await using today = await start(rig, "zoon", { voters: options.servers });
-    await using release = await start(rig, "zoon", { voters: options.servers, binary: binaries[1] });
+    await using released = await start(rig, "zoon", { voters: options.servers, binary: binaries[1] });
     for (const [at, flags] of Object.values(loads).entries()) {
-      const sides = await against(rig, [today, release], `${flags} --warmup 200ms`, options.rounds);
+      const sides = await against(rig, [today, released], `${flags} --warmup 200ms`, options.rounds);
       sides.forEach((rounds, side) => cpuUs[at].values[side].push(...cpuUsOf(rounds)));
     }
   }
   if (rig.wants("loads")) rows.push(...cpuUs);
-  if (rig.wants("failover")) {
-    rows.push(...await failoverRows(rig, binaries.map((binary) => ["zoon", { binary }]), options));
-  }
+  const sides = binaries.map((binary) => ["zoon", { binary }] as const);
+  if (rig.wants("large")) rows.push(...await largeTreeRows(rig, sides, options.rounds));
+  if (rig.wants("failover")) rows.push(...await failoverRows(rig, sides, options));
   return { pages: { "": `${rig.surroundings()}\n\n${targetsText(options.release, rows)}` }, figures: rows };
 });
 

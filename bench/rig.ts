@@ -43,7 +43,6 @@ export class Rig {
     }
     this.quick = quick;
     this.#scratch = mkdtempSync(join(dir, "zoon-bench-"));
-    this.binary = join(this.#scratch, "zoon");
     process.on("exit", () => {
       for (const child of children) child.kill("SIGKILL");
       rmSync(this.#scratch, { recursive: true, force: true, maxRetries: 5 });
@@ -55,7 +54,14 @@ export class Rig {
       console.error(`stopped after ${timeMaxMs / 60_000} minutes`);
       process.exit(1);
     }, timeMaxMs).unref();
-    copyFileSync(binary, this.binary);
+    this.binary = this.copyOf(binary);
+  }
+
+  /** Executables are compared as fresh copies: how a file is cached changes the memory of its process. */
+  copyOf(binary: string): string {
+    const copy = join(this.directory("bin"), "zoon");
+    copyFileSync(binary, copy);
+    return copy;
   }
 
   /** @returns True if `--only` names the part, or nothing. */

@@ -70,7 +70,7 @@ export function watchCpu(pids: readonly number[] | null): () => CpuUse {
 }
 
 /** @returns CPU time of all threads of a process so far; NaN if the system does not tell. */
-function cpuMsOf(pid: number): { readonly all: number; readonly kernel: number } {
+export function cpuMsOf(pid: number): { readonly all: number; readonly kernel: number } {
   const [user, kernel] = [11, 12].map((field) => Number(statOf(pid)[field]) * 10);
   return { all: user + kernel, kernel };
 }

@@ -1,0 +1,142 @@
+#!/usr/bin/env bun
+/** `npm run bench:large`: a server with a million znodes beside Apache. Memory, starts and snapshots. */
+import { cpSync, rmSync } from "node:fs";
+import { cpuMsOf } from "../cli/bench/machine.ts";
+import { medianOf } from "../cli/bench/statistics.ts";
+import { whole } from "../cli/kit/flags.ts";
+import { connect } from "../mod.ts";
+import { ensureApache } from "../test/interop/apache_install.ts";
+import { benchCommand, runBench } from "./command.ts";
+import { alternate, fillTree, load } from "./load.ts";
+import { numberText } from "./markdown.ts";
+import type { Rig } from "./rig.ts";
+import { memoryMb, type ServerOptions, type Side, startServer } from "./servers.ts";
+import { type Row, targetsText } from "./targets.ts";
+
+type Server = Awaited<ReturnType<typeof startServer>>;
+/** Values by their measure. */
+type Figures = Record<string, number>;
+
+/** One side, with a data directory that has all znodes in its logs, and one that has them in a snapshot. */
+interface Tree {
+  readonly logs: string;
+  readonly snapshot: string;
+  start(dataDir: string, snapCount?: number): Promise<Server>;
+}
+
+const never = 1e9;
+const snapshotLine = /(?:Snapshot written .*\bms=|Snapshot taken in )(\d+)/g;
+
+/** Measures the sides in turns. The servers are not pinned to a core. */
+export async function largeTreeRows(
+  rig: Rig,
+  sides: readonly (readonly [Side, ServerOptions?])[],
+  rounds: number,
+): Promise<Row[]> {
+  const znodes = rig.quick ? 20_000 : 1_000_000;
+  const trees = sides.map(([side, options]): Tree => ({
+    logs: rig.directory(side),
+    snapshot: rig.directory(side),
+    start: (dataDir, snapCount = never) =>
+      startServer(rig, side, { ...options, dataDir, flags: [], cfg: { snapCount: String(snapCount) } }),
+  }));
+  const rows: Row[] = [];
+  const add = async (what: string, count: number, measure: (tree: Tree) => Promise<Figures>) => {
+    rig.say(`${numberText(znodes)} znodes: ${what}`);
+    const found = await alternate(trees, rig.quick ? 1 : count, measure);
+    for (const measure of Object.keys(found[0][0])) {
+      rows.push({ measure, values: found.map((all) => all.map((figures) => figures[measure])) });
+    }
+  };
+  await add("memory", 1, (tree) => fill(rig, tree, znodes));
+  await add("starts from logs", rounds, (tree) => startCopy(rig, tree, "logs"));
+  await add("snapshots", 1, (tree) => snapshotIdle(rig, tree, rounds));
+  await add("starts from a snapshot", rounds, (tree) => startCopy(rig, tree, "snapshot"));
+  await add("one writer", 1, (tree) => writeBesideSnapshots(rig, tree));
+  return rows;
+}
+
+async function fill(rig: Rig, tree: Tree, znodes: number): Promise<Figures> {
+  await using server = await tree.start(tree.logs);
+  await Bun.sleep(2000);
+  const idleMb = memoryMb(server.pid);
+  await fillTree(server, znodes);
+  // By then the server has returned the memory that filling used.
+  await Bun.sleep(rig.quick ? 2000 : 30_000);
+  return {
+    "memory, idle, MB": idleMb,
+    [`memory with ${numberText(znodes)} znodes of 100 bytes, MB`]: memoryMb(server.pid),
+  };
+}
+
+/** It starts from a copy, since Apache writes a snapshot at every start. */
+async function startCopy(rig: Rig, tree: Tree, from: "logs" | "snapshot"): Promise<Figures> {
+  const dataDir = rig.directory("copy");
+  copyDurably(tree[from], dataDir);
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => rmSync(dataDir, { recursive: true }));
+  const server = stack.use(await tree.start(dataDir));
+  const name = `start from ${from === "logs" ? "logs" : "a snapshot"}`;
+  return { [`${name}, ms`]: server.startMs, [`${name}, CPU ms`]: cpuMsOf(server.pid).all };
+}
+
+/** A start fsyncs the data, which must not have to wait for the copy. */
+function copyDurably(from: string, to: string): void {
+  cpSync(from, to, { recursive: true });
+  Bun.spawnSync(["sync", "-f", to]);
+}
+
+/** Makes a snapshot due by a few writes, and leaves the server alone until it is written. */
+async function snapshotIdle(rig: Rig, tree: Tree, rounds: number): Promise<Figures> {
+  copyDurably(tree.logs, tree.snapshot);
+  await using server = await tree.start(tree.snapshot, 20);
+  await using client = await connect(server.address);
+  // Both take one snapshot because of the start. It does not count.
+  while (snapshotTimes(server).length === 0) await Bun.sleep(100);
+  for (let round = 0; round < rounds; round++) {
+    const before = snapshotTimes(server).length;
+    await Promise.all(Array.from({ length: 25 }, () => client.setData("/filled", "")));
+    while (snapshotTimes(server).length === before) await Bun.sleep(100);
+  }
+  Bun.spawnSync([rig.binary, "purge", tree.snapshot, "-n", "3"]);
+  return { "one snapshot on an idle server, ms": medianOf(snapshotTimes(server).slice(1)) };
+}
+
+async function writeBesideSnapshots(rig: Rig, tree: Tree): Promise<Figures> {
+  const seconds = rig.quick ? 2 : 10;
+  const figures: Figures = {};
+  let snapCount = never;
+  for (const when of ["no snapshot", "during snapshots"]) {
+    await using server = await tree.start(tree.snapshot, snapCount);
+    const before = snapshotTimes(server).length;
+    const flags = `--mix set --connections 1 --duration ${seconds}s`;
+    const { p99Ms, maxMs, opsPerSecond } = await load(rig.binary, server, flags);
+    figures[`one writer, ${when}: p99 ms`] = p99Ms!;
+    figures[`one writer, ${when}: longest ms`] = maxMs;
+    if (snapCount !== never) {
+      figures["one snapshot beside that writer, ms"] = medianOf(snapshotTimes(server).slice(before));
+    }
+    // A snapshot is due after half of snapCount to all of it: several times in these seconds.
+    snapCount = Math.ceil(opsPerSecond * seconds * 0.3);
+  }
+  return figures;
+}
+
+function snapshotTimes(server: Server): number[] {
+  return [...server.log().matchAll(snapshotLine)].map(([, ms]) => Number(ms));
+}
+
+if (import.meta.main) {
+  const about =
+    "Fills dist/zoon and Apache ZooKeeper 3.8 with a million znodes. Measures memory, starts and snapshots.";
+  const options = benchCommand("bench:large", about)
+    .option("--rounds <n>", "starts of each kind, and snapshots", whole(1, 1000), 5).parse().opts();
+  await runBench("bench:large", options, async (rig) => {
+    ensureApache("3.8");
+    const rows = await largeTreeRows(rig, [["zoon"], ["apache"]], options.rounds);
+    return {
+      pages: { "performance.md": `${rig.surroundings("3.8")}\n\n${targetsText("Apache", rows)}` },
+      figures: rows,
+    };
+  });
+}
