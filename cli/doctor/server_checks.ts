@@ -114,8 +114,8 @@ const serverChecks: readonly ServerCheck[] = [
       return {
         severity: "error",
         seen: `its tree differed from the digest in its own txns ${mismatches} times`,
-        advice: "its log names the first such txn. Save the data with zoon backup before you restart it, " +
-          "and check the machine's memory and disk",
+        advice: "its log names the first such txn. Its next start may refuse the data, so first save the " +
+          "tree with zoon backup save -s. Then check the machine's memory and disk",
       };
     }
     return {
