@@ -5,6 +5,8 @@ export const ExitCode = {
   failed: 1,
   /** The command line or the configuration is wrong. */
   usage: 2,
+  /** No answer came: a write may have been done or not, or a question could not be asked. */
+  unknown: 3,
   /** What a command needed, such as a lock, was lost; the command was stopped. */
   lost: 123,
   /** Not done within `--timeout`. As in timeout(1). */

@@ -41,6 +41,7 @@ async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string |
           ? `Cannot create the chroot ${client.chroot}: its parent does not exist. Connect without a chroot to create it.`
           : `The chroot ${client.chroot} of the connection string does not exist; create / "" creates it`;
       }
+      if (op === "setData") return `set only replaces data; set -p creates ${path} if it is missing`;
       return op === "create"
         ? `Cannot create ${path}: its parent ${parentPath(path)} does not exist; create -p creates it, too`
         : null;

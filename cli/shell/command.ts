@@ -108,6 +108,7 @@ export function defineShellCommand() {
     .option("-f, --file <script>", "check a script, then run it; - is standard input")
     .option("--var <name=value>", "set a variable of the script; may be repeated", collectVariable)
     .option("--check", "only check the script")
+    .option("--strict", "refuse a script that has a warning, before any line runs")
     .addOption(new Option("--as-zkcli").hideHelp())
     .passThroughOptions()
     .addHelpText("after", more)
@@ -136,9 +137,10 @@ export function defineShellCommand() {
           keepGoing: flags.keepGoing === true,
           file: flags.file,
           checkOnly: flags.check === true,
+          isStrict: flags.strict === true,
           variables: flags.var ?? new Map(),
           // Who uses flags that Apache's shell lacks wants ours.
-          isZkCli: flags.asZkcli === true && !isScript && flags.json !== true,
+          isZkCli: flags.asZkcli === true && !isScript && flags.json !== true && flags.strict !== true,
         }, words),
       );
     });

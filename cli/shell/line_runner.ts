@@ -1,3 +1,5 @@
+import type { Failure } from "../kit/error_text.ts";
+
 /** A line of a script, or one that was typed. */
 export interface Line {
   readonly number: number;
@@ -6,10 +8,12 @@ export interface Line {
 
 /** How a line ended. */
 export interface Outcome {
-  /** 0 done, 1 refused or failed, 2 wrong usage, 3 a question could not be asked. */
+  /** 0 done, 1 refused or failed, 2 wrong usage, 3 a question or a write got no answer. */
   readonly exitCode: number;
   /** The line at fault. For a `commit` that is one of the lines before it. */
   readonly line: Line;
+  /** The error that the line ended with, if any. */
+  readonly failure?: Failure;
 }
 
 /** Runs lines and prints their results and errors: in the language of `zoon shell`, or as Apache's zkCli does. No method rejects. */

@@ -34,6 +34,14 @@ export function versionFlag(of: string) {
   return { short: "v", value: "version", read: wholeNumber("-v"), about } as const satisfies FlagSpec;
 }
 
+export const ifExistsFlag = {
+  "if-exists": { about: "It is no failure if the znode does not exist" },
+} as const satisfies FlagTable;
+
+export const ifDifferentFlag = {
+  "if-different": { about: "Write only data that differs, so that no watch fires without a change" },
+} as const satisfies FlagTable;
+
 /** The flags of commands with an operand of kind `data`. */
 export const dataFlags = {
   base64: { short: "b", about: "The data is given in base64" },
@@ -49,6 +57,11 @@ export function decodeBase64(text: string): Uint8Array {
 
 export function sameData(one: Uint8Array | null, other: Uint8Array | null): boolean {
   return Buffer.compare(one ?? new Uint8Array(), other ?? new Uint8Array()) === 0;
+}
+
+/** As {@link sameData}, but no data is not the same as empty data. */
+export function identicalData(one: Uint8Array | null, other: Uint8Array | null): boolean {
+  return (one === null) === (other === null) && sameData(one, other);
 }
 
 /** Data for `--json`: text if it is UTF-8, else base64; `encoding` tells which. Null stays null. */

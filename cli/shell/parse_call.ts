@@ -1,7 +1,7 @@
 import { nearest } from "../../src/base/nearest.ts";
 import { UsageError } from "../kit/command_error.ts";
 import { decodeBase64 } from "./operands.ts";
-import { resolvePath } from "./place.ts";
+import { pathWarnings, refuseEmptyPart, resolvePath } from "./place.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
 import { Word } from "./words.ts";
 
@@ -13,7 +13,7 @@ export const commonFlags = {
 
 /** Flags of the shell itself, which people also put after the command. */
 const shellFlags =
-  /^--(?:auth|auth-file|jaas|tls|ca|cert|key|timeout|read-only|keep-going|server|var)(?:=|$)/;
+  /^--(?:auth|auth-file|jaas|tls|ca|cert|key|timeout|read-only|keep-going|server|strict|var)(?:=|$)/;
 
 /** Where the words of a call stand. */
 export interface CallContext {
@@ -31,6 +31,8 @@ export interface ParsedCall {
   readonly help: boolean;
   /** The words without a comment at their end. */
   readonly words: readonly Word[];
+  /** Why its operands may not do what their writer meant. */
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -46,30 +48,34 @@ export function parseCall(
   context: CallContext = {},
 ): ParsedCall {
   const { given, operands, words } = sortWords(command, all, context.isLine === true);
-  for (const { missing } of words) {
-    if (missing !== null && missing !== "pending") throw new UsageError(missing.problem);
-  }
+  for (const { source } of words) if (source.problem !== null) throw new UsageError(source.problem);
   const json = context.json === true || given.has("json");
   if (given.has("help")) {
-    if (operands.length > 0) throw helpWithOperands(command);
-    return { call: new Arguments({}, [], null, json), help: true, words };
+    if (operands.length > 0) throw helpWithOperands(command, words);
+    return { call: new Arguments({}, [], null, json, []), help: true, words, warnings: [] };
   }
   const flags = flagValues(command, given);
-  const checked = checkOperands(command, operands, flags, context.place ?? null);
+  const place = context.place ?? null;
+  const placed = placeOperands(command, operands, flags, place);
+  const checked = placed.map((word, at) => checkOperand(operandAt(command, at)!, word, flags, place));
   const dataWord = checked[command.operands.findIndex(({ kind }) => kind === "data")];
-  const isBase64 = flags.base64 === true && dataWord?.missing === null && flags.file === undefined;
+  const isBase64 = flags.base64 === true && dataWord?.isPending === false && flags.file === undefined;
   const data = isBase64 ? decodeBase64(dataWord.text) : dataWord?.data ?? null;
-  const call = new Arguments(flags, checked, data, json);
-  if (words.every(({ missing }) => missing === null)) command.check?.(call);
-  return { call, help: false, words };
+  const pending = words.filter(({ isPending }) => isPending);
+  const call = new Arguments(flags, checked, data, json, pending.map(({ text }) => text));
+  // For a path or data, a placeholder is as good as the value.
+  const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
+  if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
+  const warnings = placed.flatMap((word, at) => operandWarnings(command, at, word, context.isLine === true));
+  return { call, help: false, words, warnings };
 }
 
 /** @returns The call with the content of its `--file` as data. @throws {UsageError} */
-export function withFileData({ flags, operands, json }: Call, bytes: Uint8Array): Call {
+export function withFileData({ flags, operands, json, pending }: Call, bytes: Uint8Array): Call {
   const data = flags.base64 === true
     ? decodeBase64(new TextDecoder().decode(bytes).replace(/\s/g, ""))
     : bytes;
-  return new Arguments(flags, operands, data, json);
+  return new Arguments(flags, operands, data, json, pending);
 }
 
 /** @returns Every name of the command's flags, as typed: `-s`, `--stat`. */
@@ -108,8 +114,16 @@ class Arguments implements Call {
   readonly operands: readonly Word[];
   readonly data: Uint8Array | null;
   readonly json: boolean;
+  readonly pending: readonly string[];
 
-  constructor(flags: Call["flags"], operands: readonly Word[], data: Uint8Array | null, json: boolean) {
+  constructor(
+    flags: Call["flags"],
+    operands: readonly Word[],
+    data: Uint8Array | null,
+    json: boolean,
+    pending: readonly string[],
+  ) {
+    this.pending = pending;
     this.flags = flags;
     this.operands = operands;
     this.data = data;
@@ -229,17 +243,13 @@ function flagValues(command: ShellCommand, given: ReadonlyMap<string, Word | nul
   for (const [name, word] of given) {
     if (Object.hasOwn(commonFlags, name)) continue;
     const read = command.flags[name].read;
-    values[name] = word === null
-      ? true
-      : read === undefined || word.missing !== null
-      ? word.text
-      : read(word);
+    values[name] = word === null ? true : read === undefined || word.isPending ? word.text : read(word);
   }
   return values;
 }
 
-/** @returns The operands at the places of the command's definition, with absolute paths. */
-function checkOperands(
+/** @returns The operands at the places of the command's definition. */
+function placeOperands(
   command: ShellCommand,
   typed: readonly Word[],
   flags: Call["flags"],
@@ -253,20 +263,36 @@ function checkOperands(
   const next = command.operands[operands.length];
   if (next?.here === true && place !== null) operands.push(new Word(place));
   else if (next !== undefined && next.optional !== true) throw new UsageError(usageLine(command));
-  return operands.map((word, index) => {
-    const spec = operandAt(command, index);
-    if (spec === undefined) {
-      throw usage(
-        command,
-        `${command.name} does not take ${JSON.stringify(word.text)}${hashHint(operands[dataAt])}`,
-      );
-    }
-    if (word.missing !== null) return word;
-    spec.check?.(word);
-    if (spec.kind !== "path") return word;
-    const path = resolvePath(word, place, flags.sequential === true);
-    return path === word.text ? word : new Word(path);
-  });
+  const excess = operands.find((_, at) => operandAt(command, at) === undefined);
+  if (excess === undefined) return operands;
+  throw usage(
+    command,
+    `${command.name} does not take ${JSON.stringify(excess.text)}${hashHint(operands[dataAt])}`,
+  );
+}
+
+/** @returns The operand; a path as an absolute one. */
+function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], place: string | null): Word {
+  if (spec.kind === "place" || spec.kind === "servers") refuseEmptyPart(word);
+  if (!word.isPending) spec.check?.(word);
+  if (spec.kind !== "path") return word;
+  const path = resolvePath(word, place, flags.sequential === true);
+  return path === word.text ? word : new Word(path);
+}
+
+function operandWarnings(command: ShellCommand, at: number, word: Word, isLine: boolean): string[] {
+  const { kind, name, warning } = operandAt(command, at)!;
+  if (kind === "path" || kind === "place") return pathWarnings(word);
+  const mayBeEmpty = kind === "data" || command.literal === true;
+  return [
+    word.isPending ? undefined : warning?.(word),
+    mayBeEmpty || word.emptyPart === undefined
+      ? undefined
+      : `$${word.emptyPart} in the ${name} is empty or blank`,
+    isLine && word.bare.startsWith("#")
+      ? `# begins the ${name} here, not a comment; if that is meant, put the word in quotes`
+      : undefined,
+  ].filter((each) => each !== undefined);
 }
 
 /** @returns More for the error of a line whose writer took the data for a comment. */
@@ -277,9 +303,13 @@ export function hashHint(data: Word | undefined): string {
 }
 
 /** `set /a "$V"` in a script, with `-h` in V, must not end as if it had written. */
-function helpWithOperands({ name, operands }: ShellCommand): UsageError {
+function helpWithOperands({ name, operands }: ShellCommand, words: readonly Word[]): UsageError {
   const asData = operands.some(({ kind }) => kind === "data") ? `; for -h as data: ${name} -- PATH -h` : "";
-  return new UsageError(`Nothing was done, since -h asks for help. For the help: help ${name}${asData}`);
+  const hasValue = words.slice(0, -1).some(({ text }) => text === "-h");
+  const asHost = hasValue ? `\nTo name a server: zoon shell -s HOST ${name} …` : "";
+  return new UsageError(
+    `Nothing was done, since -h asks for help. For the help: help ${name}${asData}${asHost}`,
+  );
 }
 
 function unknownFlag(command: ShellCommand, text: string): never {

@@ -1,29 +1,55 @@
 import { childPath, parentPath } from "../../src/protocol/path.ts";
+import { UsageError } from "../kit/command_error.ts";
 import { checkPath } from "../kit/path_check.ts";
 import type { Word } from "./words.ts";
 
 /**
  * Turns an operand into an absolute path.
  *
- * `.`, `..` and a slash at the end are understood only where they were typed. In `deleteall app/$name`, a name that is empty or `..`
- * must be an error, not another znode.
+ * `.`, `..` and a slash at the end are understood only where they were typed. In `deleteall app/$name`, a
+ * name that is empty or `..` must be an error, not another znode.
  *
  * @param place Where relative paths begin; null if only absolute ones are allowed.
  * @param sequential The server appends a number, so a slash at the end is meant.
  * @throws {UsageError} The result is not a valid path.
  */
-export function resolvePath(
-  { text, bare, hasValue }: Word,
-  place: string | null,
-  sequential = false,
-): string {
+export function resolvePath(word: Word, place: string | null, sequential = false): string {
+  refuseEmptyPart(word);
+  const { bare, hasValue, source } = word;
+  // A value that is not known yet may be an absolute path.
+  const mayBeAbsolute = source.uses[0]?.isFirst === true && source.uses[0].value.isPending === true;
+  const text = mayBeAbsolute ? word.text.replace(/^\/?/, "/") : word.text;
   if (place === null || text === "") return checkPath(text, sequential);
   let rest = hasValue || sequential ? text : text.replace(/(?<=[^/])\/$/, "");
   if (rest.startsWith("/")) return checkPath(rest, sequential);
   const dots = hasValue ? /^(?:\.\.?\/)*/.exec(bare)![0] : /^(?:\.\.?(?:\/|$))*/.exec(rest)![0];
   for (const part of dots.split("/")) if (part === "..") place = parentPath(place);
   rest = rest.slice(dots.length);
-  if (rest === "" && !hasValue && !(sequential && dots.endsWith("/"))) return place;
-  // At the root, an empty rest would give "/", which is valid.
-  return checkPath(rest === "" && !sequential ? text : childPath(place, rest), sequential);
+  if (rest === "" && !(sequential && dots.endsWith("/"))) return place;
+  return checkPath(childPath(place, rest), sequential);
+}
+
+/** @throws {UsageError} The word has an empty value, and so would name another znode, such as the parent. */
+export function refuseEmptyPart({ emptyPart }: Word): void {
+  if (emptyPart === undefined) return;
+  throw new UsageError(
+    `$${emptyPart} is empty or blank, so the path would name another znode; give it a value`,
+  );
+}
+
+/** @returns What may make a path name another znode than its writer thinks. */
+export function pathWarnings({ source: { uses, unquoted } }: Word): string[] {
+  const warnings = unquoted.includes("*")
+    ? ["* in a path is a part of the name, not a pattern; for this name, put the path in single quotes"]
+    : [];
+  for (const { name, text, isFirst } of uses) {
+    // In `$base/x` and `/backup$path` the value is meant to be a path.
+    if (!isFirst && text.indexOf("/") > 0) {
+      warnings.push(`$${name} has a slash, so it is not one name but a path`);
+    }
+    if (text.trim() !== text) {
+      warnings.push(`$${name} begins or ends with a blank, which becomes a part of the path`);
+    }
+  }
+  return warnings;
 }

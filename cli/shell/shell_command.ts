@@ -35,6 +35,8 @@ export type OperandKind =
   | "path"
   /** A path that the command reads itself. */
   | "place"
+  /** A connection string, which may end in a chroot. */
+  | "servers"
   /** A znode's data. The flags `--file` and `--base64` apply to it, and it is never a comment. */
   | "data"
   | "command"
@@ -52,6 +54,8 @@ export interface OperandSpec {
   readonly repeats?: boolean;
   /** @throws {CommandError} The operand is wrong. */
   readonly check?: (word: Word) => unknown;
+  /** @returns Why the operand may not do what its writer meant; undefined if it is fine. */
+  readonly warning?: (word: Word) => string | undefined;
 }
 
 /** Values of the flags. For a flag without a value: whether it is present. */
@@ -71,15 +75,19 @@ export interface Call<F extends FlagTable = FlagTable> {
   readonly data: Uint8Array | null;
   /** True if the result is printed as JSON. A command that prints its text piece by piece must not do so then. */
   readonly json: boolean;
+  /** While a script is checked: the texts of the words whose values are not known yet. */
+  readonly pending: readonly string[];
   /** Text of an operand; "" if it is absent. */
   text(index: number): string;
 }
 
 /** What `name = command` keeps. */
-export interface Value {
+export interface Kept {
   readonly data: Uint8Array | string | null;
   /** Gives the fields, such as `${name.version}`. */
   readonly stat?: Stat | null;
+  /** True while a script is checked, if `data` is only a placeholder. */
+  readonly isPending?: boolean;
 }
 
 /** Result of a command, as text and JSON. */
@@ -90,7 +98,7 @@ export interface Answer {
   readonly isExact?: boolean;
   /** Called only for `--json`. Absent if the command has printed that itself. */
   readonly json?: () => Json;
-  readonly value?: Value;
+  readonly value?: Kept;
   /** Says what is missing from the result, or that the answer to a question is no. It is printed on stderr, and the exit code is 1. */
   readonly incomplete?: string;
 }
@@ -178,6 +186,19 @@ export interface Shell {
   progress(): Progress;
 }
 
+/** The shell that checks a script. It has no server, and writes nothing. */
+export interface Rehearsal extends Shell {
+  /**
+   * @returns What a line will read from a local file; null if that is not known before it runs.
+   * @throws {UsageError} The file cannot be read.
+   */
+  peekInput(file: string): Promise<Uint8Array | null>;
+  /** A line will write this local file. @throws {CommandError} It cannot be written. */
+  willWrite(file: string): void;
+  /** A line will wait, and other programs may write files meanwhile. */
+  willWait(): void;
+}
+
 /** How a command takes part in `begin` … `commit`. */
 export interface StepSpec<F extends FlagTable> {
   /** Flags that a transaction cannot follow. */
@@ -209,12 +230,17 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly literal?: boolean;
   /** It answers yes or no. Exit code 1 means no, and 3 that it could not ask. */
   readonly isQuestion?: boolean;
-  /** What `name = command` keeps: a value, or a value with a Stat. Absent: nothing. */
-  readonly keeps?: "text" | "znode";
+  /** What `name = command` keeps: a text, or the data or path of a znode with its Stat. Absent: nothing. */
+  readonly keeps?: "text" | "data" | "path";
   /** Between `begin` and `commit` it is a step of the transaction, or runs at once. Absent: it is refused there. */
   readonly inTransaction?: StepSpec<F> | "runs";
   /** Finds flags and operands that do not go together, before anything is sent. @throws {CommandError} */
   check?(call: Call<F>): void;
+  /**
+   * What the check of a script does in place of `run`. "runs" is `run` itself, for a command that needs no
+   * server. Absent: nothing.
+   */
+  readonly rehearse?: "runs" | ((call: Call<F>, shell: Rehearsal) => Promise<void> | void);
   /**
    * True if `run` sends all its requests at once and prints nothing itself. The next line may then be sent before the replies
    * come.

@@ -21,6 +21,8 @@ export interface ShellOptions {
   readonly file?: string;
   /** The script is only parsed. */
   readonly checkOnly: boolean;
+  /** Each warning is a refusal. */
+  readonly isStrict: boolean;
   /** The values of `--var`. */
   readonly variables: ReadonlyMap<string, string>;
   /** Reads and prints as Apache's zkCli.sh does. */

@@ -1,11 +1,14 @@
 import type { AddWatchMode, WatchEvent, WatchListener, ZooKeeper } from "../../mod.ts";
 import { CommandError, interrupted, UsageError } from "../kit/command_error.ts";
+import type { Failure } from "../kit/error_text.ts";
+import { ExitCode } from "../kit/errors.ts";
 import { explainRefusal } from "../kit/explain_refusal.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 import { pause } from "../kit/pause.ts";
 import { Progress } from "../kit/text/progress.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
+import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
 import { watchEndsText, watchJson, watchLine, watchText } from "./watch_text.ts";
 
@@ -43,6 +46,7 @@ export class ShellState implements Shell {
   /** True if a watch was set: its events may then come between any two results. */
   hasWatched = false;
   #client: ZooKeeper | null = null;
+  #hasTakenStdin = false;
   #abort = new AbortController();
   #progress: Progress | null = null;
   /** One of the ephemeral znodes that a script has created, and its session. */
@@ -71,6 +75,16 @@ export class ShellState implements Shell {
     return this.host.source === "prompt";
   }
 
+  get isScript(): boolean {
+    return this.host.source === "file" || this.host.source === "stdin";
+  }
+
+  /** With `--keep-going`, the lines after a failed `cd` or `connect` must not act at the old place or servers. */
+  onFailure({ name }: ShellCommand, { exitCode }: Failure): void {
+    if (this.isScript && name === "cd") this.place = null;
+    if (this.isScript && name === "connect" && exitCode === ExitCode.usage) void this.session.close();
+  }
+
   /** Interrupts the running command. */
   interrupt(): void {
     this.#abort.abort();
@@ -82,6 +96,14 @@ export class ShellState implements Shell {
       const loaded = await this.withInput(command, call);
       if (command.needsSession) await this.connect();
       return await this.send(command, loaded);
+    });
+  }
+
+  /** Sends the steps of a transaction. @returns Their answers. @throws As {@link sendSteps}. */
+  commit(steps: readonly Step[]): Promise<Answer[]> {
+    return this.perform(async () => {
+      await this.connect();
+      return await sendSteps(steps, this);
     });
   }
 
@@ -122,6 +144,10 @@ export class ShellState implements Shell {
   async withInput({ operands }: ShellCommand, call: Call): Promise<Call> {
     const { file } = call.flags;
     if (typeof file !== "string" || !operands.some(({ kind }) => kind === "data")) return call;
+    return await this.withFile(call, file);
+  }
+
+  protected async withFile(call: Call, file: string): Promise<Call> {
     return withFileData(call, await this.readInput(file));
   }
 
@@ -188,16 +214,25 @@ export class ShellState implements Shell {
   }
 
   async readInput(file: string): Promise<Uint8Array> {
-    if (file === "-" && (this.host.source === "stdin" || this.isPrompt)) {
-      throw new UsageError(
-        "Standard input holds the commands, so it cannot hold data; run the script with -f",
-      );
-    }
+    if (file === "-") this.takeStdin();
     try {
       return await (file === "-" ? Bun.stdin : Bun.file(file)).bytes();
     } catch (error) {
       throw new UsageError(`Cannot read ${file}: ${fileReason(error)}`);
     }
+  }
+
+  /** @throws {UsageError} Standard input has no data for this line. */
+  protected takeStdin(): void {
+    if (this.host.source === "stdin" || this.isPrompt) {
+      throw new UsageError(
+        "Standard input holds the commands, so it cannot hold data; run the script with -f",
+      );
+    }
+    if (this.#hasTakenStdin) {
+      throw new UsageError("An earlier line has read all of standard input; put the data into a file");
+    }
+    this.#hasTakenStdin = true;
   }
 
   async lendTerminal<T>(work: () => Promise<T>): Promise<T> {

@@ -1,13 +1,14 @@
 /**
- * Splits a line into words. As in zkCli, a quote is special only at the start of a word, so `set /a {"x":1}` needs no
- * escapes. Beyond zkCli:
+ * Splits a line into words. As in zkCli, a quote is special only at the start of a word, so `set /a {"x":1}`
+ * needs no escapes. Beyond zkCli:
  *
- * - bare word: `\` before a blank, or before a quote at the start of the word, makes that literal, and `\xNN` is a
- *   byte. Other backslashes stay, so JSON with `\n` and `\"` arrives as typed.
+ * - bare word: `\` before a blank, or before a quote at the start of the word, makes that literal, and `\xNN`
+ *   is a byte. Other backslashes stay, and `\\` escapes nothing after it. So JSON arrives as typed.
  * - `"…"`: `\" \\ \n \t \r \0 \xNN \uNNNN`; an unknown escape keeps its backslash.
  * - `'…'`: everything is literal.
- * - `$name`, `${name}` and `${name.field}` stand for a value, except in `'…'`. If the name was never set, they are plain text.
- *   `\$name` is the text `$name`. A value is added to its word as it is: it is never split or read again.
+ * - `$name`, `${name}` and `${name.field}` stand for a value, except in `'…'`, and `\$name` is the text
+ *   `$name`. If the name was never set, all of these are plain text. A value is added to its word as it is:
+ *   it is never split or read again.
  *
  * @see Apache's ZooKeeperMain.MyCommandOptions.parseCommand, for the quotes
  */
@@ -15,12 +16,45 @@
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** What stands for a variable: its data, or why there is none. */
-export type Replacement =
-  | { readonly data: Uint8Array | null }
-  | { readonly problem: string }
-  /** While a script is checked: an earlier line will set it. */
-  | "pending";
+/** The value of a variable. */
+export interface Value {
+  readonly data: Uint8Array | null;
+  /** True while a script is checked, if only a server can tell the value. `data` is a placeholder then. */
+  readonly isPending?: boolean;
+  /** The name of an empty variable that went into this value, as in `path = echo /$tenant`. */
+  readonly emptyPart?: string;
+}
+
+/** What stands for a variable: its value, or why it has none. */
+export type Replacement = Value | { readonly problem: string };
+
+/** A variable in a word. */
+export interface Use {
+  readonly name: string;
+  readonly value: Value;
+  /** The value as text. */
+  readonly text: string;
+  /** True if the word begins with it. */
+  readonly isFirst: boolean;
+}
+
+/** How a word of a line was typed. */
+export interface Source {
+  /** Its place in the line, including the quote. */
+  readonly start: number;
+  /** What stands between the double quotes at its start. */
+  readonly quoted: string;
+  /** What stands outside of quotes. */
+  readonly unquoted: string;
+  readonly uses: readonly Use[];
+  /** Names of variables that are not set, and so stay text. */
+  readonly unset: readonly string[];
+  /** Why the word has no text: a variable has no value. */
+  readonly problem: string | null;
+}
+
+/** The source of a word that is no part of a line, such as an argument of the command line. */
+const untyped: Source = { start: 0, quoted: "", unquoted: "", uses: [], unset: [], problem: null };
 
 /** @returns Undefined if the name was never set. */
 export type Lookup = (name: string, field: string | undefined) => Replacement | undefined;
@@ -30,24 +64,32 @@ export class Word {
   readonly text: string;
   /** Its start, as far as that was typed without quotes and variables. Only this can make it a flag or a comment. */
   readonly bare: string;
-  /** Its place in the line, including the quote. */
-  readonly start: number;
-  /** True if a part of it comes from a variable. */
-  readonly hasValue: boolean;
-  /** Why it has no text: a variable has no value, or not yet. */
-  readonly missing: Exclude<Replacement, { readonly data: unknown }> | null;
+  readonly source: Source;
   #data: Uint8Array | null | undefined;
 
-  constructor(
-    text: string,
-    more: Partial<Pick<Word, "bare" | "start" | "hasValue" | "missing" | "data">> = {},
-  ) {
+  constructor(text: string, more: Partial<Pick<Word, "bare" | "source" | "data">> = {}) {
     this.text = text;
     this.bare = more.bare ?? text;
-    this.start = more.start ?? 0;
-    this.hasValue = more.hasValue ?? false;
-    this.missing = more.missing ?? null;
+    this.source = more.source ?? untyped;
     this.#data = more.data;
+  }
+
+  /** True if a part of it comes from a variable. */
+  get hasValue(): boolean {
+    return this.source.uses.length > 0 || this.source.problem !== null;
+  }
+
+  /** True if its text has a placeholder for a value that is not known yet. */
+  get isPending(): boolean {
+    return this.source.uses.some(({ value }) => value.isPending === true);
+  }
+
+  /** The name of a variable in it that is empty or blank; undefined if there is none. */
+  get emptyPart(): string | undefined {
+    const use = this.source.uses.find(({ text, value }) =>
+      text.trim() === "" || value.emptyPart !== undefined
+    );
+    return use?.value.emptyPart ?? use?.name;
   }
 
   /** The word as data, also if it is not valid UTF-8. Null if it is just the value of a znode without data. */
@@ -57,8 +99,8 @@ export class Word {
 
   /** @returns The word without its first characters, which are ASCII. */
   from(offset: number): Word {
-    const { hasValue, missing, data } = this;
-    return new Word(this.text.slice(offset), { bare: "", hasValue, missing, data: data?.subarray(offset) });
+    const { source, data } = this;
+    return new Word(this.text.slice(offset), { bare: "", source, data: data?.subarray(offset) });
   }
 }
 
@@ -90,7 +132,8 @@ const bareText = /[^ \t\\$]*/y;
 const quotedText = /[^"\\$]*/y;
 const byteEscape = /\\x([0-9a-fA-F]{2})/y;
 const unitEscape = /\\u([0-9a-fA-F]{4})/y;
-const variable = /(\\?)(\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\.([^}]*))?\}))/y;
+/** The groups are: the backslash before it, the variable as typed, its name (twice), and its field. */
+export const variable = /(\\?)(\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\.([^}]*))?\}))/y;
 
 const simpleEscapes: ReadonlyMap<string, string> = new Map([
   ['"', '"'],
@@ -123,9 +166,12 @@ class Splitter {
       const quote = first === '"' || first === "'" ? first : null;
       this.#content = new Content(quote !== null);
       if (quote !== null) this.#at++;
-      if (quote === "'" ? !this.#readSingle() : quote === '"' && !this.#readDouble()) openQuote = quote;
+      const isOpen = quote === "'" ? !this.#readSingle() : quote === '"' && !this.#readDouble();
+      const quotesEnd = this.#at;
+      if (isOpen) openQuote = quote;
       else this.#readBare(start);
-      words.push(this.#content.word(start));
+      const quoted = quote === '"' ? line.slice(start + 1, quotesEnd - 1) : "";
+      words.push(this.#content.word(start, quoted, line.slice(quotesEnd, this.#at)));
       inWord = this.#at === line.length;
     }
     return { words, openQuote, inWord };
@@ -139,6 +185,7 @@ class Splitter {
       const next = this.#line[this.#at + 1];
       const isEscape = isBlank(next) || (this.#at === wordStart && (next === '"' || next === "'"));
       if (char === "\\" && isEscape) this.#addEscaped(next);
+      else if (char === "\\" && next === "\\") this.#addEscaped("\\\\");
       else this.#readSpecial();
     }
   }
@@ -173,16 +220,21 @@ class Splitter {
   #readSpecial(): void {
     const byte = this.#take(byteEscape);
     if (byte !== null) return this.#content.addBytes(Uint8Array.of(parseInt(byte[1], 16)));
-    const start = this.#at;
-    const [, backslash, typed, name, nameInBraces, field] = this.#take(variable) ?? [];
-    const replacement = typed === undefined ? undefined : this.#lookup(name ?? nameInBraces, field);
+    const match = this.#take(variable);
+    if (match === null) return this.#content.add(this.#line[this.#at++]);
+    const [all, backslash, typed, bareName, nameInBraces, field] = match;
+    const name = bareName ?? nameInBraces;
+    const replacement = this.#lookup(name, field);
     if (replacement === undefined) {
-      this.#content.add(this.#line[start]);
-      this.#at = start + 1;
+      this.#content.unset.push(name);
+      // The rest is read as text.
+      const start = all.slice(0, backslash.length + 1);
+      this.#content.add(start);
+      this.#at = match.index + start.length;
     } else if (backslash !== "") {
       this.#content.add(typed);
     } else {
-      this.#content.addValue(replacement);
+      this.#content.addValue(name, replacement);
     }
   }
 
@@ -208,14 +260,14 @@ class Splitter {
 
 /** Collects the text, bytes and values of one word. */
 class Content {
+  readonly unset: string[] = [];
   /** All that came before `#text`. */
   readonly #parts: Uint8Array[] = [];
   #text = "";
   /** Null as long as all is bare. */
   #bare: string | null;
-  #hasValue = false;
-  #hasNullValue = false;
-  #missing: Word["missing"] = null;
+  readonly #uses: Use[] = [];
+  #problem: string | null = null;
 
   constructor(isQuoted: boolean) {
     this.#bare = isQuoted ? "" : null;
@@ -231,26 +283,22 @@ class Content {
     this.#text = "";
   }
 
-  addValue(value: Replacement): void {
-    const isKnown = value !== "pending" && "data" in value;
-    this.addBytes((isKnown ? value.data : null) ?? new Uint8Array());
-    this.#hasNullValue = isKnown && value.data === null && !this.#hasValue;
-    this.#hasValue = true;
-    if (!isKnown && (this.#missing === null || this.#missing === "pending")) this.#missing = value;
+  addValue(name: string, value: Replacement): void {
+    const data = ("data" in value ? value.data : null) ?? new Uint8Array();
+    const isFirst = this.#text === "" && this.#parts.length === 0;
+    this.addBytes(data);
+    if ("problem" in value) this.#problem ??= value.problem;
+    else this.#uses.push({ name, value, text: decoder.decode(data), isFirst });
   }
 
-  word(start: number): Word {
+  word(start: number, quoted: string, unquoted: string): Word {
     const bare = this.#bare ?? undefined;
-    if (this.#parts.length === 0) return new Word(this.#text, { start, bare });
+    const uses = this.#uses;
+    const source = { start, quoted, unquoted, uses, unset: this.unset, problem: this.#problem };
+    if (this.#parts.length === 0) return new Word(this.#text, { bare, source });
     const bytes = new Uint8Array(Buffer.concat([...this.#parts, encoder.encode(this.#text)]));
-    const data = this.#hasNullValue && bytes.length === 0 ? null : bytes;
-    return new Word(decoder.decode(bytes), {
-      start,
-      bare,
-      data,
-      hasValue: this.#hasValue,
-      missing: this.#missing,
-    });
+    const isNull = bytes.length === 0 && uses.length === 1 && uses[0].value.data === null;
+    return new Word(decoder.decode(bytes), { bare, source, data: isNull ? null : bytes });
   }
 }
 

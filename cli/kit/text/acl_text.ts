@@ -30,7 +30,7 @@ const entryEnd = /(?<!\\),(?!\s*[A-Za-z][\w.]*=)/;
 export function parseAcl(text: string): ParsedAcl {
   const acl: Acl[] = [];
   const complaints: string[] = [];
-  for (const part of text.split(entryEnd)) {
+  for (const part of text.replace(/,+$/, "").split(entryEnd)) {
     const entry = parseAclEntry(part, complaints);
     if (entry !== null) acl.push(entry);
   }

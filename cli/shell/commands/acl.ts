@@ -1,4 +1,4 @@
-import { ZkError } from "../../../mod.ts";
+import { ConnectionLossError, ZkError } from "../../../mod.ts";
 import { aclJson, aclText, parseAcl } from "../../kit/text/acl_text.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { CommandError } from "../../kit/command_error.ts";
@@ -7,6 +7,7 @@ import { grouped } from "../../kit/text/progress.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { keeperSentence } from "../../kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../znodes/subtree.ts";
+import { aclOperand } from "./acl_operand.ts";
 
 /** @see Apache's GetAclCommand */
 export const getAclCommand = defineCommand({
@@ -45,18 +46,26 @@ export const setAclCommand = defineCommand({
   },
   operands: [
     { name: "path", kind: "path" },
-    { name: "acl", kind: "text" },
+    aclOperand,
   ],
   details: "The acl is scheme:id:perms, several joined by commas; perms are letters of cdrwa. " +
     "auth::cdrwa stands for all ids of this session.",
   examples: ["setAcl /a world:anyone:r", "setAcl -R /a auth::cdrwa,world:anyone:r"],
-  sendsAtOnce: ({ flags, operands }) =>
-    !flags.recursive && flags.version === undefined && parseAcl(operands[1].text).complaints.length === 0,
+  check(call) {
+    const { acl, complaints } = parseAcl(call.text(1));
+    if (acl.length > 0) return;
+    const path = call.text(0);
+    throw new CommandError(complaints.join("\n"), {
+      code: "INVALIDACL",
+      path,
+      sentence: `Acl is not valid : ${path}`,
+    });
+  },
+  sendsAtOnce: ({ flags }) => !flags.recursive && flags.version === undefined,
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);
     const { version } = call.flags;
-    const { acl, complaints } = parseAcl(call.text(1));
-    for (const complaint of complaints) shell.warn(complaint);
+    const { acl } = parseAcl(call.text(1));
     const { client } = shell;
     if (!call.flags.recursive) {
       const stat = await client.setAcl(path, acl, version);
@@ -71,7 +80,7 @@ export const setAclCommand = defineCommand({
         await client.setAcl(each, acl, version);
         changed++;
       } catch (error) {
-        if (!(error instanceof ZkError)) throw error;
+        if (!(error instanceof ZkError) || error instanceof ConnectionLossError) throw error;
         refused++;
         shell.warn(keeperSentence(error));
       }

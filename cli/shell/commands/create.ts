@@ -1,5 +1,4 @@
 import {
-  type Acl,
   type CreateOptions,
   NoAuthError,
   NodeExistsError,
@@ -16,6 +15,7 @@ import { hashHint } from "../parse_call.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
 import { typeWord, type Word } from "../words.ts";
+import { aclOperand } from "./acl_operand.ts";
 
 const flags = {
   sequential: { short: "s", about: "Append a sequence number" },
@@ -44,7 +44,7 @@ export const createCommand = defineCommand({
   operands: [
     { name: "path", kind: "path" },
     { name: "data", kind: "data", optional: true },
-    { name: "acl", kind: "text", optional: true },
+    { ...aclOperand, optional: true },
   ],
   details: 'Without data the znode has none, which is not the same as empty data (""). ' +
     "The acl is scheme:id:perms, several joined by commas; perms are letters of cdrwa.",
@@ -53,9 +53,9 @@ export const createCommand = defineCommand({
     "create -p /app/config -f config.json",
     "create --if-missing /a",
     "create -s -e /locks/lock-",
-    "create /a secret digest:bob:hash=:cdrwa",
+    "create /a secret auth::cdrwa",
   ],
-  keeps: "znode",
+  keeps: "path",
   check(call) {
     const { sequential, ephemeral, container, ttl } = call.flags;
     if (container && (ephemeral || sequential)) {
@@ -74,11 +74,10 @@ export const createCommand = defineCommand({
     }
     if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw noAcl(call);
   },
-  sendsAtOnce: (call) =>
-    !call.flags.parents && (call.operands.length < 3 || parseAcl(call.text(2)).complaints.length === 0),
+  sendsAtOnce: (call) => !call.flags.parents,
   async run(call, shell) {
     const path = call.text(0);
-    const options = { ...optionsOf(call, shell), parents: call.flags.parents };
+    const options = { ...optionsOf(call), parents: call.flags.parents };
     const creating = shell.client.create(path, call.data, options);
     const present = call.flags["if-missing"] ? shell.client.exists(path).catch(() => null) : null;
     try {
@@ -99,7 +98,7 @@ export const createCommand = defineCommand({
   },
   inTransaction: {
     without: ["parents", "if-missing"],
-    add: (call, multi, shell) => multi.create(call.text(0), call.data, optionsOf(call, shell)),
+    add: (call, multi) => multi.create(call.text(0), call.data, optionsOf(call)),
     answer: (call, result, shell) => answer(call, result.path, "stat" in result ? result.stat : null, shell),
   },
 });
@@ -113,21 +112,15 @@ function answer({ flags }: CreateCall, path: string, stat: Stat | null, shell: S
   };
 }
 
-function optionsOf(call: CreateCall, shell: Shell): CreateOptions {
+function optionsOf(call: CreateCall): CreateOptions {
   const { sequential, ephemeral, container, ttl } = call.flags;
   const mode = ephemeral ? "ephemeral" : container ? "container" : "persistent";
   return {
     mode,
     sequential,
     ttlMs: ttl,
-    acl: call.operands.length > 2 ? aclOf(call.text(2), shell) : undefined,
+    acl: call.operands.length > 2 ? parseAcl(call.text(2)).acl : undefined,
   };
-}
-
-function aclOf(text: string, shell: Shell): readonly Acl[] {
-  const { acl, complaints } = parseAcl(text);
-  for (const complaint of complaints) shell.warn(complaint);
-  return acl;
 }
 
 /** The ACL has no valid entry. In most cases data with blanks was typed without quotes. */

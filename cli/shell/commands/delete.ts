@@ -1,7 +1,8 @@
-import { versionFlag, wholeNumber } from "../operands.ts";
-import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";
+import { NoAuthError, NoNodeError } from "../../../mod.ts";
+import { ifExistsFlag, versionFlag, wholeNumber } from "../operands.ts";
+import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
 
-const flags = { version: versionFlag("its data") } as const satisfies FlagTable;
+const flags = { version: versionFlag("its data"), ...ifExistsFlag } as const satisfies FlagTable;
 
 type DeleteCall = Call<typeof flags>;
 
@@ -14,29 +15,45 @@ const readVersion = wholeNumber("version");
 export const deleteCommand = defineCommand({
   name: "delete",
   family: "znodes",
-  usage: "[-v version] path",
+  usage: "[-v version] path [--if-exists]",
   about: "Delete a znode without children",
   flags,
   operands: [
     { name: "path", kind: "path" },
-    { name: "version", kind: [], optional: true, check: readVersion },
+    { name: "version", kind: [], optional: true, check: readVersion, warning: () => oldVersionWarning },
   ],
-  examples: ["delete /a", "delete -v 3 /a"],
+  examples: ["delete /a", "delete -v 3 /a", "delete --if-exists /a"],
   sendsAtOnce: (call) => call.flags.version === undefined && call.operands.length === 1,
-  async run(call, shell) {
-    await shell.client.delete(call.text(0), versionOf(call, shell));
-    return answer(call);
+  async run(call, { client }) {
+    const path = call.text(0);
+    const deleting = client.delete(path, versionOf(call));
+    const found = call.flags["if-exists"] ? client.exists(path).catch(() => undefined) : undefined;
+    try {
+      await deleting;
+      return answer(call, true);
+    } catch (error) {
+      // The server checks the permission before it looks for the znode.
+      const isMissing = error instanceof NoNodeError ||
+        (error instanceof NoAuthError && await found === null);
+      if (found === undefined || !isMissing) throw error;
+      return answer(call, false);
+    }
   },
-  inTransaction: { add: (call, multi, shell) => multi.delete(call.text(0), versionOf(call, shell)), answer },
+  inTransaction: {
+    without: ["if-exists"],
+    add: (call, multi) => multi.delete(call.text(0), versionOf(call)),
+    answer: (call) => answer(call, true),
+  },
 });
 
-function answer(call: DeleteCall): Answer {
-  return { text: null, json: () => ({ path: call.text(0) }) };
+function answer(call: DeleteCall, deleted: boolean): Answer {
+  return {
+    text: null,
+    json: () => ({ path: call.text(0), ...(call.flags["if-exists"] ? { deleted } : {}) }),
+  };
 }
 
 /** ZooKeeper 3.4 has the version as last argument. */
-function versionOf({ flags, operands }: DeleteCall, shell: Shell): number {
-  if (operands.length === 1) return flags.version ?? -1;
-  shell.warn(oldVersionWarning);
-  return flags.version ?? readVersion(operands[1]);
+function versionOf({ flags, operands }: DeleteCall): number {
+  return flags.version ?? (operands.length === 1 ? -1 : readVersion(operands[1]));
 }

@@ -6,7 +6,7 @@ import { grouped } from "../../kit/text/progress.ts";
 import { shellWord } from "../../kit/text/shell_word.ts";
 import { deleteSubtree } from "../../znodes/subtree_delete.ts";
 import { walk } from "../../znodes/walk.ts";
-import { wholeNumber } from "../operands.ts";
+import { ifExistsFlag, wholeNumber } from "../operands.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 
 /** @see Apache's DeleteAllCommand, ZKUtil.deleteRecursive */
@@ -14,7 +14,7 @@ export const deleteAllCommand = defineCommand({
   name: "deleteall",
   aliases: ["rmr"],
   family: "znodes",
-  usage: "path [-b batch size]",
+  usage: "path [-b batch size] [--if-exists]",
   about: "Delete znodes and all below them",
   flags: {
     batch: {
@@ -24,11 +24,12 @@ export const deleteAllCommand = defineCommand({
       about: "Znodes per transaction; 0 deletes one by one",
     },
     "dry-run": { short: "n", about: "Only list what would be deleted" },
+    ...ifExistsFlag,
   },
   operands: [{ name: "path", kind: "path", repeats: true }],
   details: "Without -b, each transaction deletes up to 1000 znodes. " +
     "If one of several paths does not exist, the others are deleted, and the exit code is 1.",
-  examples: ["deleteall /a", "deleteall --dry-run /a /b", "deleteall /a -b 100"],
+  examples: ["deleteall /a", "deleteall --dry-run /a /b", "deleteall --if-exists /a"],
   async run(call, shell): Promise<Answer> {
     const paths = call.operands.map(({ text }) => text);
     const isDry = call.flags["dry-run"];
@@ -42,13 +43,17 @@ export const deleteAllCommand = defineCommand({
         const deleted = await (isDry ? list(path, call.json, shell) : remove(path, call.flags.batch, shell));
         done.push({ path, deleted });
       } catch (error) {
-        if (!(error instanceof NoNodeError) || paths.length === 1) throw error;
-        missing.push(zkErrorSentence(error));
+        if (!(error instanceof NoNodeError)) throw error;
+        if (call.flags["if-exists"]) done.push({ path, deleted: 0 });
+        else if (paths.length === 1) throw error;
+        else missing.push(zkErrorSentence(error));
       }
     }
     const deleted = done.reduce((sum, each) => sum + each.deleted, 0);
     return {
-      text: shell.screen === null || deleted === 0 ? null : summary(deleted, isDry, done, shell),
+      text: shell.screen === null || deleted === 0
+        ? null
+        : summary(deleted, isDry, done.filter((each) => each.deleted > 0), shell),
       json: () => ({
         ...(paths.length === 1 ? done[0] : { paths: done, deleted }),
         ...(isDry ? { dryRun: true } : {}),

@@ -11,7 +11,7 @@ export const existsCommand = defineCommand({
   details: "The exit code is 0 if it does, 1 if it does not, and 3 if the server could not be asked.",
   examples: ["exists /a"],
   isQuestion: true,
-  keeps: "znode",
+  keeps: "path",
   sendsAtOnce: () => true,
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);

@@ -17,16 +17,16 @@ export const getCommand = defineCommand({
     hex: { short: "x", about: "Print the data as a hex dump" },
     raw: { about: "Print exactly the data: no escapes, no line feed at the end" },
   },
-  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand],
+  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("get")],
   details:
     "Data that is not printable UTF-8 is shown with escapes such as \\x00, which can be typed between " +
     "double quotes. -b, -x, --raw and --json print it exactly. A znode without data prints null.",
   examples: ["get /a", "get -s -w /a", "get -x /a", "get --raw /tls/cert"],
-  keeps: "znode",
+  keeps: "data",
   sendsAtOnce: (call) => !setsWatch(call),
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);
-    const { data, stat } = await shell.client.getData(path, { watch: watchOf("get", call, shell) });
+    const { data, stat } = await shell.client.getData(path, { watch: watchOf(call, shell) });
     const show = call.flags.hex ? hexDump : call.flags.base64 ? toBase64 : showData;
     // As in Apache's shell, -b and -x encode the word "null".
     const text = show(data ?? new TextEncoder().encode("null"));

@@ -14,6 +14,9 @@ export const helpCommand = defineCommand({
   examples: ["help", "help create"],
   needsSession: false,
   inTransaction: "runs",
+  rehearse(call, { commands }) {
+    if (call.operands.length > 0 && call.pending.length === 0) commandNamed(call.text(0), commands);
+  },
   run(call, shell): Answer {
     if (call.operands.length === 0) {
       return ({
@@ -21,9 +24,7 @@ export const helpCommand = defineCommand({
         json: () => (shell.commands.map(({ name, usage, about }) => ({ name, usage, about }))),
       });
     }
-    const name = call.text(0);
-    const command = findCommand(shell.commands, name);
-    if (command === null) throw new UsageError(unknownCommand(shell.commands, name));
+    const command = commandNamed(call.text(0), shell.commands);
     return ({
       text: commandHelp(command),
       json: () => ({ name: command.name, usage: command.usage, about: command.about }),
@@ -41,11 +42,18 @@ export const quitCommand = defineCommand({
   examples: ["quit"],
   needsSession: false,
   inTransaction: "runs",
+  rehearse: "runs",
   run(_call, shell): Answer {
     shell.quit();
     return ({ text: null, json: () => ({ quit: true }) });
   },
 });
+
+function commandNamed(name: string, commands: readonly ShellCommand[]): ShellCommand {
+  const command = findCommand(commands, name);
+  if (command === null) throw new UsageError(unknownCommand(commands, name));
+  return command;
+}
 
 function tableText(commands: readonly ShellCommand[]): string {
   const lines: string[] = [];

@@ -25,7 +25,7 @@ export const lsCommand = defineCommand({
     lines: { short: "1", about: "One name a line" },
     long: { short: "l", about: "With kind, size in bytes, version, children, and age of the last change" },
   },
-  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand],
+  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("ls")],
   details: "A terminal gets the names in columns, and a pipe gets them as [a, b]. " +
     "On Apache's servers, -l shows containers and TTL znodes as persistent: they do not tell these kinds.",
   examples: ["ls /", "ls -l /a", "ls -s -w /a", "ls -R /a"],
@@ -37,7 +37,7 @@ export const lsCommand = defineCommand({
   async run(call, shell) {
     const path = call.text(0);
     const { flags, json } = call;
-    const watch = watchOf("ls", call, shell);
+    const watch = watchOf(call, shell);
     if (flags.recursive) return await listAll(path, watch, json, shell);
     const withStats = flags.long &&
       ((await shell.client.exists(path))?.numChildren ?? 0) <= childrenWithStatsMax;

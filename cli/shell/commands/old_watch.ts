@@ -1,10 +1,12 @@
 import type { WatchListener } from "../../../mod.ts";
 import type { Call, OperandSpec, Shell } from "../shell_command.ts";
 
-/** ZooKeeper 3.4 has a second operand in place of `-w`. */
-export const oldWatchOperand: OperandSpec = { name: "watch", kind: [], optional: true };
-
 const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-w] path" };
+
+/** ZooKeeper 3.4 has a second operand in place of `-w`. */
+export function oldWatchOperand(name: keyof typeof newForms): OperandSpec {
+  return { name: "watch", kind: [], optional: true, warning: () => oldWatchWarning(name) };
+}
 
 type WatchingCall = Pick<Call, "operands"> & { readonly flags: { readonly watch: boolean } };
 
@@ -17,11 +19,6 @@ export function oldWatchWarning(name: keyof typeof newForms): string {
 }
 
 /** @returns The listener if the call asks for a watch, in either form. */
-export function watchOf(
-  name: keyof typeof newForms,
-  call: WatchingCall,
-  shell: Shell,
-): WatchListener | undefined {
-  if (call.operands.length > 1) shell.warn(oldWatchWarning(name));
+export function watchOf(call: WatchingCall, shell: Shell): WatchListener | undefined {
   return setsWatch(call) ? shell.watcher(call.operands[0].text) : undefined;
 }

@@ -1,7 +1,7 @@
 import { UsageError } from "../../kit/command_error.ts";
 import { noNode } from "../../kit/error_text.ts";
 import { resolvePath } from "../place.ts";
-import { defineCommand } from "../shell_command.ts";
+import { type Call, defineCommand, type Shell } from "../shell_command.ts";
 
 /** Not in Apache's shell. */
 export const cdCommand = defineCommand({
@@ -13,18 +13,29 @@ export const cdCommand = defineCommand({
   details:
     "Without a path it goes to /, and with - back to the place before. In a script, paths are absolute until the first cd.",
   examples: ["cd /app", "cd ..", "cd -"],
-  async run({ operands: [word] }, shell) {
-    const from = shell.place ?? "/";
-    // Until the new place is known to exist, a script with --keep-going must not work at the old one.
-    if (!shell.isPrompt) shell.place = null;
-    const path = word === undefined ? "/" : word.bare === "-" ? shell.formerPlace : resolvePath(word, from);
-    if (path === null) throw new UsageError("There is no place before this one");
+  rehearse: (call, shell) => goTo(targetOf(call, shell), shell),
+  async run(call, shell) {
+    const path = targetOf(call, shell);
     if (await shell.client.exists(path) === null) throw noNode(path);
-    shell.formerPlace = from;
-    shell.place = path;
+    goTo(path, shell);
     return { text: null, json: () => ({ path }) };
   },
 });
+
+function targetOf({ operands: [word] }: Call, { place, formerPlace }: Shell): string {
+  const path = word === undefined
+    ? "/"
+    : word.bare === "-" && word.text === "-"
+    ? formerPlace
+    : resolvePath(word, place ?? "/");
+  if (path === null) throw new UsageError("There is no place before this one");
+  return path;
+}
+
+function goTo(path: string, shell: Shell): void {
+  shell.formerPlace = shell.place ?? "/";
+  shell.place = path;
+}
 
 /** Not in Apache's shell. */
 export const pwdCommand = defineCommand({

@@ -1,6 +1,7 @@
 import { hex } from "../../kit/text/hex.ts";
 import { CommandError } from "../../kit/command_error.ts";
-import { defineCommand } from "../shell_command.ts";
+import { readConnectionString } from "../../kit/connect/server_addresses.ts";
+import { type Call, defineCommand, type Shell } from "../shell_command.ts";
 
 /** @see Apache's AddAuthCommand */
 export const addAuthCommand = defineCommand({
@@ -51,16 +52,24 @@ export const connectCommand = defineCommand({
   family: "shell",
   usage: "host:port",
   about: "End the session and open another, on the same servers or others",
-  operands: [{ name: "host:port", kind: "text", optional: true }],
+  operands: [{ name: "host:port", kind: "servers", optional: true }],
   examples: ["connect", "connect zk1:2181,zk2:2181/chroot"],
   needsSession: false,
+  rehearse(call, shell) {
+    if (call.operands.length > 0 && call.pending.length === 0) readConnectionString(call.text(0));
+    return connect(call, shell);
+  },
   async run(call, shell) {
-    await shell.session.connect(call.operands.length === 0 ? null : call.text(0));
+    await connect(call, shell);
     const client = await shell.session.client();
-    if (call.operands.length > 0 && shell.place !== null) shell.place = "/";
     return { text: null, json: () => ({ server: client.server, session: hex(client.sessionId) }) };
   },
 });
+
+async function connect(call: Call, shell: Shell): Promise<void> {
+  await shell.session.connect(call.operands.length === 0 ? null : call.text(0));
+  if (call.operands.length > 0 && shell.place !== null) shell.place = "/";
+}
 
 /** @see Apache's CloseCommand */
 export const closeCommand = defineCommand({
@@ -70,6 +79,7 @@ export const closeCommand = defineCommand({
   about: "End the session; connect opens another",
   examples: ["close"],
   needsSession: false,
+  rehearse: "runs",
   async run(_call, shell) {
     if (shell.session.closed) throw new CommandError("Not connected", { code: "NOTCONNECTED" });
     await shell.session.close();

@@ -1,6 +1,6 @@
-import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
+import { NoAuthError, NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { UsageError } from "../../kit/command_error.ts";
-import { dataFlags, versionFlag } from "../operands.ts";
+import { dataFlags, identicalData, ifDifferentFlag, versionFlag } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";
 
@@ -8,6 +8,7 @@ const flags = {
   stat: { short: "s", about: "Print the new Stat" },
   version: versionFlag("its data"),
   parents: { short: "p", about: "If it is missing, create it, and its parents" },
+  ...ifDifferentFlag,
   ...dataFlags,
 } as const satisfies FlagTable;
 
@@ -15,7 +16,7 @@ const flags = {
 export const setCommand = defineCommand({
   name: "set",
   family: "znodes",
-  usage: "path data [-s] [-v version] [-b] [-p] [-f file]",
+  usage: "path data [-s] [-v version] [-b] [-p] [-f file] [--if-different]",
   about: "Replace a znode's data",
   flags,
   operands: [
@@ -26,38 +27,54 @@ export const setCommand = defineCommand({
     "set /a hello",
     "set -p /app/config -f config.json",
     'set /a "two words\\n" -v 3',
+    "set -p --if-different /app/port 8080",
     "set -b /a AAEC",
   ],
-  keeps: "znode",
+  keeps: "path",
   check({ flags }) {
     if (flags.parents && flags.version !== undefined) {
       throw new UsageError("-p cannot be combined with -v: a znode that is missing has no version");
     }
   },
   // The advice after a wrong version names the right one, which later lines would have changed.
-  sendsAtOnce: ({ flags }) => !flags.parents && flags.version === undefined,
+  sendsAtOnce: ({ flags }) => !flags.parents && !flags["if-different"] && flags.version === undefined,
   async run(call, { client }) {
     const path = call.text(0);
     const { parents, version } = call.flags;
+    const same = call.flags["if-different"] ? await statIfSame(client, path, call.data) : null;
+    if (same !== null && [undefined, -1, same.version].includes(version)) return answer(call, same, false);
     return answer(
       call,
       await (parents ? put(client, path, call.data) : client.setData(path, call.data, version)),
     );
   },
   inTransaction: {
-    without: ["parents"],
+    without: ["parents", "if-different"],
     add: (call, multi) => multi.setData(call.text(0), call.data, call.flags.version),
     answer: (call, result) => answer(call, (result as { readonly stat: Stat }).stat),
   },
 });
 
-function answer(call: Call<typeof flags>, stat: Stat): Answer {
+function answer(call: Call<typeof flags>, stat: Stat, changed = true): Answer {
   const path = call.text(0);
   return {
     text: call.flags.stat ? statText(stat) : null,
-    json: () => ({ path, stat: statJson(stat) }),
+    json: () => ({ path, ...(call.flags["if-different"] ? { changed } : {}), stat: statJson(stat) }),
     value: { data: path, stat },
   };
+}
+
+/** @returns The Stat of a znode that has this data already; null if it has to be written. */
+async function statIfSame(client: ZooKeeper, path: string, data: Uint8Array | null): Promise<Stat | null> {
+  try {
+    // A server that lags behind could show the data that another client has replaced.
+    await client.sync(path);
+    const found = await client.getData(path);
+    return identicalData(found.data, data) ? found.stat : null;
+  } catch (error) {
+    if (error instanceof NoNodeError || error instanceof NoAuthError) return null;
+    throw error;
+  }
 }
 
 /** Replaces or creates a znode, also while other clients create and delete it. */

@@ -12,13 +12,13 @@ export const statCommand = defineCommand({
   flags: {
     watch: { short: "w", about: "Report its next creation, change or deletion" },
   },
-  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand],
+  operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("stat")],
   examples: ["stat /a", "stat -w /not/yet"],
-  keeps: "znode",
+  keeps: "path",
   sendsAtOnce: (call) => !setsWatch(call),
   async run(call, shell) {
     const path = call.text(0);
-    const stat = await shell.client.exists(path, { watch: watchOf("stat", call, shell) });
+    const stat = await shell.client.exists(path, { watch: watchOf(call, shell) });
     if (stat === null) throw noNode(path);
     return {
       text: statText(stat),

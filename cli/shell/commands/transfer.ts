@@ -25,6 +25,9 @@ export const exportCommand = defineCommand({
     "Without a file it goes to standard output. Ephemeral znodes are left out. Apache's servers do not tell " +
     "which znodes are containers or have a TTL, so that is missing in exports from them.",
   examples: ["export /app app.json"],
+  rehearse(call, shell) {
+    if (!["", "-"].includes(call.text(1))) shell.willWrite(call.text(1));
+  },
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);
     const { client } = shell;
@@ -67,6 +70,10 @@ export const importCommand = defineCommand({
   examples: ["import /app app.json", "import -f /app app.json"],
   // It connects after it has read the file, which may take long.
   needsSession: false,
+  async rehearse(call, shell) {
+    const bytes = await shell.peekInput(call.text(1) || "-");
+    if (bytes !== null) (await subtreeJson()).subtreeFromJson(decodeText(bytes));
+  },
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);
     const nodes = (await subtreeJson()).subtreeFromJson(

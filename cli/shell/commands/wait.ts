@@ -63,6 +63,7 @@ export const waitCommand = defineCommand({
       throw new UsageError("--gone and --change cannot be combined with another condition");
     }
   },
+  rehearse: (_call, shell) => shell.willWait(),
   async run(call, shell) {
     const path = call.text(0);
     const lacking = await new Waiting(path, call.flags, shell).untilTimeout();

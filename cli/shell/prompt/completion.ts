@@ -30,7 +30,7 @@ export async function complete(
 ): Promise<Completion> {
   const { words, openQuote, inWord } = splitLine(line);
   const current = inWord ? words[words.length - 1] : null;
-  const replaced = current === null ? "" : line.slice(current.start);
+  const replaced = current === null ? "" : line.slice(current.source.start);
   const typed = current?.text ?? "";
   const earlier = current === null ? words : words.slice(0, -1);
   const before = earlier[1]?.bare === "=" ? earlier.slice(2) : earlier;

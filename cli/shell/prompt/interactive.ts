@@ -84,7 +84,7 @@ class Terminal implements ShellOutput {
       isZkCli,
       pauseTerminal: () => this.#pause(),
     });
-    this.#runner = isZkCli ? new ZkCli(this.#shell, false) : new Interpreter(this.#shell, options.variables);
+    this.#runner = isZkCli ? new ZkCli(this.#shell, false) : new Interpreter(this.#shell, options);
     this.#readline = createInterface({
       input: process.stdin,
       output: process.stdout,

@@ -1,64 +1,44 @@
-/** Reads a whole script without running it, so that a mistake in its last line is found before its first line writes. */
-import { failureOf } from "../../kit/error_text.ts";
+/** Walks a whole script without a server, so that a mistake in its last line is found before its first line writes. */
 import type { ShellCommand } from "../shell_command.ts";
-import type { Lookup } from "../words.ts";
-import { readLine } from "./statement.ts";
-import { Variables } from "./variables.ts";
+import { Interpreter } from "./interpreter.ts";
+import { RehearsalShell } from "./rehearsal.ts";
 
-/** Something about one line of a script. */
+/** Something about a script. */
 export interface Finding {
-  /** From 1. */
-  readonly line: number;
+  /** From 1; null if it is about no line. */
+  readonly line: number | null;
   readonly message: string;
-  /** False: the line can run, but may not do what its writer meant. */
+  /** False: the script can run, but may not do what its writer meant. */
   readonly isMistake: boolean;
 }
 
-/** @param given The values of `--var`. @returns Findings in the order of their lines. */
-export function checkScript(
+/** @param variables The values of `--var`. @returns Findings in the order of their lines. */
+export async function checkScript(
   lines: readonly string[],
   commands: readonly ShellCommand[],
-  given: ReadonlyMap<string, string>,
-): Finding[] {
+  variables: ReadonlyMap<string, string>,
+  source: "file" | "stdin" = "file",
+): Promise<Finding[]> {
   const findings: Finding[] = [];
-  const variables = new Variables(given);
-  let place: string | null = null;
-  /** The line of the open transaction's `begin`, and the names that its `commit` sets. */
-  let transaction: { readonly line: number; readonly names: string[] } | null = null;
+  const onWarning = (message: string, line: number | null) =>
+    void findings.push({ line, message, isMistake: false });
+  const shell = new RehearsalShell(commands, source);
+  const interpreter = new Interpreter(shell, { variables, onWarning });
+  let withoutCommit: number | undefined;
   for (const [index, text] of lines.entries()) {
-    const line = index + 1;
-    const unset = new Set<string>();
-    const lookup: Lookup = (name, field) => variables.lookup(name, field) ?? void unset.add(name);
-    const statement = readLine(text, lookup, {
-      commands,
-      place,
-      isLine: true,
-      isInTransaction: transaction !== null,
-    });
-    if (statement === null) continue;
-    for (const name of unset) {
-      findings.push({ line, message: `$${name} is not set, so it stays as it is`, isMistake: false });
+    const number = index + 1;
+    const { line, failure } = await interpreter.runLine({ number, text });
+    for (const message of shell.warnings.splice(0)) onWarning(message, number);
+    // A commit that fails names a line that was reported before.
+    if (failure !== undefined && line.number === number) {
+      findings.push({ line: number, message: failure.message, isMistake: true });
     }
-    if ("error" in statement) {
-      findings.push({ line, message: failureOf(statement.error).message, isMistake: true });
-    } else if (statement.help) continue;
-    const { name, command } = statement;
-    if (name !== null && transaction !== null && typeof command?.inTransaction === "object") {
-      variables.set(name, { problem: "it gets one at commit" });
-      transaction.names.push(name);
-    } else if (name !== null) {
-      variables.set(name, { pending: command?.keeps ?? "znode" });
-    }
-    // Which place it is does not matter for the form of a path.
-    if (command?.name === "cd") place = "/";
-    if (command?.name === "begin") transaction ??= { line, names: [] };
-    if (command?.name === "commit" || command?.name === "rollback") {
-      for (const each of transaction?.names ?? []) variables.set(each, { pending: "znode" });
-      transaction = null;
-    }
+    // The lines after a quit are checked, but never run.
+    if (shell.quitting || number === lines.length) withoutCommit ??= interpreter.begin?.number ?? 0;
   }
-  if (transaction !== null) {
-    findings.push({ line: transaction.line, message: "This begin has no commit", isMistake: true });
+  if (withoutCommit) {
+    findings.push({ line: withoutCommit, message: "This begin has no commit", isMistake: true });
   }
-  return findings.sort((one, other) => one.line - other.line);
+  interpreter.warnOfUnused();
+  return findings.sort((one, other) => (one.line ?? 0) - (other.line ?? 0));
 }

@@ -1,5 +1,6 @@
 import { CommandError, UsageError } from "../../kit/command_error.ts";
 import { failureOf } from "../../kit/error_text.ts";
+import { ExitCode } from "../../kit/errors.ts";
 import { commandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer } from "../shell_command.ts";
@@ -9,8 +10,14 @@ import { type Mistake, readLine, readWords, type Scope, type Statement } from ".
 import { OpenTransaction, StepError } from "./transaction.ts";
 import { Variables } from "./variables.ts";
 
-/** Exit code of a question that got no answer. */
-export const couldNotAsk = 3;
+export interface InterpreterOptions {
+  /** The values of `--var`. */
+  readonly variables?: ReadonlyMap<string, string>;
+  /** A line with a warning fails. */
+  readonly isStrict?: boolean;
+  /** Takes a warning and the number of its line. By default the warning is printed as it is. */
+  readonly onWarning?: (message: string, line: number | null) => void;
+}
 
 /** Prints the result of a line that was sent ahead. */
 export type Report = () => Outcome;
@@ -19,13 +26,21 @@ export type Report = () => Outcome;
 export class Interpreter implements LineRunner {
   readonly shell: ShellState;
   readonly #variables: Variables;
+  readonly #isStrict: boolean;
+  readonly #onWarning: NonNullable<InterpreterOptions["onWarning"]>;
   #transaction: OpenTransaction | null = null;
   #hasToldOfOutput = false;
 
-  /** @param given The values of `--var`. */
-  constructor(shell: ShellState, given?: ReadonlyMap<string, string>) {
+  constructor(shell: ShellState, { variables, isStrict = false, onWarning }: InterpreterOptions = {}) {
     this.shell = shell;
-    this.#variables = new Variables(given);
+    this.#variables = new Variables(variables);
+    this.#isStrict = isStrict;
+    this.#onWarning = onWarning ?? ((message) => shell.warn(message));
+  }
+
+  /** The `begin` of the open transaction; null if there is none. */
+  get begin(): Line | null {
+    return this.#transaction?.begin ?? null;
   }
 
   get isInTransaction(): boolean {
@@ -46,7 +61,9 @@ export class Interpreter implements LineRunner {
   /** Reads the next line, and adds it to the history. @returns Null if it is blank or a comment. */
   read({ text }: Line): Statement | Mistake | null {
     const statement = readLine(text, this.#variables.lookup, this.#scope(true));
-    if (statement !== null) this.shell.history.push(text);
+    if (statement === null) return null;
+    this.shell.history.push(text);
+    this.#variables.use(statement.words);
     return statement;
   }
 
@@ -55,6 +72,7 @@ export class Interpreter implements LineRunner {
     let outcome: Outcome;
     try {
       if ("error" in statement) throw statement.error;
+      this.#warn(statement, line);
       this.shell.checkEphemerals();
       outcome = await this.#run(statement, line);
     } catch (error) {
@@ -62,7 +80,7 @@ export class Interpreter implements LineRunner {
     }
     await this.shell.host.output.keepUp();
     if (!this.#isOutputNewlyLost()) return outcome;
-    return { exitCode: statement.command?.isQuestion === true ? couldNotAsk : 1, line };
+    return { exitCode: statement.command?.isQuestion === true ? ExitCode.unknown : 1, line };
   }
 
   /**
@@ -74,12 +92,24 @@ export class Interpreter implements LineRunner {
     const { shell } = this;
     if ("error" in statement || statement.help || statement.name !== null) return null;
     const { command, call } = statement;
+    if (statement.warnings.length > 0 && this.#isStrict) return null;
     if (this.isInTransaction || shell.hasWatched || shell.session.ready === null) return null;
     if (call.flags.file !== undefined || command.sendsAtOnce?.(call) !== true) return null;
+    const warned = (report: Report) => () => {
+      this.#warn(statement, line);
+      return report();
+    };
     return shell.send(command, call).then(
-      (answer) => () => this.#answer(statement, line, answer),
-      (error: unknown) => () => this.#fail(statement, line, error),
+      (answer) => warned(() => this.#answer(statement, line, answer)),
+      (error: unknown) => warned(() => this.#fail(statement, line, error)),
     );
+  }
+
+  /** To be called after the last line of a script. */
+  warnOfUnused(): void {
+    for (const name of this.#variables.unused) {
+      this.#onWarning(`No line uses the value of --var ${name}`, null);
+    }
   }
 
   /**
@@ -89,6 +119,7 @@ export class Interpreter implements LineRunner {
    * @returns The exit code: 1 if there is such a failure, else 0.
    */
   end(): number {
+    this.warnOfUnused();
     try {
       this.shell.checkEphemerals();
       if (this.#transaction !== null) {
@@ -104,7 +135,22 @@ export class Interpreter implements LineRunner {
 
   #scope(isLine: boolean): Scope {
     const { commands, place, host } = this.shell;
-    return { commands, place, json: host.json, isLine, isInTransaction: this.isInTransaction };
+    return {
+      commands,
+      place,
+      json: host.json,
+      isLine,
+      isInTransaction: this.isInTransaction,
+      names: this.#variables,
+    };
+  }
+
+  /** @throws {UsageError} With `--strict`. */
+  #warn({ warnings }: Statement, line: Line): void {
+    if (warnings.length > 0 && this.#isStrict) {
+      throw new UsageError(`${warnings.join("\n")}\n--strict refuses a line with a warning`);
+    }
+    for (const message of warnings) this.#onWarning(message, line.number);
   }
 
   async #run(statement: Statement, line: Line): Promise<Outcome> {
@@ -146,10 +192,7 @@ export class Interpreter implements LineRunner {
     if (transaction === null) return { text: null, json: () => ({ begun: true }) };
     const { steps } = transaction;
     if (word === "rollback") return { text: null, json: () => ({ discarded: steps.length }) };
-    const answers = await shell.perform(async () => {
-      await shell.connect();
-      return await transaction.commit(shell);
-    });
+    const answers = await shell.commit(transaction.complete());
     for (const [index, step] of steps.entries()) this.#answer(step, step.line, answers[index]);
     const text = shell.screen === null
       ? null
@@ -167,10 +210,19 @@ export class Interpreter implements LineRunner {
     return await this.run(statement, line);
   }
 
-  #answer({ name, call }: Statement, line: Line, answer: Answer | null): Outcome {
+  #answer({ name, command, call, words }: Statement, line: Line, answer: Answer | null): Outcome {
     if (answer === null) return { exitCode: 0, line };
     const { json, value, incomplete } = answer;
-    if (name !== null) this.#variables.set(name, value === undefined ? failedAt(line) : { value });
+    if (name !== null) {
+      // The result of `echo` is made of its words, so it is as doubtful as they are.
+      const parts = command.literal === true ? words : [];
+      const isPending = value?.isPending ?? parts.some((word) => word.isPending);
+      const emptyPart = parts.find((word) => word.emptyPart !== undefined)?.emptyPart;
+      this.#variables.set(
+        name,
+        value === undefined ? failedAt(line) : { value: { ...value, isPending, emptyPart } },
+      );
+    }
     if (!call.json && name === null) this.shell.printText(answer);
     else if (call.json && json !== undefined) this.shell.printLine(JSON.stringify(json()));
     if (incomplete !== undefined) this.shell.warn(incomplete);
@@ -181,9 +233,15 @@ export class Interpreter implements LineRunner {
     const { shell } = this;
     const isStep = error instanceof StepError;
     const line = isStep ? error.line : ownLine;
-    const { message, exitCode, json } = failureOf(isStep ? error.cause : error);
+    const failure = failureOf(isStep ? error.cause : error);
+    const { message, exitCode, json } = failure;
     shell.warn(isStep ? `${message}\n${error.message}` : message);
     if (statement.name !== null) this.#variables.set(statement.name, failedAt(line));
+    if (statement.command !== null) shell.onFailure(statement.command, failure);
+    // With --keep-going, the lines after a begin with a mistake must not be written one by one.
+    if (statement.command?.name === "begin" && shell.isScript) {
+      this.#transaction ??= new OpenTransaction(line);
+    }
     this.#transaction?.spoil(line);
     if (this.isInTransaction && shell.isPrompt) {
       shell.warn("This transaction can write nothing now; rollback ends it");
@@ -193,7 +251,7 @@ export class Interpreter implements LineRunner {
       shell.printLine(JSON.stringify({ error: hasLine ? { ...json, line: line.number } : json }));
     }
     const isUnanswered = statement.command?.isQuestion === true && exitCode === 1;
-    return { exitCode: isUnanswered ? couldNotAsk : exitCode, line };
+    return { exitCode: isUnanswered ? ExitCode.unknown : exitCode, line, failure };
   }
 
   /** Says once that results could not be written. @returns True if it did so now. */

@@ -7,6 +7,7 @@ import { type CallContext, parseCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";
 import { type Lookup, splitLine, type Word } from "../words.ts";
 import { isVariableName } from "./variables.ts";
+import { wordWarnings } from "./word_warnings.ts";
 
 export interface Statement {
   /** The variable that gets the result; null if the result is printed. */
@@ -15,6 +16,10 @@ export interface Statement {
   readonly call: Call;
   /** It only asks for the command's help. */
   readonly help: boolean;
+  /** The words after the command's name, without a comment. */
+  readonly words: readonly Word[];
+  /** Why the line may not do what its writer meant. */
+  readonly warnings: readonly string[];
 }
 
 /** A line that cannot run. */
@@ -23,6 +28,7 @@ export interface Mistake {
   readonly name: string | null;
   /** Null if the line names none. */
   readonly command: ShellCommand | null;
+  readonly words: readonly Word[];
   readonly error: unknown;
 }
 
@@ -30,6 +36,8 @@ export interface Mistake {
 export interface Scope extends CallContext {
   readonly commands: readonly ShellCommand[];
   readonly isInTransaction: boolean;
+  /** The variables that are set. */
+  readonly names?: Iterable<string>;
 }
 
 /** @returns Null for a blank line or a comment. */
@@ -56,12 +64,13 @@ export function readWords(
     if (openQuote !== null && !endsInComment(command, rest, scope)) {
       throw new UsageError(`The ${openQuote} is never closed`);
     }
-    const { call, help } = parseCall(command, rest, scope);
+    const { call, help, words, warnings } = parseCall(command, rest, scope);
     if (name !== null && (command.keeps === undefined || help)) throw nothingToKeep(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
-    return { name, command, call, help };
+    const all = [...words.flatMap((word) => wordWarnings(word, scope.names ?? [])), ...warnings];
+    return { name, command, call, help, words, warnings: all.length > 1 ? [...new Set(all)] : all };
   } catch (error) {
-    return { name, command, error };
+    return { name, command, words: rest, error };
   }
 }
 

@@ -37,26 +37,26 @@ export class OpenTransaction {
     this.#firstMistake ??= line;
   }
 
-  /** @returns The answer of each step. @throws {StepError} @throws {ZkError} No step is at fault. */
-  async commit(shell: Shell): Promise<Answer[]> {
-    if (this.#firstMistake !== null) {
-      throw new StepError(
-        this.#firstMistake,
-        new CommandError("A line of the transaction could not be used"),
-      );
-    }
-    const multi = shell.client.multi();
-    for (const { spec, call } of this.steps) spec.add(call, multi, shell);
-    try {
-      const results = await multi.commit();
-      return this.steps.map(({ spec, call }, index) => spec.answer(call, results[index], shell));
-    } catch (error) {
-      if (!(error instanceof MultiError)) throw await explainRefusal(error, shell.session.ready);
-      // The advice for a missing parent is `create -p`, which a transaction does not take.
-      const cause = error.code === ErrorCode.noNode
-        ? error.cause
-        : await explainRefusal(error.cause, shell.session.ready);
-      throw new StepError(this.steps[error.index].line, cause);
-    }
+  /** @returns The steps to send. @throws {StepError} One is missing. */
+  complete(): readonly Step[] {
+    if (this.#firstMistake === null) return this.steps;
+    throw new StepError(this.#firstMistake, new CommandError("A line of the transaction could not be used"));
+  }
+}
+
+/** Sends steps as one `multi`. @returns Their answers. @throws {StepError} @throws {ZkError} No step is at fault. */
+export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<Answer[]> {
+  const multi = shell.client.multi();
+  for (const { spec, call } of steps) spec.add(call, multi, shell);
+  try {
+    const results = await multi.commit();
+    return steps.map(({ spec, call }, index) => spec.answer(call, results[index], shell));
+  } catch (error) {
+    if (!(error instanceof MultiError)) throw await explainRefusal(error, shell.session.ready);
+    // The advice for a missing parent is `create -p`, which a transaction does not take.
+    const cause = error.code === ErrorCode.noNode
+      ? error.cause
+      : await explainRefusal(error.cause, shell.session.ready);
+    throw new StepError(steps[error.index].line, cause);
   }
 }

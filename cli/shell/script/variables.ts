@@ -1,8 +1,8 @@
 import type { Stat } from "../../../mod.ts";
 import { nearest } from "../../../src/base/nearest.ts";
-import type { ShellCommand, Value } from "../shell_command.ts";
+import type { Kept } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
-import type { Lookup, Replacement } from "../words.ts";
+import type { Lookup, Value, Word } from "../words.ts";
 
 const encoder = new TextEncoder();
 
@@ -28,9 +28,7 @@ const fields: ReadonlyMap<string, keyof Stat> = new Map([
 ]);
 
 type Entry =
-  | { readonly value: Value }
-  /** While a script is checked: a command of this kind will set it. */
-  | { readonly pending: NonNullable<ShellCommand["keeps"]> }
+  | { readonly value: Kept & Pick<Value, "emptyPart"> }
   /** Why it has no value. A name that was meant to be set must not be written as the text `$name`. */
   | { readonly problem: string };
 
@@ -41,10 +39,34 @@ export function isVariableName(text: string): boolean {
 /** The names that a script has set. */
 export class Variables {
   readonly #entries = new Map<string, Entry>();
+  /** The values of `--var` that no line has used, with their names. */
+  readonly #unused = new Map<Entry | undefined, string>();
 
   /** @param given The values of `--var`. */
   constructor(given: ReadonlyMap<string, string> = new Map()) {
-    for (const [name, data] of given) this.set(name, { value: { data } });
+    for (const [name, data] of given) {
+      const entry = { value: { data } };
+      this.set(name, entry);
+      this.#unused.set(entry, name);
+    }
+  }
+
+  /** The names that are set. */
+  [Symbol.iterator](): Iterator<string> {
+    return this.#entries.keys();
+  }
+
+  /** The names of `--var` that no line has used. */
+  get unused(): string[] {
+    return [...this.#unused.values()];
+  }
+
+  /** Takes note of the variables in the words of a line. */
+  use(words: readonly Word[]): void {
+    if (this.#unused.size === 0) return;
+    for (const { name } of words.flatMap(({ source }) => source.uses)) {
+      this.#unused.delete(this.#entries.get(name));
+    }
   }
 
   set(name: string, entry: Entry): void {
@@ -55,8 +77,9 @@ export class Variables {
     const entry = this.#entries.get(name);
     if (entry === undefined) return undefined;
     if ("problem" in entry) return { problem: `$${name} has no value: ${entry.problem}` };
-    if (typedField === undefined) return "pending" in entry ? "pending" : replacement(entry.value.data);
-    if ("pending" in entry ? entry.pending !== "znode" : entry.value.stat === undefined) {
+    const { data, stat, isPending, emptyPart } = entry.value;
+    if (typedField === undefined) return { data: bytesOf(data), isPending, emptyPart };
+    if (stat === undefined) {
       return { problem: `$${name} is not the result of a znode, so it has no field ${typedField}` };
     }
     const field = fields.get(typedField.toLowerCase());
@@ -65,13 +88,12 @@ export class Variables {
       const advice = near === null ? `the fields are ${statFields.join(", ")}` : `did you mean ${near}?`;
       return { problem: `A Stat has no field ${JSON.stringify(typedField)}; ${advice}` };
     }
-    if ("pending" in entry) return "pending";
-    const { stat } = entry.value;
-    if (stat === null || stat === undefined) return { problem: `The server sent no Stat for $${name}` };
-    return replacement(String(statJson(stat)[field]));
+    if (isPending === true) return { data: bytesOf(`\${${name}.${field}}`), isPending };
+    if (stat === null) return { problem: `The server sent no Stat for $${name}` };
+    return { data: bytesOf(String(statJson(stat)[field])) };
   };
 }
 
-function replacement(data: Value["data"]): Replacement {
-  return { data: typeof data === "string" ? encoder.encode(data) : data };
+function bytesOf(data: Kept["data"]): Uint8Array | null {
+  return typeof data === "string" ? encoder.encode(data) : data;
 }

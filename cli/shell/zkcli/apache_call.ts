@@ -64,7 +64,9 @@ export function apacheCall(
   if (name === "create") ownCall(command, [...flags, "/"]);
   const aclAt = command.operands.findIndex((operand) => operand.name === "acl");
   if (aclAt in operands) operands[aclAt] = validAcl(name, call, operands[aclAt], shell);
-  return ownCall(command, [...flags, "--", ...operands]);
+  // `setAcl -R` goes on without any valid entry.
+  const unchecked = name === "setAcl" ? { ...command, check: undefined } : command;
+  return ownCall(unchecked, [...flags, "--", ...operands]);
 }
 
 /** Refuses what Apache's shell refuses in other words than ours, and adds what it takes for granted. */

@@ -102,8 +102,8 @@ describe("whatever a value holds", () => {
       ], ["deleteall ./$v", `/here/${v}`]]);
       const result = read(line, { v }, "/here")!;
       if ("call" in result) expect(result.call.operands.map(({ text }) => text)).toEqual([meant]);
-      if (/^[a ]+$/.test(v)) expect(result).toHaveProperty("call");
-      if (v === "" || v === "..") expect(result).toHaveProperty("error");
+      if (/^[a ]*a[a ]*$/.test(v)) expect(result).toHaveProperty("call");
+      if (v.trim() === "" || v === "..") expect(result).toHaveProperty("error");
     });
   });
 
@@ -141,16 +141,22 @@ describe("whatever a line holds", () => {
     });
   });
 
-  test("it is read or refused with a message, and a check says the same as a run", () => {
-    forSeeds((chance) => {
-      const command = chance.pick(commandTable.filter(({ name }) => name !== "begin")).name;
-      const line = `${chance.pick(["", "x = "])}${command} ${chance.pick(["", "/a "])}${textOf(chance)}`;
+  test("it is read or refused with a message, and a check finds each refusal", async () => {
+    for (let seed = 1; seed <= 2_000; seed++) {
+      const chance = new Chance(seed);
+      const command = chance.pick(commandTable.filter(({ name }) => name !== "begin"));
+      const line = `${chance.pick(["", "x = "])}${command.name} ${chance.pick(["", "/a "])}${textOf(chance)}`;
       const result = read(line, { v: "5" })!;
-      if ("error" in result) expect(result.error).toBeInstanceOf(CommandError);
-      const mistakes = checkScript([line], commandTable, new Map([["v", "5"]])).filter(({ isMistake }) =>
-        isMistake
-      );
-      expect(mistakes.length).toBe("error" in result ? 1 : 0);
-    });
+      const findings = await checkScript([line], commandTable, new Map([["v", "5"]]));
+      const mistakes = findings.filter(({ isMistake }) => isMistake).length;
+      if ("error" in result) {
+        expect([result.error instanceof CommandError, mistakes], line).toEqual([true, 1]);
+      } // The check also finds what a line needs beyond its words, such as a file.
+      else if (
+        command.rehearse === undefined && result.call.flags.file === undefined && command.name !== "redo"
+      ) {
+        expect(mistakes, line).toBe(0);
+      }
+    }
   });
 });

@@ -10,8 +10,8 @@ import { isUnknown } from "../../../../cli/command_table.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
 
-const mistakesOf = (script: string) =>
-  checkScript(script.split("\n"), commandTable, new Map([["given", "x"]]))
+const mistakesOf = async (script: string) =>
+  (await checkScript(script.split("\n"), commandTable, new Map([["given", "x"]])))
     .filter(({ isMistake }) => isMistake).map(({ line, message }) => `${line}: ${message}`);
 
 describe("a check of a script", () => {
@@ -34,10 +34,13 @@ describe("a check of a script", () => {
     ["begin\nbegin\ncommit", "2: begin cannot stand between"],
     ["begin\nget /a\ncommit", "2: get cannot stand between"],
     ["begin\ncreate -p /a/b\ncommit", "2: create --parents takes several requests"],
-    ["begin\nx = create -s /a\nset $x b\ncommit", "3: $x has no value: it gets one at commit"],
+    [
+      "begin\nx = create -s /a\nset $x b\ncommit",
+      "3: $x has no value: it gets one only if its transaction commits",
+    ],
     ["set /a # the root", "# is data here"],
-  ])("refuses %j", (script, mistake) => {
-    expect(mistakesOf(script)).toEqual([expect.stringContaining(mistake)]);
+  ])("refuses %j", async (script, mistake) => {
+    expect(await mistakesOf(script)).toEqual([expect.stringContaining(mistake)]);
   });
 
   test.each([
@@ -46,8 +49,8 @@ describe("a check of a script", () => {
     "cd /a\nget b\nls\ncd ..",
     "get /a # it's 'open\nset /a b # $x\ncreate /a b # no ACL\nls / #c",
     "config = get /config\nt = echo 5s\nsleep $t",
-  ])("accepts %j", (script) => {
-    expect(mistakesOf(script)).toEqual([]);
+  ])("accepts %j", async (script) => {
+    expect(await mistakesOf(script)).toEqual([]);
   });
 });
 

@@ -31,7 +31,7 @@ export function shellOn(
   };
   const defaults = { source: "stdin", output, screen: null, showsProgress: false, json: false } as const;
   const shell = new ShellState(commandTable, session, { ...defaults, ...host });
-  const interpreter = new Interpreter(shell, given);
+  const interpreter = new Interpreter(shell, { variables: given });
   let number = 0;
   const run = async (text: string) => (await interpreter.runLine({ number: ++number, text })).exitCode;
   return { shell, interpreter, seen, run };

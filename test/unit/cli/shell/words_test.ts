@@ -58,7 +58,7 @@ describe("splitLine()", () => {
   test("says whether the line ends inside a word, and where words begin", () => {
     expect(splitLine("get /a").inWord).toBe(true);
     expect(splitLine("get /a ").inWord).toBe(false);
-    expect(splitLine(`get "/a"`).words.map((word) => word.start)).toEqual([0, 4]);
+    expect(splitLine(`get "/a"`).words.map((word) => word.source.start)).toEqual([0, 4]);
   });
 
   test("tells quoted words from bare ones", () => {

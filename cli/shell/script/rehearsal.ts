@@ -1,0 +1,148 @@
+/**
+ * The shell on which a script is checked. The same interpreter walks the script twice: first on this shell,
+ * which has no server and writes nothing, then on the real one. So both agree on variables, transactions, the
+ * place of `cd` and the history. A result that only a server can tell is a placeholder here.
+ */
+import { accessSync, constants, statSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { fileReason } from "../../kit/files/file_reason.ts";
+import { withFileData } from "../parse_call.ts";
+import type { Answer, Call, Kept, Rehearsal, RunnerSession, ShellCommand } from "../shell_command.ts";
+import { type ShellHost, ShellState } from "../shell_state.ts";
+import type { Step } from "./transaction.ts";
+
+const noOutput = { isLost: false, problem: null, print() {}, warn() {}, keepUp() {} };
+
+export class RehearsalShell extends ShellState implements Rehearsal {
+  /** Warnings of the line that runs. The caller takes them out. */
+  readonly warnings: string[] = [];
+  /** Local files that earlier lines write. */
+  readonly #written = new Set<string>();
+  #hasWaited = false;
+  #pending: readonly string[] = [];
+  #placeholders = 0;
+
+  constructor(commands: readonly ShellCommand[], source: ShellHost["source"]) {
+    super(commands, new NoSession(), {
+      source,
+      output: noOutput,
+      screen: null,
+      showsProgress: false,
+      json: false,
+    });
+  }
+
+  override async run(command: ShellCommand, call: Call): Promise<Answer | null> {
+    await this.withInput(command, call);
+    if (command.needsSession && this.session.closed) {
+      throw new CommandError("Not connected: an earlier line closes the session, and connect opens another");
+    }
+    if (command.rehearse === "runs") return await command.run!(call, this);
+    await command.rehearse?.(call, this);
+    return this.#answer(command, call);
+  }
+
+  /** One mistake must not make the lines after it look wrong. */
+  override onFailure({ name }: ShellCommand): void {
+    if (name === "cd") this.place ??= "/";
+  }
+
+  override commit(steps: readonly Step[]): Promise<Answer[]> {
+    return Promise.resolve(steps.map(({ command, call }) => this.#answer(command, call)));
+  }
+
+  override withInput(command: ShellCommand, call: Call): Promise<Call> {
+    this.#pending = call.pending;
+    return super.withInput(command, call);
+  }
+
+  protected override async withFile(call: Call, file: string): Promise<Call> {
+    const bytes = await this.peekInput(file);
+    // A transaction keeps its calls, so the data is only checked.
+    if (bytes !== null) withFileData(call, bytes);
+    return call;
+  }
+
+  async peekInput(file: string): Promise<Uint8Array | null> {
+    if (file === "-") this.takeStdin();
+    if (file === "-" || !this.#isKnown(file) || this.#written.has(resolve(file))) return null;
+    try {
+      // A pipe can be read only once.
+      const stats = statSync(file);
+      if (!stats.isFile() && !stats.isDirectory()) return null;
+      const bytes = await Bun.file(file).bytes();
+      return this.#hasWaited ? null : bytes;
+    } catch (error) {
+      this.#onFileProblem(`Cannot read ${file}: ${fileReason(error)}`);
+      return null;
+    }
+  }
+
+  willWrite(file: string): void {
+    // Any file may be the one that it writes.
+    if (!this.#isKnown(file)) return this.willWait();
+    this.#written.add(resolve(file));
+    try {
+      accessSync(dirname(file), constants.X_OK);
+    } catch (error) {
+      this.#onFileProblem(`Cannot write ${file}: ${fileReason(error)}`);
+    }
+  }
+
+  willWait(): void {
+    this.#hasWaited = true;
+  }
+
+  /** @returns False if the name has a placeholder, or its line never runs. */
+  #isKnown(file: string): boolean {
+    return !this.quitting && !this.#pending.some((word) => word.endsWith(file));
+  }
+
+  #onFileProblem(problem: string): void {
+    if (!this.#hasWaited) throw new UsageError(problem);
+    this.warnings.push(`${problem}. The script fails here unless that changes while it runs`);
+  }
+
+  #answer(command: ShellCommand, call: Call): Answer {
+    return { text: null, value: this.#placeholder(command, call) };
+  }
+
+  /** Each result gets a placeholder of its own, so that no two count as equal. */
+  #placeholder({ keeps }: ShellCommand, call: Call): Kept {
+    const unknown = `<value ${++this.#placeholders}>`;
+    if (keeps !== "path") {
+      return { data: unknown, stat: keeps === "data" ? null : undefined, isPending: true };
+    }
+    return {
+      data: `${call.text(0)}${call.flags.sequential === true ? unknown : ""}`,
+      stat: null,
+      isPending: true,
+    };
+  }
+}
+
+/** Only knows whether the script has closed its session. */
+class NoSession implements RunnerSession {
+  readonly servers = "";
+  readonly ready = null;
+  closed = false;
+
+  client(): Promise<never> {
+    return Promise.reject(new Error("A script is checked without a server"));
+  }
+
+  connect(): Promise<void> {
+    this.closed = false;
+    return Promise.resolve();
+  }
+
+  close(): Promise<void> {
+    this.closed = true;
+    return Promise.resolve();
+  }
+
+  addAuth(): Promise<void> {
+    return this.client();
+  }
+}

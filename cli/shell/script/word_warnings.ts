@@ -1,0 +1,98 @@
+/**
+ * The language looks like bash, so people type what they would type there. These warnings name what it reads
+ * otherwise than bash does, or otherwise than it was typed. Such a word may be meant, so it is not refused.
+ * Single quotes always say that it is.
+ */
+import { nearest } from "../../../src/base/nearest.ts";
+import { variable, type Word } from "../words.ts";
+
+/** A pattern, and the warning for the text that it matches. */
+type Rule = readonly [RegExp, (found: string) => string];
+
+const asText = "for this text, put the word in single quotes";
+
+const expansion: Rule = [
+  /\$(?:\{[^}]*\}?|[\d(@*#?$!'])|`/,
+  (found) => `${found} stays as it is, since only $name and \${name} are replaced; ${asText}`,
+];
+
+/** Tab types `$` and `\` as `\x24` and `\x5c`. */
+const byte: Rule = [
+  /\\x(?!24|5c)[0-9a-fA-F]{2}/,
+  (found) =>
+    `${found} is read as one byte; for the byte, put the word in double quotes, for the text in single ones`,
+];
+
+const unquotedRules: readonly Rule[] = [
+  expansion,
+  byte,
+  [/["']/, (found) => `The ${found} inside a word stays in it; put quotes around the whole word`],
+  [/\\$/, () => "The \\ at the end stays as it is, and does not join two lines"],
+  [/\\(?!x[0-9a-fA-F]{2})/, () => `The \\ stays as it is; ${asText}`],
+  // In the address of a member, a semicolon stands before the client port.
+  [
+    /;(?!\d)|[|&<>]/,
+    (found) => `${found} stays as it is: a line has one command, and no redirection; ${asText}`,
+  ],
+  [/\{[^{}]*(?:,|\.\.)[^{}]*\}|^~(?=\/|$)/, (found) => `${found} is not expanded; ${asText}`],
+];
+
+const jsonRules: readonly Rule[] = [expansion, byte];
+
+const quotedRules: readonly Rule[] = [expansion, [/\\\$/, () => `The \\ before $ stays as it is; ${asText}`]];
+
+/** Most words have none of the characters that the rules look for. */
+const special = /[$`\\"';|&<>{~]/;
+const variables = new RegExp(variable.source, "g");
+
+/** @param names The variables that are set. */
+export function wordWarnings({ source }: Word, names: Iterable<string>): string[] {
+  const { quoted, unquoted, unset } = source;
+  if (!special.test(quoted) && !special.test(unquoted)) return [];
+  const isJson = /^(?:\{["}]|\[)/.test(unquoted);
+  const others = [
+    firstWarning(isJson ? jsonRules : unquotedRules, withoutEscapes(unquoted)),
+    firstWarning(quotedRules, quoted.replace(/\\[\\"]/g, "_").replace(variables, "_")),
+    unmeantEscape(quoted),
+  ];
+  return [...unset.map((name) => notSet(name, names)), ...others.filter((each) => each !== undefined)];
+}
+
+/** @returns The text without variables, and without the escapes that bash has, too. */
+function withoutEscapes(unquoted: string): string {
+  return unquoted.replaceAll("\\\\", "\\_").replace(/^\\["']|\\[ \t]/g, "_").replace(variables, "_");
+}
+
+function firstWarning(rules: readonly Rule[], typed: string): string | undefined {
+  for (const [pattern, warning] of rules) {
+    const found = pattern.exec(typed);
+    if (found !== null) return warning(found[0]);
+  }
+}
+
+/**
+ * Escapes in double quotes are meant, as a rule. The exceptions are a path of Windows, a word with other
+ * backslashes, such as a regular expression, and the inside of a JSON string.
+ */
+function unmeantEscape(quoted: string): string | undefined {
+  const isJson = /^\[*\s*\{?\s*\\"/.test(quoted) && /^[[{]/.test(quoted);
+  let isInString = false;
+  let isSuspect = /(?<![A-Za-z])[A-Za-z]:\\(?![\\"])/.test(quoted);
+  let first: string | undefined;
+  for (const [escape, known] of quoted.matchAll(/\\(?:([ntr0]|x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4})|.)/g)) {
+    if (escape === '\\"') isInString = isJson && !isInString;
+    else if (known === undefined) isSuspect ||= /\w/.test(escape);
+    else {
+      first ??= escape;
+      isSuspect ||= isInString;
+    }
+  }
+  if (!isSuspect || first === undefined) return undefined;
+  return `${first} in double quotes is read as one character; to keep the backslash, use single quotes`;
+}
+
+function notSet(name: string, names: Iterable<string>): string {
+  const near = nearest(name, [...names].filter((each) => name.length > 1 || each === name.toUpperCase()));
+  const advice = near === null ? `set it with --var ${name}=VALUE, or, ${asText}` : `did you mean $${near}?`;
+  return `$${name} is not set, so it stays as it is; ${advice}`;
+}
