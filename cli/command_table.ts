@@ -5,15 +5,18 @@ type Definitions = Readonly<Record<string, () => Promise<CommandUnknownOpts>>>;
 
 /** Commands by their heading in the help. */
 const shown: Readonly<Record<string, Definitions>> = {
-  "Run servers:": {
+  "Main commands:": {
     server: async () => (await import("./server/command.ts")).defineServerCommand(),
     ensemble: async () => (await import("./ensemble/command.ts")).defineEnsembleCommand(),
+    shell: async () => (await import("./shell/command.ts")).defineShellCommand(),
+    bench: async () => (await import("./bench/command.ts")).defineBenchCommand(),
+  },
+  "Copy and secure an ensemble:": {
     mirror: async () => (await import("./mirror/command.ts")).defineMirrorCommand(),
     certificates: async () => (await import("./certificates/command.ts")).defineCertificatesCommand(),
     secure: async () => (await import("./secure/command.ts")).defineSecureCommand(),
   },
   "Work with znodes:": {
-    shell: async () => (await import("./shell/command.ts")).defineShellCommand(),
     console: async () => (await import("./console/command.ts")).defineConsoleCommand(),
     watch: async () => (await import("./watch/command.ts")).defineWatchCommand(),
     lock: async () => (await import("./lock/command.ts")).defineLockCommand(),
@@ -28,7 +31,6 @@ const shown: Readonly<Record<string, Definitions>> = {
     doctor: async () => (await import("./doctor/command.ts")).defineDoctorCommand(),
     "upgrade-check": async () =>
       (await import("./doctor/upgrade_check/command.ts")).defineUpgradeCheckCommand(),
-    bench: async () => (await import("./bench/command.ts")).defineBenchCommand(),
   },
   "Backups and earlier states:": {
     backup: async () => (await import("./backup/command.ts")).defineBackupCommand(),

@@ -2,16 +2,15 @@
 import { basename } from "node:path";
 import { changingCommands, isUnknown, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./kit/errors.ts";
-import { hasOutputFailed, outputIsOnlyReport, writeErr } from "./kit/output.ts";
+import { hasOutputFailed, outputIsOnlyReport, printedWarnings, writeErr } from "./kit/output.ts";
 import { buildProgram, runProgram } from "./kit/program.ts";
 import { wordsOfScript } from "./zk_scripts/names.ts";
 
 // The runtime would add its process id and a hint for developers to the client's warnings.
 process.removeAllListeners("warning");
-process.on(
-  "warning",
-  ({ name, message }) => writeErr(`${name === "ZoonWarning" ? "" : `${name}: `}${message}\n`),
-);
+process.on("warning", ({ name, message }) => {
+  if (!printedWarnings.has(message)) writeErr(`${name === "ZoonWarning" ? "" : `${name}: `}${message}\n`);
+});
 
 async function main(): Promise<void> {
   const words = wordsOfScript(process.argv0, process.argv.slice(2));
@@ -21,7 +20,7 @@ async function main(): Promise<void> {
   }
   if (changingCommands.has(words[0])) outputIsOnlyReport();
   const { groups, hidden } = await loadCommands(words[0]);
-  const advice = isUnknown(words[0]) ? (await import("./shell/find_in_shell.ts")).shellAdvice(words) : null;
+  const advice = isUnknown(words[0]) ? (await import("./first_guesses.ts")).adviceFor(words) : null;
   if (advice !== null) {
     writeErr(`zoon: ${advice}\n`);
     process.exitCode = ExitCode.usage;

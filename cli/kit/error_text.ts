@@ -1,13 +1,18 @@
-import { ErrorCode, errorName, ZkError } from "../../mod.ts";
+import { ConnectionLossError, ErrorCode, errorName, ZkError } from "../../mod.ts";
 import { CommandError, UsageError } from "./command_error.ts";
 
 /** A failure as text, exit code and JSON. */
 export interface Failure {
   /** Apache's sentence, then the advice if there is any. */
   readonly message: string;
-  /** 1 refused or failed, 2 wrong usage. */
-  readonly exitCode: 1 | 2;
-  readonly json: { readonly code: string; readonly path: string | null; readonly message: string };
+  /** 1 refused or failed, 2 wrong usage, 3 a write may have been done or not. */
+  readonly exitCode: 1 | 2 | 3;
+  readonly json: {
+    readonly code: string;
+    readonly path: string | null;
+    readonly message: string;
+    readonly mayHaveHappened?: true;
+  };
 }
 
 /** Apache's sentences for refusals, to be followed by the path. */
@@ -101,8 +106,21 @@ export function noNode(path: string): CommandError {
   return new CommandError(`Node does not exist: ${path}`, { code: "NONODE", path });
 }
 
+/** @returns True if the error, or one that caused it, is that of a write whose reply was lost. */
+export function isFateUnknown(error: unknown): boolean {
+  if (error instanceof ConnectionLossError) return error.mayHaveHappened;
+  return error instanceof Error && isFateUnknown(error.cause);
+}
+
 /** Describes anything that a command threw. */
 export function failureOf(error: unknown): Failure {
+  const failure = plainFailureOf(error);
+  return isFateUnknown(error)
+    ? { ...failure, exitCode: 3, json: { ...failure.json, mayHaveHappened: true } }
+    : failure;
+}
+
+function plainFailureOf(error: unknown): Failure {
   if (error instanceof CommandError) {
     const { message, code, path, sentence } = error;
     return {

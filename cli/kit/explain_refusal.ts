@@ -138,7 +138,9 @@ function sentenceFor(error: ZkError): string | null {
     case ErrorCode.sessionExpired:
     case ErrorCode.marshallingError:
     case ErrorCode.throttledOp:
-      return `${[op, path].filter((each) => each !== null).join(" ")}: ${reason}`;
+      return `${
+        [op === "rawRequest" ? "The request" : op, path].filter((each) => each !== null).join(" ")
+      }: ${reason}`;
     default:
       return null;
   }

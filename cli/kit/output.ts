@@ -2,6 +2,9 @@ import { writeSync } from "node:fs";
 import { ExitCode } from "./errors.ts";
 import { fileReason } from "./files/file_reason.ts";
 
+/** Warnings that the shell has printed with their line. The client has some of them, too, and need not repeat them. */
+export const printedWarnings = new Set<string>();
+
 let hasFailed = false;
 let isOnlyReport = false;
 

@@ -1,5 +1,5 @@
 import { Command, CommanderError, type CommandUnknownOpts } from "@commander-js/extra-typings";
-import { CliError, ExitCode } from "./errors.ts";
+import { CliError, ExitCode, wrongUsage } from "./errors.ts";
 import { refusalOfFile } from "./files/file_reason.ts";
 import { writeErr, writeOut } from "./output.ts";
 import { versionText } from "./version.ts";
@@ -10,6 +10,10 @@ Examples:
   $ zoon ensemble
   $ zoon server --data-dir /var/lib/zoon
   $ zoon shell ls /`;
+
+/** Commander's error for the flags that name a server in other clients, such as psql and redis-cli. */
+const hostFlag = /^error: unknown option '(?:-h[^']+|-H|--hosts?(?:=[^']*)?)'/;
+const hostAdvice = "Commands that connect name their servers with -s HOST:PORT";
 
 const helpAbout = "Print the help of a command.";
 
@@ -37,6 +41,8 @@ export function buildProgram(
     .configureOutput({
       writeOut: (text) => writeOut(fitted(text, process.stdout)),
       writeErr: (text) => writeErr(fitted(text, process.stderr)),
+      outputError: (text, write) =>
+        write(hostFlag.test(text) ? `${text.split("\n")[0]}\n(${hostAdvice})\n` : text),
     })
     // The default leaves options as they are on a narrow terminal.
     .configureHelp({ minWidthToWrap: 20 })
@@ -78,6 +84,17 @@ function withHelpFlag(program: CommandUnknownOpts, words: readonly string[]): re
   return known.length === 0 ? names : [...known, "--help"];
 }
 
+/** `zoon shell -h HOST set /a 1` must not print the help and end as if it had written. @throws {CliError} */
+function refuseHelpWithValue(words: readonly string[], command: CommandUnknownOpts): void {
+  const value = words.find((word, at) => words[at - 1] === "-h" && !word.startsWith("-"));
+  if (value === undefined || words.includes("--help")) return;
+  // `zoon -h shell` and `zoon ensemble -h kill` do ask for help.
+  if (value === words.at(-1) && command.commands.some((each) => each.name() === value)) return;
+  const hasServer = command.options.some(({ short }) => short === "-s");
+  const advice = hasServer ? `To name a server, write -s ${value}` : hostAdvice;
+  throw wrongUsage(`nothing was done, since -h asks for help and takes no value. ${advice}`);
+}
+
 /** Refuses arguments that a command does not take. */
 function refuseExcess(command: CommandUnknownOpts): void {
   const { args, registeredArguments, commands } = command;
@@ -116,6 +133,10 @@ export async function runProgram(
   words: readonly string[],
   complain: (message: string) => void,
 ): Promise<ExitCode | undefined> {
+  program.addHelpText("beforeAll", ({ command }) => {
+    refuseHelpWithValue(words, command);
+    return "";
+  });
   try {
     await program.parseAsync(withHelpFlag(program, words), { from: "user" });
     return undefined;

@@ -12,6 +12,9 @@ const interruptedExit = 130;
 /** After Ctrl-C, how long a reader may take for the last output, in ms. */
 const lastOutputMs = 200;
 
+/** After Ctrl-C, how long the server may take to close the session, in ms. */
+const lastCloseMs = 2_000;
+
 export interface BatchHost extends ShellHost {
   readonly output: Output;
 }
@@ -43,7 +46,9 @@ export async function runBatch(
     return await Promise.race([stopped.promise, work()]);
   } finally {
     void output.flush();
-    await end(shell.session);
+    // After a signal, a server that hangs must not keep the process.
+    const ended = end(shell.session);
+    await Promise.race([ended, stopped.promise.then(() => within(ended, lastCloseMs))]);
     await Promise.race([output.flush(), stopped.promise.then(() => within(output.flush(), lastOutputMs))]);
   }
 }

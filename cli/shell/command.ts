@@ -39,7 +39,9 @@ Scripts:
   # comment          on a line of its own, or at the end where no data can be meant
 
 A script stops at the first line that fails. With -k it runs all lines, and sends them without
-waiting for the replies. A closed pipe at its output does not stop it.
+waiting for the replies. A closed pipe at its output does not stop it. A name that is not set, and a
+word that bash would read differently, get a warning; with --strict nothing runs then. For a script that
+runs twice: create --if-missing, set --if-different, delete --if-exists.
 
 register.zk, which joins, waits for the others, and stays a while:
   me = create -p -e -s /workers/w- "$host"
@@ -60,8 +62,9 @@ switch.zk, which writes all or nothing, and only if nobody came between:
 At the prompt, cd sets the place where relative paths begin, Tab completes, Ctrl-R searches the
 history, and Ctrl-Y puts back what was cut.
 
-Exit code: 0 done, 1 refused or failed, 2 wrong usage, 130 stopped by a signal. For exists, expect and
-wait, 1 means no, and 3 that the server could not be asked.
+Exit code: 0 done, 1 refused or failed, 2 wrong usage, 130 stopped by a signal. 3 means that the reply
+to a write was lost, so it may have been done. For exists, expect and wait, 1 means no, and 3 that the
+server could not be asked.
 
 Examples:
   $ zoon shell ls /
@@ -74,8 +77,8 @@ Examples:
 /** Accepts the flags of Apache's shell as well as ours. Words after the command's name are left to the command. */
 class ShellCommandLine extends Command {
   override parseOptions(args: string[]): { operands: string[]; unknown: string[] } {
-    const ours = fromApacheFlags(args, (flag, near) => {
-      this.error(`error: unknown option '${flag}'\n(Did you mean ${near}?)`);
+    const ours = fromApacheFlags(args, (flag, advice) => {
+      this.error(`error: unknown option '${flag}'\n(${advice})`);
     });
     return super.parseOptions(ours);
   }
@@ -124,9 +127,8 @@ export function defineShellCommand() {
       const named = namedServers();
       const server = flags.server ??
         await (await import("../kit/connect/default_servers.ts")).defaultServers({ localHost: "localhost" });
-      // An open standard input would keep the process alive. All output has been written.
-      process.exit(
-        await runShell({
+      try {
+        process.exitCode = await runShell({
           server,
           serverSource: flags.server !== undefined ? "flag" : named !== undefined ? "variable" : "default",
           timeoutMs: flags.timeout,
@@ -141,8 +143,11 @@ export function defineShellCommand() {
           variables: flags.var ?? new Map(),
           // Who uses flags that Apache's shell lacks wants ours.
           isZkCli: flags.asZkcli === true && !isScript && flags.json !== true && flags.strict !== true,
-        }, words),
-      );
+        }, words);
+      } finally {
+        // An open session or standard input would keep the process alive. An error is printed before this.
+        setImmediate(() => process.exit());
+      }
     });
 }
 

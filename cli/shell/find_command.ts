@@ -1,4 +1,6 @@
+import { statSync } from "node:fs";
 import { nearest } from "../../src/base/nearest.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import { splitLine } from "./words.ts";
 
@@ -52,11 +54,22 @@ export function unknownCommand(commands: readonly ShellCommand[], name: string):
   return `Command not found ${name}${advice}${advice.startsWith(":") ? "" : " (help lists the commands)"}`;
 }
 
+/** @returns True if a word in place of a command is probably the name of a script. */
+function isScript(name: string): boolean {
+  if (name.endsWith(".zk")) return true;
+  try {
+    return statSync(name).isFile();
+  } catch {
+    return false;
+  }
+}
+
 function meant(commands: readonly ShellCommand[], name: string): string {
   const [first, ...rest] = splitLine(name).words;
   if (rest.length > 0 && findCommand(commands, first.text) !== null) {
     return `: it is one word in quotes; type ${name} without them`;
   }
+  if (isScript(name)) return `: to run a script, use -f: zoon shell -f ${shellWord(name)}`;
   if (name.startsWith("/")) return `: it is a path; type ls ${name} or get ${name}`;
   if (/^[^\s/]+:\d+(,|\/|$)/.test(name)) return `: a server comes after -s: zoon shell -s ${name}`;
   if (/^[A-Za-z_]\w*=/.test(name)) {

@@ -59,11 +59,6 @@ export function sameData(one: Uint8Array | null, other: Uint8Array | null): bool
   return Buffer.compare(one ?? new Uint8Array(), other ?? new Uint8Array()) === 0;
 }
 
-/** As {@link sameData}, but no data is not the same as empty data. */
-export function identicalData(one: Uint8Array | null, other: Uint8Array | null): boolean {
-  return (one === null) === (other === null) && sameData(one, other);
-}
-
 /** Data for `--json`: text if it is UTF-8, else base64; `encoding` tells which. Null stays null. */
 export function dataJson(data: Uint8Array | null): { data: Json; encoding: Json } {
   if (data === null) return { data: null, encoding: null };

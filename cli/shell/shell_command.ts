@@ -246,6 +246,8 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * come.
    */
   sendsAtOnce?(call: Call<F>): boolean;
+  /** Of a command with `sendsAtOnce`: true if it changes znodes. */
+  readonly writes?: boolean;
   /**
    * Absent for the words of the language, such as `begin`, which the interpreter runs itself.
    *

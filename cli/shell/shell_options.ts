@@ -56,13 +56,13 @@ const valueFlags: ReadonlySet<string> = new Set([
 /**
  * Replaces zkCli's flags by ours, up to the first word of the command. The rest is left as it is, but `--server` is moved to the front.
  *
- * @param onUnknown Called for a word that resembles one of zkCli's flags: commander would read `-serve x` as `-s
- *   erve`.
+ * @param onUnknown Called for a flag of other shells, and for a word that resembles one of zkCli's flags:
+ *   commander would read `-serve x` as `-s erve`.
  * @see Apache's ZooKeeperMain.MyCommandOptions.parseOptions
  */
 export function fromApacheFlags(
   args: readonly string[],
-  onUnknown: (flag: string, near: string) => void = () => {},
+  onUnknown: (flag: string, advice: string) => void = () => {},
 ): string[] {
   const out: string[] = [];
   for (let at = 0; at < args.length; at++) {
@@ -72,12 +72,22 @@ export function fromApacheFlags(
     const apache = apacheFlags[arg];
     if (apache === undefined && /^-[a-z]{3,}$/.test(arg)) {
       const near = nearest(arg, Object.keys(apacheFlags));
-      if (near !== null) onUnknown(arg, near);
+      if (near !== null) onUnknown(arg, `Did you mean ${near}?`);
     }
+    if (/^(?:-c|-e|--command|--execute|--eval)$/.test(arg)) onUnknown(arg, commandAdvice(args[at + 1]));
     out.push(apache?.ours ?? arg);
     if ((apache?.value === true || valueFlags.has(arg)) && at + 1 < args.length) out.push(args[++at]);
   }
   return out;
+}
+
+/** @param line What stands after `-c`, as for bash or psql. */
+function commandAdvice(line = "COMMAND"): string {
+  // A password must not be repeated in a log.
+  if (/addauth|digest/i.test(line) || /[;\n]/.test(line)) {
+    return "A command needs no flag: zoon shell COMMAND. Several go into a file, one a line: zoon shell -f FILE";
+  }
+  return `A command needs no flag, and no quotes around it: zoon shell ${line}`;
 }
 
 /** @param words A command and its words. After `--` they are data. */

@@ -8,6 +8,7 @@ import { pause } from "../kit/pause.ts";
 import { Progress } from "../kit/text/progress.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
+import { repeatingReads } from "./repeat_reads.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
 import { watchEndsText, watchJson, watchLine, watchText } from "./watch_text.ts";
@@ -45,7 +46,9 @@ export class ShellState implements Shell {
   quitting = false;
   /** True if a watch was set: its events may then come between any two results. */
   hasWatched = false;
-  #client: ZooKeeper | null = null;
+  /** The session's client, and the one that commands use. */
+  #client: { readonly plain: ZooKeeper; readonly used: ZooKeeper } | null = null;
+  #writesSent = 0;
   #hasTakenStdin = false;
   #abort = new AbortController();
   #progress: Progress | null = null;
@@ -60,7 +63,7 @@ export class ShellState implements Shell {
   }
 
   get client(): ZooKeeper {
-    return this.#client!;
+    return this.#client!.used;
   }
 
   get signal(): AbortSignal {
@@ -109,7 +112,8 @@ export class ShellState implements Shell {
 
   /** Begins a command at once, on the connection of this moment. @throws {CommandError} @throws {ZkError} */
   async send(command: ShellCommand, call: Call): Promise<Answer | null> {
-    this.#client = this.session.ready ?? this.#client;
+    this.#use(this.session.ready);
+    if (command.writes === true) this.#writesSent++;
     try {
       return await command.run!(call, this);
     } catch (error) {
@@ -134,7 +138,7 @@ export class ShellState implements Shell {
 
   async connect(): Promise<void> {
     const { signal } = this;
-    this.#client = await this.session.client();
+    this.#use(await this.session.client());
     // A command that was interrupted while it waited for a server must not run when one comes.
     if (signal.aborted) throw interrupted();
     this.checkEphemerals();
@@ -256,6 +260,13 @@ export class ShellState implements Shell {
       showsProgress ? (text) => output.warn(text) : null,
       () => performance.now(),
     );
+  }
+
+  #use(plain: ZooKeeper | null): void {
+    if (plain === null || plain === this.#client?.plain) return;
+    // Apache's shell repeats nothing.
+    const used = this.host.isZkCli === true ? plain : repeatingReads(plain, () => this.#writesSent);
+    this.#client = { plain, used };
   }
 
   readonly #onEvent = (event: WatchEvent): void => {

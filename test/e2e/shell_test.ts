@@ -312,7 +312,7 @@ describe("beside Apache's own shell", () => {
     "create /a/acl d world:anyone:cdra,ip:127.0.0.1:rw",
     "getAcl /a/acl",
     "setAcl -s /a/acl world:anyone:cdrwa",
-    "setAcl /a/acl nonsense,world:anyone:cdrwaz",
+    "setAcl /a/acl world:anyone:cdrwa,",
     "getAllChildrenNumber /a",
     "getEphemerals /nothing",
     "addauth digest bob:secret",

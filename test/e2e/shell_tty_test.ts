@@ -62,6 +62,26 @@ function open(args: readonly string[] = ["-s", address], env: Record<string, str
 }
 
 describe("the prompt", () => {
+  test("drops the rest of a paste after a line that fails", async () => {
+    const shell = open();
+    await shell.prompt(0);
+    shell.type(`echo first\rexpect /app other\r${"create /pasted\r".repeat(20)}`);
+    await shell.line("This line failed, so the input after it was dropped");
+    await shell.prompt(2);
+    expect(await zk.exists("/pasted")).toBeNull();
+  });
+
+  test.skipIf(process.platform !== "linux")("takes keys again after Ctrl-Z and fg", async () => {
+    const shell = open();
+    await shell.prompt(0);
+    shell.type("echo be\x1a");
+    // A process whose group has no job control is not stopped, so there is no state to wait for.
+    await Bun.sleep(200);
+    const resume = setInterval(() => shell.signal("SIGCONT"), 50);
+    shell.type("fore\r");
+    await shell.line("before").finally(() => clearInterval(resume));
+  });
+
   test("shows server, state and number, and counts lines that were run, failures included", async () => {
     const shell = open();
     await shell.prompt(0);
@@ -187,7 +207,7 @@ describe("a person at the prompt", () => {
     await shell.line(/^ephemeral +0 +0 +0 +\d+s +open$/);
     await shell.line(`[zk: ${address}(CONNECTED) /shop 6]`);
     expect((await zk.getData("/shop/tea/green")).text).toBe("a\tb");
-    shell.type("deleteall tea\rundelete tea\rcd ..\rpwd\r");
+    shell.type("deleteall tea\rcd ..\rpwd\rundelete tea\r");
     await shell.line(/^Deleted 2 znodes. To get them back/);
     await shell.line(`  zoon undelete /shop/tea -s ${address}`);
     await shell.line(/^Command not found undelete: .* run zoon undelete$/);

@@ -36,9 +36,7 @@ export class TerminalControl {
   /** @returns Null if this process may not read from a terminal now: there is none, or another process group has it. */
   static open(): TerminalControl | null {
     const libc = openLibc();
-    return libc !== null && libc.tcgetpgrp(standardInput) === libc.getpgrp()
-      ? new TerminalControl(libc)
-      : null;
+    return libc !== null && isInForeground(libc) ? new TerminalControl(libc) : null;
   }
 
   private constructor(libc: Libc) {
@@ -66,6 +64,11 @@ export class TerminalControl {
   #pass(from: number, to: number): void {
     if (this.#libc.tcgetpgrp(standardInput) === from) this.#libc.tcsetpgrp(standardInput, to);
   }
+}
+
+/** @returns True if standard input is the controlling terminal, and the group of this process has it. */
+export function isInForeground(libc = openLibc()): boolean {
+  return libc !== null && libc.tcgetpgrp(standardInput) === libc.getpgrp();
 }
 
 /** Becomes another program in a process group of its own, which gets the terminal. Returns only if that fails. */

@@ -4,10 +4,12 @@ import { wrongUsage } from "../errors.ts";
 /**
  * Splits a script into lines without their endings. The last line needs none.
  *
+ * @param isLenient Bytes that are no text become U+FFFD, as in Java.
  * @throws {CliError} If it is neither UTF-8 nor UTF-16: its data would be stored with other characters.
  */
 export async function* linesOf(
   bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  { isLenient = false } = {},
 ): AsyncGenerator<string> {
   let decoder: TextDecoder | null = null;
   let rest = "";
@@ -20,7 +22,7 @@ export async function* linesOf(
     }
   };
   for await (const chunk of withWholeStart(bytes)) {
-    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
+    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: !isLenient });
     const lines = decode(chunk).split("\n");
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";

@@ -62,6 +62,7 @@ export const setAclCommand = defineCommand({
     });
   },
   sendsAtOnce: ({ flags }) => !flags.recursive && flags.version === undefined,
+  writes: true,
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);
     const { version } = call.flags;

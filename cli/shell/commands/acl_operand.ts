@@ -1,4 +1,4 @@
-import type { Acl } from "../../../mod.ts";
+import { impossibleId } from "../../../src/protocol/acl.ts";
 import { UsageError } from "../../kit/command_error.ts";
 import { parseAcl } from "../../kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
@@ -17,12 +17,7 @@ export const aclOperand: OperandSpec = {
     );
   },
   warning({ text }) {
-    if (!parseAcl(text).acl.some(hasPlainPassword)) return undefined;
-    return "A digest entry takes a hash, not a password, so nobody can log in to this one; digest USER:PASSWORD prints the hash";
+    const problem = parseAcl(text).acl.map(impossibleId).find((each) => each !== undefined);
+    return problem && `An ACL entry lets nobody in: ${problem}`;
   },
 };
-
-/** A hash is base64 of at least 20 bytes. */
-function hasPlainPassword({ scheme, id }: Acl): boolean {
-  return scheme === "digest" && /^[^:]*:(?![A-Za-z0-9+/]{27,}={0,2}$)/.test(id ?? "");
-}

@@ -75,6 +75,7 @@ export const createCommand = defineCommand({
     if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw noAcl(call);
   },
   sendsAtOnce: (call) => !call.flags.parents,
+  writes: true,
   async run(call, shell) {
     const path = call.text(0);
     const options = { ...optionsOf(call), parents: call.flags.parents };
@@ -85,10 +86,10 @@ export const createCommand = defineCommand({
       return answer(call, created.path, created.stat, shell);
     } catch (error) {
       if (error instanceof UnimplementedError && options.ttlMs !== undefined) throw ttlIsOff(error, path);
+      if (!(error instanceof NodeExistsError || error instanceof NoAuthError)) throw error;
       const stat = await present;
       // The server checks the permission before it looks for the znode.
-      const exists = error instanceof NodeExistsError || (error instanceof NoAuthError && stat !== null);
-      if (present === null || !exists) throw error;
+      if (present === null || (error instanceof NoAuthError && stat === null)) throw error;
       return {
         text: shell.screen === null ? null : `${path} exists already`,
         json: () => ({ path, created: false, stat: stat && statJson(stat) }),

@@ -24,6 +24,7 @@ export const deleteCommand = defineCommand({
   ],
   examples: ["delete /a", "delete -v 3 /a", "delete --if-exists /a"],
   sendsAtOnce: (call) => call.flags.version === undefined && call.operands.length === 1,
+  writes: true,
   async run(call, { client }) {
     const path = call.text(0);
     const deleting = client.delete(path, versionOf(call));

@@ -3,6 +3,7 @@ import { MultiError, NoNodeError } from "../../../mod.ts";
 import { dataExcerpt } from "../../kit/text/data_excerpt.ts";
 import { showData } from "../../kit/text/show.ts";
 import { dataFlags, dataJson, sameData, waitMs, wholeNumber } from "../operands.ts";
+import { repeatRead } from "../repeat_reads.ts";
 import { type Answer, type Call, defineCommand } from "../shell_command.ts";
 
 export const beginCommand = defineCommand({
@@ -52,7 +53,8 @@ export const checkCommand = defineCommand({
   details: "Without a version the znode only has to exist.",
   examples: ["check /config 3"],
   async run(call, { client }) {
-    await client.multi().check(call.text(0), versionOf(call)).commit().catch((error: unknown) => {
+    const multi = client.multi().check(call.text(0), versionOf(call));
+    await repeatRead(client, () => multi.commit()).catch((error: unknown) => {
       throw error instanceof MultiError ? error.cause : error;
     });
     return checked(call);

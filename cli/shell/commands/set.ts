@@ -1,6 +1,7 @@
-import { NoAuthError, NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
+import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { UsageError } from "../../kit/command_error.ts";
-import { dataFlags, identicalData, ifDifferentFlag, versionFlag } from "../operands.ts";
+import { hasData } from "../../znodes/has_data.ts";
+import { dataFlags, ifDifferentFlag, versionFlag } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";
 
@@ -38,10 +39,13 @@ export const setCommand = defineCommand({
   },
   // The advice after a wrong version names the right one, which later lines would have changed.
   sendsAtOnce: ({ flags }) => !flags.parents && !flags["if-different"] && flags.version === undefined,
+  writes: true,
   async run(call, { client }) {
     const path = call.text(0);
     const { parents, version } = call.flags;
-    const same = call.flags["if-different"] ? await statIfSame(client, path, call.data) : null;
+    const same = call.flags["if-different"]
+      ? await client.sync(path).then(() => hasData(client, path, call.data))
+      : null;
     if (same !== null && [undefined, -1, same.version].includes(version)) return answer(call, same, false);
     return answer(
       call,
@@ -62,19 +66,6 @@ function answer(call: Call<typeof flags>, stat: Stat, changed = true): Answer {
     json: () => ({ path, ...(call.flags["if-different"] ? { changed } : {}), stat: statJson(stat) }),
     value: { data: path, stat },
   };
-}
-
-/** @returns The Stat of a znode that has this data already; null if it has to be written. */
-async function statIfSame(client: ZooKeeper, path: string, data: Uint8Array | null): Promise<Stat | null> {
-  try {
-    // A server that lags behind could show the data that another client has replaced.
-    await client.sync(path);
-    const found = await client.getData(path);
-    return identicalData(found.data, data) ? found.stat : null;
-  } catch (error) {
-    if (error instanceof NoNodeError || error instanceof NoAuthError) return null;
-    throw error;
-  }
 }
 
 /** Replaces or creates a znode, also while other clients create and delete it. */

@@ -47,7 +47,7 @@ export const waitCommand = defineCommand({
   flags,
   operands: [{ name: "path", kind: "path" }],
   details:
-    "It uses watches, and goes on while servers fail. --data and --children can be combined. The exit code is 0 " +
+    "It uses watches, and goes on while no server is up. --data and --children can be combined. The exit code is 0 " +
     "when the znode is as asked, 1 if it is not at the timeout, and 3 if the server could not be asked.",
   examples: [
     "wait /ready",
@@ -85,6 +85,7 @@ class Waiting {
   /** An event has shown the state that is waited for, although it may be over by the next look. */
   #wasMet = false;
   #isLate = false;
+  #hasToldOfServers = false;
   #wake = () => {};
 
   constructor(path: string, conditions: Conditions, shell: Shell) {
@@ -130,8 +131,10 @@ class Waiting {
   #goesOnAfter(error: unknown): boolean {
     if (this.#isLate || this.#signal.aborted) return false;
     if (error instanceof ConnectionLossError || error instanceof SessionExpiredError) return true;
-    // Without any server at the start, the address is probably wrong.
-    return error instanceof CommandError && error.code === "CONNECTIONLOSS" && this.#first !== undefined;
+    if (!(error instanceof CommandError) || error.code !== "CONNECTIONLOSS") return false;
+    // The server may not be up yet, or the address may be wrong.
+    if (!this.#hasToldOfServers) this.#shell.warn(`${error.message}\nWaiting for a server`);
+    return this.#hasToldOfServers = true;
   }
 
   /** Looks at the znode, and sets watches. @returns What is lacking; null if nothing is. */

@@ -2,11 +2,15 @@
  * The keys of a shell that the runtime's line editor lacks: Ctrl-R searches the history, and Ctrl-Y also puts back a word that Ctrl-W or
  * Alt-D has cut. All other keys go on to that editor.
  *
- * Keys that come while a command runs are held back until the next prompt, so that each line of a pasted script stands after its own.
+ * Keys that come while a command runs are held back until the next prompt, so that each line of a pasted
+ * script stands after its own. If the command fails they are dropped, as a script stops at a failure.
  */
 import type { Interface, Key } from "node:readline";
 
 type KeyListener = (text: string | undefined, key: Key) => void;
+
+/** A long paste arrives in pieces. It is over when no key has come for this time, in ms. */
+const pasteEndMs = 200;
 
 /** What the keys need of their terminal. */
 export interface KeyHost {
@@ -33,7 +37,7 @@ export class ExtraKeys {
   /** The prompt of a search that is going on; null if there is none. */
   prompt: string | null = null;
   readonly #editor: Editor;
-  readonly #held: (() => void)[] = [];
+  readonly #held: { readonly key: Key; readonly press: () => void }[] = [];
   readonly #host: KeyHost;
   readonly #toEditor: KeyListener;
   #search: Search | null = null;
@@ -52,7 +56,16 @@ export class ExtraKeys {
 
   /** Passes on the keys that were held back, up to the end of the next line. */
   release(): void {
-    while (this.#held.length > 0 && this.#host.isEditing()) this.#held.shift()!();
+    while (this.#held.length > 0 && this.#host.isEditing()) this.#held.shift()!.press();
+  }
+
+  /** Drops the keys that were held back, and the rest of their paste. @returns True if that was more than blanks. */
+  async drop(): Promise<boolean> {
+    for (let seen = 0; this.#held.length !== seen;) {
+      seen = this.#held.length;
+      await Bun.sleep(pasteEndMs);
+    }
+    return this.#held.splice(0).some(({ key }) => key.sequence?.trim() !== "");
   }
 
   #onKey(text: string | undefined, key: Key): void {
@@ -61,12 +74,14 @@ export class ExtraKeys {
       this.#held.length = 0;
       return this.#toEditor(text, key);
     }
+    if (isControl(key, "z")) return this.#toEditor(text, key);
     const { isCompletionEnabled } = this.#editor;
-    this.#held.push(() => {
+    const press = () => {
       this.#editor.isCompletionEnabled = isCompletionEnabled;
       this.#edit(text, key);
       this.#editor.isCompletionEnabled = true;
-    });
+    };
+    this.#held.push({ key, press });
   }
 
   #edit(text: string | undefined, key: Key): void {

@@ -1,6 +1,7 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor } from "node:readline";
 import { isatty } from "node:tty";
 import { failureOf } from "../../kit/error_text.ts";
+import { isInForeground } from "../../kit/process/job_control.ts";
 import { grouped } from "../../kit/text/progress.ts";
 import { showText } from "../../kit/text/show.ts";
 import { within } from "../../kit/within.ts";
@@ -57,7 +58,11 @@ class Terminal implements ShellOutput {
   readonly #keys: ExtraKeys;
   readonly #history = new HistoryFile(historyPath(process.env));
   readonly #readline: Interface;
+  /** True if a failed line drops the rest of a paste. */
+  readonly #stopsAtFailure: boolean;
   #busy = true;
+  /** True while another program has the terminal. */
+  #isLent = false;
   #ended = false;
   /** True if the last output did not end its line, as that of `get --raw`. The prompt would overwrite it. */
   #endsInLine = false;
@@ -70,6 +75,7 @@ class Terminal implements ShellOutput {
 
   constructor(options: ShellOptions) {
     const { json, isZkCli } = options;
+    this.#stopsAtFailure = !isZkCli && !options.keepGoing;
     this.#session = new ShellSession(options, {
       interactive: true,
       onNotice: (text) => this.print(`${text}\n`),
@@ -137,6 +143,8 @@ class Terminal implements ShellOutput {
     this.#readline.on("history", (lines) => this.#lines = lines);
     this.#readline.on("line", (line) => void this.#onLine(line));
     this.#readline.on("SIGINT", () => this.#onInterrupt());
+    this.#readline.on("SIGTSTP", () => this.#suspend());
+    process.on("SIGCONT", () => this.#takeTerminal());
     this.#readline.on("close", () => this.#onEnd());
     try {
       await this.#session.start(firstPromptMs);
@@ -157,8 +165,11 @@ class Terminal implements ShellOutput {
   async #onLine(line: string): Promise<void> {
     this.#busy = true;
     if (withoutSecret(commandTable, line) === line) this.#history.append(line);
-    await this.#runner.runLine({ number: this.#shell.history.length, text: line });
+    const { exitCode } = await this.#runner.runLine({ number: this.#shell.history.length, text: line });
     if (this.#endsInLine) this.print("\n");
+    if (exitCode !== 0 && this.#stopsAtFailure && await this.#keys.drop()) {
+      this.warn("This line failed, so the input after it was dropped\n");
+    }
     if (this.#shell.quitting) this.#readline.close();
     else this.#nextPrompt();
   }
@@ -182,6 +193,24 @@ class Terminal implements ShellOutput {
     this.#prompt(false);
   }
 
+  /** Ctrl-Z. As a terminal would, it stops the whole job, so also a script that has started this shell. */
+  #suspend(): void {
+    if (process.platform === "win32") return;
+    process.stdin.setRawMode(false);
+    process.kill(isInForeground() ? 0 : process.pid, "SIGTSTP");
+    // Without job control the signal is ignored, and no SIGCONT follows.
+    this.#takeTerminal();
+  }
+
+  /** The user's shell has reset the terminal while this process was stopped. */
+  #takeTerminal(): void {
+    if (this.#isLent || this.#ended) return;
+    // The runtime skips a change to the mode that it has set last.
+    process.stdin.setRawMode(false);
+    process.stdin.setRawMode(true);
+    this.#redraw();
+  }
+
   /** Ctrl-D, `quit`, or a closed terminal. */
   #onEnd(): void {
     if (this.#ended) return;
@@ -202,9 +231,11 @@ class Terminal implements ShellOutput {
   }
 
   #pause(): () => void {
+    this.#isLent = true;
     this.#readline.pause();
     process.stdin.setRawMode(false);
     return () => {
+      this.#isLent = false;
       process.stdin.setRawMode(true);
       this.#readline.resume();
     };

@@ -1,6 +1,7 @@
 import { CommandError, UsageError } from "../../kit/command_error.ts";
 import { failureOf } from "../../kit/error_text.ts";
 import { ExitCode } from "../../kit/errors.ts";
+import { printedWarnings } from "../../kit/output.ts";
 import { commandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer } from "../shell_command.ts";
@@ -150,7 +151,10 @@ export class Interpreter implements LineRunner {
     if (warnings.length > 0 && this.#isStrict) {
       throw new UsageError(`${warnings.join("\n")}\n--strict refuses a line with a warning`);
     }
-    for (const message of warnings) this.#onWarning(message, line.number);
+    for (const message of warnings) {
+      printedWarnings.add(message);
+      this.#onWarning(message, line.number);
+    }
   }
 
   async #run(statement: Statement, line: Line): Promise<Outcome> {

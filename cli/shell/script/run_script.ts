@@ -32,7 +32,7 @@ export async function runUntilFailure(
  * Runs all lines of a script. No line depends on the success of an earlier one, so most need not wait for it: a server executes the
  * requests of a session in their order. The results are printed in the order of the lines.
  *
- * @returns The exit code of the first line that failed, or 0.
+ * @returns 3 if the reply to a write was lost; else the exit code of the first line that failed, or 0.
  */
 export async function runAll(
   interpreter: Interpreter,
@@ -40,7 +40,9 @@ export async function runAll(
 ): Promise<number> {
   const { shell } = interpreter;
   let result = 0;
-  const note = ({ exitCode }: Outcome) => result ||= exitCode;
+  const note = ({ exitCode, failure }: Outcome) => {
+    if (result === 0 || failure?.json.mayHaveHappened === true) result = exitCode;
+  };
   const pipeline = new Pipeline(note);
   let number = 0;
   try {

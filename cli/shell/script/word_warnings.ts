@@ -55,7 +55,10 @@ export function wordWarnings({ source }: Word, names: Iterable<string>): string[
     firstWarning(quotedRules, quoted.replace(/\\[\\"]/g, "_").replace(variables, "_")),
     unmeantEscape(quoted),
   ];
-  return [...unset.map((name) => notSet(name, names)), ...others.filter((each) => each !== undefined)];
+  return [
+    ...unset.map((name) => notSet(name, quoted + unquoted, names)),
+    ...others.filter((each) => each !== undefined),
+  ];
 }
 
 /** @returns The text without variables, and without the escapes that bash has, too. */
@@ -91,8 +94,17 @@ function unmeantEscape(quoted: string): string | undefined {
   return `${first} in double quotes is read as one character; to keep the backslash, use single quotes`;
 }
 
-function notSet(name: string, names: Iterable<string>): string {
-  const near = nearest(name, [...names].filter((each) => name.length > 1 || each === name.toUpperCase()));
-  const advice = near === null ? `set it with --var ${name}=VALUE, or, ${asText}` : `did you mean $${near}?`;
+function notSet(name: string, typed: string, names: Iterable<string>): string {
+  if (new RegExp(`(?<!\\\\)\\\\\\$\\{?${name}\\b`).test(typed)) {
+    return `\\$${name} keeps its backslash, since $${name} is not set; for the text $${name}, use single quotes`;
+  }
+  // Any two names of one letter are similar.
+  const near = nearest(
+    name,
+    [...names].filter((each) => name.length > 1 || each.toLowerCase() === name.toLowerCase()),
+  );
+  const advice = near === null
+    ? `--var ${name}=VALUE sets it, and single quotes keep it as text`
+    : `did you mean $${near}?`;
   return `$${name} is not set, so it stays as it is; ${advice}`;
 }

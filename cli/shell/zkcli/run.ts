@@ -31,7 +31,7 @@ export function runZkCli(options: ShellOptions, words: readonly string[]): Promi
     if (options.waitForConnection) greet();
     if (words.length > 0) await zkCli.runWords(words);
     else {
-      for await (const text of linesOf(Bun.stdin.stream())) {
+      for await (const text of linesOf(Bun.stdin.stream(), { isLenient: true })) {
         if (!shell.signal.aborted) await zkCli.runLine({ number: shell.history.length, text });
         if (shell.quitting || shell.signal.aborted) break;
       }

@@ -1,0 +1,44 @@
+/** Advice for a first word that is no command of `zoon`, but is what a new user would try. */
+import { shellWord } from "./kit/text/shell_word.ts";
+import { commandTable } from "./shell/command_table.ts";
+import { findCommand } from "./shell/find_command.ts";
+
+const guesses: readonly (readonly [RegExp, string])[] = [
+  [
+    /^(?:start|start-foreground|run|serve|up|standalone)$/,
+    "to start one server: zoon server; to start three on this machine: zoon ensemble",
+  ],
+  [
+    /^(?:stop|restart|down)$/,
+    "Ctrl-C or SIGTERM stops zoon server and zoon ensemble; for one server of a local ensemble, see zoon ensemble --help",
+  ],
+  [
+    /^(?:cli|client|zkcli(?:\.sh)?|sh|repl|connect)$/i,
+    "for the shell, run: zoon shell, or zoon shell -s HOST:PORT",
+  ],
+  [/^(?:cluster|quorum)$/, "to start three servers on this machine: zoon ensemble"],
+  [/^(?:benchmark|perf|load)$/, "to measure servers: zoon bench"],
+];
+
+/** @param words The arguments of `zoon`, which has no such command. @returns What was probably meant; null if that is unknown. */
+export function adviceFor(words: readonly string[]): string | null {
+  const [name] = words;
+  const guess = guesses.find(([names]) => names.test(name));
+  if (guess !== undefined) return `${name} is not a command; ${guess[1]}`;
+  if (name.endsWith(".cfg")) return `to start a server with this file: zoon server ${shellWord(name)}`;
+  if (name.endsWith(".zk")) return `to run a script: zoon shell -f ${shellWord(name)}`;
+  return shellAdvice(words);
+}
+
+function shellAdvice(words: readonly string[]): string | null {
+  const command = findCommand(commandTable, words[0]);
+  if (command === null) return null;
+  if (command.name === "version") return "for the version, run: zoon --version";
+  const at = words.findIndex((word, index) => word === "-s" && /^[^/-]\S*:\d/.test(words[index + 1] ?? ""));
+  // A password must not be repeated in a log.
+  const rest = command.secret === true
+    ? [words[0], "…"]
+    : (at < 0 ? words : words.toSpliced(at, 2)).map(shellWord);
+  const server = at < 0 ? [] : ["-s", shellWord(words[at + 1])];
+  return `${words[0]} is a command of the shell: ${["zoon shell", ...server, ...rest].join(" ")}`;
+}

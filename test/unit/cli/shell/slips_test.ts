@@ -1,0 +1,157 @@
+/** What the check of a script says about ordinary slips. */
+import { afterAll, describe, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { commandTable } from "../../../../cli/shell/command_table.ts";
+import { checkScript } from "../../../../cli/shell/script/check_script.ts";
+import { runAll } from "../../../../cli/shell/script/run_script.ts";
+import { splitLine } from "../../../../cli/shell/words.ts";
+import { Chance } from "../../../kit/chance.ts";
+import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
+import { shellOn } from "./shell_on.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "zoon-slips-"));
+writeFileSync(join(directory, "text"), "no JSON");
+afterAll(() => rmSync(directory, { recursive: true }));
+
+async function findingsOf(script: string, given: Record<string, string> = {}): Promise<string[]> {
+  const lines = script.replaceAll("DIR", directory).split("\n");
+  const findings = await checkScript(lines, commandTable, new Map(Object.entries(given)));
+  return findings.map(({ line, message, isMistake }) =>
+    `${line} ${isMistake ? "mistake" : "warning"}: ${message}`
+  );
+}
+
+describe("an empty value", () => {
+  test.each([
+    "deleteall /$v",
+    "deleteall /app$v",
+    "deleteall $v/app",
+    'deleteall /a "/b-${v}"',
+    "create -s /queue/$v",
+    "mv /a /b$v",
+    "cd /app$v",
+    "cd /app\ndeleteall ..$v",
+    "connect zk1:2181/$v",
+    "path = echo /$v\nagain = echo $path\ndeleteall $again",
+    "x = get /a\ndeleteall /$x$v",
+  ])("is refused in %j", async (script) => {
+    for (const v of ["", " ", "\t"]) {
+      expect(await findingsOf(script, { v })).toEqual([
+        expect.stringContaining("mistake: $v is empty or blank"),
+      ]);
+    }
+  });
+
+  test("is data like any other", async () => {
+    expect(await findingsOf("set /a $v\necho $v", { v: "" })).toEqual([]);
+  });
+
+  test("from a znode is refused when its line runs, and later lines do not act at the old place", async () => {
+    const tree = new FakeTree().add("/empty", "/app", "/app/x");
+    const { interpreter } = shellOn(fakeZooKeeper(tree));
+    const lines = ["v = get /empty", "deleteall /app$v", "cd /app", "cd x$v", "delete x"];
+    expect([await runAll(interpreter, lines), tree.nodes.has("/app/x")]).toEqual([2, true]);
+  });
+});
+
+describe("a warning", () => {
+  test.each([
+    ["set /a $V", "$V is not set, so it stays as it is; did you mean $v?"],
+    [String.raw`set /a "\$other"`, "keeps its backslash"],
+    ['create /"web" x', 'The " inside a word'],
+    ["set /a key='x'", "The ' inside a word"],
+    [String.raw`set /a C:\x64`, "one byte"],
+    [String.raw`set /a "C:\temp"`, "\\t in double quotes"],
+    [String.raw`set /a "\d+\t"`, "\\t in double quotes"],
+    [String.raw`set /a "{\"a\":\"x\ny\"}"`, "\\n in double quotes"],
+    ["set /a \\", "does not join"],
+    ['set /a "$(date)"', "$( stays"],
+    ["set /a ${v:-80}", "${v:-80} stays"],
+    ["set /a $1", "$1 stays"],
+    ["set /a `date`", "` stays"],
+    ["create /a;create /b", "; stays"],
+    ["echo a > file", "> stays"],
+    ["create /a/{x,y}", "{x,y} is not expanded"],
+    ["deleteall --if-exists /a/*", "not a pattern"],
+    ["create /a #comment", "not a comment"],
+    ["deleteall /tenants/$v", "$v has a slash"],
+    ["ls /a /b", "deprecated"],
+    ["create /a x digest:bob:secret:r", "lets nobody in"],
+    ["wait /ready\ncreate /a -f DIR/later", "Cannot read"],
+  ])("is given for %j", async (script, warning) => {
+    const [finding, ...others] = await findingsOf(`echo $v\n${script}`, { v: "a/b" });
+    expect([finding, others]).toEqual([expect.stringMatching(/^[23] warning: /), []]);
+    expect(finding).toContain(warning);
+  });
+
+  test.each([
+    String.raw`set /a {"dir":"C:\\x64","list":[1,2],"text":"a;b&c\n\"$v\""}`,
+    String.raw`set /a '$other "C:\temp" $(date); *'`,
+    String.raw`set /a\ b "two\nlines \"$v\" \$v \xff 5$"`,
+    String.raw`set /a "C:\\temp\n"`,
+    'set /a "#red" # $other; it\'s',
+    "cp $v/x /backup$v",
+    "reconfig -add server.4=zk4:2888:3888;2181",
+    "find /a -n *.json",
+    "export /a DIR/new.json\nimport /b DIR/new.json",
+    "a = create -s /n-\nb = create -s /n-\nmv $a $b/x",
+    "x = get /a\ncd $x\nget y\nset $x -f DIR/$x\nset -v ${x.version} /b$x -b $x",
+    "close\nconnect\nls /\nquit\ncreate /a -f DIR/never",
+    "setAcl /a world:anyone:r,",
+  ])("is not given for %j", async (script) => {
+    expect(await findingsOf(`echo $v\n${script}`, { v: "/a" })).toEqual([]);
+  });
+
+  test.each(["ls / # $v", "v = echo 1\necho $v", "echo '$v'"])(
+    "names the --var that %j does not use",
+    async (script) => {
+      expect(await findingsOf(script, { v: "1" })).toEqual([
+        "null warning: No line uses the value of --var v",
+      ]);
+    },
+  );
+});
+
+test.each([
+  ["begin\nx = create /b\nrollback\necho $x", "4 mistake: $x has no value"],
+  ["begin\ncreate /a -f DIR/missing\ncommit", "2 mistake: Cannot read"],
+  ["set /a -f DIR", "1 mistake: Cannot read"],
+  ["import /a DIR/text", "1 mistake: This is not JSON"],
+  ["export /a DIR/missing/a.json", "1 mistake: Cannot write"],
+  ["set /a -f -\nset /b -f -", "2 mistake: An earlier line has read all of standard input"],
+  ["x = create /a\nget /b/$x", "2 mistake: Invalid path"],
+  ["x = get /a\ncreate -c -e $x", "2 mistake: -c cannot be combined"],
+  ["t = echo soon\nsleep $t", '2 mistake: "soon" is not a time'],
+  ["close\nls /", "2 mistake: Not connected"],
+  ["cd -", "1 mistake: There is no place"],
+  ["redo 5", "1 mistake: Command index"],
+  ["begin\nquit\ncommit", "1 mistake: This begin has no commit"],
+  ["create /a x ip:127.0.0.1:cdrqa", "1 mistake: Unknown perm type: q"],
+  ["x = get /a\nsetAcl $x world:anyone:r,bob", "2 mistake: bob does not have the form"],
+  ["setAcl -R /a bob", "1 mistake: Acl is not valid"],
+  ["begin\ndelete --if-exists /a\ncommit", "2 mistake: delete --if-exists takes several requests"],
+])("the check finds what would fail in %j", async (script, mistake) => {
+  expect(await findingsOf(script)).toEqual([expect.stringContaining(mistake)]);
+});
+
+test("bare JSON arrives byte for byte", () => {
+  const pieces = [..."\\\"x64u$\n#;'é", "\\x41", "$v"];
+  for (let seed = 1; seed <= 2_000; seed++) {
+    const chance = new Chance(seed);
+    const json = JSON.stringify({
+      a: Array.from({ length: chance.whole(0, 8) }, () => chance.pick(pieces)).join(""),
+    });
+    expect(splitLine(json).words.map(({ text }) => text)).toEqual([json]);
+  }
+});
+
+test("with --keep-going, the lines after a begin with a mistake are not written", async () => {
+  const tree = new FakeTree().add("/a");
+  const { interpreter } = shellOn(fakeZooKeeper(tree));
+  expect([await runAll(interpreter, ["begin transaction", "delete /a", "commit"]), tree.requests]).toEqual([
+    2,
+    [],
+  ]);
+});
