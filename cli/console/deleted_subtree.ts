@@ -25,6 +25,7 @@ const line = z.object({
   acl: z.array(z.object({ perms: z.number(), scheme: z.string().nullable(), id: z.string().nullable() })),
   kind: z.union([z.literal("persistent"), z.literal("container"), z.object({ ttlMs: z.number() })])
     .optional(),
+  sequence: z.number().optional(),
 });
 
 /**

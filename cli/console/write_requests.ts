@@ -4,7 +4,7 @@ import type { Acl, ZooKeeper } from "../../mod.ts";
 import { parseAclEntry } from "../kit/text/acl_text.ts";
 import { CommandError } from "../kit/command_error.ts";
 import { checkPath } from "../kit/path_check.ts";
-import { createSubtree, moveSubtree, readSubtree } from "../znodes/subtree_copy.ts";
+import { createSubtree, lastingZnodes, moveSubtree, readSubtree } from "../znodes/subtree_copy.ts";
 import { deleteSubtree } from "../znodes/subtree_delete.ts";
 import type { SubtreeSize } from "./messages.ts";
 import { undelete } from "./undelete.ts";
@@ -138,10 +138,10 @@ async function copy(
     );
   }
   const nodes = await readSubtree(client, from, signal);
-  const lasting = nodes.filter(({ stat }) => stat.ephemeralOwner === 0n);
-  if (op === "copy") return await createSubtree(client, to, lasting, signal);
+  const lasting = lastingZnodes(nodes);
+  if (op === "copy") return void await createSubtree(client, to, lasting, signal);
   if (lasting.length < nodes.length) {
     throw new CommandError(`A part of ${from} belongs to sessions or has a time to live. Nothing was moved.`);
   }
-  await moveSubtree(client, { from, to, nodes }, signal);
+  await moveSubtree(client, { from, to, nodes: lasting }, signal);
 }

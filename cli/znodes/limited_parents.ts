@@ -23,6 +23,15 @@ const ownEntries: readonly Acl[] = addedPerms.map((perms) => ({ scheme: "auth", 
 /** No password has this hash. An ACL without entries is refused. */
 const forNobody: Acl = { scheme: "digest", id: "nobody:nobody", perms: Perms.admin };
 
+/** What it takes to advance the sequence counter of a znode. */
+const counterPerms = Perms.create | Perms.delete | Perms.read;
+
+interface Parent {
+  readonly acl: readonly Acl[];
+  /** Present if its sequence counter will be advanced. */
+  readonly sequence?: number;
+}
+
 interface LimitedParent {
   readonly path: string;
   readonly acl: readonly Acl[];
@@ -30,7 +39,7 @@ interface LimitedParent {
   readonly version: number;
 }
 
-/** See the head of this file. */
+/** The parents that have additional entries for now. */
 export class LimitedParents {
   readonly #client: ZooKeeper;
   readonly #parents: LimitedParent[] = [];
@@ -49,8 +58,8 @@ export class LimitedParents {
    * @param version The version that its ACL will have (default: that of a new znode).
    * @returns The ACL to write for now.
    */
-  async open(path: string, acl: readonly Acl[], version = 0): Promise<readonly Acl[]> {
-    if (isOpen(acl) || !await this.#logIn()) return acl;
+  async open(path: string, { acl, sequence }: Parent, version = 0): Promise<readonly Acl[]> {
+    if (allows(acl, sequence === undefined ? Perms.create : counterPerms) || !await this.#logIn()) return acl;
     this.#parents.push({ path, acl, version });
     return [...acl, ...ownEntries];
   }
@@ -68,18 +77,26 @@ export class LimitedParents {
 
   /** Finds the additional entries at a parent that exists, as an interrupted call leaves them. */
   async resume(path: string, acl: readonly Acl[]): Promise<void> {
-    if (isOpen(acl)) return;
+    if (allows(acl, counterPerms)) return;
     try {
       const found = await this.#client.getAcl(path);
       const added = found.acl.slice(acl.length);
       const isOurs = addedPerms.every((perms) => added.some((entry) => entry.perms === perms)) &&
         added.every(({ perms }) => addedPerms.includes(perms)) &&
         aclKey(found.acl.slice(0, acl.length)) === aclKey(acl);
-      if (isOurs) this.#parents.push({ path, acl, version: found.stat.aversion });
+      if (!isOurs) return;
+      this.#parents.push({ path, acl, version: found.stat.aversion });
+      await this.#logIn();
     } catch (error) {
       // Without the right to read the ACL, this client has no additional entries there.
       if (!(error instanceof ZkError) || this.#client.state !== "connected") throw error;
     }
+  }
+
+  /** Call it if a parent was not written after all. */
+  forget(path: string): void {
+    const at = this.#parents.findIndex((parent) => parent.path === path);
+    if (at >= 0) this.#parents.splice(at, 1);
   }
 
   /** Removes the additional entries, those of the top last: until then a later call can look below it, and what is limited is complete. */
@@ -151,9 +168,9 @@ function letsRead(acl: readonly Acl[], { scheme, id }: Acl): boolean {
   );
 }
 
-/** @returns True if everybody may create znodes below. */
-function isOpen(acl: readonly Acl[]): boolean {
+/** @returns True if everybody has all these permissions. */
+function allows(acl: readonly Acl[], needed: number): boolean {
   return acl.some(({ scheme, id, perms }) =>
-    scheme === "world" && id === "anyone" && (perms & Perms.create) !== 0
+    scheme === "world" && id === "anyone" && (perms & needed) === needed
   );
 }

@@ -1,6 +1,7 @@
 import type { ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
+import { writeErr } from "../kit/output.ts";
 import { type RestoreOptions, type RestoreStep, restoreSubtree } from "./restore_subtree.ts";
 import { znodeOf, znodesOf } from "./tree_znodes.ts";
 import type { ZnodeContent } from "./subtree_copy.ts";
@@ -14,7 +15,7 @@ export interface RestoredPath {
 
 /**
  * Writes a subtree of an earlier tree into an ensemble. Missing parents of the old path are restored, too. The parent of a new path must
- * exist.
+ * exist. What the result lacks is printed on stderr.
  *
  * @returns As `restoreSubtree`. @throws {CliError}
  */
@@ -27,7 +28,11 @@ export async function* restorePath(
   const parents = to === undefined ? await missingParents(client, path) : [];
   const first = parents[0] ?? to ?? path;
   const place = (to ?? path).slice(first.length);
-  yield* restoreSubtree(client, withParents(tree, client.chroot, parents, path, place), first, options);
+  const onLoss = (sentence: string) => writeErr(`zoon: ${sentence}\n`);
+  yield* restoreSubtree(client, withParents(tree, client.chroot, parents, path, place), first, {
+    ...options,
+    onLoss,
+  });
 }
 
 /** @returns The znodes above a path that do not exist, the topmost first. */

@@ -19,9 +19,11 @@ import { parentPath } from "../../src/protocol/path.ts";
 import { aclKey } from "../kit/text/acl_text.ts";
 import { forbiddenText, isServersOwn } from "../kit/explain_refusal.ts";
 import { LimitedParents } from "./limited_parents.ts";
+import { advanceCounters, type Counter } from "./sequence_counters.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "./subtree.ts";
-import { addCreate, placeIn, type ZnodeContent } from "./subtree_copy.ts";
-import { failure } from "../kit/errors.ts";
+import { addCreate, countersOf, placeIn, type ZnodeContent } from "./subtree_copy.ts";
+import { isFateUnknown } from "../kit/error_text.ts";
+import { CliError, ExitCode, failure } from "../kit/errors.ts";
 import { batchesInFlight, batchesOf } from "../kit/txn_batches.ts";
 
 /** How {@link restoreSubtree} treats what exists. */
@@ -35,6 +37,8 @@ export interface RestoreOptions {
   readonly existing: "keep" | "replace";
   /** Also delete what exists below the target and is not in the subtree. Live ephemerals stay, and their parents. */
   readonly deleteOthers?: boolean;
+  /** Takes a sentence about what the result lacks. */
+  readonly onLoss?: (sentence: string) => void;
   /** Ends the restore. Requests that were already sent are carried out. */
   readonly signal?: AbortSignal;
 }
@@ -52,7 +56,7 @@ export interface RestoreStep {
 interface PlannedStep extends RestoreStep {
   readonly znode?: ZnodeContent;
   readonly version?: number;
-  /** The next znodes are below this one. */
+  /** The next znodes are below this one, or its sequence counter will be advanced. */
   readonly isParent?: boolean;
   /** The ACL that the znode has now, if its data are replaced, too. */
   readonly aclBefore?: readonly Acl[];
@@ -82,6 +86,7 @@ export async function* restoreSubtree(
   const options = { ...rest, signal };
   const parents = new LimitedParents(client);
   const sent: Promise<readonly RestoreStep[]>[] = [];
+  const counters: Counter[] = [];
   try {
     const { present, closed } = await listPresent(client, target, parents, options.signal);
     for (const batch of batchesOf(withParents(znodes))) {
@@ -94,6 +99,7 @@ export async function* restoreSubtree(
         if (isComplete) closed.add(path);
         return !isComplete && !isServersOwn(path);
       });
+      counters.push(...countersOf(target, found.map(({ znode }) => znode)));
       const steps = await compare(client, found, present, parents, options);
       const { done } = await send(client, steps, parents, options);
       sent.push(done);
@@ -101,7 +107,9 @@ export async function* restoreSubtree(
     }
     while (sent.length > 0) yield* await sent.shift()!;
     if (options.deleteOthers) yield* deleteAll(client, [...present].reverse(), parents, options);
-    if (!options.dryRun) await parents.limit(signal);
+    if (options.dryRun) return;
+    for (const loss of await advanceCounters(client, counters, signal)) options.onLoss?.(loss);
+    await parents.limit(signal);
   } catch (error) {
     await Promise.allSettled(sent);
     throw explained(error);
@@ -115,7 +123,7 @@ function* withParents(znodes: Iterable<ZnodeContent>) {
     relativePath: znode.relativePath,
     data: znode.data,
     znode,
-    isParent,
+    isParent: isParent || znode.sequence !== undefined,
   });
   for (const znode of znodes) {
     if (last !== undefined) yield marked(last, znode.relativePath.startsWith(`${last.relativePath}/`));
@@ -260,7 +268,7 @@ async function send(
   const closed: Promise<unknown>[] = [];
   for (const { action, path, znode, version = 0, isParent, aclBefore } of steps) {
     if (action === "create") {
-      const acl = isParent ? await parents.open(path, znode!.acl) : znode!.acl;
+      const acl = isParent ? await parents.open(path, znode!) : znode!.acl;
       addCreate(multi, path, { ...znode!, acl });
     } else if (action === "setData") multi.setData(path, znode!.data, version);
     else if (action === "delete") multi.delete(path);
@@ -269,7 +277,7 @@ async function send(
       if (aclBefore !== undefined) {
         closed.push(client.setAcl(path, await parents.between(aclBefore, znode!.acl), present++));
       }
-      const acl = isParent ? await parents.open(path, znode!.acl, present + 1) : znode!.acl;
+      const acl = isParent ? await parents.open(path, znode!, present + 1) : znode!.acl;
       (isParent && aclBefore === undefined ? before : after).push(() => client.setAcl(path, acl, present));
     }
   }
@@ -286,7 +294,10 @@ function explained(error: unknown): unknown {
   if (!(error instanceof ZkError)) return error;
   const cause = error instanceof MultiError ? error.cause : error;
   const reason = `${cause.path ?? "The ensemble"}: ${reasonOf(cause)}`;
-  return failure(`${reason}. What was written before stays; run the same command again to continue`);
+  return new CliError(
+    isFateUnknown(error) ? ExitCode.unknown : ExitCode.failed,
+    `${reason}. What was written before stays; run the same command again to continue`,
+  );
 }
 
 function reasonOf(error: ZkError): string {

@@ -6,6 +6,7 @@
  */
 import {
   type Acl,
+  ConnectionLossError,
   type CreateOptions,
   MultiError,
   NodeExistsError,
@@ -16,8 +17,10 @@ import {
 } from "../../mod.ts";
 import { batchesInFlight, batchesOf, batchOperationsMax } from "../kit/txn_batches.ts";
 import { CommandError } from "../kit/command_error.ts";
+import { zkErrorSentence } from "../kit/error_text.ts";
 import { isServersOwn } from "../kit/explain_refusal.ts";
 import { LimitedParents } from "./limited_parents.ts";
+import { advanceCounters, type Counter, sequenceOf } from "./sequence_counters.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "./subtree.ts";
 import { kindOf, type LastingKind } from "./znode_kind.ts";
 
@@ -29,6 +32,8 @@ export interface ZnodeContent {
   readonly acl: readonly Acl[];
   /** Absent if it is not known: the znode is then created as a persistent one. */
   readonly kind?: LastingKind;
+  /** The number of its next sequential child. May be absent if that is just the number of its children. */
+  readonly sequence?: number;
 }
 
 export interface ZnodeCopy extends ZnodeContent {
@@ -70,10 +75,40 @@ export async function readSubtree(
   return found.filter((each) => each !== null);
 }
 
+/** @returns The znodes that are not ephemeral, with the sequence counters that a copy of them needs. */
+export function lastingZnodes(nodes: readonly ZnodeCopy[]): ZnodeCopy[] {
+  const lasting = nodes.filter(({ stat }) => stat.ephemeralOwner === 0n);
+  const children = childCounts(lasting);
+  return lasting.map((node) => {
+    const sequence = sequenceOf(node.stat);
+    return sequence > (children.get(node.relativePath) ?? 0) ? { ...node, sequence } : node;
+  });
+}
+
+/** @returns The number of children by relative path, for the znodes that have any. */
+export function childCounts(nodes: readonly ZnodeContent[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const { relativePath: path } of nodes) {
+    const parent = path.slice(0, path.lastIndexOf("/"));
+    if (path !== "") counts.set(parent, (counts.get(parent) ?? 0) + 1);
+  }
+  return counts;
+}
+
+/** @returns The sequence counters of a subtree that have to be advanced. */
+export function countersOf(root: string, nodes: readonly ZnodeContent[]): Counter[] {
+  return nodes.flatMap(({ relativePath, sequence, kind }) =>
+    sequence === undefined
+      ? []
+      : { path: placeIn(root, relativePath), sequence, isContainer: kind === "container" }
+  );
+}
+
 /**
  * Creates a subtree below a parent that exists.
  *
  * @param nodes Parents before their children.
+ * @returns What the copy has lost, in sentences.
  * @throws {CommandError} Something was refused; if the subtree is large, a part of it may exist now.
  */
 export async function createSubtree(
@@ -82,7 +117,7 @@ export async function createSubtree(
   nodes: readonly ZnodeContent[],
   signal: AbortSignal,
   onCreated: (count: number) => void = () => {},
-): Promise<void> {
+): Promise<string[]> {
   const parents = new LimitedParents(client);
   const batches = [...batchesOf(await openParents(root, nodes, parents))];
   let count = 0;
@@ -93,25 +128,43 @@ export async function createSubtree(
       await multi.commit();
       onCreated(count += batch.length);
     });
-    await parents.limit(signal);
   } catch (error) {
     throw explainedCreate(error, root, batches.length > 1);
+  }
+  return await finishCopy(client, root, nodes, parents, signal);
+}
+
+/** Gives a subtree whose znodes are all there its sequence counters and ACLs. @returns What it has lost. */
+export async function finishCopy(
+  client: ZooKeeper,
+  root: string,
+  nodes: readonly ZnodeContent[],
+  parents: LimitedParents,
+  signal: AbortSignal,
+): Promise<string[]> {
+  try {
+    const losses = await advanceCounters(client, countersOf(root, nodes), signal);
+    await parents.limit(signal);
+    return losses;
+  } catch (error) {
+    throw lostWith(
+      error,
+      `All znodes of ${root} are there, but its sequence counters and ACLs may not be final`,
+    );
   }
 }
 
 /** @returns The znodes, with an ACL for now where others are below. */
-async function openParents<T extends ZnodeContent>(
+export async function openParents<T extends ZnodeContent>(
   root: string,
   nodes: readonly T[],
   parents: LimitedParents,
 ): Promise<T[]> {
-  const withChildren = new Set(
-    nodes.map(({ relativePath: path }) => path.slice(0, Math.max(0, path.lastIndexOf("/")))),
-  );
+  const children = childCounts(nodes);
   const opened: T[] = [];
   for (const node of nodes) {
-    const isParent = nodes.length > 1 && withChildren.has(node.relativePath);
-    const acl = isParent ? await parents.open(placeIn(root, node.relativePath), node.acl) : node.acl;
+    const isParent = children.has(node.relativePath) || node.sequence !== undefined;
+    const acl = isParent ? await parents.open(placeIn(root, node.relativePath), node) : node.acl;
     opened.push({ ...node, acl });
   }
   return opened;
@@ -121,13 +174,14 @@ async function openParents<T extends ZnodeContent>(
  * Moves a subtree: one transaction if it is small enough, else a copy and then deletions that check for changes.
  *
  * @param nodes The subtree at `from`, as {@link readSubtree} gave it.
+ * @returns What the copy has lost, in sentences.
  * @throws {CommandError} Somebody changed it meanwhile, or something was refused.
  */
 export async function moveSubtree(
   client: ZooKeeper,
   { from, to, nodes }: { readonly from: string; readonly to: string; readonly nodes: readonly ZnodeCopy[] },
   signal: AbortSignal,
-): Promise<void> {
+): Promise<string[]> {
   const leavesFirst = nodes.toReversed();
   const addDelete = (multi: Transaction, { relativePath, stat }: ZnodeCopy) =>
     multi.delete(placeIn(from, relativePath), stat.version);
@@ -140,13 +194,12 @@ export async function moveSubtree(
     for (const node of leavesFirst) addDelete(multi, node);
     try {
       await multi.commit();
-      await parents.limit(signal);
     } catch (error) {
       throw explainedMove(error, from, to, `nothing was moved`);
     }
-    return;
+    return await finishCopy(client, to, nodes, parents, signal);
   }
-  await createSubtree(client, to, nodes, signal);
+  const losses = await createSubtree(client, to, nodes, signal);
   try {
     await forEachPipelined([...batchesOf(leavesFirst)], 1, signal, async (batch) => {
       const multi = client.multi();
@@ -154,8 +207,10 @@ export async function moveSubtree(
       await multi.commit();
     });
   } catch (error) {
-    throw explainedMove(error, from, to, `${to} is complete, and ${from} still has the rest`);
+    const state = `${to} is complete, and ${from} still has the rest`;
+    throw lostWith(explainedMove(error, from, to, state), state);
   }
+  return losses;
 }
 
 export function addCreate(multi: Transaction, path: string, node: ZnodeContent): void {
@@ -175,8 +230,21 @@ function relativeTo(root: string, path: string): string {
   return root === "/" ? (path === "/" ? "" : path) : path.slice(root.length);
 }
 
+/** Adds to the error of a broken connection what was done before. */
+function lostWith(error: unknown, state: string): unknown {
+  if (!(error instanceof ConnectionLossError)) return error;
+  const sentence = zkErrorSentence(error);
+  return new CommandError(`The connection broke. ${state}`, {
+    code: "CONNECTIONLOSS",
+    sentence,
+    cause: error,
+  });
+}
+
 function explainedCreate(error: unknown, root: string, isPartial: boolean): unknown {
-  if (!(error instanceof MultiError)) return error;
+  if (!(error instanceof MultiError)) {
+    return isPartial ? lostWith(error, `A part of ${root} may exist`) : error;
+  }
   const { path } = error.cause;
   if (!isPartial && path === root && !(error.cause instanceof NodeExistsError)) return error.cause;
   const reason = error.cause instanceof NodeExistsError

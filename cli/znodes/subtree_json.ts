@@ -12,6 +12,10 @@
  *
  * Data is text if it is UTF-8, else base64. A znode without `data` has null data. A znode without `acl` is open to everybody.
  * A container has `"container": true`, and a TTL znode has `ttlMs`.
+ *
+ * `sequence` is the number of the next sequential child. It is written where it is higher than the number of
+ * children, unless there are children and none is sequential: a deleted setting should leave no trace in the
+ * file. Without it, the names of the children tell the number.
  */
 import * as z from "zod/mini";
 import { type Acl, openAcl, Perms } from "../../mod.ts";
@@ -23,7 +27,7 @@ import { parseAclEntry, permsText } from "../kit/text/acl_text.ts";
 import { UsageError } from "../kit/command_error.ts";
 import { lineOfKeys, parseJson } from "../kit/text/json_lines.ts";
 import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
-import type { ZnodeContent } from "./subtree_copy.ts";
+import { childCounts, type ZnodeContent } from "./subtree_copy.ts";
 
 const format = "zoon subtree";
 const version = 1;
@@ -38,6 +42,9 @@ const znodeSchema = z.strictObject({
   container: z.optional(z.boolean("it is true or false")),
   ttlMs: z.optional(
     z.int("it is a whole number").check(z.gte(1, "it is too small"), z.lte(ttlMsMax, "it is too large")),
+  ),
+  sequence: z.optional(
+    z.int("it is a whole number").check(z.gte(0, "it is too small"), z.lte(0x7fff_ffff, "it is too large")),
   ),
   // Not a record of znodes: zod would drop a child that is named __proto__.
   children: z.optional(z.custom<Record<string, unknown>>(
@@ -58,13 +65,17 @@ type JsonZnode = z.infer<typeof znodeSchema>;
 /** @returns The subtree as indented JSON. @param nodes Parents before their children; the root first. */
 export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): string {
   const made = new Map<string, JsonZnode>();
-  for (const { relativePath, data, acl, kind } of nodes) {
+  const children = childCounts(nodes);
+  const numbered = childCounts(nodes.filter(({ relativePath }) => /\d{10}$/.test(relativePath)));
+  for (const { relativePath, data, acl, kind, sequence } of nodes) {
+    const mayBeQueue = numbered.has(relativePath) || !children.has(relativePath);
     const znode: JsonZnode = {
       ...(data === null ? {} : { data: dataToJson(data) }),
       ...(isOpen(acl)
         ? {}
         : { acl: acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permsText(perms)}`) }),
       ...(typeof kind === "object" ? kind : kind === "container" ? { container: true } : {}),
+      ...(mayBeQueue && sequence !== undefined ? { sequence } : {}),
     };
     made.set(relativePath, znode);
     if (relativePath === "") continue;
@@ -138,6 +149,7 @@ function znodesOf(root: unknown): ZnodeContent[] {
       data: dataOf(znode, keys),
       acl: aclOf(znode, keys),
       kind: kindOf(znode, keys),
+      sequence: sequenceOf(znode),
     });
     for (const [name, child] of Object.entries(znode.children ?? {})) {
       const childKeys = [...keys, "children", name];
@@ -148,6 +160,14 @@ function znodesOf(root: unknown): ZnodeContent[] {
     }
   }
   return nodes;
+}
+
+function sequenceOf({ sequence, children = {} }: JsonZnode): number | undefined {
+  const names = Object.keys(children);
+  // A number without a leading zero is more likely a time.
+  const next = sequence ??
+    names.reduce((most, name) => Math.max(most, Number(/0\d{9}$/.exec(name)?.[0] ?? -1) + 1), 0);
+  return next > names.length ? next : undefined;
 }
 
 function dataOf({ data }: JsonZnode, keys: Keys): Uint8Array | null {

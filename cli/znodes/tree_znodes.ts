@@ -16,10 +16,12 @@ export function* znodesOf(tree: DataTree, path: string): Generator<ZnodeContent>
   const prefix = path === "/" ? 0 : path.length;
   for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
     const znode = znodeOf(tree, ref, ref === top ? "" : store.pathOf(ref).slice(prefix));
-    if (znode !== null) yield znode;
+    let lasting = 0;
     for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
       waiting.push(child);
+      if (ownerKind(store.ownerOf(child), ownerRules) !== "ephemeral") lasting++;
     }
+    if (znode !== null) yield znode.sequence === lasting ? { ...znode, sequence: undefined } : znode;
   }
 }
 
@@ -37,5 +39,6 @@ export function znodeOf(
     data: store.copyDataOf(ref),
     acl: acls.get(store.aclKeyOf(ref)),
     kind: kind === "ttl" ? { ttlMs: ttlMsOf(owner, ownerRules) } : kind,
+    sequence: store.cversionOf(ref) || undefined,
   };
 }

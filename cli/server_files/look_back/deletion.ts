@@ -25,13 +25,17 @@ const pauseMaxMs = 10_000;
  */
 export function lastDeletionOf(search: Omit<HistorySearch, "below">): Deletion | null {
   const begun = new Map<SessionId, { readonly firstZxid: Zxid; lastMs: number }>();
+  let lastOtherZxid: Zxid | null = null;
   let found: Deletion | null = null;
   for (const { header, kind, path, txn } of changesOf({ ...search, below: true })) {
     const { clientId: session, zxid, timeMs } = header;
     if (kind !== "delete") {
       begun.delete(session);
+      lastOtherZxid = zxid;
       continue;
     }
+    // A transaction that also writes does not begin a deletion: the state before it would lack its writes.
+    if (zxid === lastOtherZxid && path !== search.path) continue;
     // A session that ends deletes its ephemerals alone.
     const isEnd = "paths" in txn;
     let run = begun.get(session);

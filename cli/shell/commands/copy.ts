@@ -1,15 +1,18 @@
-import type { ZooKeeper } from "../../../mod.ts";
+import { ConnectionLossError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { CommandError, UsageError } from "../../kit/command_error.ts";
 import { grouped } from "../../kit/text/progress.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
+import { findQuotas } from "../../znodes/find_quotas.ts";
 import {
   createSubtree,
+  lastingZnodes,
   moveSubtree,
   placeIn,
   readSubtree,
   type ZnodeContent,
   type ZnodeCopy,
 } from "../../znodes/subtree_copy.ts";
+import { moveQuota } from "./quota.ts";
 
 /** Not in Apache's shell. */
 export const copyCommand = defineCommand({
@@ -26,19 +29,21 @@ export const copyCommand = defineCommand({
   ],
   details:
     "The destination must not exist, its parent must. Ephemeral znodes are left out, as they belong to a session. " +
-    "Up to 1000 znodes and 512 KB are created at once or not at all.",
+    "Up to 1000 znodes and 512 KB are created at once or not at all. Sequence counters are kept; quotas are not.",
   examples: ["cp /app /backup/app"],
   async run(call, shell): Promise<Answer> {
     const [from, to] = [call.text(0), call.text(1)];
     const { client } = shell;
     const all = await readWithProgress(client, from, shell);
-    const lasting = all.filter(({ stat }) => stat.ephemeralOwner === 0n);
+    const lasting = lastingZnodes(all);
     if (lasting.length === 0) {
       throw new CommandError(`${from} is ephemeral and cannot be copied`, { path: from });
     }
     const skipped = all.length - lasting.length;
     refuseHiddenAcl(from, lasting);
+    const quotas = await findQuotas(client, from);
     await createWithProgress(client, to, lasting, shell);
+    noteQuotas(from, quotas, shell);
     noteEphemerals(skipped, shell);
     noteUnknownKinds(lasting, shell);
     return { text: null, json: () => ({ from, to, copied: lasting.length, skipped }) };
@@ -58,7 +63,7 @@ export const moveCommand = defineCommand({
   details:
     "The destination must not exist, its parent must. Up to 500 znodes and 512 KB move in one transaction. Larger " +
     "subtrees are copied and then deleted; if another client has changed a znode meanwhile, the deletion stops. " +
-    "A TTL begins anew. Apache's servers do not tell containers and TTL znodes from others, so there they become persistent.",
+    "Sequence counters and quotas move along. A TTL begins anew. Apache's servers do not tell containers and TTL znodes from others, so there they become persistent.",
   examples: ["mv /app /app-old"],
   check(call) {
     const [from, to] = [call.text(0), call.text(1)];
@@ -76,11 +81,34 @@ export const moveCommand = defineCommand({
       throw new CommandError(`${path} is ephemeral: it belongs to a session and cannot be moved`, { path });
     }
     refuseHiddenAcl(from, nodes);
-    await moveSubtree(client, { from, to, nodes }, shell.signal);
+    const quotas = await findQuotas(client, from);
+    const losses = await moveSubtree(client, { from, to, nodes: lastingZnodes(nodes) }, shell.signal);
+    for (const loss of losses) shell.warn(loss);
+    for (const path of quotas) await takeQuota(placeIn(from, path), placeIn(to, path), shell);
     noteUnknownKinds(nodes, shell);
     return { text: null, json: () => ({ from, to, moved: nodes.length }) };
   },
 });
+
+/** Moves a quota, or says why not. */
+async function takeQuota(from: string, to: string, shell: Shell): Promise<void> {
+  const notMoved = (why: string) => shell.warn(`The quota of ${from} was not moved to ${to}: ${why}`);
+  if (shell.client.chroot !== "") return notMoved("use setquota and delquota without a chroot");
+  try {
+    await moveQuota(shell, from, to);
+  } catch (error) {
+    if (error instanceof CommandError) return notMoved(error.message);
+    if (!(error instanceof ZkError) || error instanceof ConnectionLossError) throw error;
+    notMoved(error.reason);
+  }
+}
+
+/** @param quotas Paths relative to `root`. */
+export function noteQuotas(root: string, quotas: readonly string[], shell: Shell): void {
+  if (quotas.length === 0) return;
+  const paths = quotas.map((path) => placeIn(root, path)).join(", ");
+  shell.warn(`The quota of ${paths} was left out; listquota prints it, and setquota sets it`);
+}
 
 export function readWithProgress(client: ZooKeeper, path: string, shell: Shell): Promise<ZnodeCopy[]> {
   const progress = shell.progress();
@@ -92,7 +120,7 @@ export function readWithProgress(client: ZooKeeper, path: string, shell: Shell):
   );
 }
 
-export function createWithProgress(
+export async function createWithProgress(
   client: ZooKeeper,
   path: string,
   nodes: readonly ZnodeContent[],
@@ -101,7 +129,7 @@ export function createWithProgress(
   const progress = shell.progress();
   const onCreated = (count: number) =>
     progress.update(() => `${grouped(count)} of ${grouped(nodes.length)} znodes created`);
-  return createSubtree(client, path, nodes, shell.signal, onCreated);
+  for (const loss of await createSubtree(client, path, nodes, shell.signal, onCreated)) shell.warn(loss);
 }
 
 export function noteEphemerals(skipped: number, shell: Shell): void {

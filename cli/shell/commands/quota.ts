@@ -189,6 +189,11 @@ async function writeLimit(
     await client.setData(limitsOf(path), limits.toString());
     return { limits, stats: await readRecord(client, statsOf(path)) };
   }
+  await createQuota(client, path, limits);
+  return { limits, stats: await readRecord(client, statsOf(path)) };
+}
+
+async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack): Promise<void> {
   const nodes = ["", ...ancestorsOf(path), path].map((each) => `${quotaRoot}${each}`);
   const missing = (await Promise.all(nodes.map((node) => client.exists(node))))
     .map((stat, at) => stat === null ? nodes[at] : null).filter((node) => node !== null);
@@ -197,7 +202,21 @@ async function writeLimit(
   const multi = client.multi();
   for (const node of missing) multi.create(node, null);
   await multi.create(limitsOf(path), limits.toString()).create(statsOf(path), usage.toString()).commit();
-  return { limits, stats: await readRecord(client, statsOf(path)) };
+}
+
+/**
+ * Gives the quota of a znode that was moved to its new path.
+ *
+ * @throws {CommandError} A znode above or below that has a quota. The old one is removed all the same. @throws {ZkError}
+ */
+export async function moveQuota(shell: Shell, from: string, to: string): Promise<void> {
+  const { client } = shell;
+  const limits = await readRecord(client, limitsOf(from));
+  await removeAll(client, from);
+  await checkAbove(client, to);
+  await checkBelow(client, to, shell);
+  if (await client.exists(limitsOf(to)) !== null) await removeAll(client, to);
+  await createQuota(client, to, limits);
 }
 
 async function removeLimit(client: ZooKeeper, path: string, key: QuotaKey): Promise<void> {

@@ -1,10 +1,11 @@
-import { NodeExistsError } from "../../../mod.ts";
 import { decodeText } from "../../../src/base/text.ts";
-import { CommandError } from "../../kit/command_error.ts";
+import { CommandError, UsageError } from "../../kit/command_error.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
-import { forEachPipelined, walkRequestsMax } from "../../znodes/subtree.ts";
-import { createOptionsOf, placeIn } from "../../znodes/subtree_copy.ts";
-import { createWithProgress, hiddenAclText, noteEphemerals, readWithProgress } from "./copy.ts";
+import { findQuotas } from "../../znodes/find_quotas.ts";
+import { lastingZnodes } from "../../znodes/subtree_copy.ts";
+import { mergeSubtree } from "../../znodes/subtree_merge.ts";
+import { ifDifferentFlag } from "../operands.ts";
+import { createWithProgress, hiddenAclText, noteEphemerals, noteQuotas, readWithProgress } from "./copy.ts";
 import { replaceFile } from "../../kit/files/replace_file.ts";
 import { fileReason } from "../../kit/files/file_reason.ts";
 
@@ -22,7 +23,7 @@ export const exportCommand = defineCommand({
     { name: "file", kind: "text", optional: true },
   ],
   details:
-    "Without a file it goes to standard output. Ephemeral znodes are left out. Apache's servers do not tell " +
+    "Without a file it goes to standard output. Ephemeral znodes and quotas are left out. Apache's servers do not tell " +
     "which znodes are containers or have a TTL, so that is missing in exports from them.",
   examples: ["export /app app.json"],
   rehearse(call, shell) {
@@ -33,12 +34,13 @@ export const exportCommand = defineCommand({
     const { client } = shell;
     const all = await readWithProgress(client, path, shell);
     // Sorted, so that two exports can be compared line by line.
-    const nodes = all.filter(({ stat }) => stat.ephemeralOwner === 0n)
+    const nodes = lastingZnodes(all)
       .sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
     if (nodes.length === 0) throw new CommandError(`${path} is ephemeral and cannot be exported`, { path });
     const text = (await subtreeJson()).subtreeToJson(path, nodes);
     const file = call.text(1);
     noteEphemerals(all.length - nodes.length, shell);
+    noteQuotas(path, await findQuotas(client, path), shell);
     const incomplete = hiddenAclText(path, nodes) ?? undefined;
     if (file === "" || file === "-") return { text, json: () => JSON.parse(text), incomplete };
     try {
@@ -55,10 +57,11 @@ export const exportCommand = defineCommand({
 export const importCommand = defineCommand({
   name: "import",
   family: "znodes",
-  usage: "[-f] path [file]",
+  usage: "[-f [--if-different]] path [file]",
   about: "Create a subtree from JSON that export wrote",
   flags: {
     force: { short: "f", about: "Replace the data of znodes that exist" },
+    ...ifDifferentFlag,
   },
   operands: [
     { name: "path", kind: "path" },
@@ -67,7 +70,12 @@ export const importCommand = defineCommand({
   details:
     "Without a file it reads standard input. Without -f the path must not exist; with -f what exists keeps its ACL, " +
     "and znodes that are not in the file stay.",
-  examples: ["import /app app.json", "import -f /app app.json"],
+  examples: ["import /app app.json", "import -f --if-different /app app.json"],
+  check({ flags }) {
+    if (flags["if-different"] && !flags.force) {
+      throw new UsageError("--if-different needs -f, since only that replaces data");
+    }
+  },
   // It connects after it has read the file, which may take long.
   needsSession: false,
   async rehearse(call, shell) {
@@ -85,19 +93,9 @@ export const importCommand = defineCommand({
       await createWithProgress(client, path, nodes, shell);
       return { text: null, json: () => ({ path, created: nodes.length, replaced: 0 }) };
     }
-    let replaced = 0;
-    // In this order, so that parents exist before their children.
-    await forEachPipelined(nodes, walkRequestsMax, shell.signal, async (node) => {
-      const { data } = node;
-      const place = placeIn(path, node.relativePath);
-      try {
-        await client.create(place, data, createOptionsOf(node));
-      } catch (error) {
-        if (!(error instanceof NodeExistsError)) throw error;
-        await client.setData(place, data);
-        replaced++;
-      }
-    });
-    return { text: null, json: () => ({ path, created: nodes.length - replaced, replaced }) };
+    const options = { ifDifferent: call.flags["if-different"], signal: shell.signal };
+    const { created, replaced, losses } = await mergeSubtree(client, path, nodes, options);
+    for (const loss of losses) shell.warn(loss);
+    return { text: null, json: () => ({ path, created, replaced }) };
   },
 });

@@ -46,6 +46,8 @@ test("earlier deletions by the same session do not belong to it", () => {
   const first = [create("/a"), remove("/a/x")] as const;
   expect(deletionOf("/a", [...first, set("/a"), remove("/a/y"), remove("/a")])).toEqual([4, 5]);
   expect(deletionOf("/a", [...first, [remove("/a/y"), { waitMs: 20_000 }], remove("/a")])).toEqual([3, 4]);
+  const writing: TxnBody = { type: OpCode.multi, txns: [create("/a/y"), remove("/a/y")] };
+  expect(deletionOf("/a", [create("/a"), writing, remove("/a")])).toEqual([3, 3]);
 });
 
 test("an ephemeral that ended with its session is recognized as such", () => {

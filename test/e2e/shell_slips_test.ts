@@ -1,0 +1,244 @@
+/** `zoon shell` with slips, lost replies, copies and scripts that run twice. */
+import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { connect as dial, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { connect, type ZooKeeper } from "../../mod.ts";
+import { freePort } from "../../testing/free_port.ts";
+import { type RunningServer, zoonBinary } from "../interop/apache_server.ts";
+import {
+  RunningProcess,
+  runProcess,
+  runShell,
+  shellCommand,
+  startOwnServer,
+  zoonCommand,
+} from "./shell_harness.ts";
+
+setDefaultTimeout(60_000);
+
+let server: RunningServer;
+let zk: ZooKeeper;
+const directory = mkdtempSync(join(tmpdir(), "zoon-shell-slips-"));
+
+beforeAll(async () => {
+  server = await startOwnServer();
+  zk = await connect(server.address);
+});
+
+afterAll(async () => {
+  await zk?.close();
+  await server?.stop();
+  rmSync(directory, { recursive: true });
+});
+
+const run = (script: string, ...flags: string[]) =>
+  runShell(["-s", server.address, ...flags], { input: script.replaceAll("DIR", directory) });
+
+test("a warning is printed once with its line, and --strict runs nothing", async () => {
+  const script = "create /shop\ncreate /shop/$env";
+  const strict = await run(script, "--strict", "--var", "ENV=prod");
+  expect([strict.code, await zk.exists("/shop")]).toEqual([2, null]);
+  expect(await run(script, "-f", "-", "--var", "ENV=prod")).toEqual({
+    code: 0,
+    out: "Created /shop\nCreated /shop/$env\n",
+    err: "stdin: warning: No line uses the value of --var ENV\n" +
+      "stdin, line 2: warning: $env is not set, so it stays as it is; did you mean $ENV?\n",
+  });
+});
+
+test("a seed script writes nothing when it runs again", async () => {
+  await run(
+    "set -p /model/a 1\ncreate /model/b\nexport /model DIR/model.json\ncreate -p /old/a\ncreate /older",
+  );
+  const seed = `create --if-missing /seed
+    set -p --if-different /seed/port 80
+    import -f --if-different /seed/model DIR/model.json
+    delete --if-exists /older
+    deleteall --if-exists /old /never`;
+  const stats = () =>
+    Promise.all(["/", "/seed/port", "/seed/model/a", "/seed/model/b"].map((path) => zk.exists(path)));
+  expect((await run(seed, "--strict")).code).toBe(0);
+  const first = await stats();
+  expect(await run(seed, "--strict")).toEqual({ code: 0, out: "", err: "" });
+  expect(await stats()).toEqual(first);
+  await run(`set /seed/port 81\nset /seed/model/b ""\n${seed}`);
+  expect([(await zk.getData("/seed/port")).text, (await zk.getData("/seed/model/b")).data]).toEqual([
+    "80",
+    null,
+  ]);
+});
+
+describe("a copy", () => {
+  /** Makes a queue that has given out 1,200 numbers, and has two of them left. */
+  async function queue(path: string): Promise<void> {
+    await zk.create(path, null, { parents: true });
+    const made = await Promise.all(
+      Array.from({ length: 1_200 }, () => zk.create(`${path}/n-`, null, { sequential: true })),
+    );
+    await Promise.all(made.filter((_, at) => at !== 2 && at !== 700).map(({ path }) => zk.delete(path)));
+  }
+  const next = async (path: string) =>
+    (await zk.create(`${path}/n-`, null, { sequential: true })).path.slice(-4);
+
+  test("numbers its children as the original would", async () => {
+    await queue("/queue/q");
+    const script =
+      "cp /queue /cp\nexport /queue DIR/q.json\nimport /import DIR/q.json\nimport -f /force DIR/q.json";
+    expect(await run(`${script}\nmv /queue /mv\ncp /mv /lost\ndeleteall /lost`)).toEqual({
+      code: 0,
+      out: "",
+      err: "",
+    });
+    await runProcess([
+      ...zoonCommand,
+      "undelete",
+      "/lost",
+      "-s",
+      server.address,
+      "--data-dir",
+      server.dataDir,
+    ]);
+    for (const copy of ["/cp", "/import", "/force", "/mv", "/lost"]) {
+      expect(await next(`${copy}/q`), copy).toBe("1200");
+    }
+  });
+
+  test("takes the counter from the names in an earlier export, and says if one is out of reach", async () => {
+    const children = { old: { children: { "n-0000000007": {} } }, far: { sequence: 50_000_000 } };
+    writeFileSync(
+      join(directory, "far.json"),
+      JSON.stringify({ format: "zoon subtree", version: 1, path: "/", znode: { children } }),
+    );
+    const { code, err } = await run("import /counters DIR/far.json");
+    expect([code, await next("/counters/old")]).toEqual([0, "0008"]);
+    expect(err).toStartWith("The sequence counter of /counters/far is 0, not 50000000");
+  });
+
+  test("by mv takes its quota along, and by cp says that it has none", async () => {
+    const { err } = await run(
+      "create -p /limited/a\nsetquota -N 2 /limited/a\nmv /limited /renamed\ncp /renamed /free",
+    );
+    expect(err).toStartWith("The quota of /renamed/a was left out");
+    expect((await zk.getChildren("/zookeeper/quota")).children).toEqual(["renamed"]);
+    await zk.create("/renamed/a/1");
+    await expect(zk.create("/renamed/a/2")).rejects.toThrow("QUOTAEXCEEDED");
+  });
+
+  test("by import -f works below a parent that may only be read, also twice", async () => {
+    await run("create -p /sealed/a 1\nsetAcl /sealed world:anyone:r\nexport /sealed DIR/sealed.json");
+    const script = "set /sealed/a 2\nimport -f /sealed DIR/sealed.json\nexpect /sealed/a 1\n" +
+      "import -f /sealed2 DIR/sealed.json\n".repeat(2);
+    const env = { XDG_STATE_HOME: directory };
+    expect(await runShell(["-s", server.address], { input: script.replaceAll("DIR", directory), env }))
+      .toMatchObject({ code: 0, err: "" });
+    expect((await zk.getAcl("/sealed2")).acl).toEqual((await zk.getAcl("/sealed")).acl);
+  });
+});
+
+describe("a lost reply", () => {
+  /** Runs a script through a proxy, which cuts the connection in place of the first reply after a request with `/cut`. */
+  async function runCut(script: string, ...flags: string[]) {
+    let state = "waiting" as "waiting" | "armed" | "done";
+    const proxy = createServer((client) => {
+      const upstream = dial(server.port, "127.0.0.1");
+      client.on("data", (bytes) => {
+        if (state === "waiting" && bytes.includes("/cut")) state = "armed";
+        upstream.write(bytes);
+      });
+      upstream.on("data", (bytes) => {
+        if (state !== "armed") return void client.write(bytes);
+        state = "done";
+        client.destroy();
+      });
+      for (const [one, other] of [[client, upstream], [upstream, client]]) {
+        one.on("error", () => {}).on("close", () => other.end());
+      }
+    });
+    await new Promise<void>((done) => proxy.listen(0, "127.0.0.1", done));
+    const { port } = proxy.address() as { port: number };
+    const result = await runShell(["-s", `127.0.0.1:${port}`, ...flags], { input: script });
+    proxy.close();
+    expect(state).toBe("done");
+    return result;
+  }
+
+  beforeAll(() => run("set -p /cut/a 1\ncreate /source"));
+
+  test.each([
+    "begin\ncreate /cut/t\ncommit",
+    "set /cut x",
+    "create --if-missing /cut/c",
+    "delete --if-exists /cut/d",
+    "setAcl /cut world:anyone:cdrwa",
+    "cp /source /cut/copy",
+  ])("to %j ends with 3", async (script) => {
+    const { code, out, err } = await runCut(script, "--json");
+    expect([code, JSON.parse(out.trimEnd().split("\n").at(-1)!).error.mayHaveHappened]).toEqual([3, true]);
+    expect(err).toContain("may have been done");
+  });
+
+  test.each([
+    "get /cut/a",
+    "ls /cut",
+    "ls -R /cut",
+    "expect /cut/a 1",
+    "check /cut",
+    "export /cut/a",
+    "du /cut",
+  ])(
+    "to %j is asked for again",
+    async (script) => {
+      const { code, out } = await runCut(script);
+      expect([code, out]).toEqual([0, (await run(script)).out]);
+    },
+  );
+});
+
+test("wait waits for a server that is not up yet", async () => {
+  const port = await freePort();
+  const waiting = new RunningProcess([
+    ...shellCommand,
+    "-s",
+    `127.0.0.1:${port}`,
+    "wait",
+    "/zookeeper",
+    "--timeout",
+    "50s",
+  ]);
+  while (waiting.err === "") await Bun.sleep(20);
+  const late = await startOwnServer({ clientPort: port });
+  const code = await waiting.ended;
+  await late.stop();
+  expect(code).toBe(0);
+  expect(waiting.err).toContain("Waiting for a server");
+});
+
+test("as zkCli.sh, a script with a Latin-1 byte runs and ends", async () => {
+  const link = join(directory, "zkCli.sh");
+  symlinkSync(zoonBinary, link);
+  const child = Bun.spawn([link, "-server", server.address], {
+    stdin: Buffer.from("create /latin caf\xe9\n", "latin1"),
+    stdout: "ignore",
+    stderr: "ignore",
+  });
+  expect([await child.exited, (await zk.getData("/latin")).text]).toEqual([0, "caf\ufffd"]);
+});
+
+test.each([
+  ["start", "zoon server"],
+  ["cli", "zoon shell"],
+  ["shell seed.zk", "zoon shell -f seed.zk"],
+  ["shell -c ls", "zoon shell ls"],
+  ["shell -h zk1 set /a 1", "-s zk1"],
+  ["shell set /a 1 -h zk1", "-s HOST"],
+  ["status -hzk1", "-s HOST"],
+  ["backup save -h zk1 file", "-s zk1"],
+])("zoon %s ends with 2, and names %s", async (words, advice) => {
+  expect(await runProcess([...zoonCommand, ...words.split(" ")])).toEqual({
+    code: 2,
+    out: "",
+    err: expect.stringContaining(advice),
+  });
+});
