@@ -4,18 +4,28 @@ import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { countPlans, distinctPlans } from "../test/simulation/operator/all_plans.ts";
 import { playBadDay } from "../test/simulation/operator/bad_day.ts";
-import { type Plan, randomPlan } from "../test/simulation/operator/plans.ts";
+import {
+  actions,
+  type Plan,
+  randomPlan,
+  replacementPlans,
+  serverActions,
+} from "../test/simulation/operator/plans.ts";
 import type { Scene } from "../test/simulation/operator/scene.ts";
 import { runScenario } from "../test/simulation/seed_run.ts";
 
 const help = `Usage: bun scripts/bad_days.ts [OPTIONS]
 
-Simulated servers are stopped, killed, wiped, damaged, set back, restored and repaired. Then an operator does whatever they advise.
+Simulated servers are stopped, killed, wiped, replaced, damaged, set back, restored and repaired. So are their small files.
+Then an operator does whatever they advise.
 
   --steps N    all plans of N steps on three servers, in each order of starting
+  --no-small   of those, only the plans that leave the small files alone
   --every K    of those, only each Kth (default: 1)
   --part P     which of those K parts, from 0 (default: 0)
+  --replace N  all plans of N steps that stop or replace running servers, without waiting until they serve
   --seeds N    that many random plans of up to 12 steps, also on five servers with a mirror
+  --length N   makes those plans N steps long, on three servers
   --seed N     the first of them (default: 1)
   --plan JSON  one plan, as a failure prints it; writes its trace to out.ndjson
 
@@ -30,6 +40,9 @@ const text = { type: "string" } as const;
 const { values } = parseArgs({
   options: {
     steps: text,
+    "no-small": { type: "boolean" },
+    replace: text,
+    length: text,
     every: text,
     part: text,
     seeds: text,
@@ -38,7 +51,7 @@ const { values } = parseArgs({
     help: { type: "boolean", short: "h" },
   },
 });
-if (values.help || (values.steps ?? values.seeds ?? values.plan) === undefined) {
+if (values.help || (values.steps ?? values.replace ?? values.seeds ?? values.plan) === undefined) {
   console.log(help);
   process.exit(values.help ? 0 : 2);
 }
@@ -47,12 +60,19 @@ function* plans(): Generator<[Plan, Scene?]> {
   if (values.plan !== undefined) yield [JSON.parse(values.plan) as Plan];
   if (values.steps !== undefined) {
     const [steps, every, part] = [values.steps, values.every ?? 1, values.part ?? 0].map(Number);
+    const kinds = values["no-small"] ? serverActions : actions;
     let distinct = 0;
-    for (const plan of distinctPlans(steps)) if (distinct++ % every === part) yield plan;
-    const all = countPlans(steps);
+    for (const plan of distinctPlans(steps, kinds)) if (distinct++ % every === part) yield plan;
+    const all = countPlans(steps, kinds);
     console.log(`${all} plans of ${steps} steps: ${distinct} distinct, ${all - distinct} equal to another`);
   }
-  for (let at = 0; at < Number(values.seeds ?? 0); at++) yield [randomPlan(Number(values.seed ?? 1) + at)];
+  if (values.replace !== undefined) {
+    for (const plan of replacementPlans(Number(values.replace))) yield [plan];
+  }
+  const length = values.length === undefined ? undefined : Number(values.length);
+  for (let at = 0; at < Number(values.seeds ?? 0); at++) {
+    yield [randomPlan(Number(values.seed ?? 1) + at, length)];
+  }
 }
 
 const lines: string[] = [];

@@ -109,6 +109,11 @@ export class Election {
     return this.#hasVouched;
   }
 
+  /** False if this server was no candidate when it elected its leader. */
+  get wasCandidate(): boolean {
+    return this.#decidedWith !== undefined || (this.#elected?.vote.electionEpoch ?? -1) < 0;
+  }
+
   /** True if the last leader moved on within the round that elected it, which {@link look} then continues. */
   get isRoundUnfinished(): boolean {
     return this.#unfinishedWith !== undefined;
@@ -187,6 +192,11 @@ export class Election {
     if (!this.#elected.establish(peerEpoch)) return;
     for (const sid of this.#looking.waiting) this.#sendDecision(sid);
     this.#looking.clear();
+  }
+
+  /** Sends this server's vote again while it looks: what goes with the vote has changed. */
+  repeat(nowMs: number): void {
+    if (this.#initial !== undefined) this.#sendToAll(nowMs);
   }
 
   /** Tells a voter that this server leads. One that has gone on with another list of members answers. */

@@ -11,10 +11,17 @@
  * the operator could see, and nothing that was written elsewhere or later.
  *
  * Where entries are missing, as for Apache's servers, the answer is yes unless the zxids say no. Then the epoch decides.
+ * A server that has lost its entries has a gap in their place. For the txns before a gap the answer is no.
  */
 import { assert } from "../base/assert.ts";
 import type { DataSummary, History, HistoryEntry } from "../protocol/data_summary.ts";
 import { counterOf, epochOf, type Zxid } from "../protocol/zxid.ts";
+
+/**
+ * A decision begins this many epochs after the newest one that is known. The old ensemble may have elected more
+ * leaders since, and its clients would refuse a server with older zxids than they have seen.
+ */
+export const epochsAhead = 1000;
 
 /** A history and its newest txn: all that the question needs of the other server. */
 export type HistoryUpTo = Pick<DataSummary, "history" | "zxid">;
@@ -129,7 +136,7 @@ export function withEntries(history: History, added: History): History {
     }
   }
   const all = [...byEpoch.values()].sort((one, other) => one.epoch - other.epoch);
-  const decisions = all.filter(({ decision }) => decision).slice(-decisionsMax);
+  const decisions = all.filter(({ decision, isGap }) => decision || isGap).slice(-decisionsMax);
   return all.filter((entry, at) =>
     at < oldestMax || at >= all.length - newestMax || decisions.includes(entry)
   );
@@ -143,8 +150,10 @@ export function upTo(history: History, zxid: Zxid): HistoryUpTo {
   assert(zxid >= 0, "data has a zxid");
   const last = epochOf(zxid);
   // An epoch without a txn may never have been established, unless the data is of that epoch.
-  const entries = history.filter(({ epoch, mark }) => mark === null ? epoch === last : epoch <= last);
+  const entries = history.filter(({ epoch, mark, isGap }) =>
+    mark === null && !isGap ? epoch === last : epoch <= last
+  );
   const entry = entries.at(-1);
-  const isBeginning = counterOf(zxid) === 0 && entry?.epoch === last && entry.decision === undefined;
+  const isBeginning = counterOf(zxid) === 0 && entry?.epoch === last && !entry.decision && !entry.isGap;
   return { history: entries, zxid: isBeginning ? entry.follows : zxid };
 }

@@ -9,7 +9,7 @@
  *    If it has forgotten its accepted epoch, it waits for all voters for good.
  * 3. Without whole data it is no candidate. It backs the best candidate if that has all that it can have
  *    acknowledged, or if those who may have had more are no quorum, or if all are there and none had more.
- * 4. A quorum of empty servers begins anew after 5 s, unless one of them has heard of data.
+ * 4. A quorum of empty servers begins anew after 5 s, unless one has heard of data from a client or a member.
  * 5. It gives way if the order of data would erase committed txns of a voter that has all of its own txns.
  * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
  * 7. If the ensemble has gone on without it, it helps no older data to a quorum.
@@ -21,7 +21,7 @@
 import { assert } from "../base/assert.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, SenderData } from "../protocol/notification.ts";
-import { epochOf } from "../protocol/zxid.ts";
+import { epochOf, type Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { type Advice, advise } from "./advice.ts";
 import type { InitialVote } from "./election_host.ts";
@@ -82,6 +82,8 @@ export interface Standing extends Progress {
   /** When a wait ends, so that the answer changes without news; Infinity for never. */
   readonly dueMs: number;
   readonly advice: Advice;
+  /** If it is empty: the newest txn that it has heard of, which it must remember and tell others. Else 0. */
+  readonly heardOf: Zxid;
 }
 
 export interface OwnVote extends InitialVote {
@@ -104,7 +106,8 @@ export function standingOf(view: View, last: Progress): Standing {
     refuses: (vote) => refuses(view, stance, vote),
     areAllNew: (present) => stance === "lacks data" && areAllNew(view, ballotsOf(view, present)),
   });
-  const standing = { stance, waitsSinceMs, own, votes: forElection(accepted, own), backs, dueMs, advice };
+  const votes = forElection(accepted, own);
+  const standing = { stance, waitsSinceMs, own, votes, backs, dueMs, advice, heardOf: heardOf(view) };
   assertPromises(view, standing);
   return standing;
 }
@@ -150,9 +153,9 @@ function afterWaiting(view: View, stance: Stance, votes: Votes, last: Progress) 
   const isEmpty = stance === "lacks data" && data.state === "empty";
   if (!isEmpty && stance !== "stands back") return unchanged;
   const next: Stance = hindrance === null ? "begins anew" : "is needed";
-  if (last.stance === next) return { ...unchanged, stance: next };
-
   const ballots = ballotsOf(view, votes);
+  if (last.stance === next && !waitsForData(view, ballots)) return { ...unchanged, stance: next };
+
   const couldWin = isEmpty
     ? areAllNew(view, ballots)
     : hasQuorum(membership, [membership.self, ...votes.keys()]);
@@ -214,11 +217,23 @@ function areAllNew(view: View, ballots: Votes): boolean {
   const { data, zxid, membership } = view;
   const others = [...ballots].filter(([voter]) => membership.weightOf(voter) > 0).map(([, vote]) => vote);
   if (data.state !== "empty" || zxid !== 0 || !others.every(isNew)) return false;
-  const hasHeardOfData = [data, ...others.map((vote) => vote.data)].some((each) =>
-    each?.state === "empty" && !each.isDeclaredNew && each.hadAtLeast > 0
+  return !waitsForData(view, ballots) && hasQuorum(membership, [membership.self, ...ballots.keys()]);
+}
+
+/** Rule 4: there was data, and an absent voter may have it. */
+function waitsForData(view: View, ballots: Votes): boolean {
+  return heardOf(view) > 0 && waitsForAbsent(view, ballots);
+}
+
+function heardOf({ data, heard }: View): Zxid {
+  if (data.state !== "empty") return 0;
+  const told = heard.values().map(({ vote }) =>
+    // Damaged data may not show which txns it had.
+    vote.data === undefined
+      ? vote.zxid
+      : Math.max(vote.data.hadAtLeast, vote.data.state === "damaged" ? 1 : 0)
   );
-  if (hasHeardOfData && waitsForAbsent(view, ballots)) return false;
-  return hasQuorum(membership, [membership.self, ...ballots.keys()]);
+  return Math.min(Math.max(data.hadAtLeast, ...told), Number.MAX_SAFE_INTEGER);
 }
 
 function beginsAnewAtMs(view: View, ballots: Votes, waitsSinceMs: number): number {

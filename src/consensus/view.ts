@@ -10,12 +10,17 @@ import { abstains } from "./vote.ts";
 /** How long it counts that others serve without this server, ms. They are asked each minute, and may restart. */
 export const rememberedMs = 120_000;
 
-/** Why a server cannot lead now. "no followers": it has won an election, and nobody could follow it. */
-export type Hindrance = "sick disk" | "no followers";
+/** Why a server cannot lead now. */
+export type Hindrance =
+  | "sick disk"
+  /** It has won an election, and nobody could follow it. */
+  | "no followers"
+  /** Its tree differs from that of its last leader, whose snapshot has not arrived yet. */
+  | "wrong tree";
 
 /** What a server knows of itself. */
 export interface Self {
-  /** `hadAtLeast` of an empty server is the newest txn that it has heard of. */
+  /** `hadAtLeast` of an empty server is a txn that it has heard of. */
   readonly data: DataSummary;
   /** The zxid of its tree; -1 if its data is damaged, or is missing where `db.autocreate=false`. */
   readonly zxid: Zxid;

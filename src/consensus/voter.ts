@@ -1,4 +1,5 @@
 import type { Notification, PeerState } from "../protocol/notification.ts";
+import type { Zxid } from "../protocol/zxid.ts";
 import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import { Election } from "./election.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes } from "./election_host.ts";
@@ -17,6 +18,8 @@ import { untrustedZxid, type Vote } from "./vote.ts";
 export interface VoterHost extends ElectionEffects {
   /** The server as it is now. */
   self(): Self;
+  /** This empty server has heard of a txn. {@link self} has it as `hadAtLeast` from now on. */
+  hearOf(zxid: Zxid): void;
   isMember(server: ServerId): boolean;
   /** This server leads, and must not go on. */
   stepDown(stance: "gives way" | "is left behind"): void;
@@ -71,7 +74,10 @@ export class Voter {
     });
   }
 
-  get election(): Pick<Election, "state" | "round" | "currentVote" | "hasVouched" | "announce" | "onSilent"> {
+  get election(): Pick<
+    Election,
+    "state" | "round" | "currentVote" | "hasVouched" | "wasCandidate" | "announce" | "onSilent"
+  > {
     return this.#election;
   }
 
@@ -160,10 +166,16 @@ export class Voter {
     if (this.#phase === "settled") this.#hearing.outdate(from);
   }
 
+  /** A client that was refused has seen this txn. */
+  onClient(seenZxid: Zxid, nowMs: number): void {
+    if (this.#hearOf(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.review(nowMs);
+  }
+
   /** Acts on the standing. Call it if {@link VoterHost.self} has changed. @param from Has just voted. */
   review(nowMs: number, from?: ServerId): void {
     const standing = this.standing(nowMs);
-    const { stance, votes, backs } = standing;
+    const { stance, votes, backs, heardOf } = standing;
+    this.#hearOf(heardOf, nowMs);
     if (this.#phase === "looking") this.#follow(standing, nowMs);
     else if (this.#election.state === "LEADING" && (stance === "gives way" || stance === "is left behind")) {
       this.#host.stepDown(stance);
@@ -173,6 +185,16 @@ export class Voter {
       if (isAwaited || server === from) this.#count(server, vote, nowMs);
     }
     if (this.#phase === "looking" && backs !== null) this.#election.back(backs, nowMs);
+  }
+
+  /** @returns True if this server is empty, and had not heard of any txn. */
+  #hearOf(zxid: Zxid, nowMs: number): boolean {
+    if (zxid <= 0) return false;
+    const { state, hadAtLeast } = this.#host.self().data;
+    if (state !== "empty" || hadAtLeast > 0) return false;
+    this.#host.hearOf(zxid);
+    this.#election.repeat(nowMs);
+    return true;
   }
 
   #follow(standing: Standing, nowMs: number): void {

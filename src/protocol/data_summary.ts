@@ -15,7 +15,7 @@
  *     int32  epoch
  *     int64  mark       -1 for none
  *     int64  follows
- *     int32  decision   0 none, else 1 + its place in {@link decisionKinds}. A decision goes on with: int64 from, int64 begins
+ *     int32  decision   0 none, -1 a gap, else 1 + its place in {@link decisionKinds}. A decision goes on with: int64 from, int64 begins
  */
 import { JuteError, type JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
@@ -47,6 +47,8 @@ export interface HistoryEntry {
   readonly follows: Zxid;
   /** Set if an operator began this epoch, and not a leader. */
   readonly decision?: Decision;
+  /** The entries before this one were lost. `follows` is 0, so the history contains no txn of an earlier epoch. */
+  readonly isGap?: true;
 }
 
 /** The epochs that led to some data, oldest first. Some may be missing. */
@@ -70,6 +72,7 @@ export interface DataSummary {
 }
 
 const version = 1;
+const gap = -1;
 
 export function writeDataSummary(out: JuteWriter, data: DataSummary): void {
   out.int(version);
@@ -78,11 +81,11 @@ export function writeDataSummary(out: JuteWriter, data: DataSummary): void {
   out.int(data.currentEpoch);
   for (const zxid of [data.zxid, data.committed, data.hadAtLeast]) out.longNumber(zxid);
   out.int(data.history.length);
-  for (const { epoch, mark, follows, decision } of data.history) {
+  for (const { epoch, mark, follows, decision, isGap } of data.history) {
     out.int(epoch);
     out.longNumber(mark ?? -1);
     out.longNumber(follows);
-    out.int(decision === undefined ? 0 : 1 + decisionKinds.indexOf(decision.kind));
+    out.int(isGap ? gap : decision === undefined ? 0 : 1 + decisionKinds.indexOf(decision.kind));
     if (decision === undefined) continue;
     out.longNumber(decision.from);
     out.longNumber(decision.begins);
@@ -116,7 +119,9 @@ export function readDataSummary(reader: JuteReader): DataSummary | undefined {
 function readEntry(reader: JuteReader): HistoryEntry {
   const [epoch, mark, follows] = [reader.int(), reader.longNumber(), readZxid(reader)];
   const entry = { epoch, mark: mark < 0 ? null : mark >>> 0, follows };
-  const kind = decisionKinds[reader.int() - 1] as Decision["kind"] | undefined;
+  const number = reader.int();
+  if (number === gap) return { ...entry, isGap: true };
+  const kind = decisionKinds[number - 1] as Decision["kind"] | undefined;
   if (kind === undefined) return entry;
   return { ...entry, decision: { kind, from: readZxid(reader), begins: readZxid(reader) } };
 }

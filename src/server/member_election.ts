@@ -24,7 +24,11 @@ const startWaitMsMax = 1000;
 /** A leader asks its absent voters this often whether they have gone on without it, ms. */
 const askAbsentMs = 2000;
 
+type Data = Pick<Database, "summary" | "damage" | "tree" | "recallPromise" | "heardOf" | "hearOf">;
+
 export interface MemberElectionHost {
+  /** This server cannot go on with its tree, and asks its next leader for a snapshot. */
+  readonly wantsSnapshot: boolean;
   /** A leader was elected, which may be this server. */
   onElected(vote: Vote, state: PeerState): void;
   /** {@link MemberElection.deadlineMs} may have changed. */
@@ -52,9 +56,7 @@ export class MemberElection {
   #hasNewMembership = false;
   /** The leader that {@link #warnOfMissingLeader} has logged in this election, so that it is logged once. */
   #missingLeader: ServerId | undefined;
-  readonly #database: Pick<Database, "summary" | "damage" | "tree" | "recallPromise">;
-  /** The newest zxid that a client has seen, if this server is empty. */
-  #seenZxid: Zxid = 0;
+  readonly #database: Data;
   #hindrance: Hindrance | null = null;
   #askAtMs = Infinity;
   #isLooking = false;
@@ -65,7 +67,7 @@ export class MemberElection {
     ensemble: EnsembleConfig & { readonly tickMs: number },
     members: MembershipKeeper,
     world: ElectionPortWorld,
-    database: Pick<Database, "summary" | "damage" | "tree" | "recallPromise">,
+    database: Data,
     host: MemberElectionHost,
   ) {
     this.#database = database;
@@ -121,8 +123,10 @@ export class MemberElection {
     return demandOf(this.#database.summary, this.#voter.stance);
   }
 
+  /** A server that asks for a snapshot hides its zxid from the leader. So its vote must have compared the data. */
   get hasVouched(): boolean {
-    return this.#voter.election.hasVouched;
+    const { election } = this.#voter;
+    return election.hasVouched && (!this.#host.wantsSnapshot || !election.wasCandidate);
   }
 
   /** Begins an election. This server proposes itself, with the newest txn and the epoch on its disk. */
@@ -141,9 +145,8 @@ export class MemberElection {
 
   /** A client was refused. If it has seen data, empty servers are no new ensemble. */
   onClient(seenZxid: Zxid): void {
-    if (seenZxid <= 0 || this.#seenZxid > 0 || this.#database.summary.state !== "empty") return;
-    this.#seenZxid = Math.min(seenZxid, Number.MAX_SAFE_INTEGER);
-    if (this.#isLooking) this.look();
+    if (seenZxid <= 0 || this.#database.heardOf > 0 || this.#database.summary.state !== "empty") return;
+    this.#step((nowMs) => this.#voter.onClient(seenZxid, nowMs));
   }
 
   /** Takes the leader that a reconfiguration designated, without an election. */
@@ -194,13 +197,12 @@ export class MemberElection {
   }
 
   #self(): Self {
-    const { summary: data, damage, tree } = this.#database;
+    const { summary: data, damage, tree, heardOf } = this.#database;
     return {
-      // For an empty server, a client is the only witness of earlier data.
-      data: data.state === "empty" ? { ...data, hadAtLeast: this.#seenZxid } : data,
+      data: data.state === "empty" ? { ...data, hadAtLeast: heardOf } : data,
       zxid: tree.lastProcessedZxid,
       acknowledgedMax: damage?.isExact ? damage.had : null,
-      hindrance: this.#hindrance,
+      hindrance: this.#host.wantsSnapshot ? "wrong tree" : this.#hindrance,
     };
   }
 
@@ -245,6 +247,7 @@ export class MemberElection {
   #voterHost(): VoterHost {
     return {
       self: () => this.#self(),
+      hearOf: (zxid) => this.#database.hearOf(zxid),
       isMember: (server) => this.#members.find(server) !== undefined,
       stepDown: (stance) =>
         this.#host.scheduleEnd(

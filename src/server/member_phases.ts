@@ -198,10 +198,9 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   #makeFollower(leader: ServerId, state: PeerState): FollowerPeer {
-    const { learnerParts, wantsSnapshot: isReplaced, parts: { self, ensemble } } = this;
+    const { learnerParts, parts: { self, ensemble } } = this;
     const { hasVouched, isAside, demand } = this.#election;
     const isObserver = state === "OBSERVING";
-    this.wantsSnapshot = false;
     return new FollowerPeer({
       ...learnerParts,
       leader,
@@ -211,7 +210,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
       features: LearnerFeature.handsOver | (ensemble.silentLeaderMs > 0 ? LearnerFeature.beats : 0) |
         (ensemble.preferredLeaders.includes(self) ? LearnerFeature.isPreferred : 0),
       wantsSnapshot: learnerParts.wantsSnapshot || isAside,
-      hasVouched: hasVouched && !isReplaced,
+      hasVouched,
       addresses: this.members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
       redialMs: ensemble.leaderRedialMs,
@@ -254,6 +253,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   onEstablished(role: LeaderRole, epoch: number): void {
     const { core: { hub, tree, world }, ensemble } = this.parts;
     this.participation!.role = role;
+    this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onEstablished();
     this.#handOver.onLeading();
@@ -267,6 +267,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   onUpToDate(role: LearnerRole, epoch: number): void {
     const { core } = this.parts;
     this.participation!.role = role;
+    this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onUpToDate();
     if (core.findsDigestMismatch() && this.replaceData()) return;

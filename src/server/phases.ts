@@ -70,8 +70,8 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   protected readonly readOnly: ReadOnlyFallback;
   protected participation: Participation<Peer> | null = null;
   protected isStopped = false;
-  /** The next leader is asked for a snapshot. */
-  protected wantsSnapshot = false;
+  /** Leaders are asked for a snapshot, until one has replaced the tree. */
+  wantsSnapshot = false;
   protected timer: Timer | null = null;
   readonly #replacement = new DataReplacement();
   #isEndScheduled = false;

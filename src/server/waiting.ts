@@ -100,6 +100,14 @@ export class Waiting {
     const reason = this.#damage;
     if (reason === null) return;
     this.#damage = null;
+    if (leader === this.#core.config.serverId) {
+      return logger.error(
+        "This server leads with data that differed from its last leader's: no other one could lead",
+        {
+          remedy: "compare the servers' data, and report this as a bug",
+        },
+      );
+    }
     this.healed = { reason, leader, atMs: clock.wallMs() };
     logger.warn("This server has healed itself: the leader's data has replaced its own", { leader, reason });
   }

@@ -22,12 +22,7 @@ import { openHistory } from "./log/log_history.ts";
 import { findReplaced, moveAllBut, MovedFiles, movedName } from "./recovery/moved_files.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
-import {
-  fsyncDataDirectory,
-  removeHiddenFiles,
-  removeInitializeMarkers,
-  repairDataDirectory,
-} from "./recovery/repair.ts";
+import { fsyncDataDirectory, removeInitializeMarkers, repairDataDirectory } from "./recovery/repair.ts";
 import { ServerLog, type ServerLogParts, type ServerLogUser } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
@@ -202,7 +197,6 @@ export class Database {
     }
     this.log.continueAfter(recovered.lastZxid);
     if (!isNew) checkNearbyData(disk, dirs, { ...recovered, isMember }, logger);
-    if (isFirst && this.summary.state === "empty") removeHiddenFiles(disk, dirs);
     if (recovered.snapshotZxid === null && isUsable) {
       beforeFirstSnapshot?.();
       this.snapshots.takeNow();
@@ -224,7 +218,7 @@ export class Database {
     const firstTxns: [epoch: number, lastZxid: Zxid, mark: number][] = [];
     const startMs = clock.monotonicMs();
     let [loadedMs, lastZxid, txnsReplayed] = [startMs, 0, 0];
-    const { verdict, damages, snapshot, stored } = inspect({
+    const { verdict, damages, snapshot, history } = inspect({
       disk,
       dirs,
       tree,
@@ -243,7 +237,7 @@ export class Database {
         txnsReplayed++;
       },
     }, small);
-    if (!this.#isLoaded) this.#record.open(verdict, stored, small.current.loggedZxid);
+    if (!this.#isLoaded) this.#record.open(verdict, history, small);
     this.#isLoaded = true;
     if (verdict.state === "damaged") {
       const [reason] = verdict.problems;
@@ -289,6 +283,15 @@ export class Database {
     if (!isPromiseKnown && epoch > epochs.acceptedEpoch) {
       this.#record.epochs = { ...epochs, acceptedEpoch: epoch };
     }
+  }
+
+  /** See {@link DataRecord.heardOf}. */
+  get heardOf(): Zxid {
+    return this.#record.heardOf;
+  }
+
+  hearOf(zxid: Zxid): void {
+    this.#record.hearOf(zxid);
   }
 
   /** The data here is that of a leader. */

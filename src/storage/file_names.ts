@@ -43,6 +43,10 @@ export const nextLogName = ".log.next";
 
 /** See history_file.ts. */
 export const historyName = ".zoon.epochs";
+export const historyCopyName = "epochHistory";
+
+/** See heard_of.ts. */
+export const heardOfName = ".zoon.heard";
 
 /** See doubt.ts. */
 export const doubtName = ".zoon.doubt";

@@ -1,5 +1,5 @@
 /** Files that are read and written in one piece. */
-import { type Disk, diskErrorOf, unlessDiskError } from "../base/disk.ts";
+import { type Disk, type DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
 import { parentOf } from "./file_names.ts";
 
 /** No text file of a data directory is longer, unless it is damaged. */
@@ -36,6 +36,26 @@ export function writeWhole(disk: Disk, path: string, content: string | Uint8Arra
   }
   disk.rename(next, path);
   disk.fsyncDirectory(parentOf(path));
+}
+
+/**
+ * Like {@link writeWhole}, without waiting for the disk. A crash soon after it may still leave the old file.
+ *
+ * @param isWanted Asked before the new file replaces the old one.
+ * @param done Is called later, exactly once, unless this call throws.
+ * @throws {DiskError}
+ */
+export function writeWholeLater(
+  disk: Disk,
+  path: string,
+  text: string,
+  isWanted: () => boolean,
+  done: (error: DiskError | null) => void,
+): void {
+  const next = `${path}.tmp`;
+  using file = disk.open(next, "create");
+  file.writeAt(new TextEncoder().encode(text), 0);
+  file.fsyncLater((error) => done(error ?? (isWanted() ? diskErrorOf(() => disk.rename(next, path)) : null)));
 }
 
 /** Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk. @throws {DiskError} */

@@ -38,6 +38,7 @@ class Server {
   /** Changes with each process: what was meant for an older one never arrives. */
   process = 0;
   running = false;
+  heardOf = 0;
   pausedUntilMs = 0;
   sought = new Set<ServerId>();
   last = new Map<ServerId, Uint8Array>();
@@ -106,7 +107,8 @@ export class ElectionWorld {
       },
       { notificationMsMin: 200, notificationMsMax: 60_000, startWaitMs: 0 },
       {
-        self: () => selfOf(server.disk),
+        self: () => selfOf(server.disk, server.heardOf > 0 ? { hadAtLeast: server.heardOf } : {}),
+        hearOf: (zxid) => server.heardOf = zxid,
         isMember: () => true,
         stepDown: () => {},
         send: (to, notification) => {

@@ -190,5 +190,5 @@ export class RecordedLogger implements Logger {
 
 /** Names in the directory of {@link dirs}, sorted. The history is left out, as a timer writes it. */
 export function namesIn(disk: MemoryDisk): string[] {
-  return disk.list(dirs.logs).filter((name) => name !== ".zoon.epochs").sort();
+  return disk.list(dirs.logs).filter((name) => name !== ".zoon.epochs" && name !== "epochHistory").sort();
 }

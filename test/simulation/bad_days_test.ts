@@ -1,7 +1,7 @@
 import { expect, test } from "bun:test";
 import { distinctPlans } from "./operator/all_plans.ts";
 import { playBadDay, sceneAfterSteps } from "./operator/bad_day.ts";
-import type { Plan, Step } from "./operator/plans.ts";
+import { type Plan, serverActions, type Step } from "./operator/plans.ts";
 import type { Scene } from "./operator/scene.ts";
 
 /** Plans that once failed. */
@@ -43,6 +43,33 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     [["recover quorum", 1], ["restore", 1], ["restore", 3], ["restore", 3]],
     [2, 3, 1],
   ],
+  ...(["damage", "drop", "set back"] as const).map((harm): typeof failed[number] => [
+    `a restored server does not erase later writes after "${harm}: .zoon.epochs"`,
+    "stop",
+    [["restore", 1], [`${harm}: .zoon.epochs`, 1], ["start", 2], ["start", 3], ["stop", 3], ["start", 1]],
+    null,
+  ]),
+  [
+    "nor if it has lost both files of its history",
+    "stop",
+    [["restore", 1], ["drop: .zoon.epochs", 1], ["drop: epochHistory", 1], ["start", 2], ["start", 3], [
+      "stop",
+      3,
+    ], ["start", 1]],
+    null,
+  ],
+  [
+    "an empty server remembers that a voter has told of data",
+    "run",
+    [["stop", 2], ["replace", 3], ["stop", 1], ["wipe", 2]],
+    [2, 1, 3],
+  ],
+  [
+    "also after a restart",
+    "run",
+    [["stop", 2], ["replace", 3], ["stop", 1], ["kill", 3], ["wipe", 2]],
+    [3, 2, 1],
+  ],
 ];
 
 test.each(failed)("%s", (_what, first, steps, order) => {
@@ -51,9 +78,11 @@ test.each(failed)("%s", (_what, first, steps, order) => {
 
 test("the search over states computes the scenes that the simulator reaches", () => {
   const comparable = ({ notes, files }: Scene) => ({ notes, files: files.map((one) => one?.key) });
-  const sample = [...distinctPlans(2)].filter((_, at) => at % 151 === 0);
+  const sample = [...distinctPlans(2, [...serverActions, "cut: .zoon.epochs"])].filter((_, at) =>
+    at % 199 === 0
+  );
   expect(sample.length).toBeGreaterThan(20);
   for (const [plan, scene] of sample) {
     expect(comparable(scene), JSON.stringify(plan)).toEqual(comparable(sceneAfterSteps(plan)));
   }
-});
+}, 60_000);

@@ -1,13 +1,25 @@
 import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
-import { DiskError, diskErrorOf } from "../../base/disk.ts";
+import { type DiskError, diskErrorOf } from "../../base/disk.ts";
 import { upTo, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
+import { heardOfName, joinPath } from "../file_names.ts";
+import { removeQuietly } from "../small_files.ts";
 import { type EpochName, type Epochs, raiseEpochs, readEpoch, writeEpoch } from "./epoch_files.ts";
-import { noHistory, overwriteHistory, type StoredHistory, writeHistory } from "./history_file.ts";
+import {
+  noHistory,
+  overwriteHistory,
+  type StoredHistory,
+  writeHistory,
+  writeHistoryCopy,
+  writeHistoryCopyLater,
+} from "./history_file.ts";
+import { readHeardOf, writeHeardOf } from "./heard_of.ts";
+import type { SmallFiles } from "./inspect.ts";
+import { removeLeftovers } from "./repair.ts";
 import type { ServerLogParts } from "../log/server_log.ts";
-import type { Verdict } from "./verdict.ts";
+import type { HistoryVerdict, Verdict } from "./verdict.ts";
 
 /** The history is written at most once in this time, ms. After `kill -9` the file lacks the commits of that time. */
 const writeEveryMs = 50;
@@ -18,10 +30,16 @@ export class DataRecord {
   epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
   /** See {@link Verdict.isPromiseKnown}. */
   isPromiseKnown = true;
+  /** For an empty server: a txn that it has heard of; 0 for none. */
+  heardOf: Zxid = 0;
   readonly #parts: ServerLogParts;
   readonly #committedZxid: () => Zxid;
-  /** What the file of the history has. */
+  /** What `.zoon.epochs` has. */
   #written: StoredHistory = noHistory;
+  /** The entries that its copy has; null if it has to be written. */
+  #copied: History | null = noHistory.history;
+  /** What is being written to the copy in the background. */
+  #copying: StoredHistory | null = null;
   /** `currentEpoch` says that this server has all txns up to this one. */
   #loggedZxid: Zxid = 0;
   /** Txns are being removed, as a leader lacks them. */
@@ -38,16 +56,33 @@ export class DataRecord {
     this.#committedZxid = committedZxid;
   }
 
-  /** Begins with what the files have. */
-  open(
-    { currentEpoch, acceptedEpoch, isPromiseKnown }: Verdict,
-    stored: StoredHistory,
-    loggedZxid: Zxid,
-  ): void {
+  /** Begins with what the files have. Unless the data is damaged, it mends those of the history. @throws {DiskError} */
+  open(verdict: Verdict, { stored, problem, isLost, isCopied }: HistoryVerdict, small: SmallFiles): void {
+    const { disk, dirs, logger } = this.#parts;
+    const { state, currentEpoch, acceptedEpoch, isPromiseKnown } = verdict;
     this.epochs = { currentEpoch, acceptedEpoch };
     this.isPromiseKnown = isPromiseKnown;
     this.stored = this.#written = stored;
-    this.#loggedZxid = loggedZxid;
+    this.#copied = isCopied ? stored.history : null;
+    this.#loggedZxid = small.current.loggedZxid;
+    if (!small.hasFiles) removeLeftovers(disk, dirs);
+    if (state === "empty") this.heardOf = readHeardOf(disk, dirs);
+    if (isLost) {
+      logger.warn(
+        "This server has lost the history of its data. It replaces the data of no server that is in an earlier epoch",
+        { reason: problem, remedy: "none is needed: it takes the history of its next leader" },
+      );
+    } else if (problem !== null) logger.warn("A file of the history is written anew", { reason: problem });
+    // Without a copy, the next start could not tell Apache's data from data that has lost its history.
+    if (state !== "whole" || (isCopied && problem === null)) return;
+    this.#warnIfFails("The history of the data could not be written", () => this.#writeDurably(stored));
+  }
+
+  /** A client or a member has told this empty server of a txn. */
+  hearOf(zxid: Zxid): void {
+    const { disk, dirs } = this.#parts;
+    this.heardOf = zxid;
+    this.#warnIfFails("That the ensemble has data could not be noted", () => writeHeardOf(disk, dirs, zxid));
   }
 
   /**
@@ -69,6 +104,7 @@ export class DataRecord {
     this.isPromiseKnown = true;
     if (isCurrent) this.#loggedZxid = loggedZxid;
     if (isCurrent) this.#isTruncating = false;
+    if (isCurrent && this.heardOf > 0) this.#forgetHeardOf();
     this.#parts.trace?.({ kind: name, epoch });
   }
 
@@ -82,9 +118,7 @@ export class DataRecord {
     const { disk, dirs } = this.#parts;
     this.#isTruncating = true;
     if (history !== undefined || this.stored.committed > zxid) {
-      const stored = { ...noHistory, history: history ?? this.stored.history };
-      writeHistory(disk, dirs.snapshots, stored);
-      this.stored = this.#written = stored;
+      this.#writeDurably({ ...noHistory, history: history ?? this.stored.history });
     }
     // An epoch of another history says nothing about the new data.
     const currentEpoch = Math.min(this.epochs.currentEpoch, history?.length ? epochOf(zxid) : Infinity);
@@ -100,8 +134,8 @@ export class DataRecord {
    */
   noteEnd(lastZxid: Zxid): void {
     if (lastZxid <= this.#loggedZxid || this.#isTruncating || !this.isPromiseKnown) return;
-    const { disk, dirs, logger } = this.#parts;
-    try {
+    const { disk, dirs } = this.#parts;
+    this.#warnIfFails("The end of the txn log could not be noted", () => {
       const currentEpoch = Math.max(this.epochs.currentEpoch, epochOf(lastZxid));
       raiseEpochs(disk, dirs.snapshots, {
         currentEpoch,
@@ -110,10 +144,17 @@ export class DataRecord {
       const { epoch } = readEpoch(disk, dirs.snapshots, "currentEpoch");
       writeEpoch(disk, dirs.snapshots, "currentEpoch", epoch ?? currentEpoch, lastZxid);
       this.#loggedZxid = lastZxid;
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      logger.warn("The end of the txn log could not be noted", { error: error.message });
-    }
+    });
+  }
+
+  #warnIfFails(message: string, write: () => void): void {
+    const error = diskErrorOf(write);
+    if (error !== null) this.#parts.logger.warn(message, { error: error.message });
+  }
+
+  #forgetHeardOf(): void {
+    this.heardOf = 0;
+    removeQuietly(this.#parts.disk, joinPath(this.#parts.dirs.snapshots, heardOfName));
   }
 
   /** The data, which ends at `lastZxid`, goes on in a new epoch. @param mark Of its first txn; null if there is none yet. */
@@ -125,7 +166,10 @@ export class DataRecord {
   historyWith(epoch: number, lastZxid: Zxid, mark: number | null): History {
     const known = this.stored.history.find((entry) => entry.epoch === epoch);
     // Epoch 0 is from before the server was in an ensemble.
-    if (epoch === 0 || known?.decision || (known !== undefined && (mark === null || mark === known.mark))) {
+    if (
+      epoch === 0 || known?.decision || known?.isGap ||
+      (known !== undefined && (mark === null || mark === known.mark))
+    ) {
       return this.stored.history;
     }
     const { history, zxid } = upTo(this.stored.history, lastZxid);
@@ -134,10 +178,8 @@ export class DataRecord {
 
   /** The data, which ends at `lastZxid`, is that of a leader with this history. */
   adopt(history: History, lastZxid: Zxid): void {
-    this.stored = {
-      ...this.stored,
-      history: withEntries(upTo(this.stored.history, lastZxid).history, history),
-    };
+    const own = upTo(this.stored.history, lastZxid).history.filter(({ isGap }) => !isGap);
+    this.stored = { ...this.stored, history: withEntries(own, history) };
   }
 
   /** Clients are served from now on. The first of them does not wait for the file. */
@@ -160,6 +202,7 @@ export class DataRecord {
       this.#isPaused = false;
       this.noteCommitted();
       if (this.stored !== this.#written && !this.#hasFailed) this.onProgress();
+      this.#copyLater();
     });
   }
 
@@ -177,20 +220,48 @@ export class DataRecord {
   close(): void {
     this.#timer?.cancel();
     this.#timer = null;
-    if (!this.stored.isStopped || this.stored !== this.#written) {
-      this.#write(this.stored.committed <= this.#loggedZxid);
-    }
+    this.#copying = null;
+    if (this.stored.isStopped && this.stored === this.#written) return;
+    this.#write(this.stored.committed <= this.#loggedZxid);
+    diskErrorOf(() => writeHistoryCopy(this.#parts.disk, this.#parts.dirs.snapshots, this.#forDisk));
+  }
+
+  /** @throws {DiskError} */
+  #writeDurably(stored: StoredHistory): void {
+    this.#copying = this.#copied = null;
+    writeHistory(this.#parts.disk, this.#parts.dirs.snapshots, stored);
+    this.stored = this.#written = stored;
+    this.#copied = stored.history;
+  }
+
+  /** Writes new entries to the copy. If that fails, the next txn tries again. */
+  #copyLater(): void {
+    if (this.#copying !== null || this.#copied === this.stored.history) return;
+    const stored = this.#copying = this.#forDisk;
+    const isWanted = () => this.#copying === stored;
+    const done = (error: DiskError | null) => {
+      if (!isWanted()) return;
+      this.#copying = null;
+      if (error !== null) return;
+      this.#copied = stored.history;
+    };
+    const { disk, dirs } = this.#parts;
+    const error = diskErrorOf(() => writeHistoryCopyLater(disk, dirs.snapshots, stored, isWanted, done));
+    if (error !== null) done(error);
+  }
+
+  /** Without fsyncs a power cut may take committed txns, and that is no damage. */
+  get #forDisk(): StoredHistory {
+    return { ...this.stored, committed: this.#parts.config.storage.forceSync ? this.stored.committed : 0 };
   }
 
   /** @returns False if there was nothing new. */
   #write(isStopped: boolean): boolean {
-    const { config, disk, dirs } = this.#parts;
+    const { disk, dirs } = this.#parts;
     this.noteCommitted();
     if (this.stored === this.#written && (!isStopped || this.stored.isStopped)) return false;
     this.stored = { ...this.stored, isStopped };
-    // Without fsyncs a power cut may take committed txns, and that is no damage.
-    const stored = config.storage.forceSync ? this.stored : { ...this.stored, committed: 0 };
-    this.#hasFailed = diskErrorOf(() => overwriteHistory(disk, dirs.snapshots, stored)) !== null;
+    this.#hasFailed = diskErrorOf(() => overwriteHistory(disk, dirs.snapshots, this.#forDisk)) !== null;
     if (!this.#hasFailed) this.#written = this.stored;
     return true;
   }

@@ -30,6 +30,8 @@ export interface EpochFile {
   /** 0 if the file names no txn. */
   readonly loggedZxid: Zxid;
   readonly isDamaged: boolean;
+  /** It has no checksum: Apache or an early release of Zoon was the last to use the directory. */
+  readonly isPlain?: true;
 }
 
 /** Any other text is damage, so that a file which has lost `sum=` does not pass for one of Apache's. */
@@ -46,7 +48,7 @@ export function readEpoch(disk: Disk, directory: string, name: EpochName): Epoch
   // No leader could go beyond such a promise.
   if (name === "acceptedEpoch" && Number(epoch) > epochMax) return damaged;
   const loggedZxid = zxid !== undefined && sum !== undefined ? Number.parseInt(zxid, 16) : 0;
-  return { epoch: Number(epoch), loggedZxid, isDamaged: false };
+  return { epoch: Number(epoch), loggedZxid, isDamaged: false, ...(sum === undefined && { isPlain: true }) };
 }
 
 /** Writes an epoch, durably. After an error or a crash the file has the old or the new one. @throws {DiskError} */

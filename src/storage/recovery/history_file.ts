@@ -1,19 +1,24 @@
 /**
- * The file `.zoon.epochs`: the history of a server's data (consensus/history.ts), and the newest txn that it knows was committed.
+ * The history of a server's data (consensus/history.ts), and the newest txn that it knows was committed. Two
+ * files have them, so that the loss of one loses no decision:
+ *
+ * - `.zoon.epochs` is overwritten up to 20 times a second, without an fsync. A power cut may tear it.
+ * - `epochHistory` is replaced as a whole: at a decision, when an epoch is added, and at a stop.
  *
  *     0 0 2 COMMITTED STATE FILLER          version 2. STATE is "running" or "stopped"
  *     EPOCH MARK FOLLOWS                    a line for each epoch; MARK is "none" before its first txn
  *     EPOCH MARK FOLLOWS KIND FROM BEGINS   a decision
+ *     EPOCH none 0 gap                      the earlier entries were lost
  *     CHECKSUM                              CRC-32 of the lines before it
  *
  * Zxids are hexadecimal. Version 1 has only `EPOCH MARK` and the checksum, and its readers ignore the other words.
  */
 import { crc32 } from "../../base/crc32.ts";
-import { type Disk, unlessDiskError } from "../../base/disk.ts";
+import { type Disk, type DiskError, unlessDiskError } from "../../base/disk.ts";
 import { decisionKinds, type History, type HistoryEntry } from "../../protocol/data_summary.ts";
 import { makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import { historyName, joinPath } from "../file_names.ts";
-import { overwrite, readText, writeWhole } from "../small_files.ts";
+import { historyCopyName, historyName, joinPath } from "../file_names.ts";
+import { overwrite, readText, writeWhole, writeWholeLater } from "../small_files.ts";
 
 export interface StoredHistory {
   readonly history: History;
@@ -25,10 +30,27 @@ export interface StoredHistory {
 
 export const noHistory: StoredHistory = { history: [], committed: 0, isStopped: true };
 
-/** @returns {@link noHistory} if the file is missing or damaged: then fewer epochs can be compared. */
-export function readHistory(disk: Disk, directory: string): StoredHistory {
-  const lines = unlessDiskError(() => readText(disk, joinPath(directory, historyName)))?.split("\n") ?? [];
-  if (lines.pop() !== String(markOf(new TextEncoder().encode(lines.join("\n"))))) return noHistory;
+export interface HistoryFile {
+  readonly path: string;
+  readonly content: StoredHistory | "missing" | "damaged";
+}
+
+/** @returns `.zoon.epochs`, and its copy. */
+export function readHistoryFiles(disk: Disk, directory: string): [HistoryFile, HistoryFile] {
+  const read = (name: string): HistoryFile => {
+    const path = joinPath(directory, name);
+    const text = unlessDiskError(() => readText(disk, path));
+    return { path, content: text === null ? "missing" : contentOf(text ?? "") };
+  };
+  return [read(historyName), read(historyCopyName)];
+}
+
+function contentOf(text: string): StoredHistory | "damaged" {
+  const lines = text.split("\n");
+  const checksum = lines.pop();
+  if (lines.length === 0 || checksum !== String(markOf(new TextEncoder().encode(lines.join("\n"))))) {
+    return "damaged";
+  }
   const rows = lines.map((line) => line.split(" "));
   const [, , , committed = "0", state] = rows.find(([epoch]) => epoch === "0") ?? [];
   return {
@@ -45,24 +67,44 @@ function entryOf([epochText, markText, follows, kindText, from, begins]: string[
     epoch,
     mark: Number.isNaN(mark) ? null : mark,
     follows: follows === undefined ? makeZxid(epoch, 0) : Number.parseInt(follows, 16),
+    ...(kindText === "gap" && { isGap: true }),
     ...(kind && { decision: { kind, from: Number.parseInt(from, 16), begins: Number.parseInt(begins, 16) } }),
   };
 }
 
-/** Writes the file, durably. @throws {DiskError} */
+/** Writes both files, durably. @throws {DiskError} */
 export function writeHistory(disk: Disk, directory: string, stored: StoredHistory): void {
+  writeHistoryCopy(disk, directory, stored);
   writeWhole(disk, joinPath(directory, historyName), textOf(stored));
 }
 
-/** Writes over the file without an fsync. @throws {DiskError} */
+/** Writes the copy, durably. @throws {DiskError} */
+export function writeHistoryCopy(disk: Disk, directory: string, stored: StoredHistory): void {
+  writeWhole(disk, joinPath(directory, historyCopyName), textOf(stored));
+}
+
+/** See {@link writeWholeLater}. */
+export function writeHistoryCopyLater(
+  disk: Disk,
+  directory: string,
+  stored: StoredHistory,
+  isWanted: () => boolean,
+  done: (error: DiskError | null) => void,
+): void {
+  writeWholeLater(disk, joinPath(directory, historyCopyName), textOf(stored), isWanted, done);
+}
+
+/** Writes over `.zoon.epochs` without an fsync. @throws {DiskError} */
 export function overwriteHistory(disk: Disk, directory: string, stored: StoredHistory): void {
   overwrite(disk, joinPath(directory, historyName), textOf(stored));
 }
 
 function textOf({ history, committed, isStopped }: StoredHistory): string {
-  const entries = history.map(({ epoch, mark, follows, decision }) => {
+  const entries = history.map(({ epoch, mark, follows, decision, isGap }) => {
     const decided = decision
       ? ` ${decision.kind} ${zxidToHex(decision.from)} ${zxidToHex(decision.begins)}`
+      : isGap
+      ? " gap"
       : "";
     return `${epoch} ${mark ?? "none"} ${zxidToHex(follows)}${decided}`;
   });

@@ -3,16 +3,24 @@ import type { Disk } from "../../base/disk.ts";
 import { silentLogger } from "../../base/log.ts";
 import { upTo } from "../../consensus/history.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
-import { counterOf, type Zxid } from "../../protocol/zxid.ts";
+import { counterOf, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { type Doubt, readDoubt } from "./doubt.ts";
-import { type EpochFile, readEpoch } from "./epoch_files.ts";
+import { readEpoch } from "./epoch_files.ts";
 import { CorruptLogError, isDamage } from "../errors.ts";
-import { historyName, joinPath, listDated } from "../file_names.ts";
-import { noHistory, readHistory, type StoredHistory } from "./history_file.ts";
+import { joinPath, listDated } from "../file_names.ts";
+import { type HistoryFile, readHistoryFiles, type StoredHistory } from "./history_file.ts";
 import { LogFileReader, logRemedy } from "../log/log_file_reader.ts";
 import { type LoadedSnapshot, recover, type RecoveryOptions } from "./recovery.ts";
-import { type LogEnd, type Verdict, verdictOf } from "./verdict.ts";
+import {
+  type HistoryFindings,
+  historyOf,
+  type HistoryVerdict,
+  historyWitnesses,
+  type LogEnd,
+  type Verdict,
+  verdictOf,
+} from "./verdict.ts";
 
 export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZxid"> {
   /** A member of an ensemble needs its epoch files, too. */
@@ -27,26 +35,29 @@ export interface Inspection {
   readonly damages: readonly Error[];
   /** The snapshot that was loaded; null if there is none. */
   readonly snapshot: LoadedSnapshot | null;
-  readonly stored: StoredHistory;
+  readonly history: HistoryVerdict;
 }
 
 /** The small files of a data directory. A running server writes on, so they must be read before its logs. */
-export interface SmallFiles {
-  readonly current: EpochFile;
-  readonly accepted: EpochFile;
+export interface SmallFiles extends HistoryFindings {
   readonly doubt: Doubt | null;
-  readonly stored: StoredHistory;
+  /** False if the directories have no epoch file, snapshot or log. */
+  readonly hasFiles: boolean;
 }
 
 /** @throws {DiskError} */
 export function readSmallFiles(disk: Disk, dirs: DataDirs): SmallFiles {
   const current = readEpoch(disk, dirs.snapshots, "currentEpoch");
   const accepted = readEpoch(disk, dirs.snapshots, "acceptedEpoch");
+  const histories = readHistoryFiles(disk, dirs.snapshots);
+  const snapshots = listDated(disk, dirs.snapshots, "snapshot");
   const hasFiles = [current, accepted].some(({ epoch, isDamaged }) => epoch !== null || isDamaged) ||
-    listDated(disk, dirs.snapshots, "snapshot").length + listDated(disk, dirs.logs, "log").length > 0;
+    snapshots.length + listDated(disk, dirs.logs, "log").length > 0;
+  const common = { current, accepted, hasFiles, snapshotEpoch: epochOf(snapshots.at(-1)?.zxid ?? 0) };
+  if (hasFiles) return { ...common, doubt: readDoubt(disk, dirs), histories };
   // `rm version-2/*` leaves the hidden files.
-  if (!hasFiles) return { current, accepted, doubt: null, stored: noHistory };
-  return { current, accepted, doubt: readDoubt(disk, dirs), stored: readHistory(disk, dirs.snapshots) };
+  const ignored = ({ path }: HistoryFile): HistoryFile => ({ path, content: "missing" });
+  return { ...common, doubt: null, histories: [ignored(histories[0]), ignored(histories[1])] };
 }
 
 /** Loads the data into `options.tree`, and judges it. @throws {DiskError} Unless it shows damage. */
@@ -55,11 +66,10 @@ export function inspect(
   small = readSmallFiles(options.disk, options.dirs),
 ): Inspection {
   const { disk, dirs, tree, fieldBytesMax } = options;
-  const { stored, current, doubt } = small;
+  const { current, doubt } = small;
   const witnesses = [
     { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: current.loggedZxid },
-    // After an orderly stop currentEpoch knows as much. And if somebody copies other data here, that file is replaced, too.
-    ...(stored.isStopped ? [] : [{ path: joinPath(dirs.snapshots, historyName), zxid: stored.committed }]),
+    ...historyWitnesses(small),
   ];
   const hadZxid = Math.max(...witnesses.map(({ zxid }) => zxid));
   const damages: Error[] = [];
@@ -99,8 +109,7 @@ export function inspect(
     epochFiles: options.isMember ? small : null,
     logEnd: () => readLogEnd(disk, dirs, fieldBytesMax, hadZxid),
   });
-  const isOfOtherData = verdict.state === "empty" || stored.committed > verdict.had;
-  return { verdict, damages, snapshot, stored: isOfOtherData ? noHistory : stored };
+  return { verdict, damages, snapshot, history: historyOf(small, verdict.had) };
 }
 
 /** @returns What a server with this data tells others. */

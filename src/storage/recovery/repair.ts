@@ -4,6 +4,8 @@ import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { removeIfThere } from "../small_files.ts";
 import {
   doubtName,
+  heardOfName,
+  historyCopyName,
   historyName,
   isPartialName,
   joinPath,
@@ -104,11 +106,11 @@ function takeUpFixedLog({ disk, dirs, logger, isMember }: RepairOptions, path: s
   return true;
 }
 
-/** Removes what `rm version-2/*` leaves of earlier data. @throws {DiskError} */
-export function removeHiddenFiles(disk: Disk, dirs: DataDirs): void {
-  const paths = [doubtName, historyName].map((name) => joinPath(dirs.snapshots, name)).filter((path) =>
-    disk.exists(path)
-  );
+/** Removes Zoon's own small files from a directory without data: `rm version-2/*` leaves the hidden ones. @throws {DiskError} */
+export function removeLeftovers(disk: Disk, dirs: DataDirs): void {
+  const paths = [doubtName, heardOfName, historyName, historyCopyName].map((name) =>
+    joinPath(dirs.snapshots, name)
+  ).filter((path) => disk.exists(path));
   for (const path of paths) disk.remove(path);
   if (paths.length > 0) disk.fsyncDirectory(dirs.snapshots);
 }

@@ -1,7 +1,7 @@
 /** The decisions of an operator: restore, repair, `recover-quorum` and promote all make new data from a tree. */
 import { assert } from "../../base/assert.ts";
 import type { Disk } from "../../base/disk.ts";
-import { upTo, withEntries } from "../../consensus/history.ts";
+import { epochsAhead, upTo, withEntries } from "../../consensus/history.ts";
 import type { Decision, History, HistoryEntry } from "../../protocol/data_summary.ts";
 import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
@@ -9,18 +9,21 @@ import { beginAnew } from "../snapshots/backup.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
-import { doubtName, historyName, joinPath, listCopies, listDated, parentOf } from "../file_names.ts";
+import {
+  doubtName,
+  historyCopyName,
+  historyName,
+  joinPath,
+  listCopies,
+  listDated,
+  parentOf,
+} from "../file_names.ts";
 import { markOf, writeHistory } from "./history_file.ts";
 import { readLogEnd, readSmallFiles } from "./inspect.ts";
 import { MovedFiles } from "./moved_files.ts";
-import { removeHiddenFiles } from "./repair.ts";
+import { removeLeftovers } from "./repair.ts";
 import { SnapshotWriter } from "../snapshots/snapshot_writer.ts";
-
-/**
- * New data begins this many epochs after the newest one that is known. The old ensemble may have elected more leaders
- * since, and its clients would refuse a server with older zxids than they have seen.
- */
-const epochsAhead = 1000;
+import { historyOf } from "./verdict.ts";
 
 /** Data that a server left in its directories. */
 export interface OldData {
@@ -50,7 +53,9 @@ export function findOldData(disk: Disk, given: DataDirs): OldData {
     ...existing(epochNames),
     ...dated.flatMap(({ files, copies }) => [...files.map(({ path }) => path), ...copies]),
   ];
-  const { current, accepted, doubt, stored } = readSmallFiles(disk, dirs);
+  const small = readSmallFiles(disk, dirs);
+  const { current, accepted, doubt } = small;
+  const { stored } = historyOf(small, Infinity);
   const end = readLogEnd(disk, dirs);
   const zxid = Math.max(
     end.zxid,
@@ -61,7 +66,7 @@ export function findOldData(disk: Disk, given: DataDirs): OldData {
   );
   const epochs = dated.flatMap(({ files }) => files.map(({ zxid }) => epochOf(zxid)));
   return {
-    files: files.length === 0 ? [] : [...existing([historyName, doubtName]), ...files],
+    files: files.length === 0 ? [] : [...existing([historyName, historyCopyName, doubtName]), ...files],
     epoch: Math.max(epochOf(zxid), current.epoch ?? 0, accepted.epoch ?? 0, ...epochs),
     zxid,
     history: stored.history,
@@ -123,7 +128,7 @@ export function replaceData(disk: Disk, { dirs, tree, history, old, aside }: New
   const directory = dirs.snapshots;
   disk.makeDirectory(directory);
   disk.fsyncDirectory(parentOf(directory));
-  if (old.files.length === 0) removeHiddenFiles(disk, dirs);
+  if (old.files.length === 0) removeLeftovers(disk, dirs);
   SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
   const moved = new MovedFiles(disk, aside);
   for (const path of old.files) moved.move(path);

@@ -29,7 +29,7 @@ export interface Survivor {
  */
 export function readSurvivor(disk: Disk, dirs: DataDirs, tree: DataTree, fieldBytesMax: number): Survivor {
   let newestMs: number | null = null;
-  const { verdict, stored } = inspect({
+  const { verdict, history: { stored } } = inspect({
     disk,
     dirs,
     tree,
@@ -44,7 +44,7 @@ export function readSurvivor(disk: Disk, dirs: DataDirs, tree: DataTree, fieldBy
   const data = summaryOf(verdict, stored);
   return {
     tree,
-    old: { ...old, zxid: Math.max(old.zxid, verdict.had) },
+    old: { ...old, zxid: Math.max(old.zxid, verdict.had), history: stored.history },
     data,
     newestMs,
     damages: verdict.problems,

@@ -1,7 +1,8 @@
 /**
  * The one verdict on a data directory. Servers and commands all judge by this table, from what `inspect.ts` has read.
  *
- * A witness names a txn that the server once had: the end of a snapshot, the second line of `currentEpoch`, `.zoon.epochs`.
+ * A witness names a txn that the server once had: the end of a snapshot, the second line of `currentEpoch`, and
+ * the two files of the history.
  *
  * | findings                                                  | verdict                                       |
  * | --------------------------------------------------------- | --------------------------------------------- |
@@ -10,12 +11,20 @@
  * | damage; the log's end is readable, no witness is newer    | damaged; had exactly that txn                 |
  * | any other damage, or a witness that is newer than the data | damaged; had at least what the witnesses name |
  * | beside these: `acceptedEpoch` cannot be told              | the promise is unknown                        |
+ *
+ * | the files of the history                                  | the history                                   |
+ * | --------------------------------------------------------- | --------------------------------------------- |
+ * | at least one can be read, and fits the data               | that of the newer one                         |
+ * | both are missing, in a directory that Apache has used     | none: with other servers the epoch decides    |
+ * | anything else                                             | lost: a gap up to the newest snapshot         |
  */
 import { assert } from "../../base/assert.ts";
+import { epochsAhead } from "../../consensus/history.ts";
 import type { DataState } from "../../protocol/data_summary.ts";
 import { epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { Doubt } from "./doubt.ts";
 import type { EpochFile, Epochs } from "./epoch_files.ts";
+import { type HistoryFile, noHistory, type StoredHistory } from "./history_file.ts";
 
 /** A file that names a txn which the server had. */
 export interface Witness {
@@ -89,6 +98,75 @@ export function verdictOf(findings: Findings): Verdict {
   return { state: "damaged", problems, zxid, had, isExact, ...lastEpochs };
 }
 
+/** What the small files say about the history. */
+export interface HistoryFindings {
+  /** `.zoon.epochs`, and its copy. */
+  readonly histories: readonly [HistoryFile, HistoryFile];
+  readonly current: EpochFile;
+  readonly accepted: EpochFile;
+  /** The epoch of the newest snapshot. The logs tell of later ones. */
+  readonly snapshotEpoch: number;
+}
+
+export interface HistoryVerdict {
+  readonly stored: StoredHistory;
+  /** What is wrong with its files, in a sentence; null for nothing. */
+  readonly problem: string | null;
+  readonly isLost: boolean;
+  /** The copy has all entries of {@link stored}. */
+  readonly isCopied: boolean;
+}
+
+/** @returns The files of the history as witnesses. Those that a stop left may have got other data beside them since. */
+export function historyWitnesses({ histories, current, accepted }: HistoryFindings): Witness[] {
+  const [hidden] = histories;
+  return histories.flatMap((file) => {
+    const { path, content } = file;
+    if (typeof content === "string") return [];
+    // `rm *` and `cp *` pass over a hidden file. They show in a currentEpoch that is whole, or in no epoch files.
+    const isReplaced = file === hidden
+      ? current.epoch !== null || (isMissing(current) && isMissing(accepted))
+      : current.isPlain;
+    return content.isStopped && isReplaced ? [] : [{ path, zxid: content.committed }];
+  });
+}
+
+/** @param had See {@link Verdict.had}. */
+export function historyOf({ histories, current, snapshotEpoch }: HistoryFindings, had: Zxid): HistoryVerdict {
+  const lastEpochOf = ({ history }: StoredHistory) => history.at(-1)?.epoch ?? 0;
+  // A file that knows of more txns is of other data. One that ends a decision too early was set back.
+  const [hidden, copy] = histories.map(({ content }) =>
+    typeof content === "string" || content.committed > had ||
+      (content.history.length > 0 && snapshotEpoch >= lastEpochOf(content) + epochsAhead)
+      ? null
+      : content
+  );
+  const isCopyNewer = hidden !== null && copy !== null &&
+    (lastEpochOf(copy) - lastEpochOf(hidden) || copy.committed - hidden.committed) > 0;
+  const stored = isCopyNewer ? copy : hidden ?? copy;
+  const problem = histories.map(({ path, content }) =>
+    `${path} ${
+      typeof content === "string"
+        ? `is ${content}`
+        : content === stored
+        ? "is whole"
+        : "does not fit the data"
+    }`
+  ).join(", and ");
+  const isDamaged = histories.some(({ content }) => content === "damaged");
+  if (stored !== null) {
+    const isCopied = JSON.stringify(copy?.history) === JSON.stringify(stored.history);
+    // Earlier releases write no copy, and `.zoon.epochs` is not written before clients are served.
+    const isUsual = !isDamaged && (hidden !== null || stored.history.length === 0);
+    return { stored, problem: isUsual ? null : problem, isLost: false, isCopied };
+  }
+  if (snapshotEpoch === 0 || (current.isPlain && !isDamaged)) {
+    return { stored: noHistory, problem: isDamaged ? problem : null, isLost: false, isCopied: false };
+  }
+  const history = [{ epoch: snapshotEpoch, mark: null, follows: 0, isGap: true } as const];
+  return { stored: { ...noHistory, history }, problem, isLost: true, isCopied: false };
+}
+
 /** @param epochProblem Null if the current epoch is known. */
 function problemsOf(findings: Findings, epochProblem: string | null): string[] {
   const { dirs, damages, loadedZxid, epochFiles } = findings;
@@ -106,7 +184,8 @@ function problemsOf(findings: Findings, epochProblem: string | null): string[] {
       `This server had txns up to 0x${zxidToHex(witness.zxid)}, but the data in ${dirs.logs} ends at 0x${
         zxidToHex(loadedZxid)
       }. ` +
-      `So txn logs are missing, as ${witness.path} shows. If another directory has them, set dataLogDir to it`,
+      `So txn logs are missing, as ${witness.path} shows. If another directory has them, set dataLogDir to it. ` +
+      "If this is a copy of a running server, the logs were copied too early: copy them again, after all other files",
     ];
   }
   if (epochFiles === null) return [];
@@ -117,6 +196,10 @@ function problemsOf(findings: Findings, epochProblem: string | null): string[] {
     ];
   }
   return epochProblem === null ? [] : [epochProblem];
+}
+
+function isMissing(file: EpochFile | undefined): boolean {
+  return file === undefined || (file.epoch === null && !file.isDamaged);
 }
 
 function textOf(file: EpochFile | undefined): string {
@@ -135,7 +218,6 @@ function textOf(file: EpochFile | undefined): string {
  * - A server that forgets an accepted epoch could promise it again, and two leaders could get the same one.
  */
 function epochsOf({ dirs, epochFiles, doubt }: Findings, zxid: Zxid) {
-  const isMissing = (file?: EpochFile) => file === undefined || (file.epoch === null && !file.isDamaged);
   const hasNoFiles = isMissing(epochFiles?.current) && isMissing(epochFiles?.accepted);
   const [current, accepted] = [epochFiles?.current.epoch ?? null, epochFiles?.accepted.epoch ?? null];
   // The server may have stopped after it had logged txns of a new leader, and before it wrote the leader's epoch. A server with a txn

@@ -1,5 +1,5 @@
 /**
- * All plans of a few steps on three servers. There are 21 × 33^n of n steps, but most of them reach a state that another
+ * All plans of a few steps on three servers. There are 21 × 81^n of n steps, but most of them reach a state that another
  * one has reached before. So this is a search over states, and it keeps the first plan for each.
  *
  * A step has two parts that do not affect each other: it stops servers, and it changes the files of a stopped one. Only
@@ -8,14 +8,14 @@
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { sceneAfterSteps } from "./bad_day.ts";
 import type { Image } from "./machines.ts";
-import { type Action, actions, firsts, type Plan, type Step, stopsOf } from "./plans.ts";
+import { type Action, actions as allActions, firsts, type Plan, type Step, stopsOf } from "./plans.ts";
 import { act, type Effect, Files, isAllowed, keyOf, noteStep, noteWrites, type Scene } from "./scene.ts";
 
 const ids = [1, 2, 3];
 const orders = [null, [1, 2, 3], [1, 3, 2], [2, 1, 3], [2, 3, 1], [3, 1, 2], [3, 2, 1]];
 
 /** @returns The number of plans with exactly that number of steps. */
-export function countPlans(steps: number): number {
+export function countPlans(steps: number, actions: readonly Action[] = allActions): number {
   return firsts.length * (actions.length * ids.length) ** steps * orders.length;
 }
 
@@ -29,7 +29,10 @@ interface State {
 }
 
 /** @returns The plans of exactly that number of steps that reach a new state, and their scenes before the starts. */
-export function* distinctPlans(stepCount: number): Generator<[Plan, Scene]> {
+export function* distinctPlans(
+  stepCount: number,
+  actions: readonly Action[] = allActions,
+): Generator<[Plan, Scene]> {
   const search = new Search();
   const [expanded, played] = [new Set<string>(), new Set<string>()];
   let states: Iterable<State> = firsts.map((first) => search.begin(first));

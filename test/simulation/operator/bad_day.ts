@@ -1,9 +1,10 @@
 /**
- * Plays a plan of accidents and commands, and then does whatever the servers advise. Three properties must hold:
+ * Plays a plan of accidents and commands, and then does whatever the servers advise. Four properties must hold:
  *
  * 1. No committed txn is given up unless a decision covers it: one that was made after the txn.
  * 2. Two halves that reach each other do not both go on serving.
  * 3. Advice ends in serving, with the most data that was left.
+ * 4. A server that has run beside data begins no new ensemble while that data is away.
  */
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { machineOf, type SimServer } from "../../kit/sim_server.ts";
@@ -55,7 +56,7 @@ class BadDay {
   readonly #stage: Stage;
   readonly #voters: SimServer[];
   readonly #note: (text: string) => void;
-  #notes: Notes = { written: [], undecided: [], alone: null, hasChosen: false };
+  #notes: Notes = { written: [], undecided: [], alone: null, hasChosen: false, sawData: [] };
   readonly #removed = new Map<SimServer, Image | null>();
 
   constructor(plan: Plan, trace?: Trace) {
@@ -103,7 +104,7 @@ class BadDay {
     const { steps, order } = this.#plan;
     const stage = this.#stage;
     const isComplete = this.#voters.every(({ isOn }) => !isOn) && order === null &&
-      steps.every(([action]) => action !== "start");
+      steps.every(([action]) => action !== "start" && action !== "replace");
     for (const group of order?.map((id) => [stage.server(id)]) ?? [this.#voters]) {
       if (group.every(({ isOn }) => isOn)) continue;
       this.#start(group);
@@ -133,6 +134,7 @@ class BadDay {
       this.#removed.set(server, effect.removed);
       this.#notes = noteStep(this.#notes, action, id, effect);
     }
+    if (action === "replace") this.#start([server], 0);
     // If only one server runs and it does not serve, nobody can write, and the step takes no time.
     if (running > 1 || this.#stage.ensemble.leader() !== undefined) this.#write();
   }
@@ -144,7 +146,7 @@ class BadDay {
   }
 
   /** Starts servers and lets them settle. Property 1: what a disk had before, a disk has afterwards. */
-  #start(servers: readonly SimServer[]): void {
+  #start(servers: readonly SimServer[], waitMs = settleMs): void {
     const { ensemble } = this.#stage;
     this.#note(`start ${servers.map(({ id }) => id)}`);
     const before = this.#copies();
@@ -152,8 +154,9 @@ class BadDay {
       server.start();
       this.#removed.delete(server);
     }
-    ensemble.run(settleMs, () => this.#voters.every(({ isOn, isServing }) => !isOn || isServing));
+    ensemble.run(waitMs, () => this.#voters.every(({ isOn, isServing }) => !isOn || isServing));
     this.#stage.pass(300);
+    this.#expectNoNewBeginning();
     const after = this.#copies();
     for (const [place, paths] of before.entries()) {
       const lost = this.#notes.undecided.filter((path) => paths.has(path) && !after[place].has(path));
@@ -162,6 +165,25 @@ class BadDay {
         `${lost} is erased from ${place === 0 ? "all voters" : "the mirror"}, and nobody has decided that`,
       );
     }
+  }
+
+  /** Property 4. Call it when the servers have run for a moment. */
+  #expectNoNewBeginning(): void {
+    const { written, sawData } = this.#notes;
+    const hasData = (server: SimServer) => written.some((path) => znodesOf(server).has(path));
+    const running = this.#voters.filter(({ isOn }) => isOn);
+    if (running.some(hasData)) {
+      const told = running.filter(({ disk }) => !disk.exists("/data/initialize")).map(({ id }) => id);
+      this.#notes = { ...this.#notes, sawData: [...new Set([...sawData, ...told])] };
+      return;
+    }
+    const leader = this.#stage.ensemble.leader();
+    if (leader === undefined || !this.#voters.some(hasData) || this.#voters.length > 3) return;
+    const knowing = running.filter(({ id, isServing }) => isServing && sawData.includes(id));
+    this.#stage.expect(
+      knowing.length === 0,
+      `server ${knowing[0]?.id} has met data, and serves an empty tree`,
+    );
   }
 
   /** @returns The znodes that the voters have together, and those of the mirror. */

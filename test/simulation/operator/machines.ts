@@ -12,6 +12,7 @@ import { makeTree } from "../../kit/pipeline.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
 import { viewOf } from "../../kit/status.ts";
 import { serverLine } from "../sim_config.ts";
+import type { Harm } from "./plans.ts";
 
 const directory = "/data/version-2";
 const dirs = { snapshots: directory, logs: directory };
@@ -58,6 +59,21 @@ export function damage(server: Machine, znode: string): boolean {
     server.disk.put(path, bytes);
     return true;
   });
+}
+
+/** Harms a small file, if it exists. @param earlier The files to which it may be set back. */
+export function harmFile({ disk }: Machine, harm: Harm, name: string, earlier: Image): void {
+  const path = `${directory}/${name}`;
+  if (!disk.exists(path)) return;
+  const bytes = disk.bytesOf(path);
+  const harmed = {
+    damage: bytes.map((byte, at) => at === 0 ? byte ^ 1 : byte),
+    cut: bytes.slice(0, bytes.length >> 1),
+    drop: undefined,
+    "set back": earlier.get(path),
+  }[harm];
+  if (harmed === undefined) disk.lose(path);
+  else disk.put(path, harmed);
 }
 
 /** As `zoon backup restore --move-old`, for a backup of these files. */

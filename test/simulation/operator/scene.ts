@@ -4,6 +4,7 @@ import type { Parameters } from "../parameters.ts";
 import { installConfig } from "../sim_config.ts";
 import {
   damage,
+  harmFile,
   type Image,
   imageOf,
   initialize,
@@ -15,7 +16,7 @@ import {
   restore,
   setBack,
 } from "./machines.ts";
-import type { Action } from "./plans.ts";
+import type { Action, Harm } from "./plans.ts";
 
 /** All files of a machine. */
 export class Files {
@@ -54,6 +55,8 @@ export interface Notes {
   readonly alone: number | null;
   /** Somebody has chosen data that may not be the most. */
   readonly hasChosen: boolean;
+  /** Servers that have run beside one with data, since they got their present disk or a file named `initialize`. */
+  readonly sawData: readonly number[];
 }
 
 /** What does not change after the first epoch. */
@@ -93,10 +96,13 @@ export function act(
 ): Effect {
   const { id, disk } = machine;
   let isDecision = false;
+  const [harm, file] = action.split(": ");
+  if (file !== undefined) harmFile(machine, harm as Harm, file, images[id - 1]);
   switch (action) {
+    case "replace":
     case "wipe":
     case "set back":
-      setBack(machine, action === "wipe" ? new Map() : images[id - 1]);
+      setBack(machine, action === "set back" ? images[id - 1] : new Map());
       installConfig(machine, parameters);
       break;
     case "damage":
@@ -141,8 +147,12 @@ export function noteStep(notes: Notes, action: Action, id: number, { isDecision 
       alone: action === "recover quorum" ? id : notes.alone,
     };
   }
-  const hasNewConfig = action === "wipe" || action === "set back";
-  return hasNewConfig && notes.alone === id ? { ...notes, alone: null } : notes;
+  const isNewDisk = action === "wipe" || action === "replace" || action === "set back";
+  return {
+    ...notes,
+    alone: isNewDisk && notes.alone === id ? null : notes.alone,
+    sawData: notes.sawData.filter((each) => each !== id || !(isNewDisk || action === "initialize")),
+  };
 }
 
 export function noteWrites(notes: Notes, paths: readonly string[]): Notes {

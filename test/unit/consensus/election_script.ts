@@ -84,6 +84,7 @@ export class ElectionScript {
           },
           {
             self: () => this.#self,
+            hearOf: (hadAtLeast) => this.#self = { ...this.#self, data: { ...this.#self.data, hadAtLeast } },
             isMember: () => true,
             stepDown: (stance) => this.#seen.push(`steps down: ${stance}`),
             send: (to, notification) => this.#sent(to, notification),

@@ -32,6 +32,10 @@ const damaged = (text: string, had = text) =>
   dataOf(text, { state: "damaged", hadAtLeast: dataOf(had).zxid, committed: dataOf(had).zxid });
 /** It was set back, and has begun an epoch since. */
 const setBack = dataOf("1a3", { currentEpoch: 2 });
+const noHistory = dataOf("7a2", {
+  committed: 0,
+  history: [{ epoch: 7, mark: null, follows: 0, isGap: true }],
+});
 const other = dataOf("1x9");
 const alone = leading(2, dataOf("1a5 1001r0:restore:1.5 1002s1"), { configText: "server.2=b" });
 const earlierRelease = (letter: string) =>
@@ -63,6 +67,9 @@ const table: Row[] = [
   ["two histories, of which one has a majority", other, beside(whole, whole), "candidate; other history: move away 1"],
   ["a damaged server, and a leader without what it cannot read", damaged("1a3", "1a5"), [leading(2, dataOf("1a3 2b1"))], "lacks data; refuses 2; other history: initialize 1"],
   ["a damaged server, and a leader without what it can read", damaged("1a4", "1a5"), [leading(2, dataOf("1a3 2b1"))], "lacks data; refuses 2; other history: move away 1"],
+  ["a later epoch that has lost its history", whole, beside(noHistory, whole), "candidate; refuses 2; election", { nowMs: 0 }],
+  ["it has lost its own, and the others have less", noHistory, beside(whole), "candidate; missing servers: start 3, else move away 2"],
+  ["a lost history in the same epoch", dataOf("7a1"), beside(noHistory, dataOf("7a1")), "candidate; election"],
 
   // Rule 2.
   ["a vote for a server not heard yet, after a start", whole, [looking(2, whole, { leader: 3 })], "candidate; refuses 2; missing servers: start 3", { startEndsMs: 1001 }],
@@ -88,6 +95,13 @@ const table: Row[] = [
   ["two empty servers", empty, beside(empty), "lacks data; until 6000; new ensemble"],
   ["the same after 5 s", empty, beside(empty), "begins anew; missing servers: start 3, else initialize 1,2", { nowMs: 5000, waitsSinceMs: 0 }],
   ["a client has told one of them of data", empty, beside({ ...empty, hadAtLeast: 1 }), "lacks data; missing servers: start 3, else initialize 1,2"],
+  ["a voter has told of data, and has gone", empty, [looking(2, whole), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
+  ["it was one of Apache's", empty, [looking(2, whole, { data: undefined }), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
+  ["it had lost all that shows its txns", empty, [looking(2, damaged("")), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
+  ["it came after the others had begun anew", empty, [looking(2, whole), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3", { stance: "begins anew" }],
+  ["a voter with data follows a leader", empty, [looking(2, empty), looking(3, whole, { state: "FOLLOWING" })], "lacks data; election"],
+  ["it has heard of data, and has a file named initialize", { ...empty, hadAtLeast: 1, isDeclaredNew: true }, beside(empty), "begins anew; missing servers: start 3, else initialize 2"],
+  ["it has heard of data, and all voters are there and empty", { ...empty, hadAtLeast: 1 }, beside(empty, empty), "begins anew; election", { nowMs: 0 }],
 
   // Rule 5.
   ["a voter has committed txns that it lacks", setBack, beside(whole), "gives way; backs 2; missing servers: start 3"],
@@ -132,6 +146,7 @@ const table: Row[] = [
   ["all are sick", whole, [standsBack(2), standsBack(3)], "is needed; election", sick],
   ["a sick server goes before one that nobody could follow", whole, [standsBack(2), standsBack(3)], "stands back; until 1500; election", unreachable],
   ["it was needed, and stays a candidate", whole, beside(whole, whole), "is needed; election", { ...sick, stance: "is needed" }],
+  ["its tree is wrong", whole, beside(whole), "stands back; backs 2; until 6000; missing servers: start 3", { hindrance: "wrong tree" }],
   ["it has recovered", whole, beside(whole, whole), "candidate; election", { stance: "stands back" }],
   ["it leaves a new ensemble to the others", empty, beside(empty, empty), "lacks data; until 6000; new ensemble", unreachable],
   ["an empty server beside one that stands back with more", empty, [standsBack(2), looking(3, dataOf("1a4", { committed: 0 }))], "lacks data; election", { nowMs: 200 }],

@@ -9,6 +9,7 @@ import { load } from "../../kit/load_config.ts";
 import { World } from "../../kit/election_station.ts";
 
 const host: MemberElectionHost = {
+  wantsSnapshot: false,
   onElected: () => {},
   onElectionStep: () => {},
   onPeerLooking: () => {},

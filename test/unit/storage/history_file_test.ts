@@ -3,7 +3,7 @@ import { crc32 } from "node:zlib";
 import {
   noHistory,
   overwriteHistory,
-  readHistory,
+  readHistoryFiles,
   type StoredHistory,
 } from "../../../src/storage/recovery/history_file.ts";
 import { dataOf, zxidOf } from "../../kit/histories.ts";
@@ -11,14 +11,20 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 
 const path = "/v2/.zoon.epochs";
 const stored: StoredHistory = {
-  history: [...dataOf("1a5 1001r0:repair:1.4 1002s3").history, {
-    epoch: 1003,
-    mark: null,
-    follows: zxidOf("1002.3"),
-  }],
+  history: [
+    { epoch: 1, mark: null, follows: 0, isGap: true },
+    ...dataOf("2a5 1001r0:repair:1.4 1002s3").history,
+    {
+      epoch: 1003,
+      mark: null,
+      follows: zxidOf("1002.3"),
+    },
+  ],
   committed: zxidOf("1002.3"),
   isStopped: false,
 };
+
+const readHistory = (disk: MemoryDisk, directory: string) => readHistoryFiles(disk, directory)[0].content;
 
 function diskWith(text: string): MemoryDisk {
   const disk = new MemoryDisk();
@@ -51,16 +57,16 @@ test("a reader of version 1 finds its checksum and its marks, and the length doe
     overwriteHistory(disk, "/v2", { ...stored, committed: zxidOf(`1002.${counter}`) });
     const lines = new TextDecoder().decode(disk.bytesOf(path)).split("\n");
     expect(lines.pop()).toBe(String(crc32(lines.join("\n"))));
-    expect(lines.slice(0, 2).map((line) => line.split(" ", 2).map(Number))).toEqual([[0, 0], [1, 97]]);
+    expect([lines[0], lines[2]].map((line) => line.split(" ", 2).map(Number))).toEqual([[0, 0], [2, 97]]);
     lengths.add(disk.bytesOf(path).length);
   }
   expect(lengths.size).toBe(1);
 });
 
-test("a file that is damaged or cannot be read tells nothing", () => {
+test("a file that is damaged or cannot be read counts as damaged", () => {
   const disk = diskWith("1 97\n12345");
-  expect(readHistory(disk, "/v2")).toEqual(noHistory);
+  expect(readHistory(disk, "/v2")).toBe("damaged");
   overwriteHistory(disk, "/v2", stored);
   disk.fault = () => "EIO";
-  expect(readHistory(disk, "/v2")).toEqual(noHistory);
+  expect(readHistory(disk, "/v2")).toBe("damaged");
 });

@@ -120,6 +120,7 @@ test("old files are kept, and their epoch is known", () => {
   );
   expect(readdirSync(dirs.snapshots).sort()).toEqual([
     ".zoon.epochs",
+    "epochHistory",
     `snapshot.${makeZxid(newEpoch, 0).toString(16)}`,
   ]);
   expect(readdirSync(dirs.logs)).toEqual([]);

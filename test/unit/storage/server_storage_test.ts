@@ -31,7 +31,7 @@ function start(
 }
 
 const namesIn = (disk: MemoryDisk) =>
-  disk.list("/data/version-2").filter((name) => name !== ".zoon.epochs").sort();
+  disk.list("/data/version-2").filter((name) => name !== ".zoon.epochs" && name !== "epochHistory").sort();
 
 /** A server made its database and was killed after this number of txns. */
 async function usedDisk(txns: number): Promise<MemoryDisk> {

@@ -1,0 +1,23 @@
+/**
+ * The file `.zoon.heard` of an empty member: a txn that a client or another member has told it of, in
+ * hexadecimal. With it the member knows that its ensemble is not new, also after a restart.
+ */
+import { type Disk, unlessDiskError } from "../../base/disk.ts";
+import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { DataDirs } from "../data_dirs.ts";
+import { heardOfName, joinPath } from "../file_names.ts";
+import { readText, writeWhole } from "../small_files.ts";
+
+/** @returns 0 if there is no such file. A damaged one still shows that there was some txn. */
+export function readHeardOf(disk: Disk, dirs: DataDirs): Zxid {
+  const text = unlessDiskError(() => readText(disk, joinPath(dirs.snapshots, heardOfName)));
+  if (text === null) return 0;
+  return /^[1-9a-f][0-9a-f]{0,13}$/.test(text ?? "")
+    ? Math.min(Number.parseInt(text!, 16), Number.MAX_SAFE_INTEGER)
+    : 1;
+}
+
+/** @throws {DiskError} */
+export function writeHeardOf(disk: Disk, dirs: DataDirs, zxid: Zxid): void {
+  writeWhole(disk, joinPath(dirs.snapshots, heardOfName), zxidToHex(zxid));
+}
