@@ -216,7 +216,7 @@ function wouldHelpToErase(view: View): boolean {
 function areAllNew(view: View, ballots: Votes): boolean {
   const { data, zxid, membership } = view;
   const others = [...ballots].filter(([voter]) => membership.weightOf(voter) > 0).map(([, vote]) => vote);
-  if (data.state !== "empty" || zxid !== 0 || !others.every(isNew)) return false;
+  if (data.state !== "empty" || zxid === untrustedZxid || !others.every(isNew)) return false;
   return !waitsForData(view, ballots) && hasQuorum(membership, [membership.self, ...ballots.keys()]);
 }
 
@@ -257,14 +257,15 @@ function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View
   }
   if (state === "whole") return { isCandidate: true, zxid, peerEpoch: currentEpoch, awaitsAllUntilMs };
   const isCandidate = stance === "begins anew" || stance === "is needed";
+  const isNew = state === "empty" && zxid !== untrustedZxid;
   return {
     isCandidate,
-    zxid: isCandidate || hindrance === null ? zxid : untrustedZxid,
+    zxid: isCandidate || (isNew && hindrance === null) ? 0 : untrustedZxid,
     // With `initialize` only what can be read counts.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
     sender: {
       acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax,
-      isNew: state === "empty" && zxid === 0,
+      isNew,
     },
     awaitsAllUntilMs,
   };

@@ -155,6 +155,7 @@ const table: Row[] = [
   ["votes still change", damaged("1a5"), beside(empty, empty), "lacks data; election", { nowMs: 999 }],
   ["they have come to rest", damaged("1a5"), beside(empty, empty), "lacks data; lost data: repair 1"],
   ["it joins a leader", damaged("1a5"), beside(empty, empty), "lacks data; election", { state: "FOLLOWING" }],
+  ["the leader's tree has arrived, and is not on the disk yet", damaged("1a5"), [], "lacks data; election", { state: "FOLLOWING", zxid: whole.zxid }],
   ["a voter does", damaged("1a5"), [looking(2, empty), looking(3, whole, { state: "FOLLOWING" })], "lacks data; election"],
   ["the others spoke before they stood still", whole, beside(whole, whole), "candidate; missing servers: start 2,3, else recover quorum 1", { idleSinceMs: 1 }],
   ["a deposed leader still speaks", dataOf("1a5 2b1"), [leading(2, dataOf("1a6", { committed: zxidOf("1.5") })), looking(3, dataOf("1a5 2b1"))], "candidate; refuses 2; election"],
