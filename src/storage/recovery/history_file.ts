@@ -119,5 +119,5 @@ function textOf({ history, committed, isStopped }: StoredHistory): string {
 
 /** @returns The checksum for {@link HistoryEntry.mark}. */
 export function markOf(bytes: Uint8Array): number {
-  return crc32(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength), 0, bytes.length, 0);
+  return crc32(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength), 0, bytes.length, 0) >>> 0;
 }
