@@ -111,7 +111,6 @@ class LoggedPaths implements ZnodeChoice {
     });
     while (reader.next()) {
       const fields = new JuteReader(reader.bytes, reader.start, reader.end);
-      fields.fieldBytesMax = reader.end - reader.start;
       const txn = decodeTxnBody(decodeTxnHeader(fields).type, fields);
       // Before 3.6, a txn that closes a session does not name its ephemerals.
       if (txn.type === OpCode.closeSession && txn.paths === null) return null;

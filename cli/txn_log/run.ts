@@ -135,7 +135,6 @@ const headLine = "ZooKeeper Transactional Log File with dbid 0 txnlog format ver
 /** A damaged txn may have no readable body. */
 function lineOf({ bytes, start, end }: LogFileReader): string {
   const reader = new JuteReader(bytes, start, end);
-  reader.fieldBytesMax = end - start;
   const header = decodeTxnHeader(reader);
   try {
     return txnLine(header, decodeTxnBody(header.type, reader));
@@ -148,7 +147,6 @@ function lineOf({ bytes, start, end }: LogFileReader): string {
 /** @returns Where the body of the present txn ends, and its digest begins. */
 function bodyEndOf({ bytes, start, end }: LogFileReader): number {
   const reader = new JuteReader(bytes, start, end);
-  reader.fieldBytesMax = end - start;
   try {
     decodeTxnBody(decodeTxnHeader(reader).type, reader);
     return reader.position;

@@ -81,8 +81,6 @@ export class RequestPipe {
     this.#machine = machine;
     this.#watches = watches;
     this.#notify = notify;
-    // The frame splitter has checked the length of the frame, and one field may take all of it.
-    this.#reader.fieldBytesMax = Infinity;
   }
 
   /** Bytes to send. */

@@ -12,8 +12,9 @@ const emptyBytes = new Uint8Array(0);
 /**
  * Reads jute values, big-endian, from a range of bytes. One reader can serve many frames ({@link reset}).
  *
- * Every read throws {@link JuteError} if the range ends too early or a length is implausible. Nothing outside of the
- * range is read. (BinaryInputArchive)
+ * Every read throws {@link JuteError} if the range ends too early or a length is negative. Nothing outside of
+ * the range is read, so a reader needs no limit of its own: `jute.maxbuffer` bounds the frame, packet or txn
+ * that it is given. (BinaryInputArchive)
  */
 export class JuteReader {
   bytes: Uint8Array = emptyBytes;
@@ -23,8 +24,6 @@ export class JuteReader {
   position = 0;
   /** End of the range, exclusive. */
   end = 0;
-  /** Largest length accepted for one string or buffer. */
-  fieldBytesMax: number = limits.frameBytesMax + limits.fieldBytesExtra;
 
   constructor(bytes?: Uint8Array, start = 0, end: number = bytes?.length ?? 0) {
     if (bytes !== undefined) this.reset(bytes, start, end);
@@ -94,7 +93,7 @@ export class JuteReader {
   fieldLength(): number {
     const length = this.int();
     if (length === -1) return -1;
-    if (length < 0 || length > this.fieldBytesMax) throw new JuteError(`unreasonable length ${length}`);
+    if (length < 0) throw new JuteError(`unreasonable length ${length}`);
     this.#need(length);
     return length;
   }

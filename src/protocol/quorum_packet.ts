@@ -98,8 +98,6 @@ export class QuorumPacket {
   data(): JuteReader {
     const reader = this.#reader;
     reader.reset(this.bytes, this.dataStart, this.dataEnd);
-    // The splitter has checked the size of the whole packet.
-    reader.fieldBytesMax = reader.remaining;
     return reader;
   }
 

@@ -15,7 +15,6 @@ const reader = new JuteReader();
 export function txnProblem(bytes: Uint8Array, start: number, end: number): string | null {
   if (end - start < txnHeaderBytes) return "it is too short for a txn";
   const type = txnTypeOf(bytes, start);
-  reader.fieldBytesMax = end - start;
   reader.reset(bytes, start + txnHeaderBytes, end);
   try {
     if (type === OpCode.check || !skipBody(type)) return `it is of type ${type}, which is unknown here`;

@@ -97,7 +97,6 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.frameBytesMax = config.limits.frameBytesMax;
     this.fieldBytesMax = config.limits.fieldBytesMax;
     this.apacheFieldBytesMax = config.limits.apacheFieldBytesMax;
-    this.frameReader.fieldBytesMax = this.fieldBytesMax;
     this.keeperZnodes = new KeeperZnodes({
       abilities: () => ({
         createsTtl: createsTtl(config.tree, this.tree),

@@ -36,7 +36,6 @@ export function readJks(file: Uint8Array, password: string, functions: StoreCryp
     throw new StoreError("the password is wrong, or the file is damaged");
   }
   const reader = new JuteReader(file, 4, end);
-  reader.fieldBytesMax = file.length;
   const keys: StoredKey[] = [];
   const trusted: string[] = [];
   const version = reader.int();

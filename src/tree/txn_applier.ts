@@ -76,8 +76,6 @@ export class TxnApplier {
     events: TreeEvents | null,
   ): Zxid {
     const reader = this.#reader;
-    // The txn is complete; only the lengths of its fields need a check.
-    reader.fieldBytesMax = end - start;
     reader.reset(bytes, start, end);
     this.#start = start;
     reader.skip(zxidOffset);

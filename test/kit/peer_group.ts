@@ -255,7 +255,6 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
     }
     const op = opOf(exists ? OpCode.setData : OpCode.create) as WriteOp;
     const reader = new JuteReader(body.view());
-    reader.fieldBytesMax = Infinity;
     if (!hub.submitOwn(op, reader)) throw new Error("nothing can be written now");
   }
 

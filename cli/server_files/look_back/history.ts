@@ -73,7 +73,6 @@ export function* changesOf(search: HistorySearch): Generator<ZnodeChange> {
       // Most txns are about other znodes. To search for the path's bytes is faster than to decode them all.
       if (!hasBytes(reader.bytes, reader.start, reader.end, pathBytes)) continue;
       const fields = new JuteReader(reader.bytes, reader.start, reader.end);
-      fields.fieldBytesMax = reader.end - reader.start;
       const header = decodeTxnHeader(fields);
       for (const change of changesIn(decodeTxnBody(header.type, fields))) {
         if (isWanted(change.path)) yield { header, ...change };

@@ -106,7 +106,6 @@ function fail({ txn, parts, pending, treeLimit }: Preparation, error: number, la
 /** @returns The body of the reply to a multi that is refused as a whole; null if the request cannot be decoded. */
 export function refusedMulti(request: Uint8Array, error: number): Uint8Array | null {
   const body = new JuteReader(request), reply = new JuteWriter();
-  body.fieldBytesMax = request.length;
   try {
     skimParts(
       body,

@@ -129,13 +129,11 @@ describe("JuteReader", () => {
     }
   });
 
-  test("a length beyond the limit is refused even when the bytes are there", () => {
-    const reader = reading("00000003010203");
-    reader.fieldBytesMax = 2;
-    expect(() => reader.buffer()).toThrow(JuteError);
-    reader.reset(reader.bytes);
-    reader.fieldBytesMax = 3;
-    expect(reader.buffer()).toEqual(bytes(1, 2, 3));
+  test("a field may take the whole range, however large, and no more", () => {
+    const field = new Uint8Array(4 + 3_000_000);
+    new DataView(field.buffer).setInt32(0, 3_000_000);
+    expect(new JuteReader(field).buffer()!.length).toBe(3_000_000);
+    expect(() => new JuteReader(field, 0, field.length - 1).buffer()).toThrow(JuteError);
   });
 
   test("an impossible length is refused before memory is allocated", () => {
