@@ -315,8 +315,8 @@ export class LeaderProtocol {
   /**
    * Steps down unless a quorum still follows. Called each tick, and with each beat.
    *
-   * Followers that lose this leader elect another one quickly, which then lets sessions expire. So a leader that is cut off must stop
-   * answering its clients' pings soon, too. It waits twice as long as its followers have promised, so that it is not the first to give up.
+   * A follower counts for twice the silence that it has promised, so that the leader is not the first to give
+   * up. No session depends on this timer: see serving/session_leases.ts.
    */
   checkQuorum(nowMs: number): void {
     if (this.#isOver || this.#phase !== "broadcast") return;

@@ -80,6 +80,8 @@ export interface LearnerProtocolEffects {
   onPing(zxid: Zxid): void;
   /** The leader's answer about a session with which a client connected here. */
   onRevalidated(sessionId: bigint, isValid: boolean): void;
+  /** The leader answers the oldest RENEW. It is ending these sessions. */
+  onRenewed(ending: ReadonlySet<bigint>): void;
   /** The oldest pending `sync` is done. */
   onSynced(): void;
   /** Bulk writes have to wait for a slow follower, or may go on. */
@@ -407,6 +409,11 @@ export class LearnerProtocol {
         const reader = packet.data();
         const session = reader.long();
         return this.#effects.onRevalidated(session, reader.bool());
+      }
+      case PacketType.renew: {
+        const ending = new Set<bigint>();
+        for (const reader = packet.data(); reader.remaining > 0;) ending.add(reader.long());
+        return this.#effects.onRenewed(ending);
       }
       case PacketType.sync:
         return this.#effects.onSynced();

@@ -30,8 +30,19 @@ export class QuorumCheck {
     this.#host = host;
   }
 
-  /** Runs `answer` after a round that starts from now on. @returns False if too many wait already; then `answer` is dropped. */
-  whenConfirmed(answer: () => void): boolean {
+  /**
+   * Runs `answer` after a round that starts from now on.
+   *
+   * @param asker The learner that asks. It evidently follows, so it needs no round if it makes a quorum with
+   *   the leader.
+   * @returns False if too many wait already; then `answer` is dropped.
+   */
+  whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean {
+    const askers = [...this.#host.followers()].filter((follower) => follower === asker);
+    if (askers.length > 0 && this.#host.isQuorumWith(askers)) {
+      answer();
+      return true;
+    }
     if (this.#answers.length + this.#nextAnswers.length >= limits.unconfirmedAnswersMax) return false;
     this.#nextAnswers.push(answer);
     this.start();

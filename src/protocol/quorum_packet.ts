@@ -48,6 +48,11 @@ export const PacketType = {
   beat: 901,
   /** From the leader: the server that leads next. From a follower: its own id, as it asks for the leadership. */
   handOver: 902,
+  /**
+   * A renewal of leases: see serving/session_leases.ts. From a learner: active sessions, as in PING. From the
+   * leader: the ids of those that it is ending.
+   */
+  renew: 903,
 } as const;
 
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
@@ -363,16 +368,18 @@ export interface LeaderInfo {
   readonly takesKeeperWrites: boolean;
   /** Clients need not notice its end: it marks each move of a session (session_move.ts), and knows HANDOVER. False in older releases. */
   readonly isSeamless?: boolean;
+  /** It knows RENEW. False before release 0.3. */
+  readonly renews?: boolean;
   /** Its data. Older releases do not tell. */
   readonly data?: DataSummary;
 }
 
 /** @returns The data of LEADERINFO. */
 export function encodeLeaderInfo(
-  { fieldBytesMax, takesKeeperWrites, isSeamless, data }: LeaderInfo,
+  { fieldBytesMax, takesKeeperWrites, isSeamless, renews, data }: LeaderInfo,
 ): Uint8Array {
   const out = new JuteWriter(1024);
-  const flags = (takesKeeperWrites ? 1 : 0) | (isSeamless ? 2 : 0);
+  const flags = (takesKeeperWrites ? 1 : 0) | (isSeamless ? 2 : 0) | (renews ? 4 : 0);
   for (const value of [learnerProtocolVersion, fieldBytesMax, flags]) out.int(value);
   if (data !== undefined) writeDataSummary(out, data);
   return out.view();
@@ -385,7 +392,8 @@ export function decodeLeaderInfo(packet: QuorumPacket): LeaderInfo | null {
   const data = packet.data();
   data.skip(4);
   const [fieldBytesMax, flags] = [data.int(), dataLength >= 12 ? data.int() : 0];
-  const info = { fieldBytesMax, takesKeeperWrites: (flags & 1) !== 0, isSeamless: (flags & 2) !== 0 };
+  const [takesKeeperWrites, isSeamless, renews] = [1, 2, 4].map((bit) => (flags & bit) !== 0);
+  const info = { fieldBytesMax, takesKeeperWrites, isSeamless, renews };
   const summary = readDataSummary(data);
   return summary === undefined ? info : { ...info, data: summary };
 }

@@ -357,7 +357,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     logger[isRepeated ? "debug" : "warn"](`No longer ${state}`, { phase: peer.phaseName, reason });
     this.#availability.onRoleEnded(clock.monotonicMs());
     database.endServing();
-    hub.becomeIdle(hasLostTxns ? null : peer.holdsClientsFromMs);
+    hub.becomeIdle(hasLostTxns ? { reason: "the disk does not take writes" } : peer.hold);
     this.#waiting.onLooking();
     peer.close(reason);
     this.#election.leave();

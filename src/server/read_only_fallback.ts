@@ -32,7 +32,9 @@ export class ReadOnlyFallback {
   /** A leader was found. Disconnects the clients, as the leader does not know their sessions. */
   end(): void {
     this.cancel();
-    if (this.#core.hub.isReadOnly) this.#core.hub.becomeIdle();
+    if (this.#core.hub.isReadOnly) {
+      this.#core.hub.becomeIdle();
+    }
   }
 
   cancel(): void {

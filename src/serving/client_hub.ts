@@ -26,10 +26,11 @@ import { ConnectionTable } from "./connection_table.ts";
 import { EventFrames } from "./event_frames.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
 import { FlowControl } from "./flow_control.ts";
-import { HeldClients } from "./held_clients.ts";
+import { HeldClients, type HoldOrReason } from "./held_clients.ts";
 import { LongReadMemory } from "./long_read.ts";
 import { OutBuffers } from "./out_buffers.ts";
 import type { HubWorkers, Role } from "./role.ts";
+import { SessionLeases } from "./session_leases.ts";
 import { WaitingClients } from "./waiting_clients.ts";
 import { WordAnswers } from "./word_answers.ts";
 import { WriteBodies } from "./write_bodies.ts";
@@ -49,8 +50,9 @@ const sweepPauseMs = 2;
  * answered from the tree. Without a role the server serves no clients.
  *
  * {@link turn} puts the output of an event-loop turn together, {@link flow} decides which client is read, {@link admission}
- * refuses what is over a limit, {@link clients} has the sessions, {@link held} keeps clients through an election, {@link words} answers
- * four-letter words. docs/internals/request-path.md draws the way of a request.
+ * refuses what is over a limit, {@link clients} has the sessions, {@link leases} says who may get replies,
+ * {@link held} keeps clients through an election, {@link words} answers four-letter words.
+ * docs/internals/request-path.md draws the way of a request.
  */
 export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly tree: DataTree;
@@ -67,6 +69,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly admission: Admission;
   readonly clients: ClientSessions;
   readonly held: HeldClients;
+  readonly leases: SessionLeases;
   readonly words: WordAnswers;
   readonly audit: AuditLog | null;
   readonly outBuffers: OutBuffers = new OutBuffers(limits.outBuffersFreeBytesMax);
@@ -112,6 +115,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.admission = new Admission(parts, this.connections);
     this.clients = new ClientSessions(parts, this.turn);
     this.held = new HeldClients(parts, this.clients);
+    this.leases = new SessionLeases(parts, this);
     this.audit = config.audit ? new AuditLog(parts.logger, parts.access) : null;
     this.flow = new FlowControl(parts, (connection) => this.admission.onTooSlow(connection as Connection));
     this.words = new WordAnswers(this, clock);
@@ -150,6 +154,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     if (this.audit !== null || role.mode !== "standalone") this.writeBodies ??= new WriteBodies();
     this.turn.readClock();
     this.clients.onServing(this.isReadOnly);
+    this.leases.onServing(role);
     if (servesClients && !this.isReadOnly) this.held.onServing(role);
     else this.held.closeAll("the new role does not serve them");
     if (servesClients) this.workers?.onServing(role);
@@ -159,17 +164,16 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   /**
    * The role has ended, or an attempt to get one. Clients are disconnected or held; their sessions live on.
    *
-   * @param heardMs When the role's leader, or its quorum, was last heard. Null if its clients cannot be held.
+   * @param held When the role's leader, or its quorum, was last heard; or why its clients cannot be held.
    */
-  becomeIdle(heardMs: number | null = null): void {
+  becomeIdle(held: HoldOrReason = { reason: "the server has left its role" }): void {
     this.turn.send();
     if (this.#role !== null) {
       this.#waiting.begin(this.#parts.config.tickMs * electionWaitTicks);
-      if (heardMs === null) this.held.closeAll("the last leader does not let servers keep their clients");
-      else this.held.hold(this.connections.all(), heardMs);
+      this.held.hold(this.connections.all(), held);
     }
     this.#role = this.clients.role = null;
-    this.workers?.onIdle(heardMs);
+    this.workers?.onIdle("heardMs" in held ? held.heardMs : null);
     for (const connection of [...this.connections.all()]) {
       if (!connection.isSessionless && !connection.isHeld) connection.close();
     }
@@ -221,6 +225,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.admission.isStopping = true;
     this.held.closeAll("the server stops");
     this.clients.stop();
+    this.leases.stop();
     this.turn.soon.cancel();
     this.#watchSweep.cancel();
     this.#onTurnEnd();
@@ -282,6 +287,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.connections.remove(connection);
     this.flow.leaveQueue(connection);
     this.flow.bulk.leave(connection);
+    this.leases.onDisconnected(connection);
     this.clients.onDisconnected(connection);
   }
 

@@ -116,13 +116,29 @@ export class ClientSessions {
     this.#attach(claimant, this.global.add(id, timeoutMs, this.#turn.nowMs));
   }
 
-  /** Gives a connection from before the present role its session again, or closes it if the history does not have that session. */
+  /** Gives a connection from before the present role its session again. */
   adopt(connection: Connection): void {
     if (!connection.isConnected || connection.session!.isLocal) return;
     const { id, timeoutMs } = connection.session!;
-    if (!this.#parts.tree.sessions.has(id)) return connection.close();
-    connection.session = this.global.add(id, timeoutMs, this.#turn.nowMs);
-    connection.session.owner = connection;
+    // The createSession of an upgrade may still come. Otherwise the history has no such session.
+    if (!this.#parts.tree.sessions.has(id) && !this.opensLocal) return connection.close();
+    this.#give(connection, this.global.add(id, timeoutMs, this.#turn.nowMs));
+  }
+
+  /**
+   * Makes an adopted session local again if its createSession was lost with the last leader. The write that
+   * began the upgrade is sent again, and repeats it.
+   */
+  undoLostUpgrade(connection: Connection): void {
+    const { id, timeoutMs, isLocal } = connection.session!;
+    if (isLocal || !this.opensLocal || this.#parts.tree.sessions.has(id)) return;
+    this.global.remove(id);
+    this.#give(connection, this.local.add(id, timeoutMs, this.#turn.nowMs)).isLocal = true;
+  }
+
+  #give(connection: Connection, session: Session): Session {
+    session.owner = connection;
+    return connection.session = session;
   }
 
   /** Closes the connection that had the session before this claimant. */

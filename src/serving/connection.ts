@@ -29,6 +29,7 @@ import { ConnectionRequests } from "./connection_requests.ts";
 import { ConnectionStats } from "./connection_stats.ts";
 import type { FlowControlled } from "./flow_control.ts";
 import type { SessionClaimant, SessionOwner, SyncClaimant } from "./session_claimant.ts";
+import type { Leaseholder } from "./session_leases.ts";
 import { TimeSlice } from "./time_slice.ts";
 import { LongRequest } from "./long_read.ts";
 
@@ -67,7 +68,8 @@ export class Connection
     SessionClaimant,
     SessionOwner,
     SyncClaimant,
-    FlowControlled {
+    FlowControlled,
+    Leaseholder {
   readonly host: ConnectionHost<Connection>;
   readonly socket: Socket;
   readonly tree: DataTree;
@@ -82,6 +84,8 @@ export class Connection
   isClickHouse = false;
   /** True while nothing is read or sent, because the server has no leader: see `HeldClients`. */
   isHeld = false;
+  /** See `SessionLeases`. A connection without a session needs no lease. */
+  leaseUntilMs = Infinity;
 
   #phase: Phase = "fresh";
   /** The first bytes, while they are fewer than four. */
@@ -338,6 +342,7 @@ export class Connection
     this.session = session;
     this.#phase = "connected";
     this.stats.timeoutMs = session.timeoutMs;
+    this.host.leases.onSession(this, this.openedMs);
     this.#output.connectResponse({
       timeoutMs: session.timeoutMs,
       sessionId: session.id,
@@ -402,7 +407,8 @@ export class Connection
 
   /** Sends the output of this event-loop turn. */
   flush(): void {
-    if (this.isHeld) {
+    if (this.isHeld || (this.host.turn.nowMs > this.leaseUntilMs && this.#lacksLease())) {
+      if (!this.#paused) this.#stopReading();
       this.#output.isQueued = false;
       if (this.#output.length > limits.outboundBytesMax) this.close();
       return;
@@ -415,6 +421,17 @@ export class Connection
     if (this.#phase === "closed") return;
     if (this.#phase === "ending") this.socket.end();
     else if (this.unsentBytes > 0 && this.host.flow.isSlow(this.unsentBytes)) this.#pause();
+  }
+
+  /** Output right before the end of the connection makes no client trust its session. */
+  #lacksLease(): boolean {
+    if (this.#phase !== "connected" || this.#output.length === 0) return false;
+    return !this.host.leases.maySend(this, this.#output.hasBuffer);
+  }
+
+  onLeaseAnswered(): void {
+    this.#output.queue();
+    this.host.flow.queueForTime(this);
   }
 
   #setUnsent(bytes: number): void {
@@ -476,7 +493,7 @@ export class Connection
   }
 
   continueReading(): void {
-    if (this.isHeld) return this.host.flow.leaveQueue(this);
+    if (this.isHeld || this.host.leases.isWaiting(this)) return this.host.flow.leaveQueue(this);
     if (!this.#paused || this.#phase !== "connected") return;
     const { flow } = this.host;
     if (this.#bulkWrite !== null && !this.#takeBulkWrite(this.#bulkWrite)) return;

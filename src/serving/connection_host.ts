@@ -16,6 +16,7 @@ import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { FlowControl } from "./flow_control.ts";
 import type { LongReadMemory } from "./long_read.ts";
 import type { OutBuffers } from "./out_buffers.ts";
+import type { SessionLeases } from "./session_leases.ts";
 import type { WordAnswers } from "./word_answers.ts";
 import type { WriteBodies } from "./write_bodies.ts";
 
@@ -30,6 +31,7 @@ export interface ConnectionHost<Connection> {
   readonly flow: FlowControl;
   readonly admission: Admission;
   readonly clients: { readonly local: SessionTracker };
+  readonly leases: SessionLeases;
   readonly words: WordAnswers;
   readonly outBuffers: OutBuffers;
   readonly eventFrames: EventFrames;

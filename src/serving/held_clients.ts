@@ -25,12 +25,15 @@ import type { Role } from "./role.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
 
 /**
- * A client is held for this part of its session timeout, counted from when the leader was last heard. It gets no answers to its pings
- * meanwhile, so the holder of a lock learns of trouble before its session can expire.
+ * A client is held for this part of its session timeout, counted from when the leader was last heard. Then it
+ * still has the time to reach another server before its session expires.
  */
 const timeoutPart = 0.3;
 /** And for this long at most, ms: it may do better at another server. */
 const holdMsMax = 2000;
+
+/** When the leader, or a leader's quorum, was last heard, monotonic ms; or why clients cannot be held. */
+export type HoldOrReason = { readonly heardMs: number } | { readonly reason: string };
 
 export class HeldClients {
   readonly #parts: ClientHubParts;
@@ -53,8 +56,13 @@ export class HeldClients {
     return this.#held.size > 0;
   }
 
-  /** Step 1. Their replies so far must have been sent. @param heardMs When the leader, or a leader's quorum, was last heard. */
-  hold(connections: Iterable<Connection>, heardMs: number): void {
+  /** Step 1. Their replies so far must have been sent. */
+  hold(connections: Iterable<Connection>, held: HoldOrReason): void {
+    if ("reason" in held) {
+      this.closeAll(held.reason);
+      return this.#disconnect([...connections].filter(({ isConnected }) => isConnected), held.reason);
+    }
+    const { heardMs } = held;
     if (this.#held.size === 0) this.#sinceMs = heardMs;
     this.#epoch = epochOf(this.#parts.tree.lastProcessedZxid);
     this.#syncing = null;
@@ -73,7 +81,9 @@ export class HeldClients {
     if (this.#held.size === 0) return;
     const epoch = epochOf(this.#parts.tree.lastProcessedZxid);
     // The leader of an epoch between the two may have moved sessions without a mark.
-    if (epoch !== this.#epoch && epoch !== this.#epoch + 1) return this.closeAll("an epoch was missed");
+    if (epoch !== this.#epoch && epoch !== this.#epoch + 1) {
+      return this.closeAll("the leader changed more than once meanwhile");
+    }
     for (const connection of this.#held.keys()) this.#clients.adopt(connection);
     if (epoch !== this.#epoch) return this.#release();
     this.#syncing = role;
@@ -92,6 +102,7 @@ export class HeldClients {
     let writesSentAgain = 0;
     for (const connection of connections) {
       assert(connection.isHeld, "a connection stays held until it is released or closed");
+      this.#clients.undoLostUpgrade(connection);
       writesSentAgain += connection.release();
     }
     this.#parts.logger.info("Clients are served again on their connections", {
@@ -133,7 +144,10 @@ export class HeldClients {
   }
 
   #close(connections: readonly Connection[], reason: string): void {
-    const open = this.#stillOpen(connections, false);
+    this.#disconnect(this.#stillOpen(connections, false), reason);
+  }
+
+  #disconnect(open: readonly Connection[], reason: string): void {
     if (open.length === 0) return;
     this.#parts.logger.info("Clients that waited for a leader are disconnected", {
       clients: open.length,

@@ -1,6 +1,6 @@
 import type { SessionClaimant, SyncClaimant } from "./session_claimant.ts";
 import type { FourLetterWord } from "../admin/four_letter_words.ts";
-import type { ServerMode, StatusView } from "../admin/status_view.ts";
+import type { StatusView } from "../admin/status_view.ts";
 import type { DiskError } from "../base/disk.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { WriteOp } from "../pipeline/op.ts";
@@ -10,6 +10,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { Connection } from "./connection.ts";
+import type { Renewer } from "./session_leases.ts";
 import type { WordRelay } from "./word_answers.ts";
 
 /** What the hub and the role tell the worker processes of their server (`--workers`). */
@@ -41,8 +42,7 @@ export interface HubWorkers {
  * What a server does for its clients: as leader, follower, observer, standalone or read-only. The hub passes requests on to
  * the role and knows nothing of consensus.
  */
-export interface Role {
-  readonly mode: ServerMode;
+export interface Role extends Renewer {
   /** False if all acknowledged writes are in this server's tree already, so that `sync` is answered at once. */
   readonly asksForSync: boolean;
   /** False if the leader does not know the writes of ClickHouse Keeper (protocol/keeper_requests.ts). Most are translated for it. */

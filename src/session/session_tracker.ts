@@ -10,6 +10,8 @@ export class Session {
   readonly idLow: number;
   /** Granted by the server. Changed by {@link SessionTracker.setTimeout} only. */
   timeoutMs: number;
+  /** At the leader: the timeout in its newest createSession txn, which is all that the next leader knows. */
+  recordedTimeoutMs: number;
   /** When the last request or ping came, in monotonic ms. Connections set it directly. It must never go back. */
   heardMs: number;
   /** A closeSession txn is proposed for it: requests of its client are ignored. */
@@ -33,9 +35,14 @@ export class Session {
   constructor(id: SessionId, timeoutMs: number, heardMs: number) {
     this.id = id;
     [this.idHigh, this.idLow] = sessionIdHalves(id);
-    this.timeoutMs = timeoutMs;
+    this.timeoutMs = this.recordedTimeoutMs = timeoutMs;
     this.heardMs = heardMs;
   }
+}
+
+/** @returns The ids of those sessions whose closeSession txn is proposed. */
+export function endingAmong(sessions: readonly Session[]): Set<SessionId> {
+  return new Set(sessions.filter(({ closing }) => closing).map(({ id }) => id));
 }
 
 /** Sessions that are checked at the same time. */

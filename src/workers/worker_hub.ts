@@ -16,7 +16,7 @@ import { planSync } from "../consensus/sync_plan.ts";
 import { QuorumLink } from "../replication/quorum_link.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
 import { LearnerRole } from "../replication/learner/learner_role.ts";
-import { onActiveSessions } from "../replication/learner/learner_sessions.ts";
+import { onActiveSessions, sendRenewed } from "../replication/learner/learner_sessions.ts";
 import type { ServerWorkers, WorkerSupport } from "../server/environment.ts";
 import type { Role } from "../serving/role.ts";
 import { WorkerLink } from "./worker_link.ts";
@@ -205,7 +205,7 @@ export class WorkerHub implements ServerWorkers {
   #tellEpoch(worker: WorkerLink): void {
     const { link } = worker;
     const { takesKeeperWrites } = this.#role!;
-    const info = encodeLeaderInfo({ fieldBytesMax: link.fieldBytesMax, takesKeeperWrites });
+    const info = encodeLeaderInfo({ fieldBytesMax: link.fieldBytesMax, takesKeeperWrites, renews: true });
     link.send(PacketType.leaderInfo, makeZxid(this.#epoch, 0), info);
     worker.phase = "ackEpoch";
   }
@@ -263,7 +263,11 @@ export class WorkerHub implements ServerWorkers {
       case PacketType.request:
         return onRequest(this.#parts.hub, this.#role!, worker, packet);
       case PacketType.ping:
-        return onActiveSessions(packet, this.#parts.hub);
+        return void onActiveSessions(packet, this.#parts.hub);
+      case PacketType.renew: {
+        const sessions = onActiveSessions(packet, this.#parts.hub);
+        return this.#role!.renew(sessions, (ending) => sendRenewed(worker.link, ending));
+      }
       case PacketType.revalidate:
         return onRevalidate(this.#role!, worker, packet);
       case PacketType.ack:

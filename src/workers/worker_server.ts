@@ -38,8 +38,6 @@ export interface WorkerOptions {
 
 /** Longest time between two checks of timeouts, ms. */
 const roundMsMax = 250;
-/** Active sessions are reported this often in a tick, as the main process may have to report them on to a leader. */
-const roundsPerTick = 8;
 /** Wait before this worker connects to the main process again, ms. */
 const returnMs = 50;
 /** Shortest tick for timeouts of the main process, ms. On a busy machine it may not reply faster. */
@@ -85,7 +83,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     });
     this.#database = database;
     this.#core.hub.words.relay = this;
-    const everyMs = Math.min(roundMsMax, config.tickMs / roundsPerTick);
+    const everyMs = Math.min(roundMsMax, config.tickMs);
     this.#housekeeping = new Housekeeping(world.clock, [
       { everyMs, run: (nowMs, lateMs) => this.#onRound(nowMs, lateMs) },
       ...this.#core.regularChores(),
@@ -186,7 +184,6 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     if (main === null) return;
     if (lateMs > roundMsMax) main.onStandstill(lateMs);
     if (main.deadlineMs <= nowMs) main.onTimer(nowMs);
-    this.#role?.sessions.reportActive(this.#core.tree.lastProcessedZxid);
   }
 
   #leave(reason: string): void {
@@ -195,7 +192,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     this.#core.world.trace?.({ kind: "state", state: "LOOKING" });
     const heardMs = this.#holdsFromMs;
     this.#holdsFromMs = null;
-    this.#core.hub.becomeIdle(heardMs);
+    this.#core.hub.becomeIdle(heardMs === null ? { reason } : { heardMs });
     this.#main!.close(reason);
     this.#main!.finish();
     this.#main = null;

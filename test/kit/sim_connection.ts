@@ -42,6 +42,7 @@ const resendMsMax = 300;
 const fin = Symbol("fin");
 
 interface Packet {
+  readonly sentMs: number;
   readonly arriveMs: number;
   readonly content: Uint8Array | typeof fin;
 }
@@ -149,7 +150,7 @@ export class Pipe {
     const { latencyMs, jitterMs } = this.link;
     const arriveMs = nowMs + latencyMs + (jitterMs > 0 ? this.#chance.exponential(jitterMs) : 0);
     this.#lastArriveMs = Math.max(this.#lastArriveMs, arriveMs);
-    this.#packets.push({ arriveMs: this.#lastArriveMs, content });
+    this.#packets.push({ sentMs: nowMs, arriveMs: this.#lastArriveMs, content });
     if (this.#packets.length === 1) this.#schedule(this.#lastArriveMs);
   }
 
@@ -169,7 +170,7 @@ export class Pipe {
       return;
     }
     while (packets.length > 0) {
-      const { arriveMs, content } = packets[0];
+      const { sentMs, arriveMs, content } = packets[0];
       if (arriveMs > this.#scheduler.nowMs) return this.#schedule(arriveMs);
       if (!this.#to.mayArrive(this)) return;
       packets.shift();
@@ -179,7 +180,7 @@ export class Pipe {
       }
       this.#bytesUnacknowledged += content.length;
       this.#acknowledge();
-      this.#to.onBytes(this.#joined(content));
+      this.#to.onBytes(this.#joined(content), sentMs);
     }
   }
 
@@ -255,6 +256,8 @@ export class Endpoint implements Socket {
   #isResetEarly = false;
   /** The machine lost power: it answers as if the connection had never existed. */
   #isForgotten = false;
+  /** When the newest bytes that its program has read were sent, and when it read them. */
+  lastInput = { sentMs: 0, readMs: 0 };
   /** Called with each write. */
   onWrite: ((bytes: Uint8Array) => void) | null = null;
 
@@ -277,6 +280,11 @@ export class Endpoint implements Socket {
 
   get isClosed(): boolean {
     return this.#isClosed;
+  }
+
+  /** True once its program has begun to end the connection, or has ended. */
+  get isEnding(): boolean {
+    return this.#isEnding || this.#isClosed;
   }
 
   get peer(): Endpoint {
@@ -356,7 +364,7 @@ export class Endpoint implements Socket {
     return !this.isReadPaused;
   }
 
-  onBytes(bytes: Uint8Array): void {
+  onBytes(bytes: Uint8Array, sentMs: number): void {
     if (this.#isClosed || this.#isForgotten) {
       this.#parts.sendReset(this, this.#peer);
       return;
@@ -364,7 +372,9 @@ export class Endpoint implements Socket {
     if (this.#isEnding || this.process === null) return;
     // Input from before a reset can still be read by a program that was busy.
     this.process.take("io", () => {
-      if (!this.#isEnding && !this.#isDropped) this.#events?.onData(bytes);
+      if (this.#isEnding || this.#isDropped) return;
+      this.lastInput = { sentMs, readMs: this.#nowMs };
+      this.#events?.onData(bytes);
     });
   }
 

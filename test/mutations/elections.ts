@@ -22,8 +22,8 @@ export const elections: readonly Mutation[] = [
   {
     bug: "clients are held after a leader that does not mark moves",
     file: followerPeer,
-    from: "this.#link?.leaderInfo?.isSeamless ? this.#heardMs : null",
-    to: "this.#heardMs",
+    from: "if (this.#link?.leaderInfo?.isSeamless) return {",
+    to: "return {",
     noticedBy: ["test/unit/replication/follower_peer_test.ts"],
   },
   {
@@ -64,8 +64,8 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a held connection sends replies before they are committed",
     file: "src/serving/connection.ts",
-    from: "  flush(): void {\n    if (this.isHeld) {",
-    to: "  flush(): void {\n    if (this.isClickHouse) {",
+    from: "  flush(): void {\n    if (this.isHeld || ",
+    to: "  flush(): void {\n    if (",
     noticedBy: ["held-through-truncation", "seeds"],
   },
   {
@@ -92,8 +92,8 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader holds its clients although its disk has refused txns that followers have",
     file: "src/server/member_phases.ts",
-    from: "hasLostTxns ? null : peer.holdsClientsFromMs",
-    to: "peer.holdsClientsFromMs",
+    from: 'hasLostTxns ? { reason: "the disk does not take writes" } : peer.hold',
+    to: "peer.hold",
     noticedBy: ["leader-with-a-full-disk"],
   },
   {
@@ -102,6 +102,20 @@ export const elections: readonly Mutation[] = [
     from: "      connection.authIds = request.authIds;\n      const error",
     to: "      const error",
     noticedBy: ["test/unit/serving/held_clients_test.ts"],
+  },
+  {
+    bug: "an addauth behind a write that is sent again is forgotten",
+    file: "src/serving/connection_requests.ts",
+    from: "      connection.authIds = authIds;\n      if (error === ErrorCode.ok) continue;",
+    to: "      if (error === ErrorCode.ok) continue;",
+    noticedBy: ["test/unit/serving/held_clients_test.ts"],
+  },
+  {
+    bug: "a buffer of write bodies is freed while one body in it is in use",
+    file: "src/serving/write_bodies.ts",
+    from: "--buffer.inUse > 0",
+    to: "--buffer.inUse > 1",
+    noticedBy: ["test/unit/serving/write_bodies_test.ts"],
   },
   {
     bug: "clients are held for their whole session timeout",

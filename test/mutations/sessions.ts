@@ -1,5 +1,6 @@
 import type { Mutation } from "./mutation.ts";
 
+const leases = "src/serving/session_leases.ts";
 const watches = "src/watch/watch_manager.ts";
 
 /** Sessions, their ephemerals and their watches. */
@@ -17,6 +18,55 @@ export const sessions: readonly Mutation[] = [
     from: "    if (isValid) clients.detach(id, claimant);\n",
     to: "",
     noticedBy: ["test/unit/replication/learner_sessions_test.ts"],
+  },
+  {
+    bug: "a worker's write is relayed while its session is being moved",
+    file: "src/workers/worker_requests.ts",
+    from: " && !role.sessions.isAsked(sessionId)",
+    to: "",
+    noticedBy: ["test/unit/workers/member_test.ts"],
+  },
+  {
+    bug: "a lease lasts for half of the timeout",
+    file: leases,
+    from: "const leasePart = 0.3;",
+    to: "const leasePart = 0.5;",
+    noticedBy: ["cut-off-learner"],
+  },
+  {
+    bug: "a leader replies without a quorum's confirmation",
+    file: leases,
+    from: "Math.min(session.heardMs, followedMs)",
+    to: "session.heardMs",
+    noticedBy: ["two-of-five-cut-off", "seeds"],
+  },
+  {
+    bug: "a leader renews a follower's leases although the two are no quorum",
+    file: "src/consensus/quorum_check.ts",
+    from: " && this.#host.isQuorumWith(askers)",
+    to: "",
+    noticedBy: ["two-of-five-cut-off"],
+  },
+  {
+    bug: "a lease ends before the next ping of an idle client",
+    file: leases,
+    from: "const reserveIntervals = 1.5;",
+    to: "const reserveIntervals = 0;",
+    noticedBy: ["reads-do-not-wait-for-a-lease"],
+  },
+  {
+    bug: "the next leader does not know that a session has got a longer timeout",
+    file: "src/replication/leader/leader_role.ts",
+    from: "timeoutMs > session.recordedTimeoutMs && ",
+    to: "timeoutMs < 0 && ",
+    noticedBy: ["longer-timeout-at-another-server"],
+  },
+  {
+    bug: "a local session stays global here although its upgrade was lost",
+    file: "src/serving/held_clients.ts",
+    from: "      this.#clients.undoLostUpgrade(connection);\n",
+    to: "",
+    noticedBy: ["upgrade-in-an-election"],
   },
   {
     bug: "sessions expire before their timeout",

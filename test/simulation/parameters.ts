@@ -127,7 +127,11 @@ export interface Parameters {
   readonly silentLeaderMs: number;
   /** The server that `preferredLeaders` names; 0 for none. */
   readonly preferredLeader: number;
+  /** Keys in which a server's `zoo.cfg` differs, by its id less 1. */
+  readonly ownKeys: readonly OwnKeys[];
 }
+
+type OwnKeys = Readonly<Record<string, number>>;
 
 /** Changes to what the seed says. */
 export type ParameterChanges = Partial<Omit<Parameters, "seed">>;
@@ -233,10 +237,18 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   // An ordinary run holds few clients through an election. In these, many have writes in flight, and time to wait.
   const holdsMuch = chance.happens(0.25);
   if (holdsMuch) faults.resetQuorumLink = chance.pick([60, 300]);
+  const shortestTicks = Math.max(2, sessionTicksMin);
+  const usualTicks = chance.happens(0.3) ? shortestTicks : drawn.sessionTicks;
+  const ownKeys = Array.from({ length: chance.happens(0.4) ? servers : 0 }, () => ({
+    silentLeaderMs: chance.pick([0, 1, 1, 2, 10]) * Math.ceil(Math.max(tickMs, 12 * drawn.syncMs)),
+    syncLimit: chance.pick([2, 5, 15]),
+    maxSessionTimeout: tickMs * Math.max(chance.pick([2, 20, 20]), shortestTicks),
+  }));
   return {
     ...drawn,
     depth: holdsMuch ? 5 : drawn.depth,
-    sessionTicks: Math.max(holdsMuch ? 20 : drawn.sessionTicks, sessionTicksMin),
+    sessionTicks: Math.max(holdsMuch ? 20 : usualTicks, shortestTicks),
+    ownKeys: isCalm ? [] : ownKeys,
     faults: isCalm ? noFaults : faults,
     // A follower whose disk takes longer than syncLimit is dropped, as it must be.
     slowSyncChance: isCalm ? 0 : drawn.slowSyncChance,
@@ -275,10 +287,11 @@ function drawMix(chance: Chance): Omit<Mix, "addWatch" | "container" | "keeper">
 
 /** @returns The parameters in a few lines, without those that are off. */
 export function parametersText(parameters: Parameters): string {
-  const { seed: _seed, faults, mix, ...rest } = parameters;
+  const { seed: _seed, faults, mix, ownKeys, ...rest } = parameters;
   const list = (values: object) =>
     Object.entries(values).filter(([, value]) => value !== 0 && value !== false).map(([name, value]) =>
       `${name}=${typeof value === "number" ? Math.round(value * 1000) / 1000 : value}`
     ).join(" ");
-  return `  ${list(rest)}\n  clients do: ${list(mix)}\n  faults a minute: ${list(faults) || "none"}`;
+  const own = ownKeys.map((keys, at) => `\n  server ${at + 1}: ${list(keys)}`).join("");
+  return `  ${list(rest)}${own}\n  clients do: ${list(mix)}\n  faults a minute: ${list(faults) || "none"}`;
 }

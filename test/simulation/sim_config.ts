@@ -69,6 +69,7 @@ export function installConfig(
   if (parameters.localSessions) lines.push("localSessionsEnabled=true", "localSessionsUpgradingEnabled=true");
   if (parameters.readOnlyMode) lines.push("readonlymode.enabled=true");
   lines.push(`silentLeaderMs=${parameters.silentLeaderMs}`);
+  for (const [key, value] of Object.entries(parameters.ownKeys[id - 1] ?? {})) lines.push(`${key}=${value}`);
   if (parameters.preferredLeader > 0) lines.push(`preferredLeaders=${parameters.preferredLeader}`);
   if (faults.reconfig > 0) lines.push("reconfigEnabled=true");
   if (voters + observers === 1) lines.push(`clientPort=${ports.client}`);

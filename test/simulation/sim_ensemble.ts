@@ -103,6 +103,7 @@ export class SimEnsemble {
       },
       localSessions: parameters.localSessions,
       isCalm: parameters.isCalm,
+      clocks: { nowMs: () => this.nowMs, spread: parameters.clockSpread },
       times: (node) => {
         const server = this.server(serverOf(node));
         return (server.workers.find((worker) => worker.node === node) ?? server).process;
@@ -355,6 +356,8 @@ export class SimEnsemble {
     onRenewed: ({ id }, before) => this.#onClient({ kind: "renewed", before, session: id }),
     onConnected: ({ client, id, isReadOnly }, server) =>
       this.#onClient({ kind: "connected", client, session: id, server, isReadOnly }),
+    onAssured: ({ id, machine: { timeoutMs } }, sentMs) =>
+      this.#onClient({ kind: "assured", session: id, sentMs, timeoutMs }),
     onDisconnected: ({ client, id, server, isReadOnly }) =>
       this.#onClient({ kind: "disconnected", client, session: id, server, isReadOnly }),
     onInvoked: (_session, operation) => this.#onClient({ kind: "invoked", operation }),

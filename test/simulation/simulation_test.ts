@@ -74,6 +74,7 @@ describe("a violation", () => {
       disks,
       localSessions: false,
       isCalm: true,
+      clocks: { nowMs: () => 0, spread: 0 },
       stores: () => [],
     };
     const checkers = allCheckers(ensemble.history, checked, () => {});

@@ -44,6 +44,7 @@ export class TraceWriter implements EnsembleListener {
   }
 
   onClient(event: ClientEvent): void {
+    if (event.kind === "assured") return;
     const [name, zxid, message] = clientMessage(event);
     this.#write(JSON.stringify({ tick: this.#tick, server: name, role: "client", epoch: 0, zxid, message }));
   }
@@ -107,7 +108,9 @@ function messageOf(event: TraceEvent): string {
   }
 }
 
-function clientMessage(event: ClientEvent): [name: string, zxid: string, message: string] {
+function clientMessage(
+  event: Exclude<ClientEvent, { kind: "assured" }>,
+): [name: string, zxid: string, message: string] {
   switch (event.kind) {
     case "connected":
     case "disconnected":

@@ -46,7 +46,7 @@ export class LeaderFollowers {
     const voters = this.#voters(LearnerFeature.handsOver).filter(({ progress }) =>
       turn.nowMs - progress.heardMs <= progress.promisedMs
     );
-    if (!role.isProposing || quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
+    if (role.isPaused || quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
     return voters.map((learner) => ({
       id: learner.progress.serverId,
       isPreferred: learner.has(LearnerFeature.isPreferred),
@@ -56,17 +56,17 @@ export class LeaderFollowers {
     );
   }
 
-  /** See {@link LeaderRole.isProposing}. */
+  /** See {@link LeaderRole.isPaused}. */
   stopProposing(): void {
-    this.#parts.role.isProposing = false;
+    this.#parts.role.isPaused = true;
   }
 
-  /** True if all proposals are applied, and that follower has them. */
+  /** True if all proposals that were sent are applied, and that follower has them. */
   isDrained(follower: ServerId | null): boolean {
     const { role } = this.#parts;
     const hasAll = ({ progress: { serverId }, syncedUpTo }: LearnerLink) =>
-      serverId === follower && Math.max(syncedUpTo, role.ackedBy(serverId)) >= role.lastProposed;
-    return role.outstandingCount === 0 && (follower === null || this.#voters(null).some(hasAll));
+      serverId === follower && Math.max(syncedUpTo, role.ackedBy(serverId)) >= role.lastSent;
+    return [...role.unapplied()].length === 0 && (follower === null || this.#voters(null).some(hasAll));
   }
 
   /** Tells one learner, or all, which server leads next. @returns Says whether they have left since. */

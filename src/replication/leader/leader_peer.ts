@@ -11,6 +11,7 @@ import type { Vote } from "../../consensus/vote.ts";
 import { encodeLeaderInfo, PacketType } from "../../protocol/quorum_packet.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
+import type { HoldOrReason } from "../../serving/held_clients.ts";
 import type { Database } from "../../storage/database.ts";
 import { LeaderFollowers } from "./leader_followers.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
@@ -85,9 +86,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return this.#protocol.phaseName;
   }
 
-  /** When a quorum was last heard. */
-  get holdsClientsFromMs(): number {
-    return this.#protocol.quorumHeardMs(this.#parts.host.turn.nowMs);
+  get hold(): HoldOrReason {
+    return { heardMs: this.#protocol.quorumHeardMs(this.#parts.host.turn.nowMs) };
   }
 
   /** For `mntr`. */
@@ -263,6 +263,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       fieldBytesMax: link.fieldBytesMax,
       takesKeeperWrites: true,
       isSeamless: true,
+      renews: true,
       data: this.#parts.database.summaryIn(epoch),
     });
     link.send(PacketType.leaderInfo, makeZxid(epoch, 0), info);
@@ -342,8 +343,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   // Learners: what the role asks of them.
 
-  whenConfirmed(answer: () => void): boolean {
-    return this.#protocol.check.whenConfirmed(answer);
+  whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean {
+    return this.#protocol.check.whenConfirmed(answer, asker);
   }
 
   confirm(): number {

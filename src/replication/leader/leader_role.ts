@@ -19,7 +19,7 @@ import type { Connection } from "../../serving/connection.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
 import type { Role } from "../../serving/role.ts";
 import type { SessionClaimant, SyncClaimant } from "../../serving/session_claimant.ts";
-import type { Session } from "../../session/session_tracker.ts";
+import { endingAmong, type Session } from "../../session/session_tracker.ts";
 import type { Database } from "../../storage/database.ts";
 import { ApplySlices } from "../apply_slices.ts";
 import { checkSession, type ForwardedRequest, isSessionId } from "./forwarded_request.ts";
@@ -36,7 +36,7 @@ const noBody = new JuteReader();
  * A write takes these steps, and never in another order:
  *
  * 1. {@link submit}: the request becomes a txn, a {@link Proposal}.
- * 2. {@link sendBatch}: the proposal goes to the log and to the followers.
+ * 2. `#sendBatch`: the proposal goes to the log and to the followers.
  * 3. {@link onDurable}, {@link onLearnerAck}: a disk has it.
  * 4. {@link commit}: a quorum of disks has it; the learners are told at once.
  * 5. `#apply`: the tree shows it and the client is answered. This waits for the leader's own disk, so that memory is never
@@ -48,8 +48,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly mode: ServerMode;
   readonly asksForSync: boolean;
   readonly takesKeeperWrites = true;
-  /** False once this leader prepares to leave. Writes stay pending at their servers then, for the next leader. */
-  isProposing = true;
+  /**
+   * While this is set, new proposals go neither to the log nor to the followers. If the leadership ends then,
+   * their writes are still pending at their servers, which send them to the next leader.
+   */
+  isPaused = false;
   readonly #parts: LeaderRoleParts;
   readonly #reply: WriteReplyBuilder;
   /** Proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
@@ -99,14 +102,20 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return this.#parts.commits.lastCommitted;
   }
 
+  /** The newest proposal that the log and the followers were given. */
+  get lastSent(): Zxid {
+    return this.lastProposed - this.#batchCount;
+  }
+
   /** @returns The newest zxid that a voter has acked; -1 for a server without a vote. */
   ackedBy(server: ServerId): Zxid {
     return this.#parts.commits.ackedBy(server);
   }
 
-  /** Proposals that are not applied, oldest first. Those up to {@link lastCommitted} are committed. */
+  /** Proposals that are sent and not applied, oldest first. Those up to {@link lastCommitted} are committed. */
   *unapplied(): Iterable<Proposal> {
-    for (let index = 0; index < this.#proposals.length; index++) yield this.#proposals.at(index)!;
+    const count = this.#proposals.length - this.#batchCount;
+    for (let index = 0; index < count; index++) yield this.#proposals.at(index)!;
   }
 
   /**
@@ -185,6 +194,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   createSession(session: Session, connection: Connection | null): boolean {
+    // An upgrade of a local session stays pending, as the write behind it does.
+    if (this.#isEnding()) return true;
     if (!this.#mayPropose()) return false;
     this.#proposeCreateSession(session, connection);
     return true;
@@ -231,6 +242,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     claimant: SessionClaimant | null,
   ): boolean {
     const { preparation, host: { clients, turn } } = this.#parts;
+    // The client's leases rely on the timeout that it is granted, so the next leader must know a longer one.
+    if (timeoutMs > session.recordedTimeoutMs && !this.#isEnding()) {
+      session.recordedTimeoutMs = timeoutMs;
+      preparation.prepareCreateSession(session.id, timeoutMs, turn.wallMs);
+      this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs));
+    }
     if (this.#isEnding()) return false;
     clients.move(session, timeoutMs, owner);
     turn.continue();
@@ -247,6 +264,13 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#answerSyncs();
   }
 
+  renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
+    const { learners } = this.#parts;
+    const ending = endingAmong(sessions);
+    if (learners === null) done(ending);
+    else learners.whenConfirmed(() => done(ending));
+  }
+
   /** A quorum still followed when this round of `Learners.confirm` began. */
   onConfirmed(round: number): void {
     this.#syncs.onConfirmed(round);
@@ -260,15 +284,15 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   onTurnEnd(): void {
     const { host, commits } = this.#parts;
     if (this.#applySlices.resume()) this.#applyReady();
-    if (this.#batchCount === 0) return;
+    if (this.#batchCount === 0 || this.isPaused) return;
     const inFlight = commits.outstandingCount - this.#batchCount;
     if (this.#batching.waits(this.#batchCount, inFlight, host.turn.nowMs, host.batchWritesFrom)) {
       host.turn.soon.set();
-    } else this.sendBatch();
+    } else this.#sendBatch();
   }
 
   /** Gives the log and the learners all proposals that they do not have yet. */
-  sendBatch(): void {
+  #sendBatch(): void {
     const { learners, log } = this.#parts;
     for (; this.#batchCount > 0; this.#batchCount--) {
       const proposal = this.#proposals.at(this.#proposals.length - this.#batchCount)!;
@@ -371,7 +395,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** True if this leader proposes nothing more. It steps down before the counter of its zxids would overflow (ZOOKEEPER-1277). */
   #isEnding(): boolean {
     const { learners, commits, zxidCounterMax } = this.#parts;
-    if (this.#isSteppingDown || !this.isProposing) return true;
+    if (this.#isSteppingDown) return true;
     if (learners === null || counterOf(commits.lastProposed) < zxidCounterMax) return false;
     learners.stepDown("the epoch has no zxids left");
     return true;
@@ -400,7 +424,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (membership !== null) commits.onReconfigProposed(zxid, quorumOf(membership));
     trace?.({ kind: "propose", zxid, entry: bytes.subarray(start, end) });
     // A standalone server has no packets to save. A new membership counts from its proposal on.
-    if (learners === null || membership !== null) this.sendBatch();
+    if (learners === null || membership !== null) this.#sendBatch();
     metrics.proposals.add(1);
     metrics.txnsQueuedForLog.add(1);
     metrics.proposalSize.record(end - start);

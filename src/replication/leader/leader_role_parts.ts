@@ -1,5 +1,6 @@
 import type { CommitTracker } from "../../consensus/commit_tracker.ts";
 import type { CommittedLog } from "../../consensus/committed_log.ts";
+import type { LearnerProgress } from "../../consensus/learner_progress.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -32,9 +33,10 @@ export interface Learners {
    * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was called. Never runs
    * it if no quorum confirms.
    *
+   * @param asker The learner that asks. Then nobody else led when it sent its question.
    * @returns False if too many answers wait already; then `answer` is dropped.
    */
-  whenConfirmed(answer: () => void): boolean;
+  whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean;
   /** Asks the followers whether they still follow. @returns The round that `LeaderRole.onConfirmed` reports. */
   confirm(): number;
   /** Ends this leadership: the disk refuses what followers have already, or the epoch has no zxids left. */

@@ -22,6 +22,7 @@ export interface LearnerLinkHost {
   readonly broadcast: Broadcast;
   readonly requests: {
     onRequest(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void;
+    onRenew(learner: LearnerLink, packet: QuorumPacket): void;
     onRevalidate(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void;
   };
   onIntroduced(learner: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void;
@@ -139,6 +140,8 @@ export class LearnerLink implements QuorumLinkOwner {
         return;
       case PacketType.handOver:
         return this.#parts.peer.onLeadershipAsked?.(progress.serverId);
+      case PacketType.renew:
+        return this.#leader.requests.onRenew(this, packet);
       case PacketType.revalidate:
         return this.#leader.requests.onRevalidate(this, packet, this.#leader.role!);
       case PacketType.request:

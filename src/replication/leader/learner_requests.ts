@@ -1,10 +1,13 @@
 import { Deque } from "../../base/deque.ts";
+import type { LearnerProgress } from "../../consensus/learner_progress.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdToHex } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
+import { endingAmong } from "../../session/session_tracker.ts";
+import { onActiveSessions, sendRenewed } from "../learner/learner_sessions.ts";
 import { forwardedRequest } from "./forwarded_request.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { Learners } from "./leader_role_parts.ts";
@@ -55,13 +58,26 @@ export class LearnerRequests {
     const id = reader.long();
     const timeoutMs = reader.int();
     if (host.clients.global.get(id)?.closing === false) return this.#revalidate(learner, id, timeoutMs, role);
-    const isMember = learner.progress.isMember;
+    this.#whenConfirmed(learner, () => this.#revalidate(learner, id, timeoutMs, role));
+  }
+
+  /** RENEW: the learner needs leases for these sessions. See `SessionLeases`. @throws {JuteError} */
+  onRenew(learner: LearnerLink, packet: QuorumPacket): void {
+    const ending = endingAmong(onActiveSessions(packet, this.#parts.host));
+    this.#whenConfirmed(learner, () => sendRenewed(learner.link, ending), learner.progress);
+  }
+
+  #whenConfirmed({ link, progress }: LearnerLink, answer: () => void, asker?: LearnerProgress): void {
+    // Noted now: the membership may change before the answer.
+    const { isMember } = progress;
+    if (!isMember) this.#limits.onAsked(link);
     const waits = this.#learners.whenConfirmed(() => {
       if (!isMember) this.#limits.onAnswered();
-      this.#revalidate(learner, id, timeoutMs, role);
-    });
-    if (!waits) return learner.link.close("too many sessions wait to be looked up while no quorum is heard");
-    if (!isMember) this.#limits.onAsked(learner.link);
+      answer();
+    }, asker);
+    if (waits) return;
+    if (!isMember) this.#limits.onAnswered();
+    link.close("too many sessions wait to be looked up while no quorum is heard");
   }
 
   /** A quorum still followed when this round of `Learners.confirm` began. */

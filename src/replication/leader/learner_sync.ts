@@ -27,8 +27,6 @@ export function sendMissingHistory(
   newLeaderZxid: Zxid,
   onProgress: () => void,
 ): void {
-  // Proposals that no learner has yet would otherwise be sent twice.
-  role?.sendBatch();
   const txns = new JuteWriter(16 * 1024);
   const plan = planSync({
     learnerZxid: progress.zxid,

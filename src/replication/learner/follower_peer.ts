@@ -11,6 +11,7 @@ import {
 } from "../../protocol/quorum_packet.ts";
 import { counterOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
+import type { HoldOrReason } from "../../serving/held_clients.ts";
 import { CorruptLogError, RecoveryError } from "../../storage/errors.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
@@ -142,9 +143,10 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     return this.#leaderZxid;
   }
 
-  /** When the leader was last heard; null if clients cannot be held after it, because it does not mark moves of sessions. */
-  get holdsClientsFromMs(): number | null {
-    return this.#link?.leaderInfo?.isSeamless ? this.#heardMs : null;
+  /** Clients cannot be held after a leader that does not mark the moves of sessions. */
+  get hold(): HoldOrReason {
+    if (this.#link?.leaderInfo?.isSeamless) return { heardMs: this.#heardMs };
+    return { reason: "the last leader was Apache's, or a release of Zoon before 0.2" };
   }
 
   /** Syncs of clients that are not answered, for `mntr`. */
@@ -382,6 +384,10 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   onRevalidated(sessionId: bigint, isValid: boolean): void {
     this.#role!.onRevalidated(sessionId, isValid);
+  }
+
+  onRenewed(ending: ReadonlySet<bigint>): void {
+    this.#role!.onRenewed(ending);
   }
 
   onSynced(): void {

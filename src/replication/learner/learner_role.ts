@@ -167,6 +167,10 @@ export class LearnerRole implements Role {
     this.#parts.link.sendWithIds(PacketType.request, -1, out, claimant.authIds);
   }
 
+  renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
+    this.sessions.renew(sessions, done);
+  }
+
   /** Forwards a worker's REQUEST to the leader. */
   relay(packet: QuorumPacket): void {
     this.#parts.link.relay(packet);
@@ -258,6 +262,11 @@ export class LearnerRole implements Role {
   /** The leader says whether a client may continue its session. The mark of that move must not close the new connection. */
   onRevalidated(id: SessionId, isValid: boolean): void {
     this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid));
+  }
+
+  /** The leader answers the oldest renewal. Sessions that it has ended before are closed here first. */
+  onRenewed(ending: ReadonlySet<SessionId>): void {
+    this.#afterCommitted(() => this.sessions.onRenewed(ending));
   }
 
   /** Runs `pass` when all that is committed by now is applied. */

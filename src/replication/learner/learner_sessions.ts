@@ -1,9 +1,10 @@
 import { JuteWriter } from "../../jute/writer.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
-import type { SessionId } from "../../protocol/session_id.ts";
+import { noSession, type SessionId } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ClientHub } from "../../serving/client_hub.ts";
 import type { SessionClaimant } from "../../serving/session_claimant.ts";
+import type { Session } from "../../session/session_tracker.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 
 /** A client that wants to continue its session, which the leader has to confirm. */
@@ -21,6 +22,8 @@ export class LearnerSessions {
   readonly #link: QuorumLink;
   /** Clients that wait for the leader's answer, by session, oldest first. */
   readonly #revalidating = new Map<SessionId, Revalidation[]>();
+  /** Renewals without an answer, oldest first. */
+  readonly #renewals: ((ending: ReadonlySet<SessionId>) => void)[] = [];
   /** When the leader was last told which sessions are active. */
   #reportedMs = -Infinity;
   readonly #out = new JuteWriter(256);
@@ -35,11 +38,24 @@ export class LearnerSessions {
     const waiting = this.#revalidating.get(id);
     if (waiting === undefined) this.#revalidating.set(id, [{ claimant, timeoutMs }]);
     else waiting.push({ claimant, timeoutMs });
-    const out = this.#out;
-    out.reset();
-    out.long(id);
-    out.int(timeoutMs);
-    this.#link.send(PacketType.revalidate, -1, out.view());
+    this.#send(PacketType.revalidate, -1, [{ id, timeoutMs }]);
+  }
+
+  /** See `Role.renew`. */
+  renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
+    const { leaderInfo } = this.#link;
+    // Zoon before 0.3 cannot be asked: it would take the PING below for the answer to one of its own.
+    if (leaderInfo !== null && !leaderInfo.renews) return done(new Set());
+    this.#renewals.push(done);
+    if (leaderInfo !== null) return this.#send(PacketType.renew, -1, sessions);
+    // Apache's leader takes a PING at any time, and answers a REVALIDATE without waiting for a disk.
+    this.#send(PacketType.ping, -1, sessions);
+    this.#send(PacketType.revalidate, -1, [{ id: noSession, timeoutMs: 0 }]);
+  }
+
+  /** The leader answers the oldest renewal. */
+  onRenewed(ending: ReadonlySet<SessionId>): void {
+    this.#renewals.shift()?.(ending);
   }
 
   /**
@@ -53,6 +69,7 @@ export class LearnerSessions {
 
   /** REVALIDATE: the leader's answer. */
   onRevalidated(id: SessionId, isValid: boolean): void {
+    if (id === noSession) return this.onRenewed(new Set());
     const waiting = this.#revalidating.get(id);
     const first = waiting?.shift();
     if (first === undefined) return;
@@ -71,41 +88,47 @@ export class LearnerSessions {
   /** PING: the answer lists the sessions whose clients were heard since the last one, which keeps them from expiring. */
   onPing(zxid: Zxid): void {
     const { clients, turn } = this.#host;
+    const active = [...clients.global.sessions()].filter(({ heardMs }) => heardMs >= this.#reportedMs);
+    this.#send(PacketType.ping, zxid, active);
+    this.#reportedMs = turn.nowMs;
+  }
+
+  #send(type: PacketType, zxid: Zxid, sessions: Iterable<Pick<Session, "id" | "timeoutMs">>): void {
     const out = this.#out;
     out.reset();
-    for (const { id, timeoutMs, heardMs } of clients.global.sessions()) {
-      if (heardMs < this.#reportedMs) continue;
+    for (const { id, timeoutMs } of sessions) {
       out.long(id);
       out.int(timeoutMs);
     }
-    this.#reportedMs = turn.nowMs;
-    this.#link.send(PacketType.ping, zxid, out.view());
-  }
-
-  /** Reports active sessions without waiting for the next PING. */
-  reportActive(zxid: Zxid): void {
-    for (const { heardMs } of this.#host.clients.global.sessions()) {
-      if (heardMs >= this.#reportedMs) return this.onPing(zxid);
-    }
+    this.#link.send(type, zxid, out.view());
   }
 }
 
 /**
- * The leader, or a main process with workers, got the answer to a PING: the clients of these sessions were heard.
+ * The leader, or a main process with workers, got a PING or a RENEW: the sessions in it count as heard.
  *
+ * @returns Those of them that are known here.
  * @throws {JuteError}
  */
-export function onActiveSessions(
-  packet: QuorumPacket,
-  { clients, turn }: ClientHub,
-): void {
+export function onActiveSessions(packet: QuorumPacket, { clients, turn }: ClientHub): Session[] {
   const reader = packet.data();
+  const known: Session[] = [];
   // Without sessions a PING has empty data. Null data ends the connection, as in Apache (LearnerHandler.run).
   if (packet.dataLength < 0) reader.skip(1);
   while (reader.remaining > 0) {
     const session = clients.recall(reader.long());
     // The timeout, which the leader knows.
     reader.skip(4);
-    if (session !== undefined) session.heardMs = turn.nowMs;
+    if (session === undefined) continue;
+    session.heardMs = turn.nowMs;
+    known.push(session);
   }
+  return known;
+}
+
+/** Answers RENEW. */
+export function sendRenewed(link: QuorumLink, ending: ReadonlySet<SessionId>): void {
+  const answer = new JuteWriter(16);
+  for (const id of ending) answer.long(id);
+  link.send(PacketType.renew, -1, answer.view());
 }

@@ -41,6 +41,7 @@ import { SessionOrder } from "./session_order.ts";
 import { SessionsEndByLeader } from "./sessions_end_by_leader.ts";
 import { type SyncExcuse, SyncIsFresh } from "./sync_is_fresh.ts";
 import { TotalOrder } from "./total_order.ts";
+import { type Clocks, TrustedSessionsLive } from "./trusted_sessions_live.ts";
 import { WorkersFollow } from "./workers_follow.ts";
 import { WatchBeforeData } from "./watch_before_data.ts";
 
@@ -56,6 +57,7 @@ export interface CheckedEnsemble {
   /** True if no fault happens. */
   readonly isCalm: boolean;
   readonly times: ProcessTimes;
+  readonly clocks: Clocks;
   /** The znodes of every member that runs. */
   stores(): Iterable<readonly [server: number, store: ZnodeStore]>;
 }
@@ -143,6 +145,7 @@ export function allCheckers(
     make((fail) => new DeliveredIsCommitted(fail)),
     make((fail) => new CommittedIsDurable(history, ensemble.voters, fail)),
     ...clientCheckers(history, reference, clients, report),
+    make((fail) => new TrustedSessionsLive(history, ensemble.clocks, fail)),
     make((fail) => new ReadOnlyServers(history, fail)),
     ...(ensemble.isCalm ? [make((fail) => new CalmStays(fail))] : []),
     make((fail) => new WorkersFollow(fail)),

@@ -14,6 +14,13 @@ export type ClientEvent =
   }
   /** The local session of a read-only server continues as another session. */
   | { readonly kind: "renewed"; readonly before: bigint; readonly session: bigint }
+  /** The client has a sign that its session lives. `sentMs`: when the server sent that, in virtual time. */
+  | {
+    readonly kind: "assured";
+    readonly session: bigint;
+    readonly sentMs: number;
+    readonly timeoutMs: number;
+  }
   | { readonly kind: "invoked" | "replied" | "lost"; readonly operation: Operation }
   | { readonly kind: "notified"; readonly session: bigint; readonly notification: Notification }
   | {

@@ -11,7 +11,8 @@ import { type Checker, type Fail, zxidText } from "./checker.ts";
 export class EphemeralsOnce implements Checker {
   readonly property = "EphemeralsOnce";
   readonly #fail: Fail;
-  readonly #open = new Set<bigint>();
+  /** With their timeouts. */
+  readonly #open = new Map<bigint, number>();
   readonly #ended = new Set<bigint>();
   readonly #owned = new Map<bigint, Set<string>>();
 
@@ -31,10 +32,11 @@ export class EphemeralsOnce implements Checker {
       case OpCode.error:
         return;
       case OpCode.createSession:
-        if (this.#open.has(session) || this.#ended.has(session)) {
+        // A second createSession records a longer timeout.
+        if (body.timeoutMs <= (this.#open.get(session) ?? -1) || this.#ended.has(session)) {
           this.#fail(`${name} begins a second time in ${zxidText(zxid)}`);
         }
-        this.#open.add(session);
+        this.#open.set(session, body.timeoutMs);
         return;
       case OpCode.closeSession: {
         if (!this.#open.has(session)) this.#fail(`${name}, which is not open, ends in ${zxidText(zxid)}`);

@@ -91,6 +91,10 @@ export class SimClient implements SessionObserver {
     this.#think();
   }
 
+  onAssured(session: SimSession, sentMs: number): void {
+    this.#parts.observer.onAssured(session, sentMs);
+  }
+
   onDisconnected(session: SimSession): void {
     this.#parts.observer.onDisconnected(session);
   }

@@ -18,6 +18,7 @@ import {
 import { Xid } from "../../../src/protocol/op_code.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
+import type { Endpoint } from "../../kit/sim_connection.ts";
 import type { SimProcess } from "../../kit/sim_process.ts";
 import { decodeReply, encodeRequest, type Operation, pendingOperation, type Request } from "./operation.ts";
 
@@ -35,6 +36,8 @@ export interface SessionObserver {
   onRenewed(session: SimSession, before: bigint): void;
   /** A connection serves the session; the first one has made it. */
   onConnected(session: SimSession, server: number): void;
+  /** The client has a sign that its session lives. @param sentMs When the server sent that, in virtual time. */
+  onAssured(session: SimSession, sentMs: number): void;
   /** There is no connection any more. */
   onDisconnected(session: SimSession): void;
   onInvoked(session: SimSession, operation: Operation): void;
@@ -283,6 +286,7 @@ export class SimSession implements SessionEffects, FrameHandler {
       }
       this.machine.onConnectResponse(response, this.#nowMs, this.#dialed);
       this.#isBeingGreeted = false;
+      this.#assure(true);
       return this.#socket !== null;
     }
     const xid = reader.int();
@@ -290,7 +294,19 @@ export class SimSession implements SessionEffects, FrameHandler {
     const error = reader.int();
     if (xid === Xid.notification) this.#onNotification(reader, zxid);
     else this.#onReply(reader, xid, zxid, error);
+    this.#assure(xid !== Xid.notification);
     return this.#socket !== null;
+  }
+
+  /**
+   * Bytes that come right before the end of the connection assure of nothing. And a server sends watch events
+   * also to a client that it has not heard for long, so these count only up to the time of a missing ping.
+   */
+  #assure(isReply: boolean): void {
+    const socket = this.#socket as Endpoint | null;
+    if (socket === null || socket.peer.isEnding || !this.isEstablished) return;
+    const pingDueMs = isReply ? Infinity : socket.peer.lastInput.readMs + 0.3 * this.machine.timeoutMs;
+    this.#observer.onAssured(this, Math.min(socket.lastInput.sentMs, pingDueMs));
   }
 
   onBadLength(length: number): void {

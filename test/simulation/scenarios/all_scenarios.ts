@@ -45,6 +45,7 @@ import { powerFailsDuringChanges } from "./power_fails_during_changes.ts";
 import { newerThanItsLeader } from "./newer_than_its_leader.ts";
 import { quorumLostItsData } from "./quorum_lost_its_data.ts";
 import { returnedAfterRemoval } from "./returned_after_removal.ts";
+import { oneHolder } from "./one_holder.ts";
 import { silentLeaders } from "./silent_leaders.ts";
 import { stalledDisk } from "./stalled_disk.ts";
 import { syncAtADeposedLeader } from "./sync_at_a_deposed_leader.ts";
@@ -132,5 +133,6 @@ export const scenarios: readonly Scenario[] = [
   workersKeepThePort,
   ...unnoticedElections,
   ...silentLeaders,
+  ...oneHolder,
   ...handOvers,
 ];

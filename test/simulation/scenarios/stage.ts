@@ -72,6 +72,7 @@ export class Stage {
       hasMirror: false,
       silentLeaderMs: defaults.silentLeaderMs,
       preferredLeader: 0,
+      ownKeys: [],
       serversWithWorkers: 0,
       batchWritesFrom: 0,
       zxidCounterMax: defaults.zxidCounterMax,

@@ -79,7 +79,7 @@ const sameLeaderAgain: Scenario = {
 };
 
 /** Opens a session at `first`, which goes on at `second` when it loses its connection. */
-function movingSession(stage: Stage, first: SimServer, second: SimServer): SimSession {
+export function movingSession(stage: Stage, first: SimServer, second: SimServer): SimSession {
   const servers = [first, second].map(({ id }) => ({ host: machineOf(id).name, port: ports.client }));
   for (;;) {
     const session = stage.ensemble.openSession({ servers, timeoutMs: 20_000 });
@@ -160,6 +160,50 @@ const noLeaderInTime: Scenario = {
   },
 };
 
+const upgradeInAnElection: Scenario = {
+  name: "upgrade-in-an-election",
+  summary:
+    "A local session creates its first ephemeral at any moment of a change of leader; the write only waits",
+  run(trace) {
+    for (const change of ["ydld", "kill", "reset"]) {
+      for (let delayMs = 0; delayMs < 8; delayMs++) {
+        const stage = new Stage({ trace, ...usualTimes, latencyMs: 1, localSessions: true }).start().pass(
+          200,
+        );
+        const { leader, others } = stage;
+        const sessions = (change === "kill" ? others : [leader, ...others]).map((one) =>
+          stage.client(one).session
+        );
+        stage.ensemble.scheduler.after(3, () => {
+          if (change === "kill") leader.kill();
+          else if (change === "reset") stage.resetLink(leader, others[0]);
+        });
+        if (change === "ydld") stage.ensemble.sendWord(leader, "ydld");
+        stage.pass(delayMs);
+        const creates = sessions.map((session, at) =>
+          session.submit({ kind: "create", path: `/${at}`, data: "", ephemeral: true, sequential: false })
+        );
+        expectDone(stage, creates, 200);
+        stage.settle();
+      }
+    }
+  },
+};
+
+const largeWriteHeld: Scenario = {
+  name: "large-write-held",
+  summary: "With a larger jute.maxbuffer, a held write of 3 MB is done by the server that leads next",
+  run(trace) {
+    const ownKeys = Array.from({ length: 3 }, () => ({ "jute.maxbuffer": 8_000_000 }));
+    const stage = new Stage({ trace, ...usualTimes, ownKeys }).start().pass(200);
+    const { leader, others } = stage;
+    const clients = others.map((server) => stage.client(server));
+    clients[0].create("/a");
+    leader.process!.pause();
+    expectDone(stage, clients.map(({ session }) => set(session, "x".repeat(3_000_000))));
+  },
+};
+
 export const unnoticedElections: readonly Scenario[] = [
   writesInFlight,
   sameLeaderAgain,
@@ -167,4 +211,6 @@ export const unnoticedElections: readonly Scenario[] = [
   heldThroughTruncation,
   leaderWithAFullDisk,
   noLeaderInTime,
+  upgradeInAnElection,
+  largeWriteHeld,
 ];

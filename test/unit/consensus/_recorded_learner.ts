@@ -133,6 +133,10 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(`server ${successor} leads next`);
   }
 
+  onRenewed(ending: ReadonlySet<bigint>): void {
+    this.#do(`the oldest renewal is done, without ${ending.size} sessions`);
+  }
+
   onSynced(): void {
     this.#do("the oldest sync is done");
   }

@@ -125,6 +125,7 @@ describe("a leader that breaks the protocol", () => {
       PacketType.backlog,
       PacketType.beat,
       PacketType.handOver,
+      PacketType.renew,
     ],
   ];
 

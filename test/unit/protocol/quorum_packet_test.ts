@@ -218,6 +218,7 @@ describe("packets", () => {
       "BACKLOG",
       "BEAT",
       "HANDOVER",
+      "RENEW",
     ]);
     expect(packetName(99)).toBe("packet type 99");
   });

@@ -49,7 +49,7 @@ export class LearnerDesk {
 
   /** The role ends, and the clients are held. */
   loseLeader(): void {
-    this.bench.hub.becomeIdle(this.bench.clock.nowMs);
+    this.bench.hub.becomeIdle({ heardMs: this.bench.clock.nowMs });
     this.role.finish();
   }
 

@@ -68,7 +68,7 @@ describe("a follower", () => {
   test("may hold its clients only after a leader that marks moves of sessions", async () => {
     const { group, follower } = await ensemble();
     const peer = follower.peer as FollowerPeer;
-    expect(peer.holdsClientsFromMs).toBe(group.clock.nowMs);
+    expect(peer.hold).toEqual({ heardMs: group.clock.nowMs });
     const out = new JuteWriter();
     writePacket(
       out,
@@ -77,7 +77,7 @@ describe("a follower", () => {
       encodeLeaderInfo({ fieldBytesMax: 9, takesKeeperWrites: true }),
     );
     peer.onPacket(packetsIn(out.view())[0]);
-    expect(peer.holdsClientsFromMs).toBe(null);
+    expect(peer.hold).toEqual({ reason: "the last leader was Apache's, or a release of Zoon before 0.2" });
   });
 
   test("with txns that were never committed cuts them off, on its disk, too (TRUNC)", async () => {

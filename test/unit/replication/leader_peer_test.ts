@@ -405,7 +405,7 @@ describe("writes that are batched", () => {
     await group.settle();
     const third = group.server(3);
     third.follow(1);
-    await group.settle();
+    await group.pass(2);
     expect([third.has("/e"), third.state]).toEqual([true, leader.state]);
     expect(leader.takeSent().filter((packet) => packet === "PROPOSAL 10.5")).toHaveLength(2);
   });
@@ -874,7 +874,7 @@ describe("a request of a learner", () => {
     data.long(id);
     data.int(5000);
     await learner.send((out) => writePacket(out, PacketType.revalidate, -1, data.copy()));
-    await learner.send(request(id, 0, OpCode.createSession, (out) => out.int(4000)));
+    await learner.send(request(id, 0, OpCode.createSession, (out) => out.int(6000)));
     learner.packets();
     await learner.send((out) => writePacket(out, PacketType.ping, zxid("10.0"), new Uint8Array(0)));
     await learner.ack("10.2");
@@ -883,13 +883,33 @@ describe("a request of a learner", () => {
     expect(leader.core.hub.clients.global.get(id)?.timeoutMs).toBe(5000);
   });
 
+  test("to renew leases is answered with the sessions that are ending", async () => {
+    const { group, follower, learner } = await withLearner();
+    follower.leave();
+    await group.settle();
+    const [open, ending] = [0x300000000000001n, 0x300000000000002n];
+    const data = new JuteWriter();
+    for (const id of [open, ending]) {
+      await learner.send(request(id, 0, OpCode.createSession, (out) => out.int(4000)));
+      data.long(id);
+      data.int(4000);
+    }
+    await learner.send(request(ending, 1, OpCode.closeSession, () => {}));
+    learner.packets();
+    await learner.send((out) => writePacket(out, PacketType.renew, -1, data.copy()));
+    // The two are a quorum, so the answer waits neither for a PING nor for a commit.
+    const [answer, ...others] = learner.packets();
+    const ids = answer.data();
+    expect([answer.type, ids.long(), ids.remaining, others]).toEqual([PacketType.renew, ending, 0, []]);
+  });
+
   test("to continue an open session succeeds and keeps it from expiring", async () => {
     const { group, leader, learner } = await withLearner();
     const id = 0x300000000000001n;
-    await learner.send(request(id, 0, OpCode.createSession, (out) => out.int(4000)));
+    await learner.send(request(id, 0, OpCode.createSession, (out) => out.int(6000)));
     await learner.ack("10.1");
     learner.packets();
-    expect(leader.core.hub.clients.global.get(id)?.timeoutMs).toBe(4000);
+    expect(leader.core.hub.clients.global.get(id)?.timeoutMs).toBe(6000);
     const data = new JuteWriter();
     data.long(id);
     data.int(5000);

@@ -1,5 +1,6 @@
 /** What the simulator's clients cannot show of a hold: rights, refusals, missed epochs. */
 import { describe, expect, test } from "bun:test";
+import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { PacketType } from "../../../src/protocol/quorum_packet.ts";
@@ -24,6 +25,12 @@ function rejoin(desk: LearnerDesk, epoch: number) {
   desk.packets();
   desk.role.onSynced();
   return desk.packets().filter(({ type }) => type === PacketType.request);
+}
+
+function login(body: JuteWriter): void {
+  body.int(0);
+  body.string("digest");
+  body.buffer(new TextEncoder().encode("user:secret"));
 }
 
 describe("a held client", () => {
@@ -56,11 +63,7 @@ describe("a held client", () => {
   test("has its write sent again with the rights that it had then", () => {
     const { desk, client } = following();
     client.request(1, OpCode.create, createBody("/a"));
-    client.request(Xid.auth, OpCode.auth, (body) => {
-      body.int(0);
-      body.string("digest");
-      body.buffer(new TextEncoder().encode("user:secret"));
-    });
+    client.request(Xid.auth, OpCode.auth, login);
     client.request(2, OpCode.create, createBody("/b"));
     desk.loseLeader();
     // As leader, a server takes the rights from the connection.
@@ -69,6 +72,19 @@ describe("a held client", () => {
     desk.role.submit = ({ authIds }) => schemes.push(authIds.map(({ scheme }) => scheme)) && ErrorCode.ok;
     desk.role.onSynced();
     expect(schemes).toEqual([["ip"], ["ip", "digest"]]);
+  });
+
+  test("keeps the rights that it has added behind a write that is sent again", () => {
+    const { desk, client } = following();
+    client.request(1, OpCode.create, createBody("/a"));
+    client.request(Xid.auth, OpCode.auth, login);
+    desk.loseLeader();
+    rejoin(desk, 5);
+    desk.bench.settle();
+    const schemes: unknown[] = [];
+    desk.role.submit = ({ authIds }) => schemes.push(authIds.map(({ scheme }) => scheme)) && ErrorCode.ok;
+    client.request(2, OpCode.create, createBody("/b"));
+    expect(schemes).toEqual([["ip", "digest"]]);
   });
 
   test("gets the error in the place of a write that the new role refuses", () => {

@@ -23,6 +23,14 @@ test("a body stays as it is until its write is answered, in whatever order that 
   }
 });
 
+test("the last body in a buffer is not overwritten", () => {
+  const bodies = new WriteBodies();
+  const [first, last] = [keep(bodies, 100, 1), keep(bodies, 100, 2)];
+  bodies.release(first);
+  keep(bodies, 200, 3);
+  expect(last.keptBody).toEqual(new Uint8Array(100).fill(2));
+});
+
 test("a steady stream of writes needs two buffers", () => {
   const bodies = new WriteBodies();
   const buffers = new Set<unknown>();

@@ -175,6 +175,19 @@ describe("workers of members", () => {
     expect(await after.get("/late")).toBe(ErrorCode.noNode);
   });
 
+  test("write nothing for a session while the leader is asked to move it", async () => {
+    const { follower } = members;
+    const before = await members.session(follower, "worker");
+    const link = members.links.get(follower)!;
+    link.stalled = true;
+    before.request(OpCode.create, createBody("/late"));
+    const after = await members.connect(follower, "main");
+    const opened = after.open({ as: before });
+    link.drain();
+    await opened;
+    expect([before.closed, await after.get("/late")]).toEqual([true, ErrorCode.noNode]);
+  });
+
   test("keep active sessions alive; silent ones expire", async () => {
     const { follower, leader } = members;
     const heard = await members.session(follower, "worker");

@@ -1,0 +1,225 @@
+/**
+ * Lets a server reply to a client only while that client's session is safe.
+ *
+ * Problem: a client trusts its session, and so its locks, for two thirds of the timeout after the last reply.
+ * A server that is cut off does not learn that the session has ended. If it goes on to answer pings, two
+ * clients hold one lock.
+ *
+ * Rule: a server sends at time t only if
+ *
+ *     t + 2T/3 + margin <= min(heard, followed) + T
+ *
+ * - T: the session's timeout.
+ * - heard: a time at or after which the leader is known to have heard of the session. That leader ends it no
+ *   sooner than T later.
+ * - followed: a time at or after which a quorum is known to have followed that leader. Every later leader
+ *   begins after it, and starts all timeouts anew. No timer of any server is part of this argument, so
+ *   `silentLeaderMs` and `syncLimit` may differ between servers.
+ * - margin: T/30, for clocks whose rates are up to 2 % off, and for the way to the client.
+ *
+ * So a connection has a lease until `min(heard, followed) + 0.3 T`. Without one, its output waits.
+ *
+ * Steps of a renewal:
+ *
+ * 1. A process notes the time, and asks the one above it: a worker its main process, a learner its leader. It
+ *    names the sessions whose leases need more time.
+ * 2. The leader counts these sessions as heard, and checks that a quorum follows.
+ * 3. With its answer, both terms are at least the noted time. At the leader itself `heard` is exact.
+ *
+ * Renewals are regular, and a lease reaches beyond its client's next ping. So no request waits for one while
+ * the leader can be reached.
+ */
+import type { ServerMode } from "../admin/status_view.ts";
+import type { Timer } from "../base/clock.ts";
+import type { SessionId } from "../protocol/session_id.ts";
+import type { Session } from "../session/session_tracker.ts";
+import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { EventLoopTurn } from "./event_loop_turn.ts";
+
+/** What {@link SessionLeases} uses of a connection. */
+export interface Leaseholder {
+  readonly session: Session | null;
+  /** The end of its lease, monotonic ms. */
+  leaseUntilMs: number;
+  /** Its output may be sent now, or has to wait again. */
+  onLeaseAnswered(): void;
+  close(): void;
+}
+
+/** What {@link SessionLeases} uses of a role. */
+export interface Renewer {
+  readonly mode: ServerMode;
+  /**
+   * Step 1 of a renewal. A read-only server has none.
+   *
+   * @param done Called once the leader has heard of these sessions and a quorum has followed it, both after
+   *   this call; never if the role ends first. Gets those of the sessions that the leader is ending.
+   */
+  renew?(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void;
+}
+
+export interface LeaseHost {
+  readonly turn: EventLoopTurn;
+  readonly role: Renewer | null;
+  /** True for a leader and a standalone server. */
+  readonly leads: boolean;
+  readonly connections: { all(): Iterable<Leaseholder> };
+}
+
+/** Parts of a session's timeout: a lease, and the time between two pings of an idle client. */
+const leasePart = 0.3;
+const pingPart = 1 / 3;
+/** Renewals in one tick, and in the shortest timeout of this process's sessions. The higher rate holds. */
+const renewalsPerTick = 4;
+const renewalsPerTimeout = 10;
+/** A lease reaches this many intervals beyond the next ping: one until the next renewal, the rest for its answer. */
+const reserveIntervals = 1.5;
+
+/** @returns The end of a lease, if both terms of the rule are `sinceMs` or later. */
+function leaseEnd({ timeoutMs }: Session, sinceMs: number): number {
+  return sinceMs + leasePart * timeoutMs;
+}
+
+export class SessionLeases {
+  readonly #parts: ClientHubParts;
+  readonly #host: LeaseHost;
+  /** Connections with output and without a lease. */
+  readonly #waiting = new Set<Leaseholder>();
+  /** The term `followed` of the rule. */
+  #followedMs = -Infinity;
+  /** When the newest renewal began; null once it is answered. */
+  #askedMs: number | null = null;
+  #isRenewalQueued = false;
+  /** Time between two regular renewals, ms; Infinity while none is planned. */
+  #intervalMs = Infinity;
+  #timer: Timer | null = null;
+  /** Regular renewals in a row that found connections waiting. */
+  #lateRenewals = 0;
+
+  constructor(parts: ClientHubParts, host: LeaseHost) {
+    this.#parts = parts;
+    this.#host = host;
+  }
+
+  /** The server has a role. Leases from before stay valid: they hold against every later leader. */
+  onServing(role: Renewer): void {
+    // No other server can end the sessions of a standalone one.
+    if (role.mode === "standalone") this.#followedMs = Infinity;
+    else this.#queueRenewal();
+  }
+
+  /** @param askedMs When its client asked for the session, or earlier. A quorum has agreed to that since. */
+  onSession(connection: Leaseholder, askedMs: number): void {
+    connection.leaseUntilMs = leaseEnd(connection.session!, askedMs);
+    this.#planRenewal(connection.session!.timeoutMs);
+  }
+
+  onDisconnected(connection: Leaseholder): void {
+    this.#waiting.delete(connection);
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  isWaiting(connection: Leaseholder): boolean {
+    return this.#waiting.has(connection);
+  }
+
+  /**
+   * Judges the output of a connection whose lease has run out.
+   *
+   * @param hasReplies False if the output has only watch events.
+   * @returns False if the output has to wait; `onLeaseAnswered` follows then.
+   */
+  maySend(connection: Leaseholder, hasReplies: boolean): boolean {
+    const session = connection.session!;
+    const { turn: { nowMs }, leads } = this.#host;
+    if (!session.closing) {
+      // A late reply, as after a slow fsync, counts as a sign of life. Its client waits for it.
+      if (hasReplies) session.heardMs = nowMs;
+      // No leader can end a local session.
+      const followedMs = session.isLocal ? Infinity : this.#followedMs;
+      if (leads || session.isLocal) this.#extend(connection, Math.min(session.heardMs, followedMs));
+      if (nowMs <= connection.leaseUntilMs) return true;
+      // A client that does not ping has only itself to blame, and gets its watch events as from Apache.
+      const isSilent = leaseEnd(session, session.heardMs) <= connection.leaseUntilMs;
+      if (isSilent && nowMs <= leaseEnd(session, followedMs)) return true;
+      if (this.#askedMs === null) this.#queueRenewal();
+    }
+    this.#waiting.add(connection);
+    this.#planRenewal(session.timeoutMs);
+    return false;
+  }
+
+  #extend(connection: Leaseholder, sinceMs: number): void {
+    connection.leaseUntilMs = Math.max(connection.leaseUntilMs, leaseEnd(connection.session!, sinceMs));
+  }
+
+  /** Makes regular renewals frequent enough for a session with this timeout. */
+  #planRenewal(timeoutMs: number): void {
+    const { clock, config: { tickMs } } = this.#parts;
+    const intervalMs = Math.min(tickMs / renewalsPerTick, timeoutMs / renewalsPerTimeout);
+    if (intervalMs >= this.#intervalMs) return;
+    if (this.#followedMs === Infinity && this.#waiting.size === 0) return;
+    this.#intervalMs = intervalMs;
+    this.#timer?.cancel();
+    this.#timer = clock.setTimer(intervalMs, () => {
+      this.#intervalMs = Infinity;
+      this.#warnIfLate();
+      this.#renew();
+    });
+  }
+
+  /** One renewal serves all connections that wait at the end of this event-loop turn. */
+  #queueRenewal(): void {
+    if (this.#isRenewalQueued) return;
+    this.#isRenewalQueued = true;
+    this.#parts.clock.endOfTurn(() => {
+      this.#isRenewalQueued = false;
+      this.#renew();
+    });
+  }
+
+  #renew(): void {
+    const { role, leads, turn, connections } = this.#host;
+    this.#askedMs = null;
+    if (role?.renew === undefined) return;
+    const global = [...connections.all()].filter(({ session }) => session?.isLocal === false);
+    if (global.length === 0) return;
+    this.#planRenewal(global.reduce((ms, { session }) => Math.min(ms, session!.timeoutMs), Infinity));
+    const named = leads ? [] : global.filter((connection) => this.#needsMoreTime(connection));
+    turn.begin();
+    const askedMs = this.#askedMs = turn.nowMs;
+    role.renew(named.map(({ session }) => session!), (ending) => this.#onRenewed(askedMs, named, ending));
+  }
+
+  #needsMoreTime({ session, leaseUntilMs }: Leaseholder): boolean {
+    const nextPingMs = session!.heardMs + pingPart * session!.timeoutMs;
+    return leaseUntilMs < nextPingMs + reserveIntervals * this.#intervalMs;
+  }
+
+  /** @param ending Sessions that the leader had begun to end before it heard of them. */
+  #onRenewed(askedMs: number, named: readonly Leaseholder[], ending: ReadonlySet<SessionId>): void {
+    if (this.#askedMs === askedMs) this.#askedMs = null;
+    this.#followedMs = Math.max(this.#followedMs, askedMs);
+    for (const connection of named) {
+      const { id, closing } = connection.session!;
+      if (ending.size === 0 || !ending.has(id)) this.#extend(connection, askedMs);
+      // If the client closes the session itself, it still gets the reply.
+      else if (!closing) connection.close();
+    }
+    const waiting = [...this.#waiting];
+    this.#waiting.clear();
+    for (const connection of waiting) connection.onLeaseAnswered();
+  }
+
+  #warnIfLate(): void {
+    this.#lateRenewals = this.#waiting.size === 0 || this.#host.role === null ? 0 : this.#lateRenewals + 1;
+    if (this.#lateRenewals !== 2) return;
+    this.#parts.logger.warn(
+      "Replies wait until the leader and a quorum confirm their sessions. Check the leader and the network between the servers, or use longer session timeouts",
+      { clients: this.#waiting.size },
+    );
+  }
+}
