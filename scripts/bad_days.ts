@@ -27,6 +27,7 @@ Then an operator does whatever they advise.
   --seeds N    that many random plans of up to 12 steps, also on five servers with a mirror
   --length N   makes those plans N steps long, on three servers
   --seed N     the first of them (default: 1)
+  --seconds S  stops after this time, and says so
   --plan JSON  one plan, as a failure prints it; writes its trace to out.ndjson
 
 --steps skips a plan if one with as many steps or fewer reaches the same state before the servers start: the same bytes in all
@@ -47,6 +48,7 @@ const { values } = parseArgs({
     part: text,
     seeds: text,
     seed: text,
+    seconds: text,
     plan: text,
     help: { type: "boolean", short: "h" },
   },
@@ -78,6 +80,10 @@ function* plans(): Generator<[Plan, Scene?]> {
 const lines: string[] = [];
 let [passed, failed] = [0, 0];
 for (const [plan, scene] of plans()) {
+  if (performance.now() > Number(values.seconds ?? Infinity) * 1000) {
+    console.log("The time is over: not all plans were played");
+    break;
+  }
   const problem = await runScenario(
     { name: "bad day", summary: "", run: (trace) => playBadDay(plan, trace, scene) },
     values.plan === undefined ? undefined : (line) => lines.push(line),

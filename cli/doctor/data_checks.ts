@@ -36,8 +36,8 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
   if (!nodeDisk.exists(dirs.snapshots) || !nodeDisk.exists(dirs.logs)) return undefined;
   checkOwners(dataDir, dirs.snapshots, add);
   if (dataLogDir !== dataDir) checkOwners(dataLogDir, dirs.logs, add);
-  const tree = loadData(config, dirs, ({ isPromiseKnown, epochsText, problems }) => {
-    if (isPromiseKnown || problems.includes(epochsText)) return;
+  const tree = loadData(config, dirs, ({ isAcceptedKnown, epochsText, problems }) => {
+    if (isAcceptedKnown || problems.includes(epochsText)) return;
     add(
       "error",
       `this server may have forgotten an epoch, so it votes only when all voters are there. ${epochsText}`,

@@ -1,4 +1,4 @@
-/** The directory of a copy. A file marks it, as no other directory may be continued or promoted. */
+/** The directory of a copy. A file names its source, as no other directory may be continued or promoted. */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";
@@ -9,7 +9,7 @@ import { readFile } from "../kit/files/read_file.ts";
 import { configSources } from "../server_files/config_sources.ts";
 import type { ServerStorage } from "../server_files/server_storage.ts";
 
-const markerSchema = z.object({
+const sourceSchema = z.object({
   /** Version of the format. */
   zoonMirror: z.literal(1),
   /** Servers that the copy comes from, as the user named them. */
@@ -26,24 +26,24 @@ export function copyStorage(directory: string): ServerStorage {
 }
 
 /** @returns The servers that a copy comes from; undefined if the directory has none. @throws {CliError} */
-export function readMarker(directory: string): string | undefined {
+export function readSource(directory: string): string | undefined {
   const path = pathOf(directory);
   const bytes = readFile(path);
   if (bytes === undefined) return undefined;
   try {
-    return markerSchema.parse(JSON.parse(new TextDecoder().decode(bytes))).source;
+    return sourceSchema.parse(JSON.parse(new TextDecoder().decode(bytes))).source;
   } catch {
     throw failure(`${path} is damaged, or a newer zoon has written it`);
   }
 }
 
-/** Marks a directory, and makes it if it does not exist. */
-export function writeMarker(directory: string, source: string): void {
+/** Notes the source in a directory, and makes that if it does not exist. */
+export function writeSource(directory: string, source: string): void {
   // Data may be secret, and ACLs hold password hashes.
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   writeFileSync(pathOf(directory), `${JSON.stringify({ zoonMirror: 1, source })}\n`);
 }
 
-export function removeMarker(directory: string): void {
+export function removeSource(directory: string): void {
   rmSync(pathOf(directory), { force: true });
 }

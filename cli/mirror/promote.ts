@@ -14,7 +14,7 @@ import { writeOut } from "../kit/output.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import { findDataUser } from "../server_files/data_user.ts";
 import { replaceBy } from "../server_files/replace_data.ts";
-import { copyStorage, readMarker, removeMarker } from "./copy_directory.ts";
+import { copyStorage, readSource, removeSource } from "./copy_directory.ts";
 import type { MirrorFlags } from "./run.ts";
 
 /**
@@ -27,7 +27,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   if (words.length !== 1) {
     throw wrongUsage("with --promote name only the directory of the copy");
   }
-  if (readMarker(directory) === undefined) {
+  if (readSource(directory) === undefined) {
     throw wrongUsage(`${directory} has no copy that zoon mirror has made`);
   }
   const zooCfg = join(resolve(directory), "zoo.cfg");
@@ -55,7 +55,7 @@ export function promoteMirror(words: readonly string[], flags: MirrorFlags): Exi
   const target = { ...storage, old: findOldData(nodeDisk, storage.dirs) };
   const oldData = replaceBy(tree, [target], { kind: "promote", keepsSessions: true });
   writeFileSync(zooCfg, zooCfgText(resolve(directory), servers, tree, flags));
-  removeMarker(directory);
+  removeSource(directory);
   const promoted = {
     directory,
     copiedZxid: copied,

@@ -18,7 +18,7 @@ import { shellWord } from "../kit/text/shell_word.ts";
 import { onStopAsked } from "../kit/process/stop_signals.ts";
 import { isScreen } from "../kit/text/style.ts";
 import { startFailure } from "../servers/start_failure.ts";
-import { copyStorage, readMarker, writeMarker } from "./copy_directory.ts";
+import { copyStorage, readSource, writeSource } from "./copy_directory.ts";
 import { mirrorConfig } from "./mirror_config.ts";
 import { type MirrorReport, reportLine, reportOf } from "./report.ts";
 import { membersOf, requireSameEnsemble } from "./source.ts";
@@ -57,7 +57,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
   const { membership } = examined;
   const client = port === undefined ? undefined : { host, port };
   const config = mirrorConfig({ directory, membership, file, client });
-  writeMarker(directory, source);
+  writeSource(directory, source);
   const { logger, drain } = openStderrLog("error", "text");
   const server = await serve(config, logger).catch((error) => {
     throw startFailure(error, config);
@@ -97,7 +97,7 @@ async function examine(
   if (existsSync(directory) && !statSync(directory).isDirectory()) {
     throw wrongUsage(`${directory} is a file: name a directory for the copy`);
   }
-  const earlier = readMarker(directory);
+  const earlier = readSource(directory);
   const { config, dirs } = copyStorage(directory);
   const known = earlier === undefined ? [] : readConnectionString(earlier).servers.map(formatServer);
   const isSameSource = servers.some((server) => known.includes(formatServer(server)));

@@ -1,4 +1,5 @@
-import { answerOf } from "../../src/consensus/history.ts";
+import { bestOf } from "../../src/consensus/data_order.ts";
+import { lacksCommitted } from "../../src/consensus/history.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import {
   type EnsembleMember,
@@ -9,7 +10,6 @@ import {
 } from "../../src/quorum/membership.ts";
 import type { ServerId } from "../../src/quorum/quorum.ts";
 import { findOldData } from "../../src/storage/recovery/restore.ts";
-import { isBetter } from "../../src/storage/recovery/survivor.ts";
 import { ExitCode, failure, wrongUsage } from "../kit/errors.ts";
 import { writeOut } from "../kit/output.ts";
 import { refuseUsed } from "../server_files/data_user.ts";
@@ -46,7 +46,7 @@ export async function recoverQuorum(
   const words = old.files.length === 0 && data.length > 0 ? data : [zooCfg, ...data];
   const sources = words.map(readSource);
   refuseUsed([target, ...sources.map(({ storage }) => storage)]);
-  const best = sources.reduce((one, other) => isBetter(other.survivor.data, one.survivor.data) ? other : one);
+  const best = bestOf(sources.map((source) => ({ ...source.survivor.data, source })))!.source;
 
   const members = allMembers(membership, sources);
   const here = new Set([own.id, ...sources.map(({ id }) => id)]);
@@ -135,8 +135,7 @@ function refuseForeign([first, ...rest]: readonly Source[]): void {
   const own = first.survivor.data;
   // Of one history, one is behind the other.
   const at = rest.findIndex(({ survivor: { data } }) =>
-    answerOf({ ...own, committed: 0 }, data) === "lacks" &&
-    answerOf({ ...data, committed: 0 }, own) === "lacks"
+    lacksCommitted(data, { ...own, committed: 0 }) && lacksCommitted(own, { ...data, committed: 0 })
   );
   if (at < 0) return;
   throw failure(

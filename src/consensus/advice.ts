@@ -2,6 +2,7 @@
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
+import { bestOf } from "./data_order.ts";
 import { hasAllTxns, lacksCommitted, lacksDecision, newestTxnOf } from "./history.ts";
 import { hasQuorum, isLeftBehind, otherVoters, type View } from "./view.ts";
 
@@ -133,24 +134,26 @@ type Voter = DataSummary & { readonly id: ServerId; readonly mayLead: boolean };
 function decide(voters: readonly Voter[], isQuorum: boolean): Step {
   const on = (action: Step["action"], some: readonly Voter[]) =>
     some.length === 0 ? wait : { action, servers: some.map(({ id }) => id) };
-  const sorted = voters.filter(({ mayLead }) => mayLead).sort((one, other) =>
-    newestTxnOf(other) - newestTxnOf(one) || wholeness(other) - wholeness(one) || other.id - one.id
-  );
-  const [best] = sorted;
+  const candidates = voters.filter(({ mayLead }) => mayLead).sort((one, other) => other.id - one.id);
+  const best = bestOf(candidates);
   if (best === undefined) return wait;
   if (!isQuorum) return best.zxid > 0 ? on("recover quorum", [best]) : wait;
-  const whole = sorted.filter(({ state }) => state === "whole");
+  const whole = candidates.filter(({ state }) => state === "whole");
   const rivalsOf = (one: Voter) => whole.filter((other) => !hasAllTxns(one, other));
-  // Of two histories, that one counts which more servers can take, and then the newer one.
-  const [chosen] = whole.toSorted((one, other) => rivalsOf(one).length - rivalsOf(other).length);
+  // Of two histories, that one counts which more servers can take.
+  const fewest = Math.min(...whole.map((one) => rivalsOf(one).length));
+  const chosen = bestOf(whole.filter((one) => rivalsOf(one).length === fewest));
   const rivals = chosen === undefined
     ? []
     : rivalsOf(chosen).filter((rival) =>
       rival.currentEpoch >= chosen.currentEpoch || lacksCommitted(chosen, rival)
     );
   if (rivals.length > 0) return on("move away", rivals);
-  if (best.state === "damaged") return on("repair", [best]);
-  const weak = voters.filter(({ state, isPromiseKnown }) => state !== "whole" || !isPromiseKnown);
+  const damaged = bestOf(candidates.filter(({ state }) => state === "damaged"));
+  if (damaged && whole.every((one) => newestTxnOf(one) < newestTxnOf(damaged))) {
+    return on("repair", [damaged]);
+  }
+  const weak = voters.filter(({ state, isAcceptedKnown }) => state !== "whole" || !isAcceptedKnown);
   if (weak.some(({ isDeclaredNew }) => !isDeclaredNew)) {
     return on(
       "initialize",
@@ -158,8 +161,4 @@ function decide(voters: readonly Voter[], isQuorum: boolean): Step {
     );
   }
   return on("move away", weak.filter((one) => lacksCommitted(best, one)));
-}
-
-function wholeness({ state }: DataSummary): number {
-  return ["empty", "damaged", "whole"].indexOf(state);
 }

@@ -31,7 +31,7 @@ const observerWaitMs = 1000;
  * Fast leader election, as one server takes part in it from start to stop: it looks for a leader, decides, and while it
  * has a leader it answers those that look.
  *
- * Messages, the order of votes and the conditions of a decision are Apache's (FastLeaderElection.lookForLeader). Two
+ * Messages, the order of votes and the conditions of a result are Apache's (FastLeaderElection.lookForLeader). Two
  * things differ, to make failover fast:
  * - Apache always waits 200 ms once a quorum agrees. This election waits only for voters that can still say something, and so
  *   not at all once all have voted or are unreachable ({@link VoterLinks}).
@@ -49,19 +49,19 @@ export class Election {
   #state: PeerState = "LOOKING";
   /** The logical clock. */
   #round = 0;
-  /** The last decision. */
+  /** The last result. */
   #elected: ElectedLeader | undefined;
 
   /** This server's own data while it takes part in a round, else undefined. */
   #initial: InitialVote | undefined;
-  /** This server only waits for the decision of the others. */
+  /** This server only waits for the result of the others. */
   #observes = false;
   /** When an observer takes part after all. */
   #takesPartMs = Infinity;
   /** This server is no candidate and backs nobody yet, so its vote does not count. */
   #abstains = false;
   #hasVouched = true;
-  /** Its own data at the last decision. */
+  /** Its own data at the last result. */
   #decidedWith: InitialVote | undefined;
   /** Set if the leader moved on within the round that elected it: {@link look} then continues that round. */
   #unfinishedWith: InitialVote | undefined;
@@ -99,7 +99,7 @@ export class Election {
     return this.#round;
   }
 
-  /** The last decision; undefined before the first. */
+  /** The last result; undefined before the first. */
   get currentVote(): Vote | undefined {
     return this.#elected?.vote;
   }
@@ -177,7 +177,7 @@ export class Election {
     this.#unfinishedWith = undefined;
     this.#state = state;
     this.#elected = new ElectedLeader(vote);
-    for (const sid of this.#looking.waiting) this.#sendDecision(sid);
+    for (const sid of this.#looking.waiting) this.#sendResult(sid);
   }
 
   /**
@@ -190,7 +190,7 @@ export class Election {
       "an epoch is established under a leader",
     );
     if (!this.#elected.establish(peerEpoch)) return;
-    for (const sid of this.#looking.waiting) this.#sendDecision(sid);
+    for (const sid of this.#looking.waiting) this.#sendResult(sid);
     this.#looking.clear();
   }
 
@@ -201,7 +201,7 @@ export class Election {
 
   /** Tells a voter that this server leads. One that has gone on with another list of members answers. */
   announce(to: ServerId): void {
-    if (this.#state === "LEADING") this.#sendDecision(to);
+    if (this.#state === "LEADING") this.#sendResult(to);
   }
 
   /** Another configuration was committed or proposed. A server that looks begins a new round with it. */
@@ -278,21 +278,21 @@ export class Election {
     if (elected.hasLostQuorum(from, notification, this.#membership)) return this.#effects.leaderLeft();
     if (!isLooking) return;
     this.#looking.add(from);
-    this.#sendDecision(from);
+    this.#sendResult(from);
     if (this.#state === "LEADING") this.#effects.peerLooking(from, voteOf(notification));
   }
 
   /**
-   * Answers a server without a vote; its own vote does not count. Apache answers with its last decision even while it
+   * Answers a server without a vote; its own vote does not count. Apache answers with its last result even while it
    * looks, which may name a dead leader. Here the answer is the proposal, as for voters.
    */
   #answerNonVoter(from: ServerId, notification: Notification, nowMs: number): void {
     // A leader asks whether the ensemble has gone on without it.
     const isAsked = notification.state === "LEADING" && this.#state !== "LOOKING";
-    if (isAsked && this.#looking.mayReply(from, this.#elected!.vote, nowMs)) this.#sendDecision(from);
+    if (isAsked && this.#looking.mayReply(from, this.#elected!.vote, nowMs)) this.#sendResult(from);
     if (notification.state !== "LOOKING") return;
     this.#looking.add(from);
-    if (this.#state !== "LOOKING") this.#sendDecision(from);
+    if (this.#state !== "LOOKING") this.#sendResult(from);
     else if (this.#initial !== undefined) this.#answerLooking(from, nowMs);
   }
 
@@ -435,11 +435,11 @@ export class Election {
     const state = leader === self ? "LEADING" : this.#observes ? "OBSERVING" : "FOLLOWING";
     const { isCandidate } = this.#initial!;
     assert(leader !== self || isCandidate, "only a candidate leads");
-    const decision = asLooking(vote);
+    const result = asLooking(vote);
     // Voters that agree decide by themselves. The others are told, or they would have to ask again.
     for (const sid of this.#untrusted) this.#looking.add(sid);
     for (const [sid, heard] of this.#received) {
-      if (sid !== self && heard.state === "LOOKING" && !sameVote(heard, decision)) this.#looking.add(sid);
+      if (sid !== self && heard.state === "LOOKING" && !sameVote(heard, result)) this.#looking.add(sid);
     }
     this.#decidedWith = isCandidate ? this.#initial : undefined;
     this.#hasVouched = this.#awaitsUntilMs < Infinity &&
@@ -507,7 +507,7 @@ export class Election {
     this.#send(to, this.#proposal, this.#round);
   }
 
-  #sendDecision(to: ServerId): void {
+  #sendResult(to: ServerId): void {
     const { vote } = this.#elected!;
     this.#send(to, vote, this.#voters.has(to) ? vote.electionEpoch : this.#round);
   }

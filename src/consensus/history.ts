@@ -40,7 +40,8 @@ export function answerOf(own: DataSummary, other: HistoryUpTo): Answer {
   const unused = unusedDecision({ history: own.history, zxid: own.hadAtLeast });
   if (unused !== undefined && !has(other.history, unused)) {
     // One backup gives each server another epoch, if their old files differ.
-    const isTwin = (entry: HistoryEntry) => entry.mark === unused.mark && !has(own.history, entry);
+    const isTwin = (entry: HistoryEntry) =>
+      entry.fingerprint === unused.fingerprint && !has(own.history, entry);
     if (other.history.some(isTwin)) return "replaces";
     // A repair is not needed if the other server has all that was damaged here.
     if (unused.decision!.kind === "repair") return replacesIf(contains(other, own.history, unused.follows));
@@ -94,10 +95,10 @@ export function lacksDecision(history: History, other: History): boolean {
 
 /** @param history Says which txn `zxid` is, as another history may use the same epochs. */
 function contains(other: HistoryUpTo, history: History, zxid: Zxid): boolean {
-  for (const { epoch, mark } of history.toReversed()) {
-    const otherMark = other.history.find((entry) => entry.epoch === epoch)?.mark ?? null;
-    if (mark === null || otherMark === null) continue;
-    if (mark !== otherMark) return false;
+  for (const { epoch, fingerprint } of history.toReversed()) {
+    const otherFingerprint = other.history.find((entry) => entry.epoch === epoch)?.fingerprint ?? null;
+    if (fingerprint === null || otherFingerprint === null) continue;
+    if (fingerprint !== otherFingerprint) return false;
     break;
   }
   return zxid <= endOf(other, epochOf(zxid));
@@ -118,8 +119,8 @@ function unusedDecision({ history, zxid }: HistoryUpTo): HistoryEntry | undefine
   return history.find(({ decision }) => decision?.begins === zxid);
 }
 
-function has(history: History, { epoch, mark }: HistoryEntry): boolean {
-  return history.some((entry) => entry.epoch === epoch && entry.mark === mark);
+function has(history: History, { epoch, fingerprint }: HistoryEntry): boolean {
+  return history.some((entry) => entry.epoch === epoch && entry.fingerprint === fingerprint);
 }
 
 /** A history keeps this number of its oldest entries, of its newest ones, and of the newest decisions between them. */
@@ -127,11 +128,11 @@ const oldestMax = 8;
 const newestMax = 24;
 const decisionsMax = 8;
 
-/** @returns A history with more entries. They replace those of the same epochs, but keep a mark that they lack. */
+/** @returns A history with more entries. They replace those of the same epochs, but keep a fingerprint that they lack. */
 export function withEntries(history: History, added: History): History {
   const byEpoch = new Map(history.map((entry) => [entry.epoch, entry]));
   for (const entry of added) {
-    if (entry.mark !== null || (byEpoch.get(entry.epoch)?.mark ?? null) === null) {
+    if (entry.fingerprint !== null || (byEpoch.get(entry.epoch)?.fingerprint ?? null) === null) {
       byEpoch.set(entry.epoch, entry);
     }
   }
@@ -150,8 +151,8 @@ export function upTo(history: History, zxid: Zxid): HistoryUpTo {
   assert(zxid >= 0, "data has a zxid");
   const last = epochOf(zxid);
   // An epoch without a txn may never have been established, unless the data is of that epoch.
-  const entries = history.filter(({ epoch, mark, isGap }) =>
-    mark === null && !isGap ? epoch === last : epoch <= last
+  const entries = history.filter(({ epoch, fingerprint, isGap }) =>
+    fingerprint === null && !isGap ? epoch === last : epoch <= last
   );
   const entry = entries.at(-1);
   const isBeginning = counterOf(zxid) === 0 && entry?.epoch === last && !entry.decision && !entry.isGap;

@@ -217,7 +217,7 @@ export class LearnerProtocol {
     this.#epoch = epoch;
     let isAck = hasVouched;
     if (epoch > this.#acceptedEpoch) {
-      // An ack that does not count needs no promise.
+      // An ack that does not count needs no accepted epoch.
       if (!isObserver && hasVouched) this.#acceptEpoch();
     } else {
       // Accepted before: a second ack must not count (ZOOKEEPER-1343).

@@ -7,7 +7,7 @@ const sameReplyMs = 20;
 /** Bound of each list. Servers that are not on it ask again by themselves. */
 const countMax = 256;
 
-/** Other servers that look for a leader: who has to be told of the decision, and what each was told last. */
+/** Other servers that look for a leader: who has to be told of the result, and what each was told last. */
 export class LookingServers {
   readonly #waiting = new Set<ServerId>();
   readonly #replies = new Map<ServerId, { readonly text: string; readonly atMs: number }>();

@@ -1,7 +1,7 @@
 /**
  * The vote on one page: is this server a candidate, whom may it back, and what should an operator do?
  *
- * ZAB elects the first server in the order of data (vote.ts). That is safe while each voter has all that it
+ * ZAB elects the first server in the order of data (data_order.ts). That is safe while each voter has all that it
  * has acknowledged, and all share one history (history.ts). These rules hold where that is not so:
  *
  * 1. It backs no server that lacks a txn which it knows was committed.
@@ -24,6 +24,7 @@ import type { Notification, SenderData } from "../protocol/notification.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { type Advice, advise } from "./advice.ts";
+import { compare, hasMoreThan, rankOf } from "./data_order.ts";
 import type { InitialVote } from "./election_host.ts";
 import { allCommitted, hasAllTxns, lacksCommitted, replaces } from "./history.ts";
 import {
@@ -36,7 +37,7 @@ import {
   rememberedMs,
   type View,
 } from "./view.ts";
-import { abstains, beats, compare, isLaterRound, rankOf, untrustedZxid, type Vote, voteOf } from "./vote.ts";
+import { abstains, beats, isLaterRound, untrustedZxid, type Vote, voteOf } from "./vote.ts";
 import { finalizeMs } from "./voter_links.ts";
 
 /** How long a quorum of empty servers waits for the other voters, ms. */
@@ -108,11 +109,11 @@ export function standingOf(view: View, last: Progress): Standing {
   });
   const votes = forElection(accepted, own);
   const standing = { stance, waitsSinceMs, own, votes, backs, dueMs, advice, heardOf: heardOf(view) };
-  assertPromises(view, standing);
+  assertInvariants(view, standing);
   return standing;
 }
 
-function assertPromises(view: View, { stance, own, votes, backs, dueMs, advice }: Standing): void {
+function assertInvariants(view: View, { stance, own, votes, backs, dueMs, advice }: Standing): void {
   const { data, membership: { self }, nowMs } = view;
   assert(
     !own.isCandidate || data.state === "whole" || own.sender?.isNew === true,
@@ -194,9 +195,8 @@ function wouldErase(view: View): boolean {
   const { data, state } = view;
   return dataOfVoters(view).some(({ vote, data: other }) =>
     other.state === "whole" && (state === "LEADING" || compare(rankOf(data), rankOf(other)) >= 0) &&
-    hasAllTxns(other, data) &&
     // Servers that were restored from one backup may have got different epochs.
-    (lacksCommitted(data, other) || (vote.state === "LEADING" && replaces(other, data)))
+    (hasMoreThan(other, data) || (vote.state === "LEADING" && replaces(other, data)))
   );
 }
 
@@ -244,9 +244,9 @@ function beginsAnewAtMs(view: View, ballots: Votes, waitsSinceMs: number): numbe
 }
 
 function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View, stance: Stance): OwnVote {
-  const { state, currentEpoch, isDeclaredNew, isPromiseKnown } = data;
+  const { state, currentEpoch, isDeclaredNew, isAcceptedKnown } = data;
   // Rule 2. A leader that it has followed may still be at work, and a second one could get the same epoch.
-  const awaitsAllUntilMs = isPromiseKnown || isDeclaredNew ? startEndsMs : Infinity;
+  const awaitsAllUntilMs = isAcceptedKnown || isDeclaredNew ? startEndsMs : Infinity;
   if (isAside(stance)) {
     const sender = { acknowledgedMax: 0, isNew: false };
     return { isCandidate: false, zxid: untrustedZxid, peerEpoch: 0, sender, awaitsAllUntilMs };

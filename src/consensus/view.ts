@@ -107,13 +107,13 @@ export class Hearing {
   }
 
   /** The newest epoch that a member without a leader has accepted. One that stays out counts for another history. */
-  get newestPromise(): number {
-    const promises = this.heard.values().map(({ vote }) =>
+  get newestAcceptedEpoch(): number {
+    const epochs = this.heard.values().map(({ vote }) =>
       vote.state !== "LOOKING" || (vote.data?.state === "whole" && abstains(vote) && vote.peerEpoch === 0)
         ? 0
         : vote.data?.acceptedEpoch ?? 0
     );
-    return Math.max(0, ...promises.filter((epoch) => epoch < epochMax));
+    return Math.max(0, ...epochs.filter((epoch) => epoch < epochMax));
   }
 
   #change(server: ServerId, changes: Partial<Heard>): void {
@@ -166,7 +166,7 @@ export function historyOf(vote: Notification | undefined, zxid?: Zxid): HistoryU
   if (vote?.data !== undefined) {
     return { history: vote.data.history, zxid: Math.max(vote.data.zxid, zxid ?? 0) };
   }
-  const history = (vote?.marks ?? []).filter(({ epoch }) => epoch > 0 && epoch <= epochMax)
+  const history = (vote?.fingerprints ?? []).filter(({ epoch }) => epoch > 0 && epoch <= epochMax)
     .map((entry) => ({ ...entry, follows: makeZxid(entry.epoch, 0) }));
   return { history, zxid: zxid ?? Infinity };
 }

@@ -1,6 +1,6 @@
-import type { DataSummary } from "../protocol/data_summary.ts";
 import { longMin, type Notification, type PeerState, roundLimit } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
+import { compare } from "./data_order.ts";
 
 /** A proposed leader and its data. */
 export interface Vote {
@@ -52,18 +52,6 @@ export function abstains(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender
 
 export function voteOf({ leader, zxid, electionEpoch, peerEpoch }: Vote): Vote {
   return { leader, zxid, electionEpoch, peerEpoch };
-}
-
-/** The place of some data in the order of data. */
-export type Rank = Pick<Vote, "peerEpoch" | "zxid">;
-
-/** The one order of data: the later epoch, then the higher zxid. @returns Above 0 if `one` comes first. */
-export function compare(one: Rank, other: Rank): number {
-  return one.peerEpoch - other.peerEpoch || one.zxid - other.zxid;
-}
-
-export function rankOf({ currentEpoch, zxid }: DataSummary): Rank {
-  return { peerEpoch: currentEpoch, zxid };
 }
 
 /**

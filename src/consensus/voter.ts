@@ -86,9 +86,9 @@ export class Voter {
     return this.#progress.stance;
   }
 
-  /** See {@link Hearing.newestPromise}. */
-  get newestPromise(): number {
-    return this.#hearing.newestPromise;
+  /** See {@link Hearing.newestAcceptedEpoch}. */
+  get newestAcceptedEpoch(): number {
+    return this.#hearing.newestAcceptedEpoch;
   }
 
   /** When to call {@link onTimer}; Infinity for never. */

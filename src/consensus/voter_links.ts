@@ -43,7 +43,7 @@ export class VoterLinks {
    * @param leader The server that a quorum agrees on.
    * @param others The other voters.
    * @param hasVoted True for a voter that has nothing more to say.
-   * @returns How long to wait from the agreement to the decision, ms.
+   * @returns How long to wait from the agreement to the result, ms.
    */
   waitMs(leader: ServerId, others: readonly ServerId[], hasVoted: (voter: ServerId) => boolean): number {
     // An unreachable leader is no reason to hurry.

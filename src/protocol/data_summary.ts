@@ -3,7 +3,7 @@
  *
  *     int32  version    1
  *     int32  state      0 empty, 1 whole, 2 damaged
- *     int32  flags      1: isPromiseKnown, 2: isDeclaredNew
+ *     int32  flags      1: isAcceptedKnown, 2: isDeclaredNew
  *     int32  currentEpoch
  *     int64  zxid, committed, hadAtLeast
  *     int32  count      of the entries that follow
@@ -13,7 +13,7 @@
  * An entry:
  *
  *     int32  epoch
- *     int64  mark       -1 for none
+ *     int64  fingerprint       -1 for none
  *     int64  follows
  *     int32  decision   0 none, -1 a gap, else 1 + its place in {@link decisionKinds}. A decision goes on with: int64 from, int64 begins
  */
@@ -42,7 +42,7 @@ export const decisionKinds = ["restore", "repair", "recover-quorum", "promote"] 
 export interface HistoryEntry {
   readonly epoch: number;
   /** Unsigned checksum of the epoch's first txn, or of the data of its decision; null while there is no txn. */
-  readonly mark: number | null;
+  readonly fingerprint: number | null;
   /** The newest txn before this epoch. If that is unknown, the zxid with which this epoch begins. */
   readonly follows: Zxid;
   /** Set if an operator began this epoch, and not a leader. */
@@ -66,7 +66,7 @@ export interface DataSummary {
   readonly hadAtLeast: Zxid;
   readonly history: History;
   /** False if the server has forgotten which epoch it accepted last. */
-  readonly isPromiseKnown: boolean;
+  readonly isAcceptedKnown: boolean;
   /** An operator has made a file named `initialize`. */
   readonly isDeclaredNew: boolean;
 }
@@ -77,13 +77,13 @@ const gap = -1;
 export function writeDataSummary(out: JuteWriter, data: DataSummary): void {
   out.int(version);
   out.int(states.indexOf(data.state));
-  out.int((data.isPromiseKnown ? 1 : 0) | (data.isDeclaredNew ? 2 : 0));
+  out.int((data.isAcceptedKnown ? 1 : 0) | (data.isDeclaredNew ? 2 : 0));
   out.int(data.currentEpoch);
   for (const zxid of [data.zxid, data.committed, data.hadAtLeast]) out.longNumber(zxid);
   out.int(data.history.length);
-  for (const { epoch, mark, follows, decision, isGap } of data.history) {
+  for (const { epoch, fingerprint, follows, decision, isGap } of data.history) {
     out.int(epoch);
-    out.longNumber(mark ?? -1);
+    out.longNumber(fingerprint ?? -1);
     out.longNumber(follows);
     out.int(isGap ? gap : decision === undefined ? 0 : 1 + decisionKinds.indexOf(decision.kind));
     if (decision === undefined) continue;
@@ -107,9 +107,9 @@ export function readDataSummary(reader: JuteReader): DataSummary | undefined {
     const count = reader.int();
     if (state === undefined || count < 0 || count > entriesMax) return undefined;
     const history = Array.from({ length: count }, () => readEntry(reader));
-    const [isPromiseKnown, isDeclaredNew] = [(flags & 1) !== 0, (flags & 2) !== 0];
+    const [isAcceptedKnown, isDeclaredNew] = [(flags & 1) !== 0, (flags & 2) !== 0];
     const epochs = { currentEpoch, acceptedEpoch: reader.remaining < 4 ? currentEpoch : reader.int() };
-    return { state, ...epochs, zxid, committed, hadAtLeast, history, isPromiseKnown, isDeclaredNew };
+    return { state, ...epochs, zxid, committed, hadAtLeast, history, isAcceptedKnown, isDeclaredNew };
   } catch (error) {
     if (error instanceof JuteError) return undefined;
     throw error;
@@ -117,8 +117,8 @@ export function readDataSummary(reader: JuteReader): DataSummary | undefined {
 }
 
 function readEntry(reader: JuteReader): HistoryEntry {
-  const [epoch, mark, follows] = [reader.int(), reader.longNumber(), readZxid(reader)];
-  const entry = { epoch, mark: mark < 0 ? null : mark >>> 0, follows };
+  const [epoch, fingerprint, follows] = [reader.int(), reader.longNumber(), readZxid(reader)];
+  const entry = { epoch, fingerprint: fingerprint < 0 ? null : fingerprint >>> 0, follows };
   const number = reader.int();
   if (number === gap) return { ...entry, isGap: true };
   const kind = decisionKinds[number - 1] as Decision["kind"] | undefined;

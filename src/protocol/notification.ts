@@ -15,9 +15,9 @@
  * Zoon's servers add this, and others ignore it:
  *
  *    int64   sender  what a server without usable data knows of it, see {@link SenderData}; -3 from all others
- *    int32   count   of the marks that follow, see {@link EpochMark}
- *    int32   epoch, int32 mark: `count` times
- *    ...     the sender's data, see data_summary.ts. Earlier releases send and read only the marks
+ *    int32   count   of the fingerprints that follow, see {@link EpochFingerprint}
+ *    int32   epoch, int32 fingerprint: `count` times
+ *    ...     the sender's data, see data_summary.ts. Earlier releases send and read only the fingerprints
  *
  * Old servers send less. Both forms count as version 0 (FastLeaderElection.Messenger):
  * - 28 bytes: no peerEpoch. It is the epoch of the zxid.
@@ -72,10 +72,10 @@ const newServer = -2;
 const usableData = -3;
 
 /** A checksum of the first txn of an epoch. It differs in the data of another ensemble. */
-export interface EpochMark {
+export interface EpochFingerprint {
   readonly epoch: number;
   /** Unsigned, 32 bits. */
-  readonly mark: number;
+  readonly fingerprint: number;
 }
 
 /** A server's vote and state. All numbers are int64 on the wire, and exact up to 2^53. */
@@ -96,7 +96,7 @@ export interface Notification {
   /** Only from a server without usable data. */
   readonly sender?: SenderData;
   /** Of epochs in the sender's data, if it tells no more than these. */
-  readonly marks?: readonly EpochMark[];
+  readonly fingerprints?: readonly EpochFingerprint[];
   readonly data?: DataSummary;
 }
 
@@ -117,28 +117,28 @@ export function encodeNotification(notification: Notification): Uint8Array {
   if (notification.version > 1) {
     writer.string(notification.configText ?? "");
     const { sender, data } = notification;
-    const marks = notification.marks ?? data?.history.filter((entry): entry is typeof entry & EpochMark =>
-      entry.mark !== null
-    ) ?? [];
-    if (sender !== undefined || data !== undefined || marks.length > 0) writeOwn(sender, marks);
+    const fingerprints = notification.fingerprints ??
+      data?.history.filter((entry): entry is typeof entry & EpochFingerprint => entry.fingerprint !== null) ??
+      [];
+    if (sender !== undefined || data !== undefined || fingerprints.length > 0) writeOwn(sender, fingerprints);
     if (data !== undefined) writeDataSummary(writer, data);
   }
   return writer.view().slice();
 }
 
-function writeOwn(sender: SenderData | undefined, marks: readonly EpochMark[]): void {
+function writeOwn(sender: SenderData | undefined, fingerprints: readonly EpochFingerprint[]): void {
   writeLong(sender === undefined ? usableData : numberOf(sender));
-  writer.int(marks.length);
-  for (const { epoch, mark } of marks) {
+  writer.int(fingerprints.length);
+  for (const { epoch, fingerprint } of fingerprints) {
     writer.int(epoch);
-    writer.int(mark | 0);
+    writer.int(fingerprint | 0);
   }
 }
 
-function readMarks(): EpochMark[] {
+function readFingerprints(): EpochFingerprint[] {
   const count = reader.remaining < 4 ? 0 : reader.int();
   if (count < 0 || count * 8 > reader.remaining) return [];
-  return Array.from({ length: count }, () => ({ epoch: reader.int(), mark: reader.int() >>> 0 }));
+  return Array.from({ length: count }, () => ({ epoch: reader.int(), fingerprint: reader.int() >>> 0 }));
 }
 
 function numberOf({ acknowledgedMax, isNew }: SenderData): number {
@@ -178,7 +178,7 @@ export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.len
   const configText = utf8Text.decode(bytes.subarray(reader.position, reader.position + configLength));
   reader.reset(bytes, reader.position + configLength, end);
   const sender = reader.remaining < 8 ? undefined : senderDataOf(reader.longNumber());
-  const marks = readMarks();
+  const fingerprints = readFingerprints();
   const data = readDataSummary(reader);
   return {
     ...old,
@@ -186,7 +186,7 @@ export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.len
     version,
     configText,
     ...(sender && { sender }),
-    ...(data ? { data } : marks.length > 0 && { marks }),
+    ...(data ? { data } : fingerprints.length > 0 && { fingerprints }),
   };
 }
 

@@ -24,7 +24,7 @@ import type { LoggedEntry } from "../consensus/committed_log.ts";
 
 /**
  * The members of the ensemble, as one server knows them: the committed membership, and a newer one that was proposed. The
- * newer one may be committed elsewhere already, so decisions need a quorum of both (QuorumPeer's quorumVerifier and
+ * newer one may be committed elsewhere already, so commits and elections need a quorum of both (QuorumPeer's quorumVerifier and
  * lastSeenQuorumVerifier).
  *
  * Without `reconfigEnabled` both are always the server list of zoo.cfg.
@@ -93,7 +93,7 @@ export class MembershipKeeper {
     return this.#lastSeen !== this.#committed;
   }
 
-  /** Of the committed membership, and of the last seen one during a reconfiguration. Decisions need a quorum of each. */
+  /** Of the committed membership, and of the last seen one during a reconfiguration. A leader needs a quorum of each. */
   get quorums(): Quorum[] {
     const committed = quorumOf(this.#committed);
     return this.isChanging ? [committed, quorumOf(this.#lastSeen)] : [committed];

@@ -24,7 +24,7 @@ const startWaitMsMax = 1000;
 /** A leader asks its absent voters this often whether they have gone on without it, ms. */
 const askAbsentMs = 2000;
 
-type Data = Pick<Database, "summary" | "damage" | "tree" | "recallPromise" | "heardOf" | "hearOf">;
+type Data = Pick<Database, "summary" | "damage" | "tree" | "recallAcceptedEpoch" | "heardOf" | "hearOf">;
 
 export interface MemberElectionHost {
   /** This server cannot go on with its tree, and asks its next leader for a snapshot. */
@@ -52,7 +52,7 @@ export class MemberElection {
   readonly #logger: Logger;
   readonly #host: MemberElectionHost;
   /** The leader that the last input decided on; null for none. */
-  #decision: Vote | null = null;
+  #result: Vote | null = null;
   #hasNewMembership = false;
   /** The leader that {@link #warnOfMissingLeader} has logged in this election, so that it is logged once. */
   #missingLeader: ServerId | undefined;
@@ -235,11 +235,11 @@ export class MemberElection {
       this.#hasNewMembership = false;
       this.onMembershipChanged();
     }
-    const decision = this.#decision;
-    this.#decision = null;
-    if (decision !== null) {
-      this.#database.recallPromise(this.#voter.newestPromise);
-      this.#host.onElected(decision, this.state);
+    const result = this.#result;
+    this.#result = null;
+    if (result !== null) {
+      this.#database.recallAcceptedEpoch(this.#voter.newestAcceptedEpoch);
+      this.#host.onElected(result, this.state);
     }
     this.#host.onElectionStep();
   }
@@ -258,9 +258,9 @@ export class MemberElection {
       send: (to, notification) => this.port.send(to, encodeNotification(notification)),
       connect: (peers) => this.port.connect(peers),
       decided: (vote) => {
-        // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for the decision.
+        // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for the result.
         this.port.rest();
-        this.#decision = vote;
+        this.#result = vote;
         this.#isLooking = false;
       },
       configSeen: (from, text) => {

@@ -27,7 +27,7 @@ const retryMsMax = 60_000;
  * 2. copying: the leader sends what is missing here.
  * 3. following: the leader sends each txn, until the connection ends. Then the mirror looks again.
  *
- * It cannot take part in decisions. It has no election port and connects to none, so it never votes. No member has a negative id as it has,
+ * It counts in no quorum. It has no election port and connects to none, so it never votes. No member has a negative id as it has,
  * so no leader counts its acks.
  */
 export class MirrorPhases extends Phases<FollowerPeer> {

@@ -172,14 +172,14 @@ const reasons: Readonly<Record<Advice["cause"], (servers: string) => string>> = 
 
 /** @returns For example `whole data up to txn 0x100000003`. */
 function dataText(
-  { state, zxid, hadAtLeast, isPromiseKnown }: DataSummary,
+  { state, zxid, hadAtLeast, isAcceptedKnown }: DataSummary,
   problem: string | undefined,
 ): string {
   if (state === "empty") return "an empty disk";
   const readable = zxid === 0 ? "without a txn" : `up to txn 0x${zxidToHex(zxid)}`;
   if (state === "whole") {
     return `whole data ${readable}${
-      isPromiseKnown ? "" : ", and an acceptedEpoch that is missing or damaged"
+      isAcceptedKnown ? "" : ", and an acceptedEpoch that is missing or damaged"
     }`;
   }
   const had = hadAtLeast > zxid ? ` (it had txn 0x${zxidToHex(hadAtLeast)} or a newer one)` : "";

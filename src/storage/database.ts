@@ -15,14 +15,14 @@ import { DataRecord } from "./recovery/data_record.ts";
 import { removeDoubt, writeDoubt } from "./recovery/doubt.ts";
 import { type EpochName, raiseEpochs } from "./recovery/epoch_files.ts";
 import { CorruptLogError, isDamage, NoDatabaseError, RecoveryError } from "./errors.ts";
-import { markOf } from "./recovery/history_file.ts";
+import { fingerprintOf } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summaryOf } from "./recovery/inspect.ts";
 import type { Compression } from "./file_names.ts";
 import { openHistory } from "./log/log_history.ts";
 import { findReplaced, moveAllBut, MovedFiles, movedName } from "./recovery/moved_files.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
-import { fsyncDataDirectory, removeInitializeMarkers, repairDataDirectory } from "./recovery/repair.ts";
+import { fsyncDataDirectory, prepareDataDirectory, removeInitializeFiles } from "./recovery/prepare.ts";
 import { ServerLog, type ServerLogParts, type ServerLogUser } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
@@ -113,7 +113,7 @@ export class Database {
       onRefused: (zxid, error) => user.onRefused(zxid, error),
       onFatal: (error) => user.onFatal(error),
       onFirstTxn: (zxid, bytes, start) =>
-        record.onEpoch(epochOf(zxid), this.#lastZxid, markOfTxn(bytes, start)),
+        record.onEpoch(epochOf(zxid), this.#lastZxid, fingerprintOfTxn(bytes, start)),
       onSnapshotWanted: () => this.snapshots.take(),
     });
   }
@@ -123,7 +123,7 @@ export class Database {
     return this.#record.epochs.currentEpoch;
   }
 
-  /** The newest epoch that this server promised to a leader. */
+  /** The newest epoch that this server has accepted from a leader. */
   get acceptedEpoch(): number {
     return this.#record.epochs.acceptedEpoch;
   }
@@ -135,11 +135,11 @@ export class Database {
 
   /** What this server tells others of its data. */
   get summary(): DataSummary {
-    const { epochs, isPromiseKnown, stored } = this.#record;
+    const { epochs, isAcceptedKnown, stored } = this.#record;
     const zxid = this.#lastZxid;
     const state = zxid === 0 && epochs.currentEpoch === 0 ? "empty" : "whole";
     return summaryOf(
-      { state, zxid, had: zxid, ...this.#damage, ...epochs, isPromiseKnown },
+      { state, zxid, had: zxid, ...this.#damage, ...epochs, isAcceptedKnown },
       stored,
       this.#isDeclaredNew,
     );
@@ -167,7 +167,7 @@ export class Database {
   }
 
   /**
-   * Reads the state from the disk, after repairs, and writes the first snapshot if there is none. A member with damaged data gets an
+   * Reads the state from the disk, and writes the first snapshot if there is none. A member with damaged data gets an
    * empty tree, and changes no file: the missing ones may be put back.
    *
    * @param beforeFirstSnapshot Adds to the tree what no txn adds, such as the membership.
@@ -177,7 +177,7 @@ export class Database {
     const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#parts;
     const isMember = ensemble !== undefined;
     const isFirst = !this.#isLoaded;
-    const isNew = this.#isDeclaredNew = repairDataDirectory({ disk, dirs, logger, isMember });
+    const isNew = this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember });
     let recovered = this.#damage === null ? this.#inspect(isMember) : noData;
     if (recovered.lastZxid === 0 && recovered.snapshotZxid === null && !storage.createDatabase && !isNew) {
       if (!isMember) throw new NoDatabaseError(noDatabase(dirs.snapshots));
@@ -202,9 +202,9 @@ export class Database {
       this.snapshots.takeNow();
     }
     if (!isFirst || !isMember) return recovered;
-    const { epochs, isPromiseKnown } = this.#record;
-    if (this.#damage === null && isPromiseKnown) raiseEpochs(disk, dirs.snapshots, epochs);
-    if (isPromiseKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
+    const { epochs, isAcceptedKnown } = this.#record;
+    if (this.#damage === null && isAcceptedKnown) raiseEpochs(disk, dirs.snapshots, epochs);
+    if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
     trace?.({ kind: "currentEpoch", epoch: epochs.currentEpoch });
     // The files may name no txn: Apache wrote them, or they were damaged.
     this.#noteEnd();
@@ -215,7 +215,7 @@ export class Database {
   #inspect(isMember: boolean): Recovered {
     const { config, disk, dirs, tree, logger, clock } = this.#parts;
     const small = readSmallFiles(disk, dirs);
-    const firstTxns: [epoch: number, lastZxid: Zxid, mark: number][] = [];
+    const firstTxns: [epoch: number, lastZxid: Zxid, fingerprint: number][] = [];
     const startMs = clock.monotonicMs();
     let [loadedMs, lastZxid, txnsReplayed] = [startMs, 0, 0];
     const { verdict, damages, snapshot, history } = inspect({
@@ -231,7 +231,7 @@ export class Database {
         this.committedLog.clear(lastZxid);
       },
       onTxn: (zxid, bytes, start, end) => {
-        if (counterOf(zxid) === 1) firstTxns.push([epochOf(zxid), lastZxid, markOfTxn(bytes, start)]);
+        if (counterOf(zxid) === 1) firstTxns.push([epochOf(zxid), lastZxid, fingerprintOfTxn(bytes, start)]);
         this.committedLog.append(zxid, bytes, start, end);
         lastZxid = zxid;
         txnsReplayed++;
@@ -249,7 +249,7 @@ export class Database {
       );
       return noData;
     }
-    if (!this.#record.isPromiseKnown) {
+    if (!this.#record.isAcceptedKnown) {
       logger.warn("This server may have forgotten an epoch, so it votes only when all voters are there", {
         reason: verdict.epochsText,
       });
@@ -270,17 +270,17 @@ export class Database {
     assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with whole data");
     this.#record.saveEpoch(name, epoch, this.#fsyncedZxid);
     if (name !== "currentEpoch" || !this.#isDeclaredNew) return;
-    removeInitializeMarkers(disk, dirs);
+    removeInitializeFiles(disk, dirs);
     this.#isDeclaredNew = false;
   }
 
   /**
-   * Another server has accepted this epoch. If this one has forgotten its promise, it may have been for the same: a leader accepts its epoch
+   * Another server has accepted this epoch. If this one has forgotten its own, it may have been the same: a leader accepts its epoch
    * before it asks others to.
    */
-  recallPromise(epoch: number): void {
-    const { epochs, isPromiseKnown } = this.#record;
-    if (!isPromiseKnown && epoch > epochs.acceptedEpoch) {
+  recallAcceptedEpoch(epoch: number): void {
+    const { epochs, isAcceptedKnown } = this.#record;
+    if (!isAcceptedKnown && epoch > epochs.acceptedEpoch) {
       this.#record.epochs = { ...epochs, acceptedEpoch: epoch };
     }
   }
@@ -513,6 +513,6 @@ function noDatabase(directory: string): string {
 }
 
 /** An epoch has one leader, so its first txn is the same on all members. The header has its time and its session. */
-function markOfTxn(bytes: Uint8Array, start: number): number {
-  return markOf(bytes.subarray(start, start + txnHeaderBytes));
+function fingerprintOfTxn(bytes: Uint8Array, start: number): number {
+  return fingerprintOf(bytes.subarray(start, start + txnHeaderBytes));
 }

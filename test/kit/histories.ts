@@ -13,17 +13,22 @@ export function zxidOf(text: string): Zxid {
 /**
  * Whole data whose txns are all known to be committed.
  *
- * @param text Epochs with their mark and last counter, such as `1a5 3b2`. A decision is `1003r0:restore:1.2`, with the txn that it was made
+ * @param text Epochs with their fingerprint and last counter, such as `1a5 3b2`. A decision is `1003r0:restore:1.2`, with the txn that it was made
  *   from.
  */
 export function dataOf(text: string, changes: Partial<DataSummary> = {}): DataSummary {
   const history: HistoryEntry[] = [];
   let zxid = 0;
   for (const word of text.split(" ").filter((each) => each !== "")) {
-    const [, epoch, mark, last, kind, from] = /^(\d+)([a-z])(\d+)(?::(\w+):(.+))?$/.exec(word)!;
+    const [, epoch, fingerprint, last, kind, from] = /^(\d+)([a-z])(\d+)(?::(\w+):(.+))?$/.exec(word)!;
     const decision = kind && { kind: kind as Decision["kind"], from: zxidOf(from), begins: zxidOf(epoch) };
     const follows = Math.max(zxid, decision ? decision.from : 0);
-    history.push({ epoch: Number(epoch), mark: mark.charCodeAt(0), follows, ...(decision && { decision }) });
+    history.push({
+      epoch: Number(epoch),
+      fingerprint: fingerprint.charCodeAt(0),
+      follows,
+      ...(decision && { decision }),
+    });
     zxid = zxidOf(`${epoch}.${last}`);
   }
   return {
@@ -34,7 +39,7 @@ export function dataOf(text: string, changes: Partial<DataSummary> = {}): DataSu
     committed: zxid,
     hadAtLeast: zxid,
     history,
-    isPromiseKnown: true,
+    isAcceptedKnown: true,
     isDeclaredNew: false,
     ...changes,
   };

@@ -10,7 +10,7 @@ import { type LogEffects, LogWriter, type LogWriterOptions } from "../../src/sto
 import { RecoveryError } from "../../src/storage/errors.ts";
 import { inspect, type InspectOptions } from "../../src/storage/recovery/inspect.ts";
 import type { Verdict } from "../../src/storage/recovery/verdict.ts";
-import { repairDataDirectory } from "../../src/storage/recovery/repair.ts";
+import { prepareDataDirectory } from "../../src/storage/recovery/prepare.ts";
 import { RollPolicy } from "../../src/storage/log/roll_policy.ts";
 import { logEntryEnd, logHeader } from "../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
@@ -151,7 +151,7 @@ export interface Recovered {
 /** Repairs {@link dirs} and loads what is there into a new tree, as a server does at its start. @throws Damage, unless it is a member. */
 export function recoverFrom(disk: Disk, options: Partial<InspectOptions> = {}): Recovered {
   const { tree = makeTree(), logger = silentLogger, isMember = false } = options;
-  repairDataDirectory({ disk, dirs, logger, isMember });
+  prepareDataDirectory({ disk, dirs, logger, isMember });
   let txnsReplayed = 0;
   const { verdict, damages, snapshot } = inspect({
     disk,

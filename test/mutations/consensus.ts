@@ -65,14 +65,14 @@ export const consensus: readonly Mutation[] = [
   },
   {
     bug: "elections compare the zxid the wrong way round",
-    file: "src/consensus/vote.ts",
+    file: "src/consensus/data_order.ts",
     from: "|| one.zxid - other.zxid",
     to: "|| other.zxid - one.zxid",
     noticedBy: ["test/unit/consensus/election_test.ts", "zookeeper-2832"],
   },
   {
     bug: "elections do not compare epochs",
-    file: "src/consensus/vote.ts",
+    file: "src/consensus/data_order.ts",
     from: "one.peerEpoch - other.peerEpoch || ",
     to: "",
     noticedBy: ["test/unit/consensus/election_test.ts", "zookeeper-2832"],

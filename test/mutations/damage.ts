@@ -48,7 +48,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "damaged epoch files are forgotten at the next start",
     file: database,
-    from: "this.#damage === null && isPromiseKnown",
+    from: "this.#damage === null && isAcceptedKnown",
     to: "this.#damage === null",
     noticedBy: [damagedTest],
   },
@@ -104,10 +104,10 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "an ensemble goes on with damaged data although whole data is left",
-    file: "src/storage/recovery/survivor.ts",
-    from: '+(data.state === "whole")',
+    file: "src/consensus/data_order.ts",
+    from: '["empty", "damaged", "whole"].indexOf(data.state)',
     to: "1",
-    noticedBy: ["test/unit/storage/survivor_test.ts"],
+    noticedBy: ["test/unit/consensus/data_order_test.ts"],
   },
   {
     bug: "a server takes data that lacks a committed txn",

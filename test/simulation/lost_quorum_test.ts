@@ -3,7 +3,7 @@
  * do no harm when they return.
  */
 import { expect, test } from "bun:test";
-import { isBetter } from "../../src/storage/recovery/survivor.ts";
+import { bestOf } from "../../src/consensus/data_order.ts";
 import type { SimServer } from "../kit/sim_server.ts";
 import { damage, imageOf, readImage, recoverQuorum } from "./operator/machines.ts";
 import { noFaults } from "./parameters.ts";
@@ -43,9 +43,8 @@ function play(voters: number, left: readonly number[], each: readonly State[], r
   const stage = stoppedEnsemble(voters, left, each, reconfig);
   const { ensemble } = stage;
   const dataOf = (server: SimServer) => readImage(imageOf(server)).data;
-  const alone = left.map((id) => stage.server(id)).reduce((one, other) =>
-    isBetter(dataOf(other), dataOf(one)) ? other : one
-  );
+  const alone =
+    bestOf(left.map((id) => stage.server(id)).map((server) => ({ ...dataOf(server), server })))!.server;
   recoverQuorum(alone);
   stage.start(alone);
   const client = stage.client(alone);

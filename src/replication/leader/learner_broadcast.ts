@@ -10,7 +10,7 @@ import type { Proposal } from "../proposal.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 
 /**
- * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part in the decision: it
+ * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part in the commit: it
  * gets the whole txn once it is committed, as INFORM.
  *
  * While a follower lacks too much (`FollowerBacklog`), all servers hold the bulk writes of their clients back (`BulkWrites`).

@@ -5,8 +5,8 @@ import {
   logEntryContentOffset,
   logEntryEnd,
   logEntryOverhead,
-  markBytes,
-  writeMark,
+  tagBytes,
+  writeTag,
 } from "./txn_log_format.ts";
 
 const initialBytes = 64 * 1024;
@@ -23,15 +23,15 @@ export class LogEntryBuffer {
   #bytes = new Uint8Array(initialBytes);
   #view = new DataView(this.#bytes.buffer);
   readonly #source = new LastView();
-  /** Entries from this one on get the mark of txn_log_format.ts. */
-  readonly #firstMarked: number;
+  /** Entries from this one on get the tag of txn_log_format.ts. */
+  readonly #firstTagged: number;
 
   /**
-   * @param marks Which entries get the mark of txn_log_format.ts: those behind the first one, or all if they are never fsynced. Default:
+   * @param tags Which entries get the tag of txn_log_format.ts: those behind the first one, or all if they are never fsynced. Default:
    *   none.
    */
-  constructor(marks: "none" | "behind the first" | "all" = "none") {
-    this.#firstMarked = marks === "all" ? 0 : marks === "none" ? Infinity : 1;
+  constructor(tags: "none" | "behind the first" | "all" = "none") {
+    this.#firstTagged = tags === "all" ? 0 : tags === "none" ? Infinity : 1;
   }
 
   /** The entries, until the next {@link append}. */
@@ -42,8 +42,8 @@ export class LogEntryBuffer {
   /** Adds the txn `bytes[start, end)`, by copy, with its checksum. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
     const txnBytes = end - start;
-    const isMarked = this.txns >= this.#firstMarked;
-    const length = isMarked ? txnBytes + markBytes : txnBytes;
+    const isTagged = this.txns >= this.#firstTagged;
+    const length = isTagged ? txnBytes + tagBytes : txnBytes;
     if (this.txns === 0) this.firstZxid = zxid;
     this.lastZxid = zxid;
     const at = this.length;
@@ -52,7 +52,7 @@ export class LogEntryBuffer {
     const content = at + logEntryContentOffset;
     if (txnBytes <= wordCopyMax) copyWords(this.#source.of(bytes), start, txnBytes, this.#view, content);
     else target.set(bytes.subarray(start, end), content);
-    if (isMarked) writeMark(this.#view, content + txnBytes, this.#firstMarked === 0 ? -1 : at);
+    if (isTagged) writeTag(this.#view, content + txnBytes, this.#firstTagged === 0 ? -1 : at);
     this.#view.setUint32(at, 0);
     this.#view.setUint32(at + 4, adler32(target, content, content + length));
     this.#view.setInt32(at + 8, length);

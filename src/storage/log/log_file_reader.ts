@@ -9,13 +9,13 @@ import { FileWindow } from "../file_window.ts";
 import { type EntriesBehind, searchEntries } from "./log_search.ts";
 import { otherFormat } from "../snapshots/snapshot_format.ts";
 import {
-  isMarked,
+  isTagged,
   logEntryContentOffset,
   logEntryEnd,
   logEntryOverhead,
   logHeaderBytes,
   logMagic,
-  markBytes,
+  tagBytes,
   zxidBeforeOffset,
 } from "./txn_log_format.ts";
 
@@ -207,9 +207,9 @@ export class LogFileReader {
     this.hasBadChecksum = view.getUint32(at + 4) !== adler32(bytes, start, end) || view.getInt32(at) !== 0;
     if (this.hasBadChecksum && !this.#readsBadChecksums) return isLong ? "length" : "checksum";
     if (length < txnHeaderBytes) return "too short";
-    const hasMark = isMarked(bytes, end);
+    const hasTag = isTagged(bytes, end);
     this.start = start;
-    this.end = hasMark ? end - markBytes : end;
+    this.end = hasTag ? end - tagBytes : end;
     this.zxid = view.getInt32(start + 12) * 0x100000000 + view.getUint32(start + 16);
     this.offset = window.offset;
     window.at = end + 1;

@@ -166,7 +166,7 @@ export class LogWriter {
   close(): void {
     if (this.#state !== "open") return;
     const isAlone = !this.isFsyncInFlight;
-    // An entry without a mark is written only after an fsync of all before it: see txn_log_format.ts.
+    // An entry without a tag is written only after an fsync of all before it: see txn_log_format.ts.
     if (!isAlone && this.#buffer.txns > 0) this.#fsyncInPlace();
     if (this.#writeBuffer() && this.#fsyncInPlace() && isAlone) {
       this.#onTxnsDurable(this.counters.txns, this.#lastWritten);

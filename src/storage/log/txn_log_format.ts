@@ -16,7 +16,7 @@
  * Any txn may be the last one of its epoch, so the zxids do not show if the end of an epoch is lost. If a log begins with the first txn of
  * an epoch, Zoon therefore writes the zxid of the txn before it into dbid. Apache writes 0 there, and does not use it.
  *
- * Zoon writes all txns that arrived during an fsync at once. Each of them but the first ends in a mark of 12 bytes, which Apache
+ * Zoon writes all txns that arrived during an fsync at once. Each of them but the first ends in a tag of 12 bytes, which Apache
  * ignores. It says where the write began, and so tells damage from a power cut, if there are whole entries behind a bad one:
  *
  * | the entries behind a bad one | mean |
@@ -46,29 +46,29 @@ export const logEntryContentOffset = 12;
 /** The last byte of every entry. */
 export const logEntryEnd = 0x42;
 
-/** Bytes of the mark at the end of an entry that was written together with the one before it. */
-export const markBytes = 12;
+/** Bytes of the tag at the end of an entry that was written together with the one before it. */
+export const tagBytes = 12;
 
-const markHigh = -1;
-const markLow = 0x5a575254;
+const tagHigh = -1;
+const tagLow = 0x5a575254;
 
-/** Writes the mark. No txn ends in its last 8 bytes. @param distance -1 if nothing is fsynced. */
-export function writeMark(view: DataView, at: number, distance: number): void {
+/** Writes the tag. No txn ends in its last 8 bytes. @param distance -1 if nothing is fsynced. */
+export function writeTag(view: DataView, at: number, distance: number): void {
   view.setInt32(at, distance);
-  view.setInt32(at + 4, markHigh);
-  view.setInt32(at + 8, markLow);
+  view.setInt32(at + 4, tagHigh);
+  view.setInt32(at + 8, tagLow);
 }
 
-/** True if there is a mark before `end`. */
-export function isMarked(bytes: Uint8Array, end: number): boolean {
-  return bytes[end - 1] === 0x54 && int32At(bytes, end - 4) === markLow &&
-    int32At(bytes, end - 8) === markHigh;
+/** True if there is a tag before `end`. */
+export function isTagged(bytes: Uint8Array, end: number): boolean {
+  return bytes[end - 1] === 0x54 && int32At(bytes, end - 4) === tagLow &&
+    int32At(bytes, end - 8) === tagHigh;
 }
 
 /** @returns Where the write of an entry began in the file. @param offset Where the entry begins. @param end Of its content in `bytes`. */
 export function writeStartOf(bytes: Uint8Array, end: number, offset: number): number {
-  if (!isMarked(bytes, end)) return offset;
-  const distance = int32At(bytes, end - markBytes);
+  if (!isTagged(bytes, end)) return offset;
+  const distance = int32At(bytes, end - tagBytes);
   return distance < 0 ? 0 : offset - distance;
 }
 

@@ -17,7 +17,7 @@ import {
 } from "./history_file.ts";
 import { readHeardOf, writeHeardOf } from "./heard_of.ts";
 import type { SmallFiles } from "./inspect.ts";
-import { removeLeftovers } from "./repair.ts";
+import { removeLeftovers } from "./prepare.ts";
 import type { ServerLogParts } from "../log/server_log.ts";
 import type { HistoryVerdict, Verdict } from "./verdict.ts";
 
@@ -28,8 +28,8 @@ const writeEveryMs = 50;
 export class DataRecord {
   stored: StoredHistory = noHistory;
   epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
-  /** See {@link Verdict.isPromiseKnown}. */
-  isPromiseKnown = true;
+  /** See {@link Verdict.isAcceptedKnown}. */
+  isAcceptedKnown = true;
   /** For an empty server: a txn that it has heard of; 0 for none. */
   heardOf: Zxid = 0;
   readonly #parts: ServerLogParts;
@@ -59,9 +59,9 @@ export class DataRecord {
   /** Begins with what the files have. Unless the data is damaged, it mends those of the history. @throws {DiskError} */
   open(verdict: Verdict, { stored, problem, isLost, isCopied }: HistoryVerdict, small: SmallFiles): void {
     const { disk, dirs, logger } = this.#parts;
-    const { state, currentEpoch, acceptedEpoch, isPromiseKnown } = verdict;
+    const { state, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
     this.epochs = { currentEpoch, acceptedEpoch };
-    this.isPromiseKnown = isPromiseKnown;
+    this.isAcceptedKnown = isAcceptedKnown;
     this.stored = this.#written = stored;
     this.#copied = isCopied ? stored.history : null;
     this.#loggedZxid = small.current.loggedZxid;
@@ -93,15 +93,15 @@ export class DataRecord {
    */
   saveEpoch(name: EpochName, epoch: number, loggedZxid: Zxid): void {
     const isCurrent = name === "currentEpoch";
-    if (isCurrent && !this.isPromiseKnown) this.saveEpoch("acceptedEpoch", this.epochs.acceptedEpoch, 0);
+    if (isCurrent && !this.isAcceptedKnown) this.saveEpoch("acceptedEpoch", this.epochs.acceptedEpoch, 0);
     const { acceptedEpoch } = this.epochs;
     assert(
       isCurrent ? epoch <= acceptedEpoch : epoch >= acceptedEpoch,
-      "a promise only grows, and comes before its epoch",
+      "the accepted epoch only grows, and is written before the current one",
     );
     writeEpoch(this.#parts.disk, this.#parts.dirs.snapshots, name, epoch, isCurrent ? loggedZxid : 0);
     this.epochs = { ...this.epochs, [name]: epoch };
-    this.isPromiseKnown = true;
+    this.isAcceptedKnown = true;
     if (isCurrent) this.#loggedZxid = loggedZxid;
     if (isCurrent) this.#isTruncating = false;
     if (isCurrent && this.heardOf > 0) this.#forgetHeardOf();
@@ -133,7 +133,7 @@ export class DataRecord {
    * the log is missing. A standalone server needs the epochs only if it joins an ensemble later.
    */
   noteEnd(lastZxid: Zxid): void {
-    if (lastZxid <= this.#loggedZxid || this.#isTruncating || !this.isPromiseKnown) return;
+    if (lastZxid <= this.#loggedZxid || this.#isTruncating || !this.isAcceptedKnown) return;
     const { disk, dirs } = this.#parts;
     this.#warnIfFails("The end of the txn log could not be noted", () => {
       const currentEpoch = Math.max(this.epochs.currentEpoch, epochOf(lastZxid));
@@ -157,23 +157,23 @@ export class DataRecord {
     removeQuietly(this.#parts.disk, joinPath(this.#parts.dirs.snapshots, heardOfName));
   }
 
-  /** The data, which ends at `lastZxid`, goes on in a new epoch. @param mark Of its first txn; null if there is none yet. */
-  onEpoch(epoch: number, lastZxid: Zxid, mark: number | null): void {
-    this.stored = { ...this.stored, history: this.historyWith(epoch, lastZxid, mark) };
+  /** The data, which ends at `lastZxid`, goes on in a new epoch. @param fingerprint Of its first txn; null if there is none yet. */
+  onEpoch(epoch: number, lastZxid: Zxid, fingerprint: number | null): void {
+    this.stored = { ...this.stored, history: this.historyWith(epoch, lastZxid, fingerprint) };
   }
 
   /** @returns The history after {@link onEpoch}. */
-  historyWith(epoch: number, lastZxid: Zxid, mark: number | null): History {
+  historyWith(epoch: number, lastZxid: Zxid, fingerprint: number | null): History {
     const known = this.stored.history.find((entry) => entry.epoch === epoch);
     // Epoch 0 is from before the server was in an ensemble.
     if (
       epoch === 0 || known?.decision || known?.isGap ||
-      (known !== undefined && (mark === null || mark === known.mark))
+      (known !== undefined && (fingerprint === null || fingerprint === known.fingerprint))
     ) {
       return this.stored.history;
     }
     const { history, zxid } = upTo(this.stored.history, lastZxid);
-    return withEntries(history, [{ epoch, mark, follows: Math.min(zxid, makeZxid(epoch, 0)) }]);
+    return withEntries(history, [{ epoch, fingerprint, follows: Math.min(zxid, makeZxid(epoch, 0)) }]);
   }
 
   /** The data, which ends at `lastZxid`, is that of a leader with this history. */

@@ -12,7 +12,7 @@ import { readText, removeIfThere, writeWhole } from "../small_files.ts";
 export interface Doubt {
   /** Null if unknown. */
   readonly acknowledgedMax: Zxid | null;
-  readonly isPromiseKnown: boolean;
+  readonly isAcceptedKnown: boolean;
 }
 
 /** @throws {DiskError} */
@@ -34,6 +34,6 @@ export function readDoubt(disk: Disk, dirs: DataDirs): Doubt | null {
     [, , text];
   return {
     acknowledgedMax: max === "unknown" ? null : Number.parseInt(max, 16),
-    isPromiseKnown: forgotten === undefined,
+    isAcceptedKnown: forgotten === undefined,
   };
 }

@@ -6,12 +6,13 @@
  * - `epochHistory` is replaced as a whole: at a decision, when an epoch is added, and at a stop.
  *
  *     0 0 2 COMMITTED STATE FILLER          version 2. STATE is "running" or "stopped"
- *     EPOCH MARK FOLLOWS                    a line for each epoch; MARK is "none" before its first txn
- *     EPOCH MARK FOLLOWS KIND FROM BEGINS   a decision
+ *     EPOCH PRINT FOLLOWS                    a line for each epoch; PRINT is "none" before its first txn
+ *     EPOCH PRINT FOLLOWS KIND FROM BEGINS   a decision
  *     EPOCH none 0 gap                      the earlier entries were lost
  *     CHECKSUM                              CRC-32 of the lines before it
  *
- * Zxids are hexadecimal. Version 1 has only `EPOCH MARK` and the checksum, and its readers ignore the other words.
+ * PRINT is the epoch's fingerprint. Zxids are hexadecimal.
+ * Version 1 has only `EPOCH PRINT` and the checksum, and its readers ignore the other words.
  */
 import { crc32 } from "../../base/crc32.ts";
 import { type Disk, type DiskError, unlessDiskError } from "../../base/disk.ts";
@@ -48,7 +49,7 @@ export function readHistoryFiles(disk: Disk, directory: string): [HistoryFile, H
 function contentOf(text: string): StoredHistory | "damaged" {
   const lines = text.split("\n");
   const checksum = lines.pop();
-  if (lines.length === 0 || checksum !== String(markOf(new TextEncoder().encode(lines.join("\n"))))) {
+  if (lines.length === 0 || checksum !== String(fingerprintOf(new TextEncoder().encode(lines.join("\n"))))) {
     return "damaged";
   }
   const rows = lines.map((line) => line.split(" "));
@@ -60,12 +61,12 @@ function contentOf(text: string): StoredHistory | "damaged" {
   };
 }
 
-function entryOf([epochText, markText, follows, kindText, from, begins]: string[]): HistoryEntry {
-  const [epoch, mark] = [Number(epochText), Number(markText)];
+function entryOf([epochText, fingerprintText, follows, kindText, from, begins]: string[]): HistoryEntry {
+  const [epoch, fingerprint] = [Number(epochText), Number(fingerprintText)];
   const kind = decisionKinds.find((each) => each === kindText);
   return {
     epoch,
-    mark: Number.isNaN(mark) ? null : mark,
+    fingerprint: Number.isNaN(fingerprint) ? null : fingerprint,
     follows: follows === undefined ? makeZxid(epoch, 0) : Number.parseInt(follows, 16),
     ...(kindText === "gap" && { isGap: true }),
     ...(kind && { decision: { kind, from: Number.parseInt(from, 16), begins: Number.parseInt(begins, 16) } }),
@@ -100,24 +101,24 @@ export function overwriteHistory(disk: Disk, directory: string, stored: StoredHi
 }
 
 function textOf({ history, committed, isStopped }: StoredHistory): string {
-  const entries = history.map(({ epoch, mark, follows, decision, isGap }) => {
+  const entries = history.map(({ epoch, fingerprint, follows, decision, isGap }) => {
     const decided = decision
       ? ` ${decision.kind} ${zxidToHex(decision.from)} ${zxidToHex(decision.begins)}`
       : isGap
       ? " gap"
       : "";
-    return `${epoch} ${mark ?? "none"} ${zxidToHex(follows)}${decided}`;
+    return `${epoch} ${fingerprint ?? "none"} ${zxidToHex(follows)}${decided}`;
   });
   // A shorter checksum would make the file shorter, which takes a second call. So the filler is chosen to give it ten digits.
   for (let filler = 10;; filler++) {
     const text = [`0 0 2 ${zxidToHex(committed)} ${isStopped ? "stopped" : "running"} ${filler}`, ...entries]
       .join("\n");
-    const checksum = markOf(new TextEncoder().encode(text));
+    const checksum = fingerprintOf(new TextEncoder().encode(text));
     if (checksum >= 1e9) return `${text}\n${checksum}`;
   }
 }
 
-/** @returns The checksum for {@link HistoryEntry.mark}. */
-export function markOf(bytes: Uint8Array): number {
+/** @returns The checksum for {@link HistoryEntry.fingerprint}. */
+export function fingerprintOf(bytes: Uint8Array): number {
   return crc32(new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength), 0, bytes.length, 0) >>> 0;
 }

@@ -20,6 +20,7 @@ import {
   type LogEnd,
   type Verdict,
   verdictOf,
+  type Witness,
 } from "./verdict.ts";
 
 export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZxid"> {
@@ -60,17 +61,19 @@ export function readSmallFiles(disk: Disk, dirs: DataDirs): SmallFiles {
   return { ...common, doubt: null, histories: [ignored(histories[0]), ignored(histories[1])] };
 }
 
+export function witnessesOf(small: SmallFiles, dirs: DataDirs): Witness[] {
+  const current = { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: small.current.loggedZxid };
+  return [current, ...historyWitnesses(small)];
+}
+
 /** Loads the data into `options.tree`, and judges it. @throws {DiskError} Unless it shows damage. */
 export function inspect(
   options: InspectOptions,
   small = readSmallFiles(options.disk, options.dirs),
 ): Inspection {
   const { disk, dirs, tree, fieldBytesMax } = options;
-  const { current, doubt } = small;
-  const witnesses = [
-    { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: current.loggedZxid },
-    ...historyWitnesses(small),
-  ];
+  const { doubt } = small;
+  const witnesses = witnessesOf(small, dirs);
   const hadZxid = Math.max(...witnesses.map(({ zxid }) => zxid));
   const damages: Error[] = [];
   let snapshot = null as LoadedSnapshot | null;
@@ -114,11 +117,11 @@ export function inspect(
 
 /** @returns What a server with this data tells others. */
 export function summaryOf(
-  verdict: Pick<Verdict, "state" | "zxid" | "had" | "currentEpoch" | "acceptedEpoch" | "isPromiseKnown">,
+  verdict: Pick<Verdict, "state" | "zxid" | "had" | "currentEpoch" | "acceptedEpoch" | "isAcceptedKnown">,
   stored: StoredHistory,
   isDeclaredNew = false,
 ): DataSummary {
-  const { state, currentEpoch, acceptedEpoch, isPromiseKnown } = verdict;
+  const { state, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
   const { history, zxid: had } = upTo(stored.history, verdict.had);
   const { zxid } = upTo(stored.history, verdict.zxid);
   const hadAtLeast = Math.max(zxid, had);
@@ -132,7 +135,7 @@ export function summaryOf(
     committed,
     hadAtLeast,
     history,
-    isPromiseKnown,
+    isAcceptedKnown,
     isDeclaredNew,
   };
 }

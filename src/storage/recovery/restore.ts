@@ -18,12 +18,12 @@ import {
   listDated,
   parentOf,
 } from "../file_names.ts";
-import { markOf, writeHistory } from "./history_file.ts";
-import { readLogEnd, readSmallFiles } from "./inspect.ts";
+import { fingerprintOf, writeHistory } from "./history_file.ts";
+import { readLogEnd, readSmallFiles, witnessesOf } from "./inspect.ts";
 import { MovedFiles } from "./moved_files.ts";
-import { removeLeftovers } from "./repair.ts";
+import { removeLeftovers } from "./prepare.ts";
 import { SnapshotWriter } from "../snapshots/snapshot_writer.ts";
-import { historyOf } from "./verdict.ts";
+import { historyOf, newestNamed } from "./verdict.ts";
 
 /** Data that a server left in its directories. */
 export interface OldData {
@@ -55,21 +55,13 @@ export function findOldData(disk: Disk, given: DataDirs): OldData {
   ];
   const small = readSmallFiles(disk, dirs);
   const { current, accepted, doubt } = small;
-  const { stored } = historyOf(small, Infinity);
-  const end = readLogEnd(disk, dirs);
-  const zxid = Math.max(
-    end.zxid,
-    end.namedZxid,
-    current.loggedZxid,
-    stored.committed,
-    doubt?.acknowledgedMax ?? 0,
-  );
+  const zxid = newestNamed(readLogEnd(disk, dirs), doubt, witnessesOf(small, dirs));
   const epochs = dated.flatMap(({ files }) => files.map(({ zxid }) => epochOf(zxid)));
   return {
     files: files.length === 0 ? [] : [...existing([historyName, historyCopyName, doubtName]), ...files],
     epoch: Math.max(epochOf(zxid), current.epoch ?? 0, accepted.epoch ?? 0, ...epochs),
     zxid,
-    history: stored.history,
+    history: historyOf(small, zxid).stored.history,
   };
 }
 
@@ -94,11 +86,11 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   // A backup tells no history, so it covers nothing: another ensemble may have used its zxids for other txns.
   const before = upTo(newest.history, newest.zxid);
   // The same on every machine, so that servers recognize the same backup.
-  const mark = markOf(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
+  const fingerprint = fingerprintOf(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
   beginAnew(tree, epoch, wallMs, keepsSessions);
   const decision = { kind, from: upTo(newest.history, from).zxid, begins: tree.lastProcessedZxid };
   assert(before.zxid < decision.begins, "a decision is newer than all that it covers");
-  const entry: HistoryEntry = { epoch, mark, follows: before.zxid, decision };
+  const entry: HistoryEntry = { epoch, fingerprint, follows: before.zxid, decision };
   return withEntries(before.history, [entry]);
 }
 

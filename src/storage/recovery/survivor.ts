@@ -1,9 +1,7 @@
 import type { Disk } from "../../base/disk.ts";
 import { silentLogger } from "../../base/log.ts";
-import { newestTxnOf } from "../../consensus/history.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import { txnTimeOf } from "../../protocol/txn.ts";
-import { epochOf } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { inspect, summaryOf } from "./inspect.ts";
@@ -49,16 +47,4 @@ export function readSurvivor(disk: Disk, dirs: DataDirs, tree: DataTree, fieldBy
     newestMs,
     damages: verdict.problems,
   };
-}
-
-/** True if an ensemble should go on with the data of `one`: data with txns first, then whole data, then in the order of votes. */
-export function isBetter(one: DataSummary, other: DataSummary): boolean {
-  const [ranks, otherRanks] = [one, other].map((data) => {
-    const zxid = newestTxnOf(data);
-    // Repaired data ranks just behind whole data with the same txns.
-    const epoch = zxid === data.zxid ? data.currentEpoch : epochOf(zxid);
-    return [+(zxid > 0), +(data.state === "whole"), epoch, zxid, +(zxid === data.zxid)];
-  });
-  const at = ranks.findIndex((rank, at) => rank !== otherRanks[at]);
-  return ranks[at] > otherRanks[at];
 }

@@ -10,7 +10,7 @@
  * | none                                                      | whole                                         |
  * | damage; the log's end is readable, no witness is newer    | damaged; had exactly that txn                 |
  * | any other damage, or a witness that is newer than the data | damaged; had at least what the witnesses name |
- * | beside these: `acceptedEpoch` cannot be told              | the promise is unknown                        |
+ * | beside these: `acceptedEpoch` cannot be told              | the accepted epoch is unknown                 |
  *
  * | the files of the history                                  | the history                                   |
  * | --------------------------------------------------------- | --------------------------------------------- |
@@ -69,7 +69,7 @@ export interface Verdict extends Epochs {
   /** True if the server has acknowledged no txn after {@link had}. */
   readonly isExact: boolean;
   /** False if the server may have accepted a later epoch than {@link acceptedEpoch}. */
-  readonly isPromiseKnown: boolean;
+  readonly isAcceptedKnown: boolean;
   /** What the epoch files have, for messages. */
   readonly epochsText: string;
 }
@@ -85,17 +85,17 @@ export function verdictOf(findings: Findings): Verdict {
   const end = findings.logEnd();
   const zxid = Math.max(loadedZxid, end.zxid);
   const ending = doubt === null ? (end.isReadable ? end.zxid : null) : doubt.acknowledgedMax;
-  const had = Math.max(
-    zxid,
-    ending ?? 0,
-    end.namedZxid,
-    ...findings.witnesses.map((witness) => witness.zxid),
-  );
+  const had = Math.max(zxid, newestNamed(end, doubt, findings.witnesses));
   const { isCurrentKnown: isKnown, ...lastEpochs } = epochsOf(findings, had);
   assert(epochOf(had) <= lastEpochs.currentEpoch, "a server has begun the epoch of each txn that it had");
   // It may have followed a leader of a later epoch, and lost those txns.
   const isExact = had === ending && isKnown && epochOf(had) === lastEpochs.currentEpoch;
   return { state: "damaged", problems, zxid, had, isExact, ...lastEpochs };
+}
+
+/** @returns The newest txn that any file names, without loading the data. */
+export function newestNamed(end: LogEnd, doubt: Doubt | null, witnesses: readonly Witness[]): Zxid {
+  return Math.max(end.zxid, end.namedZxid, doubt?.acknowledgedMax ?? 0, ...witnesses.map(({ zxid }) => zxid));
 }
 
 /** What the small files say about the history. */
@@ -163,7 +163,7 @@ export function historyOf({ histories, current, snapshotEpoch }: HistoryFindings
   if (snapshotEpoch === 0 || (current.isPlain && !isDamaged)) {
     return { stored: noHistory, problem: isDamaged ? problem : null, isLost: false, isCopied: false };
   }
-  const history = [{ epoch: snapshotEpoch, mark: null, follows: 0, isGap: true } as const];
+  const history = [{ epoch: snapshotEpoch, fingerprint: null, follows: 0, isGap: true } as const];
   return { stored: { ...noHistory, history }, problem, isLost: true, isCopied: false };
 }
 
@@ -215,7 +215,7 @@ function textOf(file: EpochFile | undefined): string {
  * is missing or damaged, the other one and the txn only say what its epoch was at least.
  *
  * - A server that claims too old a current epoch lets others lead that lack acknowledged writes. So its data counts as damaged.
- * - A server that forgets an accepted epoch could promise it again, and two leaders could get the same one.
+ * - A server that forgets an accepted epoch could accept it again, and two leaders could get the same one.
  */
 function epochsOf({ dirs, epochFiles, doubt }: Findings, zxid: Zxid) {
   const hasNoFiles = isMissing(epochFiles?.current) && isMissing(epochFiles?.accepted);
@@ -234,6 +234,6 @@ function epochsOf({ dirs, epochFiles, doubt }: Findings, zxid: Zxid) {
     epochsText:
       `The epoch files do not fit the data: ${dirs.snapshots}/currentEpoch ${textOf(epochFiles?.current)}, ` +
       `acceptedEpoch ${textOf(epochFiles?.accepted)}, and the newest txn on disk is 0x${zxidToHex(zxid)}`,
-    isPromiseKnown: (hasNoFiles || accepted === acceptedEpoch) && doubt?.isPromiseKnown !== false,
+    isAcceptedKnown: (hasNoFiles || accepted === acceptedEpoch) && doubt?.isAcceptedKnown !== false,
   };
 }

@@ -1,11 +1,11 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-const marks = "/data/version-2/.zoon.epochs";
+const historyFiles = ["/data/version-2/.zoon.epochs", "/data/version-2/epochHistory"];
 
 /**
  * A server gets the data directory of another ensemble, which is newer than that of its own. All data is from a release that kept no
- * checksums of epochs, so they come from the logs.
+ * fingerprints of epochs, so they come from the logs.
  */
 export const dataOfAnotherEnsemble: Scenario = {
   name: "data-of-another-ensemble",
@@ -25,7 +25,9 @@ export const dataOfAnotherEnsemble: Scenario = {
     for (const [path, bytes] of other.server(3).disk.files()) {
       if (path.startsWith("/data/version-2/")) three.disk.put(path, bytes);
     }
-    for (const { disk } of [one, two, three]) if (disk.exists(marks)) disk.lose(marks);
+    for (const { disk } of [one, two, three]) {
+      for (const path of historyFiles) if (disk.exists(path)) disk.lose(path);
+    }
     three.start();
     stage.start(one, two);
     stage.pass(3000);

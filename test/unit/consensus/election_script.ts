@@ -109,7 +109,7 @@ export class ElectionScript {
             peerEpoch: options.number("epoch", 0),
             ...senderOf(words, options),
           },
-          { isDeclaredNew: words.includes("initialize"), isPromiseKnown: !words.includes("forgotten") },
+          { isDeclaredNew: words.includes("initialize"), isAcceptedKnown: !words.includes("forgotten") },
         );
         this.#voter.look(this.#nowMs);
         break;

@@ -89,7 +89,7 @@ test("a history lacks a decision only if the other one has it", () => {
 });
 
 describe("a history", () => {
-  const begun: HistoryEntry = { epoch: 2, mark: null, follows: zxidOf("1.5") };
+  const begun: HistoryEntry = { epoch: 2, fingerprint: null, follows: zxidOf("1.5") };
   const history = [...dataOf("1a5").history, begun];
 
   test("tells the newest txn of data at the beginning of an epoch", () => {
@@ -102,7 +102,7 @@ describe("a history", () => {
     expect(upTo(dataOf("1a5 2b1").history, zxidOf("1.5")).history).toEqual([history[0]]);
   });
 
-  test("keeps a mark that a leader did not know yet", () => {
+  test("keeps a fingerprint that a leader did not know yet", () => {
     const known = dataOf("1a5 2b1").history;
     expect([withEntries(known, history), withEntries(history, known)]).toEqual([known, known]);
   });

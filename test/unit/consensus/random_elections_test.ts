@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { type Random, randomBelow, seededRandom } from "../../../src/base/random.ts";
-import { compare, type Vote } from "../../../src/consensus/vote.ts";
+import { compare } from "../../../src/consensus/data_order.ts";
+import type { Vote } from "../../../src/consensus/vote.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { ElectionWorld, mayLead, ranking, type Weather } from "../../kit/election_world.ts";
 import type { Disk } from "../../kit/histories.ts";

@@ -34,12 +34,15 @@ const damaged = (text: string, had = text) =>
 const setBack = dataOf("1a3", { currentEpoch: 2 });
 const noHistory = dataOf("7a2", {
   committed: 0,
-  history: [{ epoch: 7, mark: null, follows: 0, isGap: true }],
+  history: [{ epoch: 7, fingerprint: null, follows: 0, isGap: true }],
 });
 const other = dataOf("1x9");
 const alone = leading(2, dataOf("1a5 1001r0:restore:1.5 1002s1"), { configText: "server.2=b" });
 const earlierRelease = (letter: string) =>
-  leading(2, dataOf("1a9"), { data: undefined, marks: [{ epoch: 1, mark: letter.charCodeAt(0) }] });
+  leading(2, dataOf("1a9"), {
+    data: undefined,
+    fingerprints: [{ epoch: 1, fingerprint: letter.charCodeAt(0) }],
+  });
 const twoMinutesLater = { nowMs: 120_000 };
 const sick = { hindrance: "sick disk" } as const;
 const unreachable = { hindrance: "no followers" } as const;
@@ -74,7 +77,7 @@ const table: Row[] = [
   // Rule 2.
   ["a vote for a server not heard yet, after a start", whole, [looking(2, whole, { leader: 3 })], "candidate; refuses 2; missing servers: start 3", { startEndsMs: 1001 }],
   ["the same a moment later", whole, [looking(2, whole, { leader: 3 })], "candidate; missing servers: start 3", { startEndsMs: 1000 }],
-  ["a forgotten epoch", dataOf("1a5", { isPromiseKnown: false }), beside(whole), "candidate; awaits all; missing servers: start 3, else initialize 1"],
+  ["a forgotten epoch", dataOf("1a5", { isAcceptedKnown: false }), beside(whole), "candidate; awaits all; missing servers: start 3, else initialize 1"],
 
   // Rule 3.
   ["an empty server alone", empty, [], "lacks data; missing servers: start 2,3"],

@@ -16,11 +16,14 @@ const vote: Notification = {
   configText: "",
 };
 const whole = dataOf("1a5 1001r0:repair:1.4 2001q3:restore:1.2");
-const data = { ...whole, history: [...whole.history, { epoch: 2002, mark: null, follows: whole.zxid }] };
+const data = {
+  ...whole,
+  history: [...whole.history, { epoch: 2002, fingerprint: null, follows: whole.zxid }],
+};
 
 test("a summary travels with a vote", () => {
   for (
-    const changes of [{}, { state: "damaged", isPromiseKnown: false }, {
+    const changes of [{}, { state: "damaged", isAcceptedKnown: false }, {
       state: "empty",
       isDeclaredNew: true,
     }] as const
@@ -36,10 +39,10 @@ test("a summary without its last field has accepted its current epoch", () => {
   expect(decodeNotification(bytes, 0, bytes.length - 4)?.data?.acceptedEpoch).toBe(data.currentEpoch);
 });
 
-test("a summary that is cut short leaves the vote, and the marks that earlier releases read", () => {
+test("a summary that is cut short leaves the vote, and the fingerprints that earlier releases read", () => {
   const bytes = encodeNotification({ ...vote, data });
-  const marks = whole.history.map(({ epoch, mark }) => ({ epoch, mark: mark! }));
-  for (let end = encodeNotification({ ...vote, marks }).length; end < bytes.length - 4; end++) {
-    expect(decodeNotification(bytes, 0, end)).toEqual({ ...vote, marks });
+  const fingerprints = whole.history.map(({ epoch, fingerprint }) => ({ epoch, fingerprint: fingerprint! }));
+  for (let end = encodeNotification({ ...vote, fingerprints }).length; end < bytes.length - 4; end++) {
+    expect(decodeNotification(bytes, 0, end)).toEqual({ ...vote, fingerprints });
   }
 });

@@ -90,11 +90,11 @@ describe("damaged epoch files", () => {
     const disk = diskWith({ acceptedEpoch: "?" });
     for (const _ of ["first start", "second start"]) {
       const { database } = openDatabase(disk);
-      expect(database.summary).toMatchObject({ state: "whole", zxid: last, isPromiseKnown: false });
+      expect(database.summary).toMatchObject({ state: "whole", zxid: last, isAcceptedKnown: false });
       database.close();
     }
     openDatabase(disk).database.saveEpoch("currentEpoch", 2);
-    expect(openDatabase(disk).database.summary.isPromiseKnown).toBe(true);
+    expect(openDatabase(disk).database.summary.isAcceptedKnown).toBe(true);
   });
 
   test("name the newest txn again after a start, so that its loss is noticed", () => {
@@ -193,12 +193,12 @@ describe("a server that has served a new txn", () => {
 
 test.each([["200000004", last, true], ["unknown epoch forgotten", null, false], ["?", null, false]])(
   "a doubt that an earlier release left as %j is read",
-  (content, exactly, isPromiseKnown) => {
+  (content, exactly, isAcceptedKnown) => {
     const { verdict } = recoverFrom(diskWith({ ".zoon.doubt": content }), { isMember: true });
-    expect([verdict.state, verdict.isExact ? verdict.had : null, verdict.isPromiseKnown]).toEqual([
+    expect([verdict.state, verdict.isExact ? verdict.had : null, verdict.isAcceptedKnown]).toEqual([
       "damaged",
       exactly,
-      isPromiseKnown,
+      isAcceptedKnown,
     ]);
   },
 );

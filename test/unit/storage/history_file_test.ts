@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
 import { crc32 } from "node:zlib";
 import {
+  fingerprintOf,
   noHistory,
   overwriteHistory,
   readHistoryFiles,
@@ -12,11 +13,11 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 const path = "/v2/.zoon.epochs";
 const stored: StoredHistory = {
   history: [
-    { epoch: 1, mark: null, follows: 0, isGap: true },
+    { epoch: 1, fingerprint: null, follows: 0, isGap: true },
     ...dataOf("2a5 1001r0:repair:1.4 1002s3").history,
     {
       epoch: 1003,
-      mark: null,
+      fingerprint: null,
       follows: zxidOf("1002.3"),
     },
   ],
@@ -38,19 +39,19 @@ test("a history is read as it was written, also over a longer one", () => {
   expect(readHistory(disk, "/v2")).toEqual(stored);
 });
 
-test("a file of version 1 gives its marks, and leaves the ends of the epochs open", () => {
+test("a file of version 1 gives its fingerprints, and leaves the ends of the epochs open", () => {
   const lines = "1 97\n3 4000000000";
   expect(readHistory(diskWith(`${lines}\n${crc32(lines)}`), "/v2")).toEqual({
     ...noHistory,
-    history: [{ epoch: 1, mark: 97, follows: zxidOf("1.0") }, {
+    history: [{ epoch: 1, fingerprint: 97, follows: zxidOf("1.0") }, {
       epoch: 3,
-      mark: 4_000_000_000,
+      fingerprint: 4_000_000_000,
       follows: zxidOf("3.0"),
     }],
   });
 });
 
-test("a reader of version 1 finds its checksum and its marks, and the length does not depend on the checksum", () => {
+test("a reader of version 1 finds its checksum and its fingerprints, and the length does not depend on the checksum", () => {
   const disk = diskWith("");
   const lengths = new Set<number>();
   for (let counter = 16; counter < 60; counter++) {
@@ -69,4 +70,8 @@ test("a file that is damaged or cannot be read counts as damaged", () => {
   overwriteHistory(disk, "/v2", stored);
   disk.fault = () => "EIO";
   expect(readHistory(disk, "/v2")).toBe("damaged");
+});
+
+test("a fingerprint is unsigned, as earlier releases have stored it", () => {
+  expect(fingerprintOf(new TextEncoder().encode("123456789"))).toBe(0xcbf43926);
 });

@@ -9,7 +9,7 @@ import { planFirstPurge } from "../../../src/storage/snapshots/first_purge.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { findPurgeable, purge } from "../../../src/storage/snapshots/purge.ts";
 import { movedName } from "../../../src/storage/recovery/moved_files.ts";
-import { repairDataDirectory } from "../../../src/storage/recovery/repair.ts";
+import { prepareDataDirectory } from "../../../src/storage/recovery/prepare.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, namesIn } from "../../kit/log_files.ts";
 
@@ -119,7 +119,7 @@ describe("purging", () => {
   test("leaves unfinished files, which a start removes", () => {
     const disk = diskWith(".snapshot.5.partial", ".log.7.partial", ".probe.partial", ".log.next", ".other");
     expect(removedFrom(disk)).toEqual([]);
-    repairDataDirectory({ disk, dirs, logger: silentLogger, isMember: false });
+    prepareDataDirectory({ disk, dirs, logger: silentLogger, isMember: false });
     expect(disk.list(dirs.logs).sort()).toEqual([".other", "currentEpoch"]);
   });
 

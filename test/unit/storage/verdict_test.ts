@@ -57,7 +57,7 @@ function findingsOf(text: string): Findings {
     damages: words.has("damage") ? ["a log is damaged"] : [],
     loadedZxid: zxid("loaded", "4.5"),
     witnesses: [{ path: "/older", zxid: 0 }, { path: "/witness", zxid: zxid("witness", "0") }],
-    doubt: words.has("doubt") ? { acknowledgedMax, isPromiseKnown: !words.has("forgotten") } : null,
+    doubt: words.has("doubt") ? { acknowledgedMax, isAcceptedKnown: !words.has("forgotten") } : null,
     epochFiles: words.has("standalone")
       ? null
       : { current: file(words.get("current")), accepted: file(words.get("accepted")) },
@@ -72,13 +72,13 @@ function findingsOf(text: string): Findings {
 test.each(
   table.split("\n").filter((row) => row !== "").map((row) => row.split("|").map((part) => part.trim())),
 )("%s: %s", (text, expected) => {
-  const { state, problems, zxid, had, isExact, currentEpoch, acceptedEpoch, isPromiseKnown } = verdictOf(
+  const { state, problems, zxid, had, isExact, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdictOf(
     findingsOf(text),
   );
   const hadText = state === "damaged" ? `, had ${isExact ? "exactly" : "at least"} ${show(had)}` : "";
   expect(
     `${state} ${show(zxid)}${hadText}, epochs ${currentEpoch} ${acceptedEpoch}${
-      isPromiseKnown ? "" : ", promise unknown"
+      isAcceptedKnown ? "" : ", promise unknown"
     }`,
   ).toBe(expected);
   expect(problems.length > 0).toBe(state === "damaged");

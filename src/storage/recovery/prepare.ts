@@ -17,20 +17,20 @@ import {
 } from "../file_names.ts";
 import { logsFrom } from "../log/log_reader.ts";
 
-/** What {@link repairDataDirectory} needs. */
-export interface RepairOptions extends DataFiles {
+/** What {@link prepareDataDirectory} needs. */
+export interface PrepareOptions extends DataFiles {
   /** The server is a member of an ensemble. */
   readonly isMember: boolean;
 }
 
 /**
  * Prepares a data directory for a server that has locked it and will write to it: removes unfinished files that a crash left, and
- * gives a repaired log its name. To read the directory, this is not needed.
+ * gives a fixed log its name. To read the directory, this is not needed.
  *
  * @returns True if there is a file named `initialize`, by which an operator says that the server is new. A standalone server removes it.
  * @throws {DiskError}
  */
-export function repairDataDirectory(options: RepairOptions): boolean {
+export function prepareDataDirectory(options: PrepareOptions): boolean {
   removeUnfinished(options);
   removeEmptyLastLog(options);
   const ignored = [...new Set([options.dirs.logs, options.dirs.snapshots])]
@@ -44,8 +44,8 @@ export function repairDataDirectory(options: RepairOptions): boolean {
   }
   const { disk, dirs, isMember } = options;
   return isMember
-    ? initializeMarkers(dirs).some((path) => disk.exists(path))
-    : removeInitializeMarkers(disk, dirs);
+    ? initializeFiles(dirs).some((path) => disk.exists(path))
+    : removeInitializeFiles(disk, dirs);
 }
 
 /**
@@ -63,7 +63,7 @@ export function fsyncDataDirectory(disk: Disk, dirs: DataDirs, zxid: Zxid): void
 }
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */
-function removeUnfinished({ disk, dirs, logger }: RepairOptions): void {
+function removeUnfinished({ disk, dirs, logger }: PrepareOptions): void {
   const error = diskErrorOf(() => {
     for (const directory of new Set([dirs.snapshots, dirs.logs])) {
       const names = disk.list(directory).filter((name) => isPartialName(name) || name === nextLogName);
@@ -75,7 +75,7 @@ function removeUnfinished({ disk, dirs, logger }: RepairOptions): void {
 }
 
 /** Removes an empty log. A server leaves one if it stops while it creates the file (FileTxnLog of 3.9.5). */
-function removeEmptyLastLog({ disk, dirs, logger }: RepairOptions): void {
+function removeEmptyLastLog({ disk, dirs, logger }: PrepareOptions): void {
   const last = listDated(disk, dirs.logs, "log").at(-1);
   if (last === undefined || disk.sizeOf(last.path) > 0) return;
   disk.remove(last.path);
@@ -85,13 +85,13 @@ function removeEmptyLastLog({ disk, dirs, logger }: RepairOptions): void {
 }
 
 /**
- * Renames a repaired log. `zkTxnLogToolkit.sh --recover` writes `log.<hex>.fixed`, which Apache reads under that name. Here it
+ * Renames a fixed log. `zkTxnLogToolkit.sh --recover` writes `log.<hex>.fixed`, which Apache reads under that name. Here it
  * becomes `log.<hex>`, if the operator has moved the damaged log away. Not on a member of an ensemble: there the leader may
  * have ordered to remove the log.
  *
  * @returns False if the file was not renamed.
  */
-function takeUpFixedLog({ disk, dirs, logger, isMember }: RepairOptions, path: string): boolean {
+function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: string): boolean {
   const logPath = path.replace(/\.fixed$/, "");
   const zxid = zxidOfName(logPath.slice(parentOf(path).length + 1), "log");
   if (isMember || logPath === path || zxid === null || disk.exists(logPath)) return false;
@@ -116,12 +116,12 @@ export function removeLeftovers(disk: Disk, dirs: DataDirs): void {
 }
 
 /** Removes the files named `initialize`. @returns True if there was one. @throws {DiskError} */
-export function removeInitializeMarkers(disk: Disk, dirs: DataDirs): boolean {
-  return initializeMarkers(dirs).filter((path) => removeIfThere(disk, path)).length > 0;
+export function removeInitializeFiles(disk: Disk, dirs: DataDirs): boolean {
+  return initializeFiles(dirs).filter((path) => removeIfThere(disk, path)).length > 0;
 }
 
 /** In both data directories: Apache expects the file in dataLogDir, but its script creates it in dataDir. */
-function initializeMarkers(dirs: DataDirs): string[] {
+function initializeFiles(dirs: DataDirs): string[] {
   return [...new Set([parentOf(dirs.logs), parentOf(dirs.snapshots)])].map((parent) =>
     joinPath(parent, "initialize")
   );

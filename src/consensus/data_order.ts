@@ -1,0 +1,51 @@
+/** The one order of data. Elections, the advice and `zoon recover-quorum` all choose by it. */
+import type { DataSummary } from "../protocol/data_summary.ts";
+import { epochOf, type Zxid } from "../protocol/zxid.ts";
+import { hasAllTxns, lacksCommitted, newestTxnOf } from "./history.ts";
+
+/** The place of some data in the order. A vote is one. */
+export interface Rank {
+  readonly peerEpoch: number;
+  readonly zxid: Zxid;
+}
+
+/** ZAB's order: the later epoch, then the higher zxid. @returns Above 0 if `one` comes first. */
+export function compare(one: Rank, other: Rank): number {
+  return one.peerEpoch - other.peerEpoch || one.zxid - other.zxid;
+}
+
+export function rankOf({ currentEpoch, zxid }: DataSummary): Rank {
+  return { peerEpoch: currentEpoch, zxid };
+}
+
+/** True if `other` has all txns of `one`, and committed ones beyond them. Then `one` gives way, whatever its rank. */
+export function hasMoreThan(other: DataSummary, one: DataSummary): boolean {
+  return hasAllTxns(other, one) && lacksCommitted(one, other);
+}
+
+/** @returns The data that an operator should go on with; of equal ones the first. Undefined if there is none. */
+export function bestOf<Data extends DataSummary>(all: readonly Data[]): Data | undefined {
+  const sorted = all.toSorted((one, other) =>
+    qualityOf(other) - qualityOf(one) || compare(unrepairedRankOf(other), unrepairedRankOf(one)) ||
+    +isRepaired(one) - +isRepaired(other)
+  );
+  const rivals = sorted.filter((one) => qualityOf(one) === qualityOf(sorted[0]));
+  // A repair covers the txns of others without having them.
+  const givesWay = (one: Data) => rivals.some((other) => !isRepaired(other) && hasMoreThan(other, one));
+  return rivals.find((one) => !givesWay(one)) ?? sorted[0];
+}
+
+/** Data with txns comes first, and then whole data: damage may have taken any part of the tree. */
+function qualityOf(data: DataSummary): number {
+  return (newestTxnOf(data) > 0 ? 3 : 0) + ["empty", "damaged", "whole"].indexOf(data.state);
+}
+
+/** The epoch of damaged or repaired data says nothing about the txns that are left in it. */
+function unrepairedRankOf(data: DataSummary): Rank {
+  const zxid = newestTxnOf(data);
+  return data.state === "whole" && !isRepaired(data) ? rankOf(data) : { peerEpoch: epochOf(zxid), zxid };
+}
+
+function isRepaired(data: DataSummary): boolean {
+  return newestTxnOf(data) !== data.zxid;
+}

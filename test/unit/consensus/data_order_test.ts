@@ -1,0 +1,28 @@
+import { expect, test } from "bun:test";
+import { bestOf } from "../../../src/consensus/data_order.ts";
+import { dataOf } from "../../kit/histories.ts";
+
+const uncommitted = { committed: 0 };
+
+test("the best data has txns, then is whole, then of the latest epoch, then has the newest txn", () => {
+  const best = [
+    dataOf("1a1", { currentEpoch: 2 }),
+    dataOf("1a3", uncommitted),
+    dataOf("1a3 1001r0:repair:1.3", uncommitted),
+    dataOf("1a2", uncommitted),
+    dataOf("3a9", { state: "damaged" }),
+    dataOf("3a8", { state: "damaged", currentEpoch: 4 }),
+    dataOf("", { state: "whole" }),
+    dataOf(""),
+  ];
+  for (const [at, one] of best.entries()) {
+    for (const worse of best.slice(at + 1)) {
+      expect([bestOf([one, worse]), bestOf([worse, one])]).toEqual([one, one]);
+    }
+  }
+});
+
+test("a later epoch gives way to data with all of its txns and more committed ones, as in an election", () => {
+  const [setBack, whole] = [dataOf("1a3", { currentEpoch: 2 }), dataOf("1a5")];
+  expect([bestOf([setBack, whole]), bestOf([whole, setBack])]).toEqual([whole, whole]);
+});
