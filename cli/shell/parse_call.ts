@@ -66,7 +66,8 @@ export function parseCall(
   // For a path or data, a placeholder is as good as the value.
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
-  const warnings = placed.flatMap((word, at) => operandWarnings(command, at, word, context.isLine === true));
+  const warnings: string[] = [];
+  for (const [at, word] of placed.entries()) warnings.push(...operandWarnings(command, at, word, context));
   return { call, help: false, words, warnings };
 }
 
@@ -280,16 +281,23 @@ function checkOperand(spec: OperandSpec, word: Word, flags: Call["flags"], place
   return path === word.text ? word : new Word(path);
 }
 
-function operandWarnings(command: ShellCommand, at: number, word: Word, isLine: boolean): string[] {
+function operandWarnings(
+  command: ShellCommand,
+  at: number,
+  word: Word,
+  { isLine, place }: CallContext,
+): string[] {
   const { kind, name, warning } = operandAt(command, at)!;
-  if (kind === "path" || kind === "place") return pathWarnings(word);
+  if (kind === "path") return pathWarnings(word, place ?? null);
+  // `cd` is meant to leave the place.
+  if (kind === "place") return word.text === "/" ? [] : pathWarnings(word, null);
   const mayBeEmpty = kind === "data" || command.literal === true;
   return [
     word.isPending ? undefined : warning?.(word),
     mayBeEmpty || word.emptyPart === undefined
       ? undefined
       : `$${word.emptyPart} in the ${name} is empty or blank`,
-    isLine && word.bare.startsWith("#")
+    isLine === true && word.bare.startsWith("#")
       ? `# begins the ${name} here, not a comment; if that is meant, put the word in quotes`
       : undefined,
   ].filter((each) => each !== undefined);

@@ -1,7 +1,7 @@
 import { childPath, parentPath } from "../../src/protocol/path.ts";
 import { UsageError } from "../kit/command_error.ts";
 import { checkPath } from "../kit/path_check.ts";
-import type { Word } from "./words.ts";
+import type { Use, Word } from "./words.ts";
 
 /**
  * Turns an operand into an absolute path.
@@ -38,18 +38,23 @@ export function refuseEmptyPart({ emptyPart }: Word): void {
 }
 
 /** @returns What may make a path name another znode than its writer thinks. */
-export function pathWarnings({ source: { uses, unquoted } }: Word): string[] {
+export function pathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
   const warnings = unquoted.includes("*")
     ? ["* in a path is a part of the name, not a pattern; for this name, put the path in single quotes"]
     : [];
-  for (const { name, text, isFirst } of uses) {
-    // In `$base/x` and `/backup$path` the value is meant to be a path.
-    if (!isFirst && text.indexOf("/") > 0) {
-      warnings.push(`$${name} has a slash, so it is not one name but a path`);
-    }
-    if (text.trim() !== text) {
-      warnings.push(`$${name} begins or ends with a blank, which becomes a part of the path`);
-    }
+  for (const use of uses) {
+    const problem = use.value.isPath === true ? null : valueProblem(use, text, place);
+    if (problem !== null) warnings.push(`$${use.name} ${problem}`);
   }
   return warnings;
+}
+
+function valueProblem({ text, isFirst }: Use, path: string, place: string | null): string | null {
+  if (text.trim() !== text) return "begins or ends with a blank, which becomes a part of the path";
+  // In `$base/x` and `/backup$path` the value begins with a slash, and is meant to be a path.
+  if (text.indexOf("/") > 0) return "has a slash, so the path leads further down than one name would";
+  if (path === "/") return "is /, so the path names the root";
+  const leavesPlace = isFirst && text.startsWith("/") && place !== null &&
+    !`${path}/`.startsWith(childPath(place, ""));
+  return leavesPlace ? "begins with a slash, so the path does not begin at the place of cd" : null;
 }

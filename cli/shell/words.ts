@@ -23,6 +23,8 @@ export interface Value {
   readonly isPending?: boolean;
   /** The name of an empty variable that went into this value, as in `path = echo /$tenant`. */
   readonly emptyPart?: string;
+  /** True if it is the path of a znode that an earlier line has named. */
+  readonly isPath?: boolean;
 }
 
 /** What stands for a variable: its value, or why it has none. */

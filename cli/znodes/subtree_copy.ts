@@ -231,7 +231,7 @@ function relativeTo(root: string, path: string): string {
 }
 
 /** Adds to the error of a broken connection what was done before. */
-function lostWith(error: unknown, state: string): unknown {
+export function lostWith(error: unknown, state: string): unknown {
   if (!(error instanceof ConnectionLossError)) return error;
   const sentence = zkErrorSentence(error);
   return new CommandError(`The connection broke. ${state}`, {

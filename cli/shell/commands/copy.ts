@@ -6,6 +6,7 @@ import { findQuotas } from "../../znodes/find_quotas.ts";
 import {
   createSubtree,
   lastingZnodes,
+  lostWith,
   moveSubtree,
   placeIn,
   readSubtree,
@@ -98,7 +99,9 @@ async function takeQuota(from: string, to: string, shell: Shell): Promise<void> 
     await moveQuota(shell, from, to);
   } catch (error) {
     if (error instanceof CommandError) return notMoved(error.message);
-    if (!(error instanceof ZkError) || error instanceof ConnectionLossError) throw error;
+    if (!(error instanceof ZkError) || error instanceof ConnectionLossError) {
+      throw lostWith(error, `All znodes were moved, but maybe not the quota of ${from}`);
+    }
     notMoved(error.reason);
   }
 }

@@ -4,7 +4,7 @@ import { ExitCode } from "../../kit/errors.ts";
 import { printedWarnings } from "../../kit/output.ts";
 import { commandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
-import type { Answer } from "../shell_command.ts";
+import type { Answer, Kept } from "../shell_command.ts";
 import type { ShellState } from "../shell_state.ts";
 import { Word } from "../words.ts";
 import { type Mistake, readLine, readWords, type Scope, type Statement } from "./statement.ts";
@@ -214,18 +214,12 @@ export class Interpreter implements LineRunner {
     return await this.run(statement, line);
   }
 
-  #answer({ name, command, call, words }: Statement, line: Line, answer: Answer | null): Outcome {
+  #answer(statement: Statement, line: Line, answer: Answer | null): Outcome {
+    const { name, call } = statement;
     if (answer === null) return { exitCode: 0, line };
     const { json, value, incomplete } = answer;
     if (name !== null) {
-      // The result of `echo` is made of its words, so it is as doubtful as they are.
-      const parts = command.literal === true ? words : [];
-      const isPending = value?.isPending ?? parts.some((word) => word.isPending);
-      const emptyPart = parts.find((word) => word.emptyPart !== undefined)?.emptyPart;
-      this.#variables.set(
-        name,
-        value === undefined ? failedAt(line) : { value: { ...value, isPending, emptyPart } },
-      );
+      this.#variables.set(name, value === undefined ? failedAt(line) : entryOf(value, statement));
     }
     if (!call.json && name === null) this.shell.printText(answer);
     else if (call.json && json !== undefined) this.shell.printLine(JSON.stringify(json()));
@@ -265,6 +259,16 @@ export class Interpreter implements LineRunner {
     this.shell.warn(`zoon: ${problem}`);
     return this.#hasToldOfOutput = true;
   }
+}
+
+/** The result of `echo` is made of its words, so it is as doubtful as they are. */
+function entryOf(kept: Kept, { command, words }: Statement) {
+  const parts = command.literal === true ? words : [];
+  const isPending = kept.isPending ?? parts.some((word) => word.isPending);
+  const emptyPart = parts.find((word) => word.emptyPart !== undefined)?.emptyPart;
+  return {
+    value: { ...kept, isPending, emptyPart, isPath: command.keeps === "path" || command.name === "pwd" },
+  };
 }
 
 function failedAt({ number }: Line): { readonly problem: string } {

@@ -68,9 +68,9 @@ export class RehearsalShell extends ShellState implements Rehearsal {
     if (file === "-") this.takeStdin();
     if (file === "-" || !this.#isKnown(file) || this.#written.has(resolve(file))) return null;
     try {
-      // A pipe can be read only once.
+      // A pipe can be read only once, and so can /dev/stdin.
       const stats = statSync(file);
-      if (!stats.isFile() && !stats.isDirectory()) return null;
+      if (/^\/dev\/(?:stdin|fd\/)/.test(file) || !(stats.isFile() || stats.isDirectory())) return null;
       const bytes = await Bun.file(file).bytes();
       return this.#hasWaited ? null : bytes;
     } catch (error) {

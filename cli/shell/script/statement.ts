@@ -67,7 +67,9 @@ export function readWords(
     const { call, help, words, warnings } = parseCall(command, rest, scope);
     if (name !== null && (command.keeps === undefined || help)) throw nothingToKeep(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
-    const all = [...words.flatMap((word) => wordWarnings(word, scope.names ?? [])), ...warnings];
+    const all: string[] = [];
+    for (const word of words) all.push(...wordWarnings(word, scope.names ?? []));
+    all.push(...warnings);
     return { name, command, call, help, words, warnings: all.length > 1 ? [...new Set(all)] : all };
   } catch (error) {
     return { name, command, words: rest, error };

@@ -28,7 +28,7 @@ const fields: ReadonlyMap<string, keyof Stat> = new Map([
 ]);
 
 type Entry =
-  | { readonly value: Kept & Pick<Value, "emptyPart"> }
+  | { readonly value: Kept & Pick<Value, "emptyPart" | "isPath"> }
   /** Why it has no value. A name that was meant to be set must not be written as the text `$name`. */
   | { readonly problem: string };
 
@@ -77,8 +77,8 @@ export class Variables {
     const entry = this.#entries.get(name);
     if (entry === undefined) return undefined;
     if ("problem" in entry) return { problem: `$${name} has no value: ${entry.problem}` };
-    const { data, stat, isPending, emptyPart } = entry.value;
-    if (typedField === undefined) return { data: bytesOf(data), isPending, emptyPart };
+    const { data, stat, isPending, emptyPart, isPath } = entry.value;
+    if (typedField === undefined) return { data: bytesOf(data), isPending, emptyPart, isPath };
     if (stat === undefined) {
       return { problem: `$${name} is not the result of a znode, so it has no field ${typedField}` };
     }

@@ -77,12 +77,15 @@ describe("a warning", () => {
     ["deleteall --if-exists /a/*", "not a pattern"],
     ["create /a #comment", "not a comment"],
     ["deleteall /tenants/$v", "$v has a slash"],
+    ["cd /tenants\ndeleteall $v", "$v has a slash"],
+    ["root = echo /\ndeleteall $root", "names the root"],
+    ["t = echo /etc\ncd /tenants\ndeleteall $t", "does not begin at the place of cd"],
     ["ls /a /b", "deprecated"],
     ["create /a x digest:bob:secret:r", "lets nobody in"],
     ["wait /ready\ncreate /a -f DIR/later", "Cannot read"],
   ])("is given for %j", async (script, warning) => {
     const [finding, ...others] = await findingsOf(`echo $v\n${script}`, { v: "a/b" });
-    expect([finding, others]).toEqual([expect.stringMatching(/^[23] warning: /), []]);
+    expect([finding, others]).toEqual([expect.stringMatching(/^[2-4] warning: /), []]);
     expect(finding).toContain(warning);
   });
 
@@ -94,6 +97,7 @@ describe("a warning", () => {
     'set /a "#red" # $other; it\'s',
     "cp $v/x /backup$v",
     "reconfig -add server.4=zk4:2888:3888;2181",
+    "x = create /b\ncd $v\nget $x\nget $v/c",
     "find /a -n *.json",
     "export /a DIR/new.json\nimport /b DIR/new.json",
     "a = create -s /n-\nb = create -s /n-\nmv $a $b/x",
