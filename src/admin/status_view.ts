@@ -135,6 +135,18 @@ export interface DiskErrorStatus {
   readonly path: string;
 }
 
+/**
+ * A fault of this server that does not stop it: an fsync that takes over 1 s, a standstill of the process, or
+ * a quorum port that no follower reached. The last two are reported for about 30 s, or until disproved.
+ */
+export interface SicknessStatus {
+  readonly cause: "disk" | "standstill" | "port";
+  /** A phrase such as `an fsync in /data has taken 3.2 s so far`. */
+  readonly reason: string;
+  /** True if the tree has committed txns that this server's disk lacks: the others go on without it. */
+  readonly isBehind: boolean;
+}
+
 /** Operators are warned when the tree has reached this part of `maxTreeBytes`. */
 export const treeWarningPart = 0.8;
 
@@ -190,6 +202,8 @@ export interface StatusView {
 
   /** Why writes to the disk fail, such as ENOSPC if it is full; undefined while they succeed. */
   readonly diskError: DiskErrorStatus | undefined;
+  /** Undefined while the server is healthy. */
+  readonly sickness?: SicknessStatus | undefined;
 
   /** Whole days until the first of this server's certificates expires; undefined without TLS. */
   readonly certificateDaysLeft?: number;
