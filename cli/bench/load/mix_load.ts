@@ -21,6 +21,12 @@ const unsentGroups = 10_000;
 /** After the measurement an open loop has this long to send requests that were due before its end. */
 const lastCallMs = 250;
 
+/**
+ * An open loop writes to this many connections in an event-loop turn, as replies that lie unread would look slow.
+ * If it has fallen behind, it serves all connections in one turn.
+ */
+const writesPerTurn = 2;
+
 /** A connection, and what it has done so far. */
 interface Client {
   readonly connection: BenchConnection;
@@ -45,6 +51,8 @@ export class MixLoad extends Load implements ConnectionHost {
   /** Null in a closed loop. */
   readonly #schedule: Schedule | null;
   #timer: ReturnType<typeof setInterval> | undefined;
+  /** True while the next event-loop turn is to go on with the schedule. */
+  #goesOn = false;
 
   constructor(plan: BenchPlan, share: Share, requests: Requests, random: Random) {
     super(plan, share);
@@ -96,7 +104,6 @@ export class MixLoad extends Load implements ConnectionHost {
       client.doneMs = nowMs;
     }
     this.#send(client, nowMs);
-    if (this.#schedule !== null) this.#followSchedule(this.#schedule);
     this.settle();
   }
 
@@ -126,7 +133,7 @@ export class MixLoad extends Load implements ConnectionHost {
     const schedule = this.#schedule;
     if (schedule === null) return this.#clients.forEach((client) => this.#send(client, nowMs));
     if (this.phase === "warming") schedule.restart(nowMs, Infinity);
-    this.#timer = setInterval(() => this.#followSchedule(schedule), 1);
+    this.#timer = setInterval(() => this.#goesOn || this.#followSchedule(), 1);
   }
 
   protected override onPhase(atMs: number): void {
@@ -182,15 +189,21 @@ export class MixLoad extends Load implements ConnectionHost {
     return this.#clients[Math.floor(number / this.plan.workers)];
   }
 
-  /** Open loop: serves each connection with a request that has become due. */
-  #followSchedule(schedule: Schedule): void {
-    const beganMs = performance.now();
-    this.advance(beganMs);
-    for (let index = schedule.nextDue(beganMs); index >= 0; index = schedule.nextDue(beganMs)) {
-      // The writes to earlier connections have taken time, which is no latency of this one.
-      this.#send(this.#clients[index], performance.now());
+  /** Open loop: serves the connections with a request that has become due. */
+  readonly #followSchedule = (): void => {
+    this.#goesOn = false;
+    const schedule = this.#schedule!;
+    const writesMax = schedule.isBehind(performance.now()) ? this.#clients.length : writesPerTurn;
+    for (let writes = 0; writes < writesMax; writes++) {
+      const nowMs = performance.now();
+      this.advance(nowMs);
+      const index = this.maySend ? schedule.nextDue(nowMs) : -1;
+      if (index < 0) return;
+      this.#send(this.#clients[index], nowMs);
     }
-  }
+    this.#goesOn = true;
+    setImmediate(this.#followSchedule);
+  };
 
   /** Sends what a connection may send now. */
   #send(client: Client, nowMs: number): void {

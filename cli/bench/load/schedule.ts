@@ -9,7 +9,9 @@
  * server needs. So when a connection with room is served late, its due times move by that lag until it has room
  * to spare again. A lag beyond `timerLagMaxMs` is a stall of the bench, and counts.
  */
-export const timerLagMaxMs = 2;
+const timerLagMaxMs = 2;
+/** The timer alone is never this late. */
+const behindMs = 1.5;
 
 /** The part of a schedule that belongs to one connection. */
 export class Lane {
@@ -43,12 +45,18 @@ export class Schedule {
     for (const [index, lane] of this.lanes.entries()) lane.next = index;
   }
 
+  /** True if the lanes get their turns later than the timer explains. */
+  isBehind(nowMs: number): boolean {
+    return nowMs - this.dueMs(this.#offered) > behindMs;
+  }
+
   /** @returns Index of a lane with a request that has become due since its last turn; -1 if there is none. */
   nextDue(nowMs: number): number {
     const due = this.#dueCount(nowMs);
-    // One turn of a lane serves all its due requests.
-    this.#offered = Math.max(this.#offered, due - this.lanes.length);
-    return this.#offered < due ? this.#offered++ % this.lanes.length : -1;
+    const lanes = this.lanes.length;
+    // One turn of a lane serves all its due requests, so whole rounds are skipped.
+    this.#offered += lanes * Math.max(0, Math.floor((due - this.#offered) / lanes) - 1);
+    return this.#offered < due ? this.#offered++ % lanes : -1;
   }
 
   /**

@@ -34,6 +34,8 @@ export function timeText(ms: number): string {
 
 /** @param beside The ratio that decides on the decimals. @returns `0.042`, `0.83`, `1.04`, `4.8`, `19`. */
 export function ratioText(ratio: number, beside = ratio): string {
+  if (ratio < 0.001) return "under 0.001";
+  if (ratio >= 1000) return countText(ratio);
   if (ratio < 0.1) return ratio.toPrecision(2);
   return ratio.toFixed(Math.min(ratio, beside) < 2 ? 2 : Math.min(ratio, beside) < 10 ? 1 : 0);
 }

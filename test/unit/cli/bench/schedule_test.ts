@@ -30,8 +30,8 @@ test("a late timer does not make the requests of one connection wait for each ot
   }
 });
 
-test("each lane gets one turn, however many requests have become due, and none after the last request", () => {
+test("lanes take turns in order, however many requests have become due, and none after the last request", () => {
   const schedule = scheduleOf(1e6, 3, 1000);
-  expect([1, 2, 3, 4].map(() => schedule.nextDue(10))).toEqual([1, 2, 0, -1]);
+  expect([1, 2, 3, 4, 5].map(() => schedule.nextDue(10))).toEqual([0, 1, 2, 0, -1]);
   expect(schedule.lanes.map((lane) => schedule.backlog(lane, 10))).toEqual([334, 333, 333]);
 });
