@@ -137,7 +137,7 @@ function noticedBy(name: string, copy: string): Promise<string | null> {
     return firstProblem(
       copy,
       name === "bad days"
-        ? ["scripts/bad_days.ts", "--steps", "2", "--every", "97", "--seeds", "20"]
+        ? ["scripts/bad_days.ts", "--steps", "2", "--no-small", "--every", "97", "--seeds", "20"]
         : ["scripts/sim.ts", "--scenario", name],
       (line) => /^FAIL (.*)/.exec(line)?.[1] ?? null,
     );

@@ -8,7 +8,6 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import { failedSeeds } from "../test/simulation/failed_seeds.ts";
 import type { ParameterChanges } from "../test/simulation/parameters.ts";
 import { scenarios } from "../test/simulation/scenarios/all_scenarios.ts";
 import { runScenario, runSeed, type SeedReport } from "../test/simulation/seed_run.ts";
@@ -19,7 +18,6 @@ const help = `Usage: npm run sim -- [OPTIONS]
 Runs ensembles of Zoon's own servers in virtual time, injects faults by seed, and checks that no acknowledged write is lost, the order is kept, and the ensemble recovers.
 
   --seed N         first seed, or "commit" for one that follows from the commit (default: random, and printed)
-  --failed         also run every seed that ever failed
   --seeds K        number of seeds (default: 100)
   --seconds S      run seeds for this time instead of a number
   --trace FILE     record one seed or scenario as NDJSON: tick, server, role, epoch, zxid, message
@@ -39,7 +37,6 @@ const { values } = parseArgs({
     servers: { type: "string" },
     jobs: { type: "string" },
     worker: { type: "string" },
-    failed: { type: "boolean", default: false },
     "always-fail": { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
   },
@@ -110,7 +107,6 @@ async function main(): Promise<number> {
       );
     }));
   }
-  for (const failed of values.failed ? failedSeeds : []) totals.add(await runSeed(failed));
   return totals.close();
 }
 

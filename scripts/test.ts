@@ -43,8 +43,16 @@ const suites: Record<string, () => Suite[]> = {
   sim: () => [
     bunTestSuite("simulator", "test/simulation", { testTimeoutMs: 60_000 }),
     // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
-    scriptSuite("simulation", "scripts/sim.ts", ["--seed", "1", "--seeds", "400", "--failed"]),
-    scriptSuite("bad days", "scripts/bad_days.ts", ["--steps", "3", "--every", "127", "--seeds", "60"]),
+    scriptSuite("simulation", "scripts/sim.ts", ["--seed", "1", "--seeds", "400"]),
+    scriptSuite("bad days", "scripts/bad_days.ts", [
+      "--steps",
+      "3",
+      "--no-small",
+      "--every",
+      "127",
+      "--seeds",
+      "60",
+    ]),
   ],
 };
 

@@ -130,7 +130,3 @@ const noFaults = Object.fromEntries(
 ) as ReturnType<
   typeof drawParameters
 >["faults"];
-
-test("a mirror has a whole tick to reach a voter, even if its last turn was almost a tick ago", () => {
-  expect(simulate(13639651).violation).toBeNull();
-}, 60_000);

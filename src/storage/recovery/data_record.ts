@@ -69,7 +69,7 @@ export class DataRecord {
     if (state === "empty") this.heardOf = readHeardOf(disk, dirs);
     if (isLost) {
       logger.warn(
-        "This server has lost the history of its data. It replaces the data of no server that is in an earlier epoch",
+        "This server has lost the history of its data, so servers in an earlier epoch will not take that data",
         { reason: problem, remedy: "none is needed: it takes the history of its next leader" },
       );
     } else if (problem !== null) logger.warn("A file of the history is written anew", { reason: problem });

@@ -185,7 +185,7 @@ function problemsOf(findings: Findings, epochProblem: string | null): string[] {
         zxidToHex(loadedZxid)
       }. ` +
       `So txn logs are missing, as ${witness.path} shows. If another directory has them, set dataLogDir to it. ` +
-      "If this is a copy of a running server, the logs were copied too early: copy them again, after all other files",
+      "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last",
     ];
   }
   if (epochFiles === null) return [];

@@ -12,8 +12,10 @@ import { listsThatDiffer } from "./lists_that_differ.ts";
 import { lonelyLeader } from "./lonely_leader.ts";
 import { lostEndOfAnEpoch } from "./lost_end_of_an_epoch.ts";
 import { membersInTheData } from "./members_in_the_data.ts";
+import { mirrorAfterAPause } from "./mirror_after_a_pause.ts";
 import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
 import { mostDisksEmpty } from "./most_disks_empty.ts";
+import { wrongTreeAsksAgain, wrongTreeStandsBack } from "./wrong_tree.ts";
 import { zookeeper1277 } from "./zookeeper_1277.ts";
 import { zookeeper2355 } from "./zookeeper_2355.ts";
 import { zookeeper261 } from "./zookeeper_261.ts";
@@ -33,7 +35,7 @@ import { zookeeper4925 } from "./zookeeper_4925.ts";
 import { zookeeper569 } from "./zookeeper_569.ts";
 import { zookeeper764 } from "./zookeeper_764.ts";
 import { zookeeper790 } from "./zookeeper_790.ts";
-import { forgottenPromise } from "./forgotten_promise.ts";
+import { forgottenEpoch } from "./forgotten_epoch.ts";
 import { fullDiskHeals } from "./full_disk_heals.ts";
 import { lateWriteOfAClosedSession } from "./late_write_of_a_closed_session.ts";
 import { reconnectKeepsNothingAside, slowCatchUp } from "./slow_catch_up.ts";
@@ -44,6 +46,7 @@ import { observerHelps } from "./observer_helps.ts";
 import { powerFailsDuringChanges } from "./power_fails_during_changes.ts";
 import { newerThanItsLeader } from "./newer_than_its_leader.ts";
 import { quorumLostItsData } from "./quorum_lost_its_data.ts";
+import { readErrorAtTheStart } from "./read_error_at_the_start.ts";
 import { returnedAfterRemoval } from "./returned_after_removal.ts";
 import { oneHolder } from "./one_holder.ts";
 import { silentLeaders } from "./silent_leaders.ts";
@@ -114,7 +117,11 @@ export const scenarios: readonly Scenario[] = [
   slowCatchUp,
   ...bulkWrites,
   reconnectKeepsNothingAside,
-  forgottenPromise,
+  forgottenEpoch,
+  readErrorAtTheStart,
+  wrongTreeAsksAgain,
+  wrongTreeStandsBack,
+  mirrorAfterAPause,
   fullDiskHeals,
   membersInTheData,
   observerHelps,

@@ -46,3 +46,9 @@ test("a summary that is cut short leaves the vote, and the fingerprints that ear
     expect(decodeNotification(bytes, 0, end)).toEqual({ ...vote, fingerprints });
   }
 });
+
+test("a gap in a history reaches the other server", () => {
+  const history = [{ epoch: 7, fingerprint: null, follows: 0, isGap: true } as const];
+  const sent = { ...vote, data: { ...whole, history } };
+  expect(decodeNotification(encodeNotification(sent))).toEqual(sent);
+});

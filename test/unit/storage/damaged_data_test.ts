@@ -1,6 +1,9 @@
 /** What a server makes of damaged and missing files: a member waits for a leader's data, and a standalone server does not start. */
 import { describe, expect, test } from "bun:test";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
+import { answerOf } from "../../../src/consensus/history.ts";
+import { fingerprintOf } from "../../../src/storage/recovery/history_file.ts";
+import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { RecoveryError } from "../../../src/storage/errors.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
@@ -182,6 +185,19 @@ describe("a server that has served a new txn", () => {
     }
   });
 
+  test.each([
+    ["currentEpoch is damaged", { currentEpoch: "x" }],
+    ["it is missing", { currentEpoch: null }],
+    ["both epoch files are missing", { currentEpoch: null, acceptedEpoch: null }],
+    ["an earlier release has left no copy of the history", { currentEpoch: "x", epochHistory: null }],
+  ])("misses it after an orderly stop, if %s", (_what, changes) => {
+    const { disk, database } = served([]);
+    database.close();
+    disk.remove(logPath(next));
+    change(disk, changes);
+    expect(() => problemOf(disk, [])).toThrow("txn logs are missing");
+  });
+
   test("takes older files that somebody copies over those of its orderly stop", () => {
     const { disk, database } = served();
     database.close();
@@ -189,6 +205,64 @@ describe("a server that has served a new txn", () => {
     for (const [path, bytes] of diskWith().files()) disk.put(path, bytes);
     expect(openDatabase(disk).database.summary).toMatchObject({ state: "whole", zxid: last, committed: 0 });
   });
+});
+
+/** @param changes The new text of files by their names; null removes one. */
+function change(disk: MemoryDisk, changes: Readonly<Record<string, string | null>>): void {
+  for (const [name, content] of Object.entries(changes)) {
+    if (content === null) disk.remove(pathOf(name));
+    else disk.put(pathOf(name), text(content));
+  }
+}
+
+describe("the history of restored data", () => {
+  const other = openDatabase(diskWith()).database.summary;
+  /** It has written a txn that the restore has not seen. */
+  const wentOn = { ...other, zxid: last + 1, committed: last + 1, hadAtLeast: last + 1 };
+
+  function restored(changes: Readonly<Record<string, string | null>>): MemoryDisk {
+    const [disk, tree] = [diskWith(), makeTree()];
+    const old = findOldData(disk, dirs);
+    const history = decide(tree, { kind: "restore", seen: [old], wallMs: 1 });
+    replaceData(disk, { dirs, tree, history, old, aside: "version-2.before-1" });
+    change(disk, changes);
+    return disk;
+  }
+
+  const lines = "0 0 2 0 stopped 10\n1 97 0";
+  const setBack = `${lines}\n${fingerprintOf(text(lines))}`;
+
+  test.each([
+    [{}, true],
+    [{ ".zoon.epochs": "x" }, true],
+    [{ ".zoon.epochs": null }, true],
+    [{ ".zoon.epochs": setBack }, true],
+    [{ epochHistory: "" }, true],
+    [{ epochHistory: null }, true],
+    [{ ".zoon.epochs": "x", epochHistory: null }, false],
+    [{ ".zoon.epochs": null, epochHistory: null }, false],
+    [{ ".zoon.epochs": setBack, epochHistory: setBack }, false],
+  ])("after %j covers no later txn, at each start. It is known: %p", (changes, isKnown) => {
+    const disk = restored(changes);
+    for (const _ of ["first start", "second start"]) {
+      const { summary } = openDatabase(disk).database;
+      expect([summary.state, answerOf(wentOn, summary), summary.history.at(-1)?.decision?.kind]).toEqual([
+        "whole",
+        "lacks",
+        isKnown ? "restore" : undefined,
+      ]);
+    }
+  });
+});
+
+test("Apache's data has no history and has lost none, also at its second start", () => {
+  const disk = diskWith();
+  const { tree } = recoverFrom(disk, { isMember: true });
+  const directory = dirs.snapshots;
+  SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+  for (const _ of ["first start", "second start"]) {
+    expect(openDatabase(disk).database.summary.history).toEqual([]);
+  }
 });
 
 test.each([["200000004", last, true], ["unknown epoch forgotten", null, false], ["?", null, false]])(

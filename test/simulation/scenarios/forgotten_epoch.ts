@@ -1,9 +1,9 @@
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** The next leader chooses its epoch as soon as a quorum has connected. The only other server that knows of the promise may come later. */
-export const forgottenPromise: Scenario = {
-  name: "forgotten-promise",
+/** The next leader chooses its epoch as soon as a quorum has connected. The only other server that has accepted the forgotten one may come later. */
+export const forgottenEpoch: Scenario = {
+  name: "forgotten-epoch",
   summary: "A server that has lost acceptedEpoch does not help a second leader to the same epoch",
   run(trace) {
     const stage = new Stage({ trace }).start();
@@ -15,13 +15,14 @@ export const forgottenPromise: Scenario = {
 
     stage.at(event(two, "ackEpoch"), () => two.kill());
     three.kill();
-    stage.until("server 2 to die with the promise of server 1", () => !two.isOn);
+    stage.until("server 2 to die with the epoch that server 1 has accepted", () => !two.isOn);
     one.kill();
     ensemble.damage(one, () => one.disk.lose("/data/version-2/acceptedEpoch"));
 
-    stage.at(event(two, "send", "FOLLOWERINFO"), () => two.kill());
+    stage.at((server) => server === two && two.state === "FOLLOWING", () => two.kill());
     for (const server of [one, two, three]) server.start();
     stage.until("a leader", () => one.isServing && three.isServing);
+    stage.expect(!two.isOn, "server 2 has not died after its vote");
     stage.expect(three.currentEpoch === 3, `server 3 leads in epoch ${three.currentEpoch}`);
     stage.settle();
   },
