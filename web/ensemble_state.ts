@@ -53,11 +53,10 @@ export function summaryOf(ensemble: EnsembleView): { readonly text: string; read
       ? { text: `Leader unknown · ${rest}`, tone: "warn" }
       : { text: `No leader · ${rest}`, tone: "bad" };
   }
-  if (leader.state === "standalone") return { text: `${leader.server} serves alone`, tone: "good" };
-  return {
-    text: `${nameOf(leader)} leads · ${up} of ${servers.length} serve`,
-    tone: up === servers.length ? "good" : "warn",
-  };
+  const isWell = up === servers.length && !servers.some(({ sickness }) => sickness);
+  const tone = isWell ? "good" : "warn";
+  if (leader.state === "standalone") return { text: `${leader.server} serves alone`, tone };
+  return { text: `${nameOf(leader)} leads · ${up} of ${servers.length} serve`, tone };
 }
 
 /** @returns What the quorum means at the moment. */

@@ -8,6 +8,8 @@ import { amount, duration, size, visible } from "./text.ts";
 
 export type Control = (action: ServerAction, node: number) => Promise<void>;
 
+const sicknessNames = { disk: "slow disk", standstill: "stood still", port: "quorum port blocked" };
+
 export function ServerTable({ servers, span, control }: {
   readonly servers: readonly ServerView[];
   readonly span: TimeSpan;
@@ -26,17 +28,18 @@ function Server({ server, span, control }: {
   readonly span: TimeSpan;
   readonly control: Control | null;
 }) {
-  const { state, isCut, problem, node, part } = server;
+  const { state, isCut, problem, sickness, node, part } = server;
   return (
     <section class="server" role="listitem" aria-label={nameOf(server)}>
       <h2>
         {nameOf(server)} <span class={`state ${toneOf(state)}`}>{state}</span>
         {isCut && <span class="state warn">cut off</span>}
-
+        {sickness !== null && <span class="state warn">{sicknessNames[sickness.cause]}</span>}
         {part === "observer" && state !== "observer" && <span class="tag">observer</span>}
       </h2>
       <Strip runs={statesOf(server, span)} span={span} />
       {problem !== null && <p class="quiet">{visible(problem)}</p>}
+      {sickness !== null && <p class="quiet">{visible(sickness.text)}</p>}
       {isServing(server) && <Facts server={server} />}
       {control !== null && node !== null && (
         <p class="actions">

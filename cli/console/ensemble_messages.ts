@@ -16,6 +16,8 @@ export interface ServerView {
   /** True while no other server reaches it. */
   readonly isCut: boolean;
   readonly problem: string | null;
+  /** A fault that does not stop the server. `text` has the remedy, too. */
+  readonly sickness: { readonly cause: "disk" | "standstill" | "port"; readonly text: string } | null;
   readonly zxid: string | null;
   readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number } | null;
   readonly outstanding: number | null;

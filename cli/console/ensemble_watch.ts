@@ -5,9 +5,10 @@ import type { NodeView } from "../servers/node_view.ts";
 import type { askWord } from "../kit/connect/four_letter_word.ts";
 import { examineServer, type ServerEvidence } from "../servers/server_evidence.ts";
 import { lagTxnsOf, ratesBetween } from "../servers/server_rates.ts";
-import { findingOf, lookingFindingOf, waitingOf, waitingText } from "../servers/server_report.ts";
-import { problemOf } from "../servers/server_status.ts";
+import { findingOf, lookingFindingOf } from "../servers/server_report.ts";
+import { problemOf, sicknessAdvice, sicknessOf } from "../servers/server_status.ts";
 import { stateOf } from "../servers/status_text.ts";
+import { type Answered, type Waiting, waitingAmong, waitingOf, waitingText } from "../servers/waiting.ts";
 import type { EnsembleView, Figures, Happening, Sample, ServerView } from "./ensemble_messages.ts";
 import type { Member, Members } from "./members.ts";
 
@@ -26,6 +27,8 @@ interface Watched extends Member {
   view: ServerView;
   /** The reading before, for rates; undefined if the server did not serve then. */
   last: { readonly atMs: number; readonly evidence: ServerEvidence } | undefined;
+  /** Its last answer, which may correct the advice of the others. */
+  answered: Answered;
   samples: Sample[];
   diskAskedMs: number;
   isRemoved: boolean;
@@ -126,6 +129,7 @@ export class EnsembleWatch {
         part,
         view: { ...nothingKnown, server },
         last: undefined,
+        answered: { server },
         samples: [],
         diskAskedMs: -diskMs,
         isRemoved: false,
@@ -164,17 +168,25 @@ export class EnsembleWatch {
     const name = server.view.server;
     const leader = this.#servers.find(({ view }) => view.state === "leader")?.view.zxid ?? undefined;
     const finding = findingOf(await this.#ask(address, "srvr", answerMaxMs));
+    const sick = sicknessOf({ finding });
+    const sickness = sick === undefined ? null : { cause: sick.cause, text: sicknessAdvice(sick) };
+    const correct = (waiting: Waiting | undefined) => {
+      const mode = finding.kind === "serving" ? finding.report.mode : undefined;
+      server.answered = { server: name, mode, waiting, sickness: sick };
+      return waiting && waitingAmong(waiting, this.#servers.map(({ answered }) => answered));
+    };
     if (finding.kind !== "serving") {
       if (this.#launcher !== null) await this.#askLauncher(this.#launcher);
       const told = finding.kind === "looking"
-        ? lookingFindingOf(await this.#ask(address, "mntr", answerMaxMs))
+        ? lookingFindingOf(finding, await this.#ask(address, "mntr", answerMaxMs))
         : finding;
-      const status = { server: name, finding: told, monitor: null };
+      const waiting = correct(told.kind === "looking" ? told.waiting : undefined);
+      const status = { server: name, finding: { ...told, waiting }, monitor: null };
       const state = this.#nodeState(name) ?? stateOf(status);
       server.last = undefined;
       return this.#see(
         server,
-        { ...nothingKnown, server: name, problem: problemOf(status), state },
+        { ...nothingKnown, server: name, problem: problemOf(status), sickness, state },
         noFigures,
       );
     }
@@ -189,7 +201,7 @@ export class EnsembleWatch {
     const { figures } = now;
     const number = (name: string) => figures?.has(name) ? Number(figures.get(name)) : null;
     const diskError = figures?.get("disk_error_code");
-    const waiting = figures && waitingOf(figures);
+    const waiting = correct(waitingOf(figures));
     this.#see(server, {
       ...nothingKnown,
       server: name,
@@ -199,6 +211,7 @@ export class EnsembleWatch {
         : waiting
         ? waitingText(waiting)
         : null,
+      sickness,
       zxid: report.zxid,
       latencyMs: report.latencyMs,
       outstanding: report.outstanding,
@@ -259,6 +272,7 @@ const nothingKnown: ServerView = {
   state: "not asked yet",
   isCut: false,
   problem: null,
+  sickness: null,
   zxid: null,
   latencyMs: null,
   outstanding: null,

@@ -6,8 +6,9 @@ const more = `
 Given a zoo.cfg, it checks that file, loads the data as a server would at its next start, and checks
 the disk, the memory, the ports and the other members from this machine. It changes nothing, and the
 server may be running. Without a zoo.cfg it sends the four-letter words srvr, conf, mntr, cons and
-hash to running servers, Zoon's or Apache's. Where TLS is in use, it also tries each port of each
-member without a certificate. Each finding says what was seen and what to do.
+hash to running servers, Zoon's or Apache's, and tries their quorum ports. Where TLS is in use, it
+also tries each port of each member without a certificate. Each finding says what was seen and what
+to do.
 
 Exit code: 0 nothing found, or only notes; 1 warnings; 2 errors.
 

@@ -3,8 +3,10 @@ import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { hostAndPort } from "../../src/base/host.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
+import type { EnsembleAddress, EnsembleMember } from "../../src/quorum/membership.ts";
 import { connectionProblem } from "../kit/connect/connection_problem.ts";
 import type { AddFinding } from "../servers/finding.ts";
+import { quorumPortFinding } from "./quorum_port_check.ts";
 
 /**
  * Checks from this machine whether the members of an ensemble can resolve and reach each other.
@@ -22,7 +24,8 @@ export async function checkNetwork(
   const voters = new Map<string, string[]>();
   const here: number[] = [];
   for (const server of config.ensemble!.membership.servers) {
-    for (const { host, electionPort } of server.addresses) {
+    for (const address of server.addresses) {
+      const { host } = address;
       const addresses = isIP(host) !== 0 ? [host] : await resolve(host);
       const name = `server.${server.id}`;
       if (addresses.length === 0) {
@@ -34,7 +37,7 @@ export async function checkNetwork(
         voters.set(addresses[0], [...voters.get(addresses[0]) ?? [], host]);
       }
       if (server.id === config.serverId) checkOwnName(name, host, addresses, add);
-      else await checkElectionPort(name, addresses[0], electionPort, timeoutMs, add);
+      else await checkPortsOf(server, { ...address, host: addresses[0] }, timeoutMs, add);
     }
   }
   checkOwnId(config, here, add);
@@ -76,21 +79,24 @@ function checkOwnName(name: string, host: string, addresses: readonly string[], 
   );
 }
 
-/** All members listen on their election port. On its quorum port only the leader does. */
-async function checkElectionPort(
-  name: string,
-  host: string,
-  port: number,
+/** All members listen on their election port. Apache's listen on the quorum port only while they lead. */
+async function checkPortsOf(
+  { id, observer }: EnsembleMember,
+  address: EnsembleAddress,
   timeoutMs: number,
   add: AddFinding,
 ): Promise<void> {
-  const problem = await connectionProblem(host, port, timeoutMs);
-  if (problem === undefined) return;
-  add(
-    "warning",
-    `${name} cannot be reached at its election port ${hostAndPort(host, port)}: ${problem}`,
-    "start it if it does not run; open both ports of its server line between all members",
-  );
+  const { host, electionPort } = address;
+  const problem = await connectionProblem(host, electionPort, timeoutMs);
+  if (problem !== undefined) {
+    return add(
+      "warning",
+      `server.${id} cannot be reached at its election port ${hostAndPort(host, electionPort)}: ${problem}`,
+      "start it if it does not run; open both ports of its server line between all members",
+    );
+  }
+  const finding = observer ? undefined : await quorumPortFinding(id, address, false, timeoutMs);
+  if (finding !== undefined) add(finding.severity, finding.seen, finding.advice);
 }
 
 async function addressesOf(host: string): Promise<string[]> {

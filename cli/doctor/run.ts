@@ -6,6 +6,7 @@ import { checkFiles } from "./file_checks.ts";
 import type { Finding } from "../servers/finding.ts";
 import { checkLog } from "./log_checks.ts";
 import { checkOpenPorts } from "./open_port_checks.ts";
+import { checkQuorumPorts } from "./quorum_port_check.ts";
 import { checkServers } from "./server_checks.ts";
 import { examineServer } from "../servers/server_evidence.ts";
 
@@ -33,7 +34,13 @@ export async function runDoctor({ zooCfg, server, log, timeout, json }: DoctorFl
     const hosts = server ?? await hostsToAsk();
     const addresses = await distinctServers(readConnectionString(hosts).servers);
     const evidence = await Promise.all(addresses.map((each) => examineServer(each, timeout)));
-    findings.push(...checkServers(evidence), ...await checkOpenPorts(addresses, evidence, timeout));
+    // A server that did not answer would only take another timeout.
+    const answering = addresses.filter((_, at) => evidence[at].problem === undefined);
+    const ports = await Promise.all([
+      checkQuorumPorts(addresses, evidence, timeout),
+      checkOpenPorts(answering, evidence, timeout),
+    ]);
+    findings.push(...checkServers(evidence), ...ports.flat());
   }
   findings.sort((one, other) => severities.indexOf(one.severity) - severities.indexOf(other.severity));
   writeOut(json === true ? `${JSON.stringify({ findings })}\n` : findingsText(findings, paintOf(isScreen())));

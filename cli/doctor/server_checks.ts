@@ -1,13 +1,20 @@
+import { hasFallenBehind, sicknessRemedy, sicknessText } from "../../src/admin/sickness_text.ts";
+import { seemsFrozen } from "../kit/connect/four_letter_word.ts";
+import { frozenRemedy } from "../servers/server_status.ts";
 import { certificateEnding, diskProblem } from "../servers/status_text.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { Finding } from "../servers/finding.ts";
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+import { type ServerEvidence, waitingIn } from "../servers/server_evidence.ts";
 import { limitFindings } from "../servers/limit_findings.ts";
-import { highestCounterOf, treeSizeOf, waitingOf } from "../servers/server_report.ts";
+import { highestCounterOf, treeSizeOf } from "../servers/server_report.ts";
 import { checkBalance } from "./balance_check.ts";
+import { checkElections } from "./election_check.ts";
 
 /** Checks one server. */
-type ServerCheck = (server: ServerEvidence) => Omit<Finding, "where"> | undefined;
+type ServerCheck = (
+  server: ServerEvidence,
+  all: readonly ServerEvidence[],
+) => Omit<Finding, "where"> | undefined;
 /** Compares the servers with each other. */
 type EnsembleCheck = (servers: readonly ServerEvidence[]) => Finding[];
 
@@ -23,7 +30,7 @@ export function checkServers(servers: readonly ServerEvidence[]): Finding[] {
 export function checkHealth(servers: readonly ServerEvidence[]): Finding[] {
   const single = servers.flatMap((server) =>
     serverChecks.flatMap((check) => {
-      const finding = check(server);
+      const finding = check(server, servers);
       return finding === undefined ? [] : [{ ...finding, where: server.server }];
     })
   );
@@ -40,11 +47,20 @@ const defaultBytesMax = 1_048_575;
 const largeReplyBytes = 0.8 * defaultBytesMax;
 
 const serverChecks: readonly ServerCheck[] = [
-  ({ problem }) =>
-    problem === undefined ? undefined : {
+  ({ problem }) => {
+    if (problem === undefined) return undefined;
+    if (problem === seemsFrozen) return { severity: "error", seen: problem, advice: frozenRemedy };
+    return {
       severity: "error",
-      seen: `does not answer: ${problem}`,
+      seen: problem.startsWith("does not answer") ? problem : `does not answer: ${problem}`,
       advice: "start it, or check the address and the firewall",
+    };
+  },
+  ({ sickness }) =>
+    sickness && {
+      severity: sickness.cause === "port" || hasFallenBehind(sickness) ? "error" : "warning",
+      seen: sicknessText(sickness),
+      advice: sicknessRemedy(sickness),
     },
   ({ refused }) =>
     refused.length === 0 ? undefined : {
@@ -60,9 +76,9 @@ const serverChecks: readonly ServerCheck[] = [
       advice: "make room or repair the disk; the server then continues by itself",
     };
   },
-  ({ figures, isServing }) => {
-    const waiting = figures && waitingOf(figures);
-    const serves = isServing ? "serves only reads" : "serves no clients";
+  (server, all) => {
+    const waiting = waitingIn(server, all);
+    const serves = server.isServing ? "serves only reads" : "serves no clients";
     return waiting && { severity: "error", seen: `${serves}: ${waiting.seen}`, advice: waiting.next };
   },
   ({ figures }) => {
@@ -80,6 +96,7 @@ const serverChecks: readonly ServerCheck[] = [
   },
   (server) => {
     const average = figure(server, "avg_fsynctime"), worst = figure(server, "max_fsynctime");
+    if (server.sickness?.cause === "disk") return undefined;
     if (average <= fsyncAverageMs && worst <= fsyncWorstMs) return undefined;
     return {
       severity: "warning",
@@ -195,11 +212,12 @@ const serverChecks: readonly ServerCheck[] = [
 ];
 
 const ensembleChecks: readonly EnsembleCheck[] = [
+  checkElections,
   (servers) => {
     const leader = servers.find(({ figures }) => figures?.get("server_state") === "leader");
     const lines = leader?.members?.length ? `: ${leader.members.join(" ")}` : "";
-    return servers.filter(({ problem, isServing, figures }) =>
-      problem === undefined && !isServing && !figures?.has("waiting_next")
+    return servers.filter(({ problem, isServing, figures, sickness }) =>
+      problem === undefined && !isServing && !figures?.has("waiting_next") && !hasFallenBehind(sickness)
     ).map((
       { server },
     ) => ({

@@ -1,16 +1,18 @@
+import { hasFallenBehind } from "../../src/admin/sickness_text.ts";
 import { parseConnectionString } from "../../src/client/connection_string.ts";
 import { BadArgumentsError } from "../../src/client/errors.ts";
 import { ExitCode, wrongUsage } from "../kit/errors.ts";
 import { writeErr, writeOut } from "../kit/output.ts";
-import { problemOf, statusOf } from "../servers/server_status.ts";
+import { problemOf, sicknessAdvice, sicknessOf, statusOf } from "../servers/server_status.ts";
 import type { ServerFinding } from "../servers/server_report.ts";
 import { namedServers } from "../kit/connect/named_servers.ts";
+import { showText } from "../kit/text/show.ts";
 import { reachInstalled } from "../server_files/installed_server.ts";
 
 /**
  * Asks one server for its state and prints it in one line.
  *
- * @param mustServe True if a server that answers but serves no clients is not healthy.
+ * @param mustServe True if a server is not healthy unless it serves clients, and its disk keeps up.
  * @throws {CliError} If the address is malformed.
  */
 export async function runHealth(
@@ -20,6 +22,13 @@ export async function runHealth(
 ): Promise<ExitCode> {
   const status = await statusOf(addressOf(server ?? ownServer()), timeoutMs);
   const { finding } = status;
+  const sickness = sicknessOf(status);
+  const advice = sickness && showText(sicknessAdvice(sickness));
+  if (mustServe && hasFallenBehind(sickness)) {
+    writeErr(`zoon: ${status.server} is not ready: ${advice}\n`);
+    return ExitCode.failed;
+  }
+  if (advice !== undefined) writeErr(`zoon: warning: ${status.server}: ${advice}\n`);
   if (isHealthy(finding, mustServe)) {
     writeOut(`${finding.kind === "serving" ? finding.report.mode : "answers, serves no clients yet"}\n`);
     return ExitCode.done;

@@ -1,7 +1,10 @@
+import { readSicknessLine } from "../../src/admin/sickness_text.ts";
+import type { SicknessStatus } from "../../src/admin/status_view.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import { askWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
 import { figuresOf, pairsOf, readSrvr, type ServerReport } from "./server_report.ts";
+import { type Waiting, waitingAmong, waitingOf } from "./waiting.ts";
 
 /** A running server's replies to four-letter words; undefined where it gave none. */
 export interface ServerEvidence {
@@ -15,6 +18,8 @@ export interface ServerEvidence {
   readonly refused: readonly string[];
   /** The reply to `srvr`. */
   readonly report?: ServerReport;
+  /** From `srvr`, also while it does not serve. */
+  readonly sickness?: SicknessStatus;
   /** Bytes of the snapshots and of the log, from `dirs`. */
   readonly disk?: { readonly snapshots: number; readonly log: number };
   readonly conf?: ReadonlyMap<string, string>;
@@ -57,17 +62,30 @@ export async function examineServer(
     if (answer.text.includes("is not in the whitelist")) refused.push(word);
     else if (answer.text.includes("not currently serving requests")) {
       isServing = false;
-      // A server that waits for data says so below that line.
-      if (word === "mntr" && answer.text.includes("\nzk_")) texts[word] = answer.text;
+      // Zoon's servers say more below that line.
+      if (word === "srvr" || (word === "mntr" && answer.text.includes("\nzk_"))) texts[word] = answer.text;
     } else texts[word] = answer.text;
   }
   return { server, isServing, refused, ...readTexts(texts) };
+}
+
+/** @returns Why one of `servers` serves nobody, with advice that fits what the others have answered. */
+export function waitingIn(
+  { figures }: ServerEvidence,
+  servers: readonly ServerEvidence[],
+): Waiting | undefined {
+  const own = waitingOf(figures);
+  return own && waitingAmong(
+    own,
+    servers.map((each) => ({ ...each, mode: each.report?.mode, waiting: waitingOf(each.figures) })),
+  );
 }
 
 function readTexts({ srvr, conf, mntr, cons, hash, dirs, envi }: Partial<Record<EvidenceWord, string>>) {
   const finding = srvr === undefined ? undefined : readSrvr(srvr);
   return {
     report: finding?.kind === "serving" ? finding.report : undefined,
+    sickness: readSicknessLine(srvr ?? ""),
     disk: dirs === undefined ? undefined : diskOf(pairsOf(dirs, ": ")),
     environment: envi === undefined ? undefined : pairsOf(envi, "="),
     conf: conf === undefined ? undefined : pairsOf(conf, "="),

@@ -1,9 +1,11 @@
 /** Reads the replies to `srvr` and `mntr`. */
-import type { ServerMode, TreeSizeStatus } from "../../src/admin/status_view.ts";
+import { readSicknessLine } from "../../src/admin/sickness_text.ts";
+import type { ServerMode, SicknessStatus, TreeSizeStatus } from "../../src/admin/status_view.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import type { HighCounter } from "../../src/protocol/sequence_counter.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import type { WordAnswer } from "../kit/connect/four_letter_word.ts";
+import { type Waiting, waitingOf } from "./waiting.ts";
 
 const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "observer", "read-only"];
 
@@ -28,13 +30,14 @@ export interface ServerReport {
 
 /** Meaning of a server's reply. */
 export type ServerFinding =
-  | { readonly kind: "serving"; readonly report: ServerReport }
+  | { readonly kind: "serving"; readonly report: ServerReport; readonly sickness?: SicknessStatus }
   /** It runs but has no quorum or is still starting. It may say why, unless `mntr` is forbidden. */
   | {
     readonly kind: "looking";
     readonly waiting?: Waiting;
     readonly zxid?: string;
     readonly isMntrForbidden?: true;
+    readonly sickness?: SicknessStatus;
   }
   /** It runs but may not answer this word. */
   | { readonly kind: "forbidden" }
@@ -51,12 +54,15 @@ export function findingOf(answer: WordAnswer): ServerFinding {
   return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };
 }
 
-/** @param mntr What came back for `mntr` from a server that serves nobody. */
-export function lookingFindingOf(mntr: WordAnswer): ServerFinding {
+/** Adds to the finding of a server that serves nobody what came back for `mntr`. */
+export function lookingFindingOf(
+  looking: ServerFinding & { kind: "looking" },
+  mntr: WordAnswer,
+): ServerFinding {
   const text = mntr.kind === "text" ? mntr.text : "";
-  if (readSrvr(text).kind === "forbidden") return { kind: "looking", isMntrForbidden: true };
+  if (readSrvr(text).kind === "forbidden") return { ...looking, isMntrForbidden: true };
   const figures = figuresOf(text);
-  return { kind: "looking", waiting: waitingOf(figures), zxid: figures.get("last_zxid") };
+  return { ...looking, waiting: waitingOf(figures), zxid: figures.get("last_zxid") };
 }
 
 /**
@@ -65,7 +71,8 @@ export function lookingFindingOf(mntr: WordAnswer): ServerFinding {
  * @see Apache's StatCommand, AbstractFourLetterCommand.ZK_NOT_SERVING, FourLetterCommands
  */
 export function readSrvr(text: string): ServerFinding {
-  if (text.includes("not currently serving requests")) return { kind: "looking" };
+  const sickness = readSicknessLine(text);
+  if (text.includes("not currently serving requests")) return { kind: "looking", sickness };
   if (text.includes("is not executed because it is not in the whitelist")) return { kind: "forbidden" };
   const fields = pairsOf(text, ": ");
   const mode = modes.find((each) => each === fields.get("Mode"));
@@ -80,6 +87,7 @@ export function readSrvr(text: string): ServerFinding {
   const [min = 0, avg = 0, max = 0] = (fields.get("Latency min/avg/max") ?? "").split("/").map(finite);
   return {
     kind: "serving",
+    sickness,
     report: {
       mode,
       version: shortVersion(fields.get("Zookeeper version") ?? ""),
@@ -183,30 +191,6 @@ export function treeSizeOf(figures: ReadonlyMap<string, string>): TreeSizeStatus
 export function highestCounterOf(figures: ReadonlyMap<string, string>): HighCounter | undefined {
   const path = figures.get("sequence_path");
   return path === undefined ? undefined : { path, numbersLeft: Number(figures.get("sequence_numbers_left")) };
-}
-
-/** Why a server serves nobody. */
-export interface Waiting {
-  /** With the data that it has. */
-  readonly seen: string;
-  readonly next: string;
-}
-
-/** @param figures The `mntr` of a server. @returns Undefined if it serves, or does not tell. */
-export function waitingOf(figures: ReadonlyMap<string, string>): Waiting | undefined {
-  const next = figures.get("waiting_next");
-  if (next !== undefined) {
-    return { seen: `${figures.get("waiting_reason")}. It has ${figures.get("waiting_has")}`, next };
-  }
-  // Earlier releases tell only this.
-  const reason = figures.get("healing_reason");
-  return reason === undefined
-    ? undefined
-    : { seen: `it needs the data of a leader (${reason})`, next: "see its log" };
-}
-
-export function waitingText({ seen, next }: Waiting): string {
-  return `${seen}. Next: ${next}`;
 }
 
 /** Reads the reply to `mntr`. @returns Its values by name, without `zk_`. */

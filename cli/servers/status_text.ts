@@ -1,3 +1,4 @@
+import { hasFallenBehind } from "../../src/admin/sickness_text.ts";
 import { durationText } from "../kit/text/quantities.ts";
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
@@ -5,7 +6,14 @@ import type { Paint, Style } from "../kit/text/style.ts";
 import { limitFindings } from "./limit_findings.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
-import { leadersOf, problemOf, reportOf, type ServerStatus } from "./server_status.ts";
+import {
+  leadersOf,
+  problemOf,
+  reportOf,
+  type ServerStatus,
+  sicknessAdvice,
+  sicknessOf,
+} from "./server_status.ts";
 
 const columns: readonly Column[] = [
   { title: "server" },
@@ -42,6 +50,12 @@ export function statusText(servers: readonly ServerStatus[], paint: Paint, width
   lines.push("");
   const { text, style } = verdict(servers);
   say(text, style);
+  for (const status of servers) {
+    const sickness = sicknessOf(status);
+    if (sickness === undefined) continue;
+    const style = sickness.cause === "standstill" ? "yellow" : "red";
+    say(showText(`${status.server}: ${sicknessAdvice(sickness)}.`), style);
+  }
   const limits = limitFindings(servers.map(({ server, monitor }) => ({ server, ...monitor })));
   for (const { severity, where, seen, advice } of limits) {
     say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
@@ -123,10 +137,12 @@ function verdict(servers: readonly ServerStatus[]): { text: string; style: Style
       : { text: `${leader.server} is standalone: it forms no ensemble with the others.`, style: "yellow" };
   }
   const learners = learnersText(leader.monitor);
-  const text = learners === null
-    ? `${leader.server} leads.`
-    : `${leader.server} leads, with ${learners} in step.`;
-  return { text, style: null };
+  // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
+  const inStep = servers.some((each) => hasFallenBehind(sicknessOf(each))) ? "" : " in step";
+  return {
+    text: `${leader.server} leads${learners === null ? "" : `, with ${learners}${inStep}`}.`,
+    style: null,
+  };
 }
 
 /** Days ahead at which the end of a certificate is worth a line. */

@@ -1,3 +1,4 @@
+import { sicknessRemedy } from "../../src/admin/sickness_text.ts";
 import { ExitCode } from "../kit/errors.ts";
 import { hostsToAsk } from "../server_files/installed_server.ts";
 import { howToStart } from "../kit/files/own_server_data.ts";
@@ -5,7 +6,15 @@ import { writeErr, writeOut } from "../kit/output.ts";
 import type { ServerReport } from "../servers/server_report.ts";
 import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
 import { isScreen, paintOf } from "../kit/text/style.ts";
-import { leadersOf, problemOf, reportOf, type ServerStatus, statusOf } from "../servers/server_status.ts";
+import {
+  leadersOf,
+  problemOf,
+  reportOf,
+  seenTogether,
+  type ServerStatus,
+  sicknessOf,
+  statusOf,
+} from "../servers/server_status.ts";
 import { stateOf, statusText } from "../servers/status_text.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
@@ -27,7 +36,7 @@ export interface StatusFlags {
 export async function runStatus({ server, timeout, json }: StatusFlags): Promise<ExitCode> {
   const hosts = server ?? await hostsToAsk();
   const addresses = await distinctServers(readConnectionString(hosts).servers);
-  const servers = await Promise.all(addresses.map((each) => statusOf(each, timeout)));
+  const servers = seenTogether(await Promise.all(addresses.map((each) => statusOf(each, timeout))));
   const open = await openPorts(addresses, servers, timeout);
   const screen = isScreen();
   writeOut(
@@ -72,6 +81,7 @@ function statusJson(servers: readonly ServerStatus[]) {
       server: status.server,
       state: stateOf(status),
       ...problemJson(status),
+      ...sicknessJson(status),
       ...reportJson(status),
       ...status.monitor,
     })),
@@ -81,6 +91,11 @@ function statusJson(servers: readonly ServerStatus[]) {
 function problemJson(status: ServerStatus): { problem?: string } {
   const problem = problemOf(status);
   return problem === null ? {} : { problem };
+}
+
+function sicknessJson(status: ServerStatus) {
+  const sickness = sicknessOf(status);
+  return sickness && { sickness: { ...sickness, next: sicknessRemedy(sickness) } };
 }
 
 /** @returns The report without the mode, which is in `state`. */

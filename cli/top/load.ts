@@ -1,6 +1,7 @@
-import type { ServerEvidence } from "../servers/server_evidence.ts";
+import type { SicknessStatus } from "../../src/admin/status_view.ts";
+import { type ServerEvidence, waitingIn } from "../servers/server_evidence.ts";
 import { lagTxnsOf, rate, ratesBetween } from "../servers/server_rates.ts";
-import { waitingOf, waitingText } from "../servers/server_report.ts";
+import { waitingText } from "../servers/waiting.ts";
 
 /** Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement. */
 export interface ServerLoad {
@@ -9,6 +10,7 @@ export interface ServerLoad {
   /** `leader`, `follower` …, `looking`, `unknown` or `unreachable`. */
   readonly state: string;
   readonly problem?: string;
+  readonly sickness?: SicknessStatus;
   readonly requestsPerSecond?: number;
   /** Means over the interval; undefined if nothing happened. */
   readonly readMs?: number;
@@ -55,14 +57,17 @@ export interface Measurement {
 /** Compares two measurements of the same servers. Without an earlier one there are no rates. */
 export function loadBetween(earlier: Measurement | undefined, now: Measurement): EnsembleLoad {
   const seconds = earlier === undefined ? NaN : (now.atMs - earlier.atMs) / 1000;
-  const leaderZxid = newestZxid(now.servers);
   const servers = now.servers.map((server, at) =>
-    serverLoad(earlier?.servers[at], server, seconds, leaderZxid)
+    serverLoad(earlier?.servers[at], server, seconds, now.servers)
   );
   const rates = servers.flatMap(({ requestsPerSecond }) => requestsPerSecond ?? []);
   const clients = now.servers.flatMap((server, at) => clientLoads(earlier?.servers[at], server, seconds));
   return {
-    writesPerSecond: rate(countOf(newestZxid(earlier?.servers ?? [])), countOf(leaderZxid), seconds),
+    writesPerSecond: rate(
+      countOf(newestZxid(earlier?.servers ?? [])),
+      countOf(newestZxid(now.servers)),
+      seconds,
+    ),
     requestsPerSecond: rates.length === 0 ? undefined : rates.reduce((sum, each) => sum + each, 0),
     servers,
     clients: clients.sort((one, other) => other.requestsPerSecond - one.requestsPerSecond).slice(
@@ -76,22 +81,23 @@ function serverLoad(
   before: ServerEvidence | undefined,
   now: ServerEvidence,
   seconds: number,
-  leaderZxid: string | undefined,
+  all: readonly ServerEvidence[],
 ): ServerLoad {
-  const { server, report, problem, disk } = now;
+  const { server, report, problem, sickness, disk } = now;
   const { latencyMs: _, ...rates } = ratesBetween(before, now, seconds);
-  const waiting = now.figures && waitingOf(now.figures);
+  const waiting = waitingIn(now, all);
   const watches = now.figures?.get("watch_count");
   return {
     server,
     state: stateOf(now),
     problem: problem ?? (waiting && waitingText(waiting)),
+    sickness,
     ...rates,
     outstanding: report?.outstanding,
     connections: report?.connections,
     watches: watches === undefined ? undefined : Number(watches),
     znodes: report?.znodes,
-    lagTxns: lagTxnsOf(report?.zxid, leaderZxid),
+    lagTxns: lagTxnsOf(report?.zxid, newestZxid(all)),
     diskBytes: disk === undefined ? undefined : disk.snapshots + disk.log,
   };
 }

@@ -2,6 +2,8 @@ import { bytesText } from "../kit/text/quantities.ts";
 import type { Paint } from "../kit/text/style.ts";
 import { type Column, cut, tableLines } from "../kit/text/table.ts";
 import { showText } from "../kit/text/show.ts";
+import { wrapText } from "../kit/text/wrap_text.ts";
+import { sicknessAdvice } from "../servers/server_status.ts";
 import type { EnsembleLoad, ServerLoad } from "./load.ts";
 
 const serverColumns: readonly Column[] = [
@@ -40,8 +42,10 @@ export function loadLines(
     cut(head, width),
     "",
     ...tableLines(serverColumns, load.servers.map(serverRow), { width, paint }),
-    ...load.servers.filter(({ problem }) => problem !== undefined)
-      .map(({ server, problem = "" }) => cut(`${server}: ${showText(problem)}`, width)),
+    ...load.servers.flatMap(({ server, problem, sickness }) =>
+      [problem, sickness && sicknessAdvice(sickness)].filter((text) => text !== undefined)
+        .flatMap((text) => wrapText(`${server}: ${showText(text)}`, width))
+    ).map((line) => cut(line, width)),
   ];
   const room = rows - lines.length - 2;
   if (room < 1 || load.clients.length === 0) return lines.slice(0, rows);

@@ -51,6 +51,28 @@ groups:
           summary: "{{ $labels.instance }} cannot write to its disk"
           description: "Make room on the disk of dataDir and dataLogDir. The server goes on by itself."
 
+      # A sickness may last only from one scrape to the next, so each of these three stays on for five minutes.
+      - alert: ZooKeeperDiskHangs
+        expr: max_over_time(zoon_sick{cause="disk"}[5m]) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "An fsync of {{ $labels.instance }} has taken more than 1 s"
+          description: "Look for a failing or overloaded device (dmesg, iostat -x 1), or give dataLogDir a disk of its own."
+
+      - alert: ZooKeeperQuorumPortBlocked
+        expr: max_over_time(zoon_sick{cause="port"}[5m]) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} was elected, and no follower reached its quorum port"
+          description: "Open the first port of its server.N line for the other servers. `zoon doctor -s HOSTS` tries it."
+
+      - alert: ZooKeeperServerStoodStill
+        expr: max_over_time(zoon_sick{cause="standstill"}[5m]) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "The process of {{ $labels.instance }} stood still"
+          description: "Look for a used-up CPU quota, swapping or a paused machine. Its log says for how long."
+
       - alert: ZooKeeperTreeNearlyFull
         expr: zoon_tree_bytes / (zoon_max_tree_bytes > 0) >= 0.8
         for: 1m
@@ -71,7 +93,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} waits {{ printf \"%.0f\" $value }} ms for each fsync, and so do all writes"
+          summary: "{{ $labels.instance }} waits {{ printf \"%.0f\" $value }} ms for each fsync"
           description: "Give dataLogDir a disk of its own."
 
       - alert: ZooKeeperDataDiffers
@@ -94,7 +116,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has lost its leader {{ printf \"%.0f\" $value }} times in an hour"
-          description: "Look for slow disks, long pauses of the machine and an unstable network."
+          description: "Run `zoon doctor -s HOSTS`. Look for slow disks, pauses of the machine, blocked ports and an unstable network."
 
       - alert: ZooKeeperRequestsWait
         expr: outstanding_requests > 1000

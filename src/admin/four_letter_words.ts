@@ -1,5 +1,6 @@
 import { adminCommands } from "./commands.ts";
 import type { AdminCommand, FourLetterSettings } from "./command.ts";
+import { sicknessLine } from "./sickness_text.ts";
 import type { StatusView } from "./status_view.ts";
 import { unservedLines } from "./words/mntr.ts";
 import { commaList } from "../base/text.ts";
@@ -75,7 +76,7 @@ export function fourLetterReply(
   const { text, answersUnserved } = commandsByWord.get(word)!;
   if (!view.serving && answersUnserved !== "word" && answersUnserved !== "both") {
     const newline = word === "hash" ? "" : "\n";
-    const more = word === "mntr" ? unservedLines(view) : "";
+    const more = word === "mntr" ? unservedLines(view) : word === "srvr" ? sicknessLine(view.sickness) : "";
     return `This ZooKeeper instance is not currently serving requests${newline}${more}`;
   }
   return text!(view, settings, extraBytes);

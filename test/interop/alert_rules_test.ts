@@ -54,6 +54,15 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
     },
     ["DiskError a", "SlowDisk b"],
   ],
+  "a server is sick, was sick at one scrape, or was so long ago": [
+    {
+      a: [{ ...leader, 'zoon_sick cause="disk"': 1, 'zoon_sick cause="port"': 0 }],
+      b: [{ ...leader, 'zoon_sick cause="port"': "0x12 1 0 0" }],
+      c: [{ ...leader, 'zoon_sick cause="standstill"': "0x12 1 0 0" }],
+      d: [{ ...leader, 'zoon_sick cause="disk"': "1x5 0x9" }],
+    },
+    ["DiskHangs a", "QuorumPortBlocked b", "ServerStoodStill c"],
+  ],
   "counters grow": [
     {
       a: [{

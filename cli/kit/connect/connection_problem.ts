@@ -1,5 +1,7 @@
 import { connect } from "node:net";
 
+export const nothingListensThere = "nothing listens there";
+
 /** @returns Why no connection could be opened; undefined if one could. */
 export async function connectionProblem(
   host: string,
@@ -11,7 +13,7 @@ export async function connectionProblem(
     socket.once("connect", () => resolve(undefined));
     socket.once("timeout", () => resolve(`no answer in ${timeoutMs} ms, as behind a firewall`));
     socket.once("error", ({ code }: NodeJS.ErrnoException) => {
-      resolve(code === "ECONNREFUSED" ? "nothing listens there" : code ?? "it failed");
+      resolve(code === "ECONNREFUSED" ? nothingListensThere : code ?? "it failed");
     });
   }).finally(() => socket.destroy());
 }

@@ -25,6 +25,10 @@ export type WordAnswer =
 const dropsAfterHandshake =
   "ends the connection after the TLS handshake: it may not accept this client's certificate, as its log then says";
 
+/** The problem if the system accepts a connection, and the server says nothing. */
+export const seemsFrozen =
+  "takes connections but does not answer: its process is frozen, or this is not its client port";
+
 /** Longest reply accepted, in bytes. No ZooKeeper server sends more. */
 const answerBytesMax = 16 * 1024 * 1024;
 
@@ -41,7 +45,7 @@ export function askWord(
   tls = clientTls() ?? null,
 ): Promise<WordAnswer> {
   return new Promise((done) => {
-    let connected = false;
+    let isAccepted = false, connected = false;
     let bytes = 0;
     const chunks: Uint8Array[] = [];
     const ask = () => {
@@ -56,10 +60,10 @@ export function askWord(
     };
     const fail = (problem: string) => settle({ kind: "problem", problem, nothingListens: false });
     const timer = setTimeout(
-      () =>
-        fail(connected ? "takes connections but does not answer; is it the client port?" : "does not answer"),
+      () => fail(isAccepted ? seemsFrozen : "does not answer"),
       timeoutMs,
     );
+    socket.once("connect", () => isAccepted = true);
     socket.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
       if (bytes > answerBytesMax) fail("sends without end; is it a ZooKeeper server's client port?");

@@ -1,6 +1,7 @@
 import type { AdminCommand, CommandFields, FourLetterSettings } from "../command.ts";
 import { adminCommands } from "../commands.ts";
 import type { FourLetterWord } from "../four_letter_words.ts";
+import { hasFallenBehind, sicknessFields, sicknessText } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { printJson } from "./jackson.ts";
 import { prometheusText } from "./prometheus.ts";
@@ -65,7 +66,7 @@ const notServing = "This ZooKeeper instance is not currently serving requests";
  * | path | replies with status 200 | use it to |
  * | --- | --- | --- |
  * | `/health` | as long as the process works | restart a server that does not reply |
- * | `/ready` | while the server serves clients | send clients only to such servers |
+ * | `/ready` | while the server serves clients, and its disk keeps up with the others | send clients only to such servers |
  */
 export class AdminService {
   /** A restore replaces the server's `admin`. */
@@ -113,7 +114,7 @@ export class AdminService {
     const { settings, status } = this.#server.admin;
     status(command.word, (view) => {
       if (!view.serving && command.answersUnserved !== "http" && command.answersUnserved !== "both") {
-        return done(commandReply({}, name, notServing));
+        return done(commandReply(sicknessFields(view.sickness), name, notServing));
       }
       if (command.name === "shed_connections") return void this.#shed(request).then(done);
       const fields = command.fields({ view, settings, parameter: request.parameter });
@@ -164,6 +165,7 @@ function callerOf({ header, certificate }: AdminRequest): Caller {
 }
 
 function readiness(view: StatusView): AdminReply {
+  if (hasFallenBehind(view.sickness)) return text(503, `not ready: ${sicknessText(view.sickness)}\n`);
   if (!view.serving) return text(503, "not serving: no leader, or still starting\n");
   return text(200, `${view.mode}\n`);
 }

@@ -1,6 +1,7 @@
 import type { Histogram, Summary } from "../../metrics/histogram.ts";
 import { gaugesOf, namespaceFigures } from "../gauges.ts";
 import { javaDouble } from "../java_text.ts";
+import { sicknessCauses } from "../sickness_text.ts";
 import type { ServerMode, StatusView } from "../status_view.ts";
 
 const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "observer", "read-only"];
@@ -29,6 +30,8 @@ export function prometheusText(view: StatusView): string {
   out.single("process_cpu_seconds_total", "counter", view.process.cpuSeconds());
   out.single("process_resident_memory_bytes", "gauge", view.process.residentBytes());
   out.single("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
+  const causes = sicknessCauses.map((cause) => [cause, view.sickness?.cause === cause ? 1 : 0] as const);
+  out.labelled("zoon_sick", "gauge", "cause", new Map(causes));
   out.single("zoon_tree_bytes", "gauge", view.treeSize.bytes);
   out.single("zoon_max_tree_bytes", "gauge", view.treeSize.bytesMax);
   out.single("zoon_tree_full_refused_writes", "counter", view.treeSize.refusedWrites);

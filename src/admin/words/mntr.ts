@@ -4,6 +4,7 @@ import { zxidToHex } from "../../protocol/zxid.ts";
 import type { Summary } from "../../metrics/histogram.ts";
 import { gaugesOf, namespaceFigures } from "../gauges.ts";
 import { javaDouble } from "../java_text.ts";
+import { sicknessFields } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { mirrorText } from "./mirror.ts";
 
@@ -34,6 +35,9 @@ export function mntr(view: StatusView): string {
   // Apache has no such value, as its server stops when the disk is full.
   show("disk_error", view.diskError === undefined ? 0 : 1);
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
+  show("sick", view.sickness === undefined ? 0 : 1);
+  lines.push(textLines(sicknessFields(view.sickness)));
+  if (view.ensemble !== undefined) show("recent_elections", view.metrics.electionTime.recentCount);
   const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
   show("tree_bytes", bytes);
   show("max_tree_bytes", bytesMax);
@@ -81,21 +85,31 @@ export function mntr(view: StatusView): string {
 export function unservedLines(view: StatusView): string {
   if (view.ensemble === undefined) return "";
   const newest = view.lastZxid < 0 ? "" : `zk_last_zxid\t0x${zxidToHex(view.lastZxid)}\n`;
-  return newest + waitingLines(view);
+  const elections = view.metrics.electionTime.recentCount;
+  return newest + waitingLines(view) + textLines({
+    ...(view.sickness && { sick: 1, ...sicknessFields(view.sickness) }),
+    ...(elections > 0 && { recent_elections: elections }),
+  });
 }
 
 /** @returns The lines that say why a member serves nobody. */
-function waitingLines({ ensemble }: StatusView): string {
+function waitingLines({ ensemble, config }: StatusView): string {
   if (ensemble?.waiting === undefined) return "";
   const { cause, reason, has, next, damage, awaited } = ensemble.waiting;
-  return Object.entries({
+  return textLines({
     waiting_cause: cause,
     waiting_reason: reason,
     waiting_has: has,
     waiting_next: next,
+    ...(config.serverId !== undefined && { waiting_server_id: config.serverId }),
     ...(damage && { healing_reason: damage }),
     ...(damage && awaited.length > 0 && { healing_awaits_servers: awaited.join(",") }),
-  }).map(([name, text]) => `zk_${name}\t${text.replace(/\s+/g, " ")}\n`).join("");
+  });
+}
+
+function textLines(values: Readonly<Record<string, string | number>>): string {
+  return Object.entries(values).map(([name, value]) => `zk_${name}\t${String(value).replace(/\s+/g, " ")}\n`)
+    .join("");
 }
 
 /** @returns The values of `mntr` by name without `zk_`. Numbers keep their text, such as `0.0`. */

@@ -3,6 +3,7 @@ import type { CommandFields, FourLetterSettings } from "../command.ts";
 import { NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import { javaDouble } from "../java_text.ts";
+import { sicknessFields, sicknessLine } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { connectionText } from "./connection_text.ts";
 
@@ -13,7 +14,7 @@ export function nodeCount(view: StatusView): number {
 
 /** @returns The reply to `srvr` (StatCommand, ServerStats). */
 export function srvr(view: StatusView, settings?: FourLetterSettings): string {
-  return heading(view) + summary(view) + (settings?.tlsLines ?? "");
+  return heading(view) + summary(view) + (settings?.tlsLines ?? "") + sicknessLine(view.sickness);
 }
 
 /** The reply to `stat` in pieces: `srvr` with the clients in it. */
@@ -84,6 +85,7 @@ export function serverStats(view: StatusView): CommandFields {
     client_response: response,
     ...proposal,
     node_count: nodeCount(view),
+    ...sicknessFields(view.sickness),
   };
 }
 

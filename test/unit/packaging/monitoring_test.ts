@@ -6,7 +6,7 @@ import { statusOf } from "../../kit/status.ts";
 const files = join(import.meta.dir, "../../../packaging/monitoring");
 /** Words of PromQL, and what stands for a value in Grafana. */
 const notMetrics =
-  /"[^"]*"|\[[^\]]*\]|\$\w+|\b(?:by|ignoring|without) \([^)]*\)|\b(?:count|increase|label_values|max|min|or|rate|sum|unless)\b|\b\w+(?==~?|!=)|\d+/g;
+  /"[^"]*"|\[[^\]]*\]|\$\w+|\b(?:by|ignoring|without) \([^)]*\)|\b(?:count|increase|label_values|max|max_over_time|min|or|rate|sum|unless)\b|\b\w+(?==~?|!=)|\d+/g;
 
 /** Metrics of a leader with a certificate: all that a server can have. */
 function families(): Set<string> {

@@ -140,7 +140,7 @@ describe("askWord()", () => {
   test("gives up if a server accepts the connection but does not reply", async () => {
     const silent = await server((socket) => socket.resume());
     expect(await askWord(silent, "srvr", 50)).toMatchObject({
-      problem: "takes connections but does not answer; is it the client port?",
+      problem: "takes connections but does not answer: its process is frozen, or this is not its client port",
       nothingListens: false,
     });
     silent.close();

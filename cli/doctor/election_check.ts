@@ -1,0 +1,39 @@
+import { durationText } from "../kit/text/quantities.ts";
+import type { Finding } from "../servers/finding.ts";
+import type { ServerEvidence } from "../servers/server_evidence.ts";
+
+/** The time that `zk_recent_elections` covers. */
+const recentMs = 5 * 60_000;
+/** A rolling restart takes fewer elections than this. */
+const recentElectionsMin = 6;
+/** For a counter that runs since the start of the server. */
+const countedElectionsMin = 10;
+
+/** Finds an ensemble that elects a leader again and again. */
+export function checkElections(servers: readonly ServerEvidence[]): Finding[] {
+  // Apache's `uptime` begins anew at each election, and so does `leader_uptime` at every leader.
+  const times = servers.flatMap(({ figures }) =>
+    figures?.get("leader_uptime") ?? figures?.get("uptime") ?? []
+  );
+  const quietMs = Math.min(...times.map(Number));
+  const troubled = servers.flatMap(({ server, figures }) => {
+    const recent = figures?.get("recent_elections");
+    if (recent !== undefined) {
+      const count = Number(recent);
+      return count >= recentElectionsMin ? [{ server, count, when: "in the last five minutes" }] : [];
+    }
+    const count = Number(figures?.get("looking_count"));
+    if (!(count >= countedElectionsMin) || (times.length > 0 && quietMs > recentMs)) return [];
+    const last = times.length === 0 ? "" : `, the last one ${durationText(quietMs)} ago`;
+    return [{ server, count, when: `since the start${last}` }];
+  });
+  if (troubled.length === 0) return [];
+  const { count, when } = troubled.reduce((most, each) => each.count > most.count ? each : most);
+  return [{
+    severity: "warning",
+    where: troubled.map(({ server }) => server).join(", "),
+    seen: `elections are frequent: ${count} ${when}`,
+    advice: "the logs say why each leadership ended. Look for a slow disk, a machine that stands still " +
+      "(Zoon: raise silentLeaderMs; Apache: syncLimit), and a blocked quorum port",
+  }];
+}
