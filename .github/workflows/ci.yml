@@ -14,14 +14,19 @@ permissions:
 jobs:
   tests:
     if: github.event_name != 'schedule'
+    strategy:
+      fail-fast: false
+      # 20 is the oldest version that the client supports.
+      matrix:
+        node: [24, 20]
     runs-on: ubuntu-24.04
-    # The tests with Apache's servers install Debian's packages, as root. Some mount disks and make network namespaces.
+    # .ci/run installs Debian's packages, as root. Some tests mount disks and make network namespaces.
     container:
-      image: node:20-bookworm
+      image: node:${{ matrix.node }}-bookworm
       options: --privileged --init
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -39,10 +44,10 @@ jobs:
       run:
         shell: bash
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 24
       - run: npm run build
       - name: Start a server, write and read
         run: |
@@ -60,9 +65,9 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: 24
       - run: npm run sim -- --seconds 3000
       - run: node scripts/bootstrap.mjs scripts/bad_days.ts --seed "$(date +%s)" --seeds 2000

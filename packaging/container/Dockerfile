@@ -2,7 +2,7 @@
 # Build from the repository:  docker build -f packaging/container/Dockerfile -t zoon .
 
 # The executable is compiled here, so that it is for Linux and for this processor, on whichever system Docker runs.
-FROM node:20-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /zoon
 COPY . .
 RUN npm run build && node_modules/.bin/bun packaging/notices.ts > NOTICES.txt
