@@ -51,6 +51,7 @@ export async function buildDebianPackage(
     add(executable, "usr/bin/zoon", 0o755);
     add("packaging/systemd/zoon.service", "usr/lib/systemd/system/zoon.service");
     add(`${ours}/zoo.cfg`, "usr/share/zoon/zoo.cfg");
+    add("conf/zoo_sample.cfg", "usr/share/zoon/zoo_sample.cfg");
     add("LICENSE", "usr/share/doc/zoon/copyright");
     const write = (to: string, content: string | Uint8Array) => {
       const path = join(tree, to);

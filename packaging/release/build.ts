@@ -63,7 +63,7 @@ function run(command: string, args: readonly string[], cwd = root): string {
   return stdout;
 }
 
-/** Packs the program with licence, notices, readme and manual page. @returns The archive. */
+/** Packs the program with licence, notices, readme, sample configuration and manual page. @returns The archive. */
 export async function archive(platform: string, executable: string, directory: string): Promise<string> {
   const isWindows = platform.endsWith(".exe");
   const name = `zoon-${manifest.version}-${platform.replace(".exe", "")}`;
@@ -71,6 +71,7 @@ export async function archive(platform: string, executable: string, directory: s
   const others = {
     "LICENSE": readFileSync(join(root, "LICENSE")),
     "README.md": readFileSync(join(root, "README.md")),
+    "zoo_sample.cfg": readFileSync(join(root, "conf/zoo_sample.cfg")),
     [noticesName]: Buffer.from(await noticesText()),
   };
   const file = join(directory, `${name}.${isWindows ? "zip" : "tar.gz"}`);

@@ -30,6 +30,7 @@ test.skipIf(Bun.which("dpkg-deb") === null)(
     expect(text("usr/bin/zoon")).toBe("#!/bin/sh\n");
     expect(text("usr/lib/systemd/system/zoon.service")).toContain("ExecStart=/usr/bin/zoon server");
     expect(text("usr/share/zoon/zoo.cfg")).toContain("dataDir=/var/lib/zookeeper");
+    expect(text("usr/share/zoon/zoo_sample.cfg")).toContain("clientPort=2181");
     // reconfig changes zoo.cfg, so dpkg must not compare it with the package's.
     expect(existsSync(join(tree, "DEBIAN/conffiles"))).toBe(false);
     const manual = gunzipSync(readFileSync(join(tree, "usr/share/man/man1/zoon.1.gz"))).toString();

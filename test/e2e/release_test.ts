@@ -42,6 +42,7 @@ test.skipIf(process.platform === "win32")(
       "bin/zoon",
       "share/bash-completion/completions/zoon",
       "share/doc/zoon/NOTICES.txt",
+      "share/doc/zoon/zoo_sample.cfg",
       "share/fish/vendor_completions.d/zoon.fish",
       "share/man/man1/zoon.1",
       "share/zsh/site-functions/_zoon",

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs zoon {{version}} for Linux or macOS: downloads one file, checks its SHA-256 sum and copies it into a directory. It also
-# installs the manual page, and completion for Bash, Zsh and fish.
+# installs the manual page, a sample configuration, and completion for Bash, Zsh and fish.
 #
 #   curl -fsSL {{url}}/install.sh | sh
 #   curl -fsSL {{url}}/install.sh | sh -s -- --uninstall
@@ -79,6 +79,7 @@ share_of() {
 
 manual=man/man1/zoon.1
 notices=doc/zoon/NOTICES.txt
+sample=doc/zoon/zoo_sample.cfg
 for_bash=bash-completion/completions/zoon
 for_zsh=zsh/site-functions/_zoon
 for_fish=fish/vendor_completions.d/zoon.fish
@@ -96,11 +97,12 @@ put() {
 install_others() {
   share=$(share_of "$directory")
   put $notices cat "$temporary/NOTICES.txt" &&
+    put $sample cat "$temporary/zoo_sample.cfg" &&
     put $manual cat "$temporary/zoon.1" &&
     put $for_bash "$directory/zoon" completion bash &&
     put $for_zsh "$directory/zoon" completion zsh &&
     put $for_fish "$directory/zoon" completion fish || return 0
-  echo "Installed the manual page and completion in $share"
+  echo "Installed the manual page and completion in $share, and a sample configuration as $share/$sample"
   case "${SHELL:-}" in
     */bash) echo "If Tab completes nothing in a new shell, add to ~/.bashrc:  . \"$share/$for_bash\"" ;;
     */zsh) echo "If Tab completes nothing in a new shell, add to ~/.zshrc, before compinit:  fpath+=(\"$share/${for_zsh%/*}\")" ;;
@@ -112,7 +114,7 @@ uninstall() {
   [ -n "${ZOON_DIR:-}" ] || [ -e "$directory/zoon" ] || directory=$HOME/.local/bin
   [ -e "$directory/zoon" ] || fail "there is no $directory/zoon: set ZOON_DIR to its directory, or run this as the user who installed it"
   share=$(share_of "$directory")
-  for file in "$share/$manual" "$share/$notices" "$share/$for_bash" "$share/$for_zsh" "$share/$for_fish" "$directory/zoon"; do
+  for file in "$share/$manual" "$share/$notices" "$share/$sample" "$share/$for_bash" "$share/$for_zsh" "$share/$for_fish" "$directory/zoon"; do
     [ -e "$file" ] || continue
     rm -f "$file" || fail "cannot remove $file"
     echo "Removed $file"

@@ -33,7 +33,7 @@ class Zoon < Formula
   def install
     bin.install "zoon"
     man1.install "zoon.1"
-    doc.install "NOTICES.txt"
+    doc.install "NOTICES.txt", "zoo_sample.cfg"
     generate_completions_from_executable(bin/"zoon", "completion", shells: [:bash, :zsh, :fish])
   end
 

@@ -1,0 +1,32 @@
+/** The sample configuration that releases ship. */
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "bun:test";
+import { checkConfig } from "../../cli/doctor/file_checks.ts";
+import { connect } from "../../mod.ts";
+import { root } from "../../scripts/suites.ts";
+import { freshPath, startServerWith } from "./process.ts";
+
+const sample = join(root, "conf/zoo_sample.cfg");
+
+test("a server starts with it and serves a client, and doctor finds no fault in it", async () => {
+  const server = await startServerWith([sample, "--client-port", "0", "--data-dir", freshPath()]);
+  const client = await connect(`127.0.0.1:${server.port}`);
+  await client.create("/greeting", "hello");
+  expect(await client.exists("/greeting")).not.toBeNull();
+  await client.close();
+  expect(checkConfig(sample).findings).toEqual([]);
+  await server.stop();
+});
+
+test("it is valid with all of its optional lines, too", () => {
+  const directory = freshPath();
+  mkdirSync(directory);
+  writeFileSync(join(directory, "myid"), "2\n");
+  const text = readFileSync(sample, "utf8").replace(/^#(?=\w)/gm, "");
+  writeFileSync(join(directory, "zoo.cfg"), text.replace(/^(data(?:Log)?Dir)=.*/gm, `$1=${directory}`));
+  const { config, findings } = checkConfig(join(directory, "zoo.cfg"));
+  expect(findings).toEqual([]);
+  expect(config?.ensemble?.membership.servers.length).toBe(3);
+  expect(config?.http.metrics?.port).toBe(7000);
+});
