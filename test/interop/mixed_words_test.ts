@@ -118,6 +118,17 @@ const alikeKeys = [
   "zk_cnt_observer_sync_time",
 ];
 
+/** Those that only Zoon has. */
+const ownKeys = [
+  "zk_disk_error",
+  "zk_followers",
+  "zk_sick",
+  "zk_recent_elections",
+  "zk_tree_bytes",
+  "zk_max_tree_bytes",
+  "zk_tree_full_refused_writes",
+];
+
 const valueOf = (mntr: string, key: string) => new RegExp(`^${key}\t(.*)$`, "m").exec(mntr)?.[1];
 
 test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
@@ -136,8 +147,9 @@ test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
       ]);
     }
     const [our, their] = [ours.answers.mntr, theirs.answers.mntr];
-    const known = new Set([...keysOf(their), "zk_disk_error", "zk_followers"]); // Apache's server ends when its disk is full.
-    expect(keysOf(our).filter((key) => !known.has(key))).toEqual([]);
+    const known = new Set([...keysOf(their), ...ownKeys]);
+    // On a busy machine a server may report a standstill.
+    expect(keysOf(our).filter((key) => !known.has(key) && !key.startsWith("zk_sick_"))).toEqual([]);
     for (const key of ensembleKeys[mode]) {
       expect([key, valueOf(our, key)?.replace(/\d+/g, "#")]).toEqual([
         key,

@@ -224,6 +224,28 @@ describe("probes", () => {
     expect(ask({ path: "/ready", view: { serving: false } }).status).toBe(503);
     expect(ask({ path: "/health", view: { serving: false } }).status).toBe(200);
   });
+
+  test("a slow disk ends readiness only if the others go on without it, and is named everywhere", () => {
+    const reason = "an fsync in /data has taken 3.2 s so far";
+    const slow = { sickness: { cause: "disk", reason, isBehind: false } } as const;
+    const view = { sickness: { ...slow.sickness, isBehind: true } };
+    expect(ask({ path: "/ready", view: slow }).status).toBe(200);
+    expect(ask({ path: "/ready", view })).toMatchObject({
+      status: 503,
+      body: expect.stringContaining(reason),
+    });
+    expect(ask({ path: "/health", view }).status).toBe(200);
+    expect(errorOf(ask({ path: "/commands/ruok", view }))).toBeNull();
+    expect(ask({ path: "/metrics", view }).body).toContain(
+      'zoon_sick{cause="disk",} 1.0\nzoon_sick{cause="standstill",} 0.0\n',
+    );
+    for (const name of ["monitor", "server_stats"]) {
+      for (const serving of [true, false]) {
+        expect(JSON.parse(ask({ path: `/commands/${name}`, view: { ...view, serving } }).body))
+          .toMatchObject({ sick_cause: "disk", sick_reason: reason, sick_behind: 1 });
+      }
+    }
+  });
 });
 
 describe("/metrics", () => {

@@ -26,6 +26,22 @@ test("a healthy ensemble has no findings", () => {
   expect(seen(well(1), well(2), well(3))).toEqual([]);
 });
 
+test("frequent elections are found by their recent number, or else by the counter", () => {
+  const found = (figures: Record<string, number>) =>
+    seen(well(1), well(2, { figures: new Map(Object.entries(figures).map(([name, n]) => [name, `${n}`])) }));
+  const week = 7 * 86_400_000;
+  expect(found({ recent_elections: 10, looking_count: 11, uptime: week })).toEqual([
+    "zk2:2181: elections are frequent: 10 in the last five minutes",
+  ]);
+  expect(found({ looking_count: 11, uptime: week, leader_uptime: 2_000 })).toEqual([
+    "zk2:2181: elections are frequent: 11 since the start, the last one 2 s ago",
+  ]);
+  expect(found({ looking_count: 10 })).toEqual(["zk2:2181: elections are frequent: 10 since the start"]);
+  expect(found({ recent_elections: 3, looking_count: 50, uptime: 1_000 })).toEqual([]);
+  expect(found({ looking_count: 50, uptime: week })).toEqual([]);
+  expect(found({ looking_count: 4, uptime: 1_000 })).toEqual([]);
+});
+
 test("clients that sit on some servers only are noted, with the command that spreads them", () => {
   const check = (...counts: number[]) =>
     checkServers(
