@@ -13,6 +13,8 @@ export async function connectionProblem(
     socket.once("connect", () => resolve(undefined));
     socket.once("timeout", () => resolve(`no answer in ${timeoutMs} ms, as behind a firewall`));
     socket.once("error", ({ code }: NodeJS.ErrnoException) => {
+      // The server accepted the connection and closed it at once, as a follower does at its quorum port.
+      if (code === "ECONNRESET") return resolve(undefined);
       resolve(code === "ECONNREFUSED" ? nothingListensThere : code ?? "it failed");
     });
   }).finally(() => socket.destroy());

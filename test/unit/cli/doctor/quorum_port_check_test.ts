@@ -5,7 +5,7 @@ import { checkQuorumPorts } from "../../../../cli/doctor/quorum_port_check.ts";
 import type { ServerReport } from "../../../../cli/servers/server_report.ts";
 import { freePort } from "../../../../testing/free_port.ts";
 
-const listeners = [0, 1].map(() => createServer((socket) => socket.destroy()).listen(0, "127.0.0.1"));
+const listeners = [0, 1].map(() => createServer((socket) => socket.resetAndDestroy()).listen(0, "127.0.0.1"));
 await Promise.all(listeners.map((listener) => once(listener, "listening")));
 afterAll(() => listeners.forEach((listener) => listener.close()));
 const [open, alsoOpen] = listeners.map((listener) => (listener.address() as AddressInfo).port);
