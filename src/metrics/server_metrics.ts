@@ -149,6 +149,11 @@ export class ServerMetrics {
   /** Bytes read and written by namespace (`<ns>_read_per_namespace`, `<ns>_write_per_namespace`). */
   readonly traffic: TreeTraffic = new TreeTraffic();
 
+  /** Elections in the last five minutes. A hand-over counts, too: it needs no vote, but interrupts the service. */
+  get recentElections(): number {
+    return Math.max(this.electionTime.recentCount, this.unavailableTime.recentCount);
+  }
+
   /** @returns The metrics of a worker process, to be added to those of its server. */
   share(): MetricsShare {
     return {

@@ -58,7 +58,11 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     const isPreferred = ensemble.preferredLeaders.includes(self);
     this.#handOver = new HandOver({ clock, logger, host: this, isPreferred });
     this.#availability = new Availability(core.metrics, clock.monotonicMs());
-    this.#waiting = new Waiting(core, () => this.#election.advice);
+    this.#waiting = new Waiting(
+      core,
+      () => this.#election.advice,
+      () => this.participation?.peer.phaseName === "discovery" ? members.find(this.leaderId) : undefined,
+    );
     core.hub.onClientRefused = (seenZxid) => this.#election.onClient(seenZxid);
     core.hub.words.settings.actions.leadership = this;
     const world = { network: network.withoutLogins, clock, log: logger, logins: network.logins };

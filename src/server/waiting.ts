@@ -1,9 +1,11 @@
 import type { HealedStatus, WaitingStatus } from "../admin/status_view.ts";
 import { isDiskFull } from "../base/disk.ts";
+import { hostAndPort } from "../base/host.ts";
 import type { Advice, Step } from "../consensus/advice.ts";
 import { newEnsembleWaitMs } from "../consensus/standing.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import { zxidToHex } from "../protocol/zxid.ts";
+import type { EnsembleMember } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { parentOf, quoted } from "../storage/file_names.ts";
 import { movedName } from "../storage/recovery/moved_files.ts";
@@ -20,6 +22,8 @@ export class Waiting {
   healed: HealedStatus | undefined;
   readonly #core: ServerCore;
   readonly #advise: () => Advice;
+  /** The elected leader, until the first packets have passed between it and its followers. */
+  readonly #unreached: () => EnsembleMember | undefined;
   /** Why this server needs the data of a leader; null if its own is good. */
   #damage: string | null = null;
   /** Infinity while it serves. */
@@ -29,9 +33,10 @@ export class Waiting {
   /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
   readonly #startMs: number;
 
-  constructor(core: ServerCore, advise: () => Advice) {
+  constructor(core: ServerCore, advise: () => Advice, unreached: () => EnsembleMember | undefined) {
     this.#core = core;
     this.#advise = advise;
+    this.#unreached = unreached;
     this.#startMs = core.world.clock.wallMs();
   }
 
@@ -123,8 +128,14 @@ export class Waiting {
     const run = (command: string) =>
       `run \`${command}\`${isHere && servers.length > 1 ? " (each with its own path)" : ""}`;
     switch (action) {
-      case "wait":
-        return "wait";
+      case "wait": {
+        const leader = this.#unreached();
+        if (leader === undefined) return "wait";
+        const ports = leader.addresses.map(({ host, quorumPort }) => hostAndPort(host, quorumPort));
+        return `check that the others reach ${
+          ports.join(" or ")
+        }, the quorum port of the elected server ${leader.id}`;
+      }
       case "start":
         return `start ${where}`;
       case "add":

@@ -37,7 +37,7 @@ export function mntr(view: StatusView): string {
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
   show("sick", view.sickness === undefined ? 0 : 1);
   lines.push(textLines(sicknessFields(view.sickness)));
-  if (view.ensemble !== undefined) show("recent_elections", view.metrics.electionTime.recentCount);
+  if (view.ensemble !== undefined) show("recent_elections", view.metrics.recentElections);
   const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
   show("tree_bytes", bytes);
   show("max_tree_bytes", bytesMax);
@@ -85,7 +85,7 @@ export function mntr(view: StatusView): string {
 export function unservedLines(view: StatusView): string {
   if (view.ensemble === undefined) return "";
   const newest = view.lastZxid < 0 ? "" : `zk_last_zxid\t0x${zxidToHex(view.lastZxid)}\n`;
-  const elections = view.metrics.electionTime.recentCount;
+  const elections = view.metrics.recentElections;
   return newest + waitingLines(view) + textLines({
     ...(view.sickness && { sick: 1, ...sicknessFields(view.sickness) }),
     ...(elections > 0 && { recent_elections: elections }),

@@ -250,7 +250,7 @@ class BadDay {
         const waiting = waitingOf(server);
         return waiting === undefined ? [] : [{ server, ...waiting }];
       });
-      const advice = told.find(({ next }) => next !== "wait");
+      const advice = told.find(({ cause, next }) => cause !== "election" && next !== "wait");
       if (advice === undefined || round === adviceMax) {
         return stage.fail(
           `advice does not end in serving: ${
