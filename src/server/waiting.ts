@@ -63,11 +63,16 @@ export class Waiting {
     }
     const lost = ifLost === undefined
       ? ""
-      : `. If ${about.length > 1 ? "they are" : "it is"} lost for good: ${this.#stepText(ifLost)}`;
+      : `. If ${about.length > 1 ? "they are" : "it is"} lost for good, and not just cut off: ${
+        this.#stepText(ifLost)
+      }`;
     return {
       ...common,
       cause,
-      reason: reasons[cause](serversText(about)),
+      // A new ensemble with all of its voters waits for nobody.
+      reason: reasons[cause === "new ensemble" && about.length === 0 ? "election" : cause](
+        serversText(about),
+      ),
       next: this.#stepText(next) + lost,
     };
   }
