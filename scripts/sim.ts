@@ -10,7 +10,7 @@ import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import type { ParameterChanges } from "../test/simulation/parameters.ts";
 import { scenarios } from "../test/simulation/scenarios/all_scenarios.ts";
-import { runScenario, runSeed, type SeedReport } from "../test/simulation/seed_run.ts";
+import { runScenario, runSeed, type SeedOptions, type SeedReport } from "../test/simulation/seed_run.ts";
 import { root } from "./suites.ts";
 
 const help = `Usage: npm run sim -- [OPTIONS]
@@ -18,6 +18,7 @@ const help = `Usage: npm run sim -- [OPTIONS]
 Runs ensembles of Zoon's own servers in virtual time, injects faults by seed, and checks that no acknowledged write is lost, the order is kept, and the ensemble recovers.
 
   --seed N         first seed, or "commit" for one that follows from the commit (default: random, and printed)
+  --liveness       keep the faults of a minority for ever, and demand short waits and fresh reads
   --seeds K        number of seeds (default: 100)
   --seconds S      run seeds for this time instead of a number
   --trace FILE     record one seed or scenario as NDJSON: tick, server, role, epoch, zxid, message
@@ -37,6 +38,7 @@ const { values } = parseArgs({
     servers: { type: "string" },
     jobs: { type: "string" },
     worker: { type: "string" },
+    liveness: { type: "boolean", default: false },
     "always-fail": { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
   },
@@ -49,9 +51,7 @@ interface Share {
   readonly count: number;
   /** No seed is started after this time, in Unix ms. */
   readonly untilMs: number;
-  readonly changes: ParameterChanges;
-  /** Makes every seed fail, to test the report of failures. */
-  readonly alwaysFail: boolean;
+  readonly options: SeedOptions;
 }
 
 const commit = gitCommit();
@@ -88,21 +88,21 @@ async function main(): Promise<number> {
     : values.seconds !== undefined
     ? Infinity
     : 100;
-  const alwaysFail = values["always-fail"];
+  const options = { changes, alwaysFail: values["always-fail"], isLiveness: values.liveness };
   const jobs = Math.min(Number(values.jobs ?? availableParallelism()), count);
   console.log(`seeds from ${seed}, commit ${commit.slice(0, 7)}`);
 
   const totals = new Totals();
   if (values.trace !== undefined) {
     const file = openSync(values.trace, "w");
-    totals.add(await runSeed(seed, { changes, alwaysFail, trace: (line) => writeSync(file, `${line}\n`) }));
+    totals.add(await runSeed(seed, { ...options, trace: (line) => writeSync(file, `${line}\n`) }));
     closeSync(file);
   } else {
     const untilMs = values.seconds === undefined ? Infinity : Date.now() + Number(values.seconds) * 1000;
     await Promise.all(Array.from({ length: jobs }, (_, index) => {
       const share = count === Infinity ? 1e9 : Math.ceil((count - index) / jobs);
       return runShare(
-        { first: seed + index, step: jobs, count: share, untilMs, changes, alwaysFail },
+        { first: seed + index, step: jobs, count: share, untilMs, options },
         totals,
       );
     }));
@@ -134,9 +134,9 @@ function runShare(share: Share, totals: Totals): Promise<void> {
   return promise;
 }
 
-async function runSeeds({ first, step, count, untilMs, changes, alwaysFail }: Share): Promise<void> {
+async function runSeeds({ first, step, count, untilMs, options }: Share): Promise<void> {
   for (let index = 0; index < count && Date.now() < untilMs; index++) {
-    console.log(JSON.stringify(await runSeed(first + index * step, { changes, alwaysFail })));
+    console.log(JSON.stringify(await runSeed(first + index * step, options)));
   }
 }
 
@@ -190,9 +190,10 @@ class Totals {
     this.#failed++;
     const { property, message, atMs } = report.violation;
     const servers = values.servers === undefined ? "" : ` --servers ${values.servers}`;
+    const mode = values.liveness ? "--liveness " : "";
     console.log(`FAIL ${property}: ${message}
   seed ${report.seed}   commit ${commit.slice(0, 7)}   tick ${Math.round(atMs)}
-  replay: npm run sim -- --seed ${report.seed}${servers} --trace out.ndjson
+  replay: npm run sim -- ${mode}--seed ${report.seed}${servers} --trace out.ndjson
 ${report.parameters}`);
   }
 

@@ -12,7 +12,12 @@ export interface ConnectedHost {
   readonly endpoints: Set<Endpoint>;
   /** Pipes with packets for it that wait until it is up. */
   readonly waiting: Set<Pipe>;
+  /** Its firewall's rules, by port. */
+  readonly blockedPorts: Map<number, PortRule>;
 }
+
+/** What a firewall does with the packets that come for a port. */
+export type PortRule = "drops" | "refuses";
 
 /** One direction between two hosts: latency, and whether it is cut. */
 export interface Link {
@@ -115,7 +120,7 @@ export class Pipe {
     this.#kept = [];
     this.#keptBytes = 0;
     this.#isFinKept = false;
-    if (machineIsDown && (this.link.isCut || this.#to.isReadPaused)) this.drop();
+    if (machineIsDown && (this.#isCut || this.#to.isReadPaused)) this.drop();
   }
 
   /** Loses everything in flight. */
@@ -128,6 +133,10 @@ export class Pipe {
   retry(delayMs = this.#chance.between(0, resendMsMax)): void {
     this.#acknowledge();
     if (this.#packets.length > 0) this.#schedule(this.#scheduler.nowMs + delayMs);
+  }
+
+  get #isCut(): boolean {
+    return this.link.isCut || this.#to.isBehindFirewall;
   }
 
   #send(bytes: Uint8Array, nowMs: number): void {
@@ -165,7 +174,7 @@ export class Pipe {
 
   #arrive(): void {
     const packets = this.#packets;
-    if (this.link.isCut) {
+    if (this.#isCut) {
       this.link.waiting.add(this);
       return;
     }
@@ -200,10 +209,10 @@ export class Pipe {
   }
 
   #acknowledge(): void {
-    const back = this.#to.outgoing.link;
+    const back = this.#to.outgoing;
     if (this.#bytesUnacknowledged === 0) return;
-    if (back.isCut) {
-      back.waiting.add(this);
+    if (back.#isCut) {
+      back.link.waiting.add(this);
       return;
     }
     this.#bytesInFlight -= this.#bytesUnacknowledged;
@@ -289,6 +298,11 @@ export class Endpoint implements Socket {
 
   get peer(): Endpoint {
     return this.#peer;
+  }
+
+  /** True if its machine drops the packets that come for its port. */
+  get isBehindFirewall(): boolean {
+    return this.host.blockedPorts.get(this.#peer.remotePort) === "drops";
   }
 
   connect(outgoing: Pipe, peer: Endpoint): void {

@@ -12,6 +12,8 @@ export interface DiskTimes {
   slowChance: number;
   /** Duration of the next fsync, if it hangs. */
   nextSyncMs?: number;
+  /** Each fsync takes `byMs` longer, but not beyond the virtual time `untilMs`. With Infinity it hangs until then. */
+  slowed?: { readonly byMs: number; readonly untilMs: number };
 }
 
 /** What a {@link SimDisk} is made of. */
@@ -109,11 +111,13 @@ export class SimDisk implements Disk {
   }
 
   #syncMs(): number {
-    const { chance, times } = this.#parts;
+    const { chance, times, process } = this.#parts;
     const hangMs = times.nextSyncMs;
     times.nextSyncMs = undefined;
     if (hangMs !== undefined) return hangMs;
     const ms = times.syncMs * chance.between(0.2, 1.8);
-    return chance.happens(times.slowChance) ? ms * chance.between(10, 100) : ms;
+    const { byMs, untilMs } = times.slowed ?? { byMs: 0, untilMs: 0 };
+    const delayMs = Math.max(Math.min(byMs, untilMs - process.nowMs), 0);
+    return delayMs + (chance.happens(times.slowChance) ? ms * chance.between(10, 100) : ms);
   }
 }

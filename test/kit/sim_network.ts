@@ -14,6 +14,7 @@ import {
   type EndpointParts,
   type Link,
   Pipe,
+  type PortRule,
   type StreamSettings,
 } from "./sim_connection.ts";
 import type { SimProcess } from "./sim_process.ts";
@@ -48,8 +49,9 @@ const ghostBytes = 64;
 const firstEphemeralPort = 40_000;
 
 /**
- * The network between simulated machines. The bytes of a connection stay in order; those of different connections may not. Links can be
- * cut in one or both directions, and packets in flight then wait. Connections can be reset. After a power cut, the peers of a machine still
+ * The network between simulated machines. The bytes of a connection stay in order; those of different
+ * connections may not. Links can be cut in one or both directions, and packets in flight then wait. A firewall
+ * can block a single port, and connections can be reset. After a power cut, the peers of a machine still
  * believe that they are connected.
  */
 export class SimNetwork {
@@ -79,6 +81,7 @@ export class SimNetwork {
       listeners: new Map(),
       endpoints: new Set(),
       waiting: new Set(),
+      blockedPorts: new Map(),
     };
     this.hosts.push(host);
     this.#byName.set(name, host);
@@ -117,13 +120,20 @@ export class SimNetwork {
 
   heal(from: SimHost, to: SimHost): void {
     const link = this.link(from, to);
-    if (!link.isCut) return;
     link.isCut = false;
     for (const pipe of takeAll(link.waiting)) pipe.retry();
   }
 
-  /** Restores all links. */
+  /** Adds a firewall rule. It also holds for the connections that this port has accepted before. */
+  blockPort(host: SimHost, port: number, rule: PortRule): void {
+    host.blockedPorts.set(port, rule);
+    if (rule === "drops") return;
+    for (const endpoint of [...host.endpoints]) if (endpoint.peer.remotePort === port) this.reset(endpoint);
+  }
+
+  /** Restores all links and ports. */
   healAll(): void {
+    for (const host of this.hosts) host.blockedPorts.clear();
     for (const from of this.hosts) for (const to of this.hosts) this.heal(from, to);
     for (const link of this.#links.values()) link.latencyMs = link.usualLatencyMs;
   }
@@ -233,17 +243,18 @@ export class SimNetwork {
         resolve(near);
       });
     };
-    this.#send(host, target, process.nowMs, () => {
+    const arrive = () => {
       if (!target.isUp) return;
       const listenings = target.listeners.get(port);
-      if (listenings === undefined) {
+      if (listenings === undefined || target.blockedPorts.has(port)) {
         return this.#send(target, host, this.#scheduler.nowMs, () => fail("ECONNREFUSED"));
       }
       const listening = listenings.length === 1 ? listenings[0] : this.#chance.pick(listenings);
       this.#accept(near, target, listening);
       this.#send(target, host, this.#scheduler.nowMs, connected);
       if (!isLocal && this.#chance.happens(this.settings.ghostChance)) this.#haunt(near, target, listening);
-    });
+    };
+    this.#send(host, target, process.nowMs, arrive, port);
     return promise;
   }
 
@@ -283,12 +294,12 @@ export class SimNetwork {
     return new Pipe({ scheduler: this.#scheduler, chance: this.#chance, settings, link }, from, to);
   }
 
-  /** Sends one packet outside of any stream. While the link is cut, it is sent again after a while. */
-  #send(from: SimHost, to: SimHost, nowMs: number, arrive: () => void): void {
+  /** Sends one packet outside of any stream. If it is lost, it is sent again after a while. */
+  #send(from: SimHost, to: SimHost, nowMs: number, arrive: () => void, port = 0): void {
     const link = this.link(from, to);
     const attempt = (atMs: number, triesLeft: number) =>
       this.#scheduler.at(atMs + link.latencyMs + this.#chance.exponential(link.jitterMs), () => {
-        if (!link.isCut) arrive();
+        if (!link.isCut && to.blockedPorts.get(port) !== "drops") arrive();
         else if (triesLeft > 0) attempt(this.#scheduler.nowMs + 1000, triesLeft - 1);
       });
     attempt(nowMs, 5);
@@ -301,7 +312,7 @@ export class SimNetwork {
     const nowMs = from.process?.nowMs ?? this.#scheduler.nowMs;
     const arriveMs = Math.max(nowMs + link.latencyMs, from.outgoing.lastArriveMs);
     this.#scheduler.at(arriveMs, () => {
-      if (!link.isCut && to.host.isUp) to.onReset();
+      if (!link.isCut && to.host.isUp && !to.isBehindFirewall) to.onReset();
     });
   }
 }

@@ -18,6 +18,9 @@ const garbageBytesMax = 200;
 /** Duration of a split without any quorum, ms. Servers become read-only after 2000. */
 const noQuorumMs = [2100, 5000] as const;
 
+/** Longest time for which a disk is slow, ms. After 1000 its server is sick. */
+const slowDiskMsMax = 4000;
+
 /** Chance that a fault of a single server hits the leader. */
 const leaderChance = 0.4;
 
@@ -76,6 +79,7 @@ export class Faults {
       server.callsUntilPowerCut = -1;
       server.disk.capacityBytes = Infinity;
       server.diskTimes.slowChance = 0;
+      server.diskTimes.slowed = undefined;
       server.process?.resume();
       for (const worker of server.workers) worker.process?.resume();
     }
@@ -161,6 +165,8 @@ export class Faults {
         return this.#failDisk(server, "read", "EIO");
       case "hangSync":
         return this.#hangSync(server);
+      case "slowDisk":
+        return this.#slowDisk(server);
       case "handOver":
         return this.#ensemble.sendWord(server, server === leader ? "ydld" : "rqld");
       case "busy":
@@ -378,6 +384,17 @@ export class Faults {
   #hangSync({ diskTimes }: SimServer): void {
     const { tickMs, syncLimit } = this.#parameters;
     diskTimes.nextSyncMs = 3 * tickMs * syncLimit;
+  }
+
+  /** The server's memory gets ahead of its disk. Often the power fails meanwhile, of that machine or of all. */
+  #slowDisk(server: SimServer): void {
+    const { nowMs, scheduler, servers } = this.#ensemble;
+    const forMs = this.#chance.between(0, slowDiskMsMax);
+    server.diskTimes.slowed = { byMs: this.#chance.pick([100, Infinity]), untilMs: nowMs + forMs };
+    const withoutPower = this.#chance.pick([[], [server], servers]);
+    scheduler.after(this.#chance.between(0, forMs), () => {
+      if (!this.#isOver) { for (const each of withoutPower) this.#cutPower(each); }
+    });
   }
 
   #fillDisk(server: SimServer): void {

@@ -36,6 +36,7 @@ export const faultKinds = [
   "busy",
   "lateWrites",
   "resetQuorumLink",
+  "slowDisk",
 ] as const;
 
 /** One of {@link faultKinds}. */
@@ -54,6 +55,7 @@ const specialKinds: ReadonlySet<FaultKind> = new Set([
   "busy",
   "lateWrites",
   "resetQuorumLink",
+  "slowDisk",
 ]);
 
 /** How often each kind happens in a run in which nothing fails. */
@@ -244,6 +246,7 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
     syncLimit: chance.pick([2, 5, 15]),
     maxSessionTimeout: tickMs * Math.max(chance.pick([2, 20, 20]), shortestTicks),
   }));
+  faults.slowDisk = chance.pick([0, 0, 15, 40]);
   return {
     ...drawn,
     depth: holdsMuch ? 5 : drawn.depth,

@@ -1,3 +1,4 @@
+import { simulateLiveness } from "./liveness/liveness.ts";
 import { parametersText } from "./parameters.ts";
 import { type Scenario, ScenarioFailure } from "./scenarios/scenario.ts";
 import type { Violation } from "./sim_ensemble.ts";
@@ -17,18 +18,25 @@ export interface SeedReport {
   readonly parameters: string;
 }
 
+/** How a seed is run. */
+export interface SeedOptions extends SimulationOptions {
+  /** True for a run in which the faults of a minority stay. */
+  readonly isLiveness?: boolean;
+}
+
 /** One seed in this many is run twice, to check that the seed alone decides. */
 const repeatEvery = 64;
 
 /** Runs a seed, and checks for rejections that nobody handled. */
-export async function runSeed(seed: number, options: SimulationOptions = {}): Promise<SeedReport> {
-  const [outcome, stray] = await withStrays(() => simulate(seed, options));
+export async function runSeed(seed: number, options: SeedOptions = {}): Promise<SeedReport> {
+  const run = () => (options.isLiveness === true ? simulateLiveness : simulate)(seed, options);
+  const [outcome, stray] = await withStrays(run);
   let { violation } = outcome;
   const found = (property: string, message: string) =>
     violation ??= { property, message, atMs: outcome.simulatedMs };
   if (stray !== null) found("assert", `a promise was rejected, and nobody listened: ${stray}`);
   if (seed % repeatEvery === 0 && options.trace === undefined) {
-    const { fingerprint } = simulate(seed, options);
+    const { fingerprint } = run();
     if (fingerprint !== outcome.fingerprint) {
       found("Determinism", `two runs differ: ${outcome.fingerprint} and ${fingerprint}`);
     }

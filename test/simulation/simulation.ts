@@ -2,7 +2,7 @@ import { counterOf } from "../../src/protocol/zxid.ts";
 import { votersOf } from "../../src/quorum/membership.ts";
 import type { SimServer } from "../kit/sim_server.ts";
 import { Faults } from "./faults.ts";
-import { drawParameters, type FaultKind, type ParameterChanges, type Parameters } from "./parameters.ts";
+import { drawParameters, type ParameterChanges, type Parameters } from "./parameters.ts";
 import { SimEnsemble, type Violation } from "./sim_ensemble.ts";
 import { TraceWriter } from "./trace_writer.ts";
 
@@ -27,7 +27,7 @@ export interface Outcome {
   readonly simulatedMs: number;
   /** Events that happened in it. */
   readonly steps: number;
-  readonly faults: ReadonlyMap<FaultKind, number>;
+  readonly faults: ReadonlyMap<string, number>;
   /** Txns that were committed. */
   readonly txns: number;
   /** Leaderships that were established. */
@@ -50,7 +50,32 @@ const firstLeaderMs = 30_000;
  * must have the same data.
  */
 export function simulate(seed: number, options: SimulationOptions = {}): Outcome {
-  const parameters = drawParameters(seed, options.changes);
+  return runEnsemble(drawParameters(seed, options.changes), options, ({ ensemble, faults }) => {
+    faults.begin();
+    ensemble.run(ensemble.parameters.chaosMs);
+    return faults.counts;
+  });
+}
+
+/** An ensemble that has committed its first txn. */
+export interface Run {
+  readonly ensemble: SimEnsemble;
+  /** Not begun yet. */
+  readonly faults: Faults;
+  /** Writes a line into the trace. */
+  note(what: string): void;
+}
+
+/**
+ * Starts an ensemble and its clients, lets `harm` cause faults, heals them and judges the end.
+ *
+ * @param harm Returns the number of faults of each kind.
+ */
+export function runEnsemble(
+  parameters: Parameters,
+  options: SimulationOptions,
+  harm: (run: Run) => ReadonlyMap<string, number>,
+): Outcome {
   const ensemble = new SimEnsemble(parameters);
   options.prepare?.(ensemble);
   const writer = options.trace === undefined ? null : new TraceWriter(ensemble, options.trace);
@@ -64,13 +89,13 @@ export function simulate(seed: number, options: SimulationOptions = {}): Outcome
       if (event.kind === "established") epochs++;
     },
   });
-  const faults = new Faults(ensemble, (what) => writer?.note(what));
+  const note = (what: string) => writer?.note(what);
+  const faults = new Faults(ensemble, note);
   ensemble.startAll();
   for (let index = 0; index < parameters.clients; index++) ensemble.addClient();
   // The first faults need something to break.
   ensemble.run(firstLeaderMs, () => ensemble.history.txns.length > 0);
-  faults.begin();
-  ensemble.run(parameters.chaosMs);
+  const counts = harm({ ensemble, faults, note });
   const isHopeless = heal(ensemble, faults, writer);
   options.inspect?.(ensemble);
   return {
@@ -78,7 +103,7 @@ export function simulate(seed: number, options: SimulationOptions = {}): Outcome
     violation: ensemble.violations[0] ?? null,
     simulatedMs: ensemble.nowMs,
     steps: ensemble.scheduler.steps,
-    faults: faults.counts,
+    faults: counts,
     txns: ensemble.history.txns.length,
     epochs,
     isHopeless,

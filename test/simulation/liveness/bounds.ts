@@ -1,0 +1,67 @@
+/** What clients may notice while a minority is sick. Times are virtual ms. */
+import type { SimServer } from "../../kit/sim_server.ts";
+import { type Probe, probeSessionMs, type Wait } from "./probe.ts";
+import { isOfDisk, type Sickness } from "./sickness.ts";
+
+/** Longest wait for a write or a read, and greatest age of a read. */
+const usualMs = 1000;
+/** Longest time from the loss of a leader to the next write, for each sick server that may win the election. */
+const electionMs = 3000;
+/** Longest pause of the client between two rounds of attempts to connect. */
+const backOffMs = 1000;
+
+/** What happened in a run. */
+export interface Course {
+  readonly sick: ReadonlyMap<SimServer, Sickness>;
+  /** Times at which the ensemble may have lost its leader without a hand-over. */
+  readonly lossesMs: readonly number[];
+}
+
+/** @returns The first thing that this client should not have noticed, as property and message; or null. */
+export function complaintOf(probe: Probe, course: Course): [property: string, message: string] | null {
+  if (probe.servers.length === 1 && !mustServe(probe.servers[0], course)) return null;
+  const long = probe.waits.find((wait) => wait.toMs > dueMs(wait, probe, course));
+  if (long !== undefined) {
+    const [ms, boundMs] = [long.toMs, dueMs(long, probe, course)].map((atMs) =>
+      Math.round(atMs - long.fromMs)
+    );
+    const since = `from tick ${Math.round(long.fromMs)} on`;
+    return [
+      "BoundedWaits",
+      `${probe.name} waited ${ms} ms for a ${probe.does} ${since} (bound: ${boundMs} ms)`,
+    ];
+  }
+  // A server that has lost the leader unawares replies as long as the session is safe.
+  const ageMsMax = (id: number) =>
+    usualMs + (mustServe(probe.servers.find((one) => one.id === id)!, course) ? 0 : 0.3 * probeSessionMs);
+  const old = probe.reads.find(({ ageMs, server }) => ageMs > ageMsMax(server));
+  if (old === undefined) return null;
+  const [ageMs, atMs] = [old.ageMs, old.atMs].map(Math.round);
+  return [
+    "FreshReads",
+    `${probe.name} read data that was ${ageMs} ms old from server ${old.server} at tick ${atMs}`,
+  ];
+}
+
+/**
+ * A healthy server serves its clients, and so does one with a sick disk. But a leader that has lost only one
+ * link keeps its quorum, and the server at the other end stays out.
+ */
+function mustServe(server: SimServer, { sick }: Course): boolean {
+  const own = sick.get(server);
+  return (own === undefined || isOfDisk(own)) && ![...sick.values()].includes("oneWayLink");
+}
+
+/** @returns When a wait has to end. */
+function dueMs({ fromMs, toMs, hasReconnected }: Wait, { servers }: Probe, course: Course): number {
+  const elections = course.lossesMs.filter((atMs) => atMs < toMs).map((atMs) =>
+    atMs + electionMs * course.sick.size
+  );
+  // A client leaves a silent server after two thirds of its timeout. Each attempt has a share of the timeout.
+  const silent = Math.min(
+    servers.filter((server) => !mustServe(server, course)).length,
+    2 * course.sick.size,
+  );
+  const leavingMs = silent === 0 ? 0 : probeSessionMs * (2 / 3 + silent / servers.length);
+  return Math.max(fromMs + usualMs, ...elections) + leavingMs + (hasReconnected ? backOffMs : 0);
+}
