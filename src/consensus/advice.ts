@@ -1,4 +1,7 @@
-/** Why a member serves nobody, and the step that an operator takes next. All members compute it from the same verdicts. */
+/**
+ * Why a member serves nobody, and the step that an operator takes next. All members compute it from the same
+ * verdicts.
+ */
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
@@ -46,7 +49,9 @@ export interface Advice {
 
 const wait: Step = { action: "wait", servers: [] };
 
-/** Servers may still elect a leader by themselves if one of them has changed its vote within this time, ms. */
+/**
+ * Servers may still elect a leader by themselves if one of them has changed its vote within this time, ms.
+ */
 const quietMs = 1000;
 
 /** The rules of `standing.ts` that the advice depends on. */

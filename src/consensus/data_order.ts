@@ -18,12 +18,17 @@ export function rankOf({ currentEpoch, zxid }: DataSummary): Rank {
   return { peerEpoch: currentEpoch, zxid };
 }
 
-/** True if `other` has all txns of `one`, and committed ones beyond them. Then `one` gives way, whatever its rank. */
+/**
+ * True if `other` has all txns of `one`, and committed ones beyond them. Then `one` gives way, whatever its
+ * rank.
+ */
 export function hasMoreThan(other: DataSummary, one: DataSummary): boolean {
   return hasAllTxns(other, one) && lacksCommitted(one, other);
 }
 
-/** @returns The data that an operator should go on with; of equal ones the first. Undefined if there is none. */
+/**
+ * @returns The data that an operator should go on with; of equal ones the first. Undefined if there is none.
+ */
 export function bestOf<Data extends DataSummary>(all: readonly Data[]): Data | undefined {
   const sorted = all.toSorted((one, other) =>
     qualityOf(other) - qualityOf(one) || compare(unrepairedRankOf(other), unrepairedRankOf(one)) ||

@@ -6,8 +6,9 @@ import { beats, isLaterRound, type Vote } from "./vote.ts";
 /**
  * The leader that this server decided on, and whether it will really lead.
  *
- * Servers do not decide at the same moment, and Apache's wait longest. So until the new epoch is established, the leader
- * may still vote for a better candidate, or its voters may. Nobody announces that; it shows in their votes.
+ * Servers do not decide at the same moment, and Apache's wait longest. So until the new epoch is established,
+ * the leader may still vote for a better candidate, or its voters may. Nobody announces that; it shows in
+ * their votes.
  */
 export class ElectedLeader {
   #vote: Vote;
@@ -33,8 +34,8 @@ export class ElectedLeader {
   }
 
   /**
-   * True if `from` is the leader and votes for another server, or in a later round. Within a round a server never returns
-   * to a worse vote, so a vote for another server is the newer one.
+   * True if `from` is the leader and votes for another server, or in a later round. Within a round a server
+   * never returns to a worse vote, so a vote for another server is the newer one.
    */
   hasMovedOn(from: ServerId, { leader, electionEpoch }: Notification): boolean {
     if (!this.#isProvisional || from !== this.#vote.leader) return false;
@@ -43,9 +44,9 @@ export class ElectedLeader {
   }
 
   /**
-   * True if this server is the leader and too few of its voters are left. That happens when a broken connection delivers
-   * old votes first, or when others can reach a better candidate that this server cannot. Apache's leader waits the whole
-   * initLimit for such voters.
+   * True if this server is the leader and too few of its voters are left. That happens when a broken
+   * connection delivers old votes first, or when others can reach a better candidate that this server cannot.
+   * Apache's leader waits the whole initLimit for such voters.
    */
   hasLostQuorum(from: ServerId, notification: Notification, membership: ElectionMembership): boolean {
     const { self, quorums } = membership;
@@ -68,7 +69,10 @@ export class ElectedLeader {
     return quorums.some((quorum) => !quorum.contains(voters));
   }
 
-  /** False once the epoch is established, and for a leader that a reconfiguration designated: it was elected in no round. */
+  /**
+   * False once the epoch is established, and for a leader that a reconfiguration designated: it was elected
+   * in no round.
+   */
   get #isProvisional(): boolean {
     return !this.#isEstablished && this.#vote.electionEpoch >= 0;
   }

@@ -22,17 +22,17 @@ import { VoterLinks } from "./voter_links.ts";
 const nonVoterNotificationMsMax = 1000;
 
 /**
- * An observer that finds no leader for this time, in ms, takes part. A reconfiguration that only the others know of may have given it a
- * vote, which they then need. (Apache's observers always take part.)
+ * An observer that finds no leader for this time, in ms, takes part. A reconfiguration that only the others
+ * know of may have given it a vote, which they then need. (Apache's observers always take part.)
  */
 const observerWaitMs = 1000;
 
 /**
- * Fast leader election, as one server takes part in it from start to stop: it looks for a leader, decides, and while it
- * has a leader it answers those that look.
+ * Fast leader election, as one server takes part in it from start to stop: it looks for a leader, decides,
+ * and while it has a leader it answers those that look.
  *
- * Messages, the order of votes and the conditions of a result are Apache's (FastLeaderElection.lookForLeader). Two
- * things differ, to make failover fast:
+ * Messages, the order of votes and the conditions of a result are Apache's
+ * (FastLeaderElection.lookForLeader). Two things differ, to make failover fast:
  * - Apache always waits 200 ms once a quorum agrees. This election waits only for voters that can still say something, and so
  *   not at all once all have voted or are unreachable ({@link VoterLinks}).
  * - A vote is forgotten when the connection that brought it breaks. The server sends it again over the next one.
@@ -125,8 +125,9 @@ export class Election {
   }
 
   /**
-   * Starts to look for a leader, in a new round. If the last leader moved on to a better candidate within its round, this server
-   * continues that round instead. A new one would make all others start over, without end where their member lists differ.
+   * Starts to look for a leader, in a new round. If the last leader moved on to a better candidate within its
+   * round, this server continues that round instead. A new one would make all others start over, without end
+   * where their member lists differ.
    */
   look(own: InitialVote, nowMs: number): void {
     this.leave();
@@ -150,7 +151,9 @@ export class Election {
     this.#startVoting(this.#ownVote(), nowMs);
   }
 
-  /** This server is no candidate, and votes for another one. Within a round it never returns to a worse vote. */
+  /**
+   * This server is no candidate, and votes for another one. Within a round it never returns to a worse vote.
+   */
   back(vote: Vote, nowMs: number): void {
     assert(this.#initial?.isCandidate === false, "a candidate chooses its vote by itself");
     if (this.#observes) return;
@@ -162,8 +165,8 @@ export class Election {
   }
 
   /**
-   * The role ended, and the log is not at rest yet, so this server does not know what to vote with. It stops speaking for
-   * its old leader, and ignores votes until {@link look}.
+   * The role ended, and the log is not at rest yet, so this server does not know what to vote with. It stops
+   * speaking for its old leader, and ignores votes until {@link look}.
    */
   leave(): void {
     if (this.#state !== "LOOKING") this.#looking.clear();
@@ -181,8 +184,8 @@ export class Election {
   }
 
   /**
-   * The leader's new epoch is established. From now on every member votes with it; otherwise a server that joins later
-   * would find no quorum that agrees. (QuorumPeer.updateElectionVote)
+   * The leader's new epoch is established. From now on every member votes with it; otherwise a server that
+   * joins later would find no quorum that agrees. (QuorumPeer.updateElectionVote)
    */
   setPeerEpoch(peerEpoch: number): void {
     assert(
@@ -283,8 +286,8 @@ export class Election {
   }
 
   /**
-   * Answers a server without a vote; its own vote does not count. Apache answers with its last result even while it
-   * looks, which may name a dead leader. Here the answer is the proposal, as for voters.
+   * Answers a server without a vote; its own vote does not count. Apache answers with its last result even
+   * while it looks, which may name a dead leader. Here the answer is the proposal, as for voters.
    */
   #answerNonVoter(from: ServerId, notification: Notification, nowMs: number): void {
     // A leader asks whether the ensemble has gone on without it.
@@ -304,8 +307,8 @@ export class Election {
 
   #onLookingVote(from: ServerId, notification: Notification, nowMs: number): void {
     const hadLeader = this.#settled.delete(from);
-    // An observer follows what voters decide. A server that is not listed does take part: a reconfiguration that the
-    // others know of may have given it a vote, which they then need.
+    // An observer follows what voters decide. A server that is not listed does take part: a reconfiguration
+    // that the others know of may have given it a vote, which they then need.
     if (this.#observes) return;
     if (notification.zxid === untrustedZxid) return this.#onAbstention(from, notification, nowMs);
     const vote = asLooking(voteOf(notification));
@@ -319,8 +322,9 @@ export class Election {
     const weightOf = (sid: ServerId) => this.#membership.weightOf(sid);
     const isBetter = vote.electionEpoch > this.#round || beats(vote, this.#proposal, weightOf);
     if (isBetter && vote.leader === this.#membership.self && beats(vote, this.#ownVote(), weightOf)) {
-      // The vote is for this server, with data that it has lost in a crash since. It must not be elected for those. Votes are
-      // final within a round, so it begins the next one. Apache's servers accept such an election.
+      // The vote is for this server, with data that it has lost in a crash since. It must not be elected for
+      // those. Votes are final within a round, so it begins the next one. Apache's servers accept such an
+      // election.
       this.#round = vote.electionEpoch;
       return this.#beginRound(nowMs);
     }
@@ -347,7 +351,8 @@ export class Election {
     this.#untrusted.add(from);
     if (!this.#initial!.isCandidate) return this.#evaluate(nowMs);
     if (this.#proposal.leader === from) {
-      // This server votes for one that is no candidate any more. Votes are final within a round, so it begins the next one.
+      // This server votes for one that is no candidate any more. Votes are final within a round, so it begins
+      // the next one.
       if (isLaterRound(electionEpoch, this.#round)) this.#round = electionEpoch;
       return this.#beginRound(nowMs);
     }
@@ -387,13 +392,14 @@ export class Election {
   #isDecisive(votes: Votes, vote: HeardVote): boolean {
     const { self, quorums } = this.#membership;
     if (vote.leader !== self) {
-      // To follow decides nothing, so a quorum of one membership suffices: this server may know a proposed membership that the
-      // others have given up since. Apache requires a quorum of both, and such a server never finds its leader again.
+      // To follow decides nothing, so a quorum of one membership suffices: this server may know a proposed
+      // membership that the others have given up since. Apache requires a quorum of both, and such a server
+      // never finds its leader again.
       return quorums.some((quorum) => isQuorum(votes, vote, [quorum])) && saysItLeads(votes, vote.leader);
     }
     if (!this.#initial!.isCandidate || !isQuorum(votes, vote, quorums)) return false;
-    // The others elected this server. Apache compares only the round, but a restarted leader may reach the same number
-    // before its former followers notice the restart. So its data has to be the same, too.
+    // The others elected this server. Apache compares only the round, but a restarted leader may reach the
+    // same number before its former followers notice the restart. So its data has to be the same, too.
     const own = this.#ownVote();
     return this.#membership.selfVotes && vote.electionEpoch === this.#round &&
       vote.zxid === own.zxid && vote.peerEpoch === own.peerEpoch;

@@ -8,11 +8,14 @@ export interface ElectionMembership {
   /** This server has a vote in the committed configuration, so it may be elected. */
   readonly selfVotes: boolean;
   /**
-   * This server is listed as an observer. A server that is not listed, such as one that a reconfiguration will add, has
-   * no vote and is no observer either.
+   * This server is listed as an observer. A server that is not listed, such as one that a reconfiguration
+   * will add, has no vote and is no observer either.
    */
   readonly selfObserves: boolean;
-  /** Of the committed configuration, and of the last seen one when that is newer: a leader needs a quorum of each. */
+  /**
+   * Of the committed configuration, and of the last seen one when that is newer: a leader needs a quorum of
+   * each.
+   */
   readonly quorums: readonly Quorum[];
   /** Weight of a server's vote in the committed configuration (default: 1). */
   weightOf(sid: ServerId): number;
@@ -37,8 +40,8 @@ export interface ElectionEffects {
   /** While this server leads, a voter looks for a leader and proposes `vote`. */
   peerLooking(from: ServerId, vote: Vote): void;
   /**
-   * The elected leader will not lead: it votes for another server now, or its voters do. The host starts to look again
-   * at once; otherwise it would notice only after a timeout.
+   * The elected leader will not lead: it votes for another server now, or its voters do. The host starts to
+   * look again at once; otherwise it would notice only after a timeout.
    */
   leaderLeft(): void;
 }

@@ -1,25 +1,27 @@
 /**
  * The one question between two servers: does your history contain the newest txn that I know was committed?
  *
- * Problem: ZAB takes a higher epoch for newer data. That holds within one history. Restores, images of disks and new beginnings make
- * other histories, and the server with the higher epoch would erase the others.
+ * Problem: ZAB takes a higher epoch for newer data. That holds within one history. Restores, images of disks
+ * and new beginnings make other histories, and the server with the higher epoch would erase the others.
  *
- * Idea: a server keeps a list of its epochs. Each entry has a checksum of the epoch's first txn, and names the txn before it. So the
- * list tells where each epoch ends, and whether another server means the same epoch by that number.
+ * Idea: a server keeps a list of its epochs. Each entry has a checksum of the epoch's first txn, and names
+ * the txn before it. So the list tells where each epoch ends, and whether another server means the same epoch
+ * by that number.
  *
- * A decision of an operator is an entry, too. It follows the newest txn of the files that it replaced. So the new history contains what
- * the operator could see, and nothing that was written elsewhere or later.
+ * A decision of an operator is an entry, too. It follows the newest txn of the files that it replaced. So the
+ * new history contains what the operator could see, and nothing that was written elsewhere or later.
  *
- * Where entries are missing, as for Apache's servers, the answer is yes unless the zxids say no. Then the epoch decides.
- * A server that has lost its entries has a gap in their place. For the txns before a gap the answer is no.
+ * Where entries are missing, as for Apache's servers, the answer is yes unless the zxids say no. Then the
+ * epoch decides. A server that has lost its entries has a gap in their place. For the txns before a gap the
+ * answer is no.
  */
 import { assert } from "../base/assert.ts";
 import type { DataSummary, History, HistoryEntry } from "../protocol/data_summary.ts";
 import { counterOf, epochOf, type Zxid } from "../protocol/zxid.ts";
 
 /**
- * A decision begins this many epochs after the newest one that is known. The old ensemble may have elected more
- * leaders since, and its clients would refuse a server with older zxids than they have seen.
+ * A decision begins this many epochs after the newest one that is known. The old ensemble may have elected
+ * more leaders since, and its clients would refuse a server with older zxids than they have seen.
  */
 export const epochsAhead = 1000;
 
@@ -27,7 +29,9 @@ export const epochsAhead = 1000;
 export type HistoryUpTo = Pick<DataSummary, "history" | "zxid">;
 
 export type Answer =
-  /** The other server has all that this one knows was committed. What this one has beyond that may be cut off. */
+  /**
+   * The other server has all that this one knows was committed. What this one has beyond that may be cut off.
+   */
   | "contains"
   /** A decision allows the other server's data to replace all data here. */
   | "replaces"
@@ -50,7 +54,8 @@ export function answerOf(own: DataSummary, other: HistoryUpTo): Answer {
   if (decision === undefined) return contains(other, own.history, own.committed) ? "contains" : "lacks";
   const isRepair = decision === unusedDecision(other) && decision.decision!.kind === "repair";
   if (isRepair && own.state === "whole" && own.zxid >= decision.follows) return "lacks";
-  // A decision is no election: it does not show that a txn was never committed. So it has to cover all of them.
+  // A decision is no election: it does not show that a txn was never committed. So it has to cover all of
+  // them.
   return replacesIf(contains(other, own.history, allCommitted(own).committed));
 }
 
@@ -74,7 +79,10 @@ export function allCommitted(data: DataSummary): DataSummary {
   return { ...data, committed: Math.max(data.committed, data.zxid) };
 }
 
-/** @returns The txns of `own` that `other` has not, as the zxids before the first and of the last; null if there are none. */
+/**
+ * @returns The txns of `own` that `other` has not, as the zxids before the first and of the last; null if
+ *   there are none.
+ */
 export function givenUp(own: DataSummary, other: HistoryUpTo): { after: Zxid; upTo: Zxid } | null {
   const upTo = own.hadAtLeast;
   if (unusedDecision({ history: own.history, zxid: upTo }) !== undefined) return null;
@@ -82,7 +90,10 @@ export function givenUp(own: DataSummary, other: HistoryUpTo): { after: Zxid; up
   return after < upTo ? { after, upTo } : null;
 }
 
-/** @returns The newest txn of this data. A repair adds none: until a txn follows it, its data is as new as what it was made from. */
+/**
+ * @returns The newest txn of this data. A repair adds none: until a txn follows it, its data is as new as
+ *   what it was made from.
+ */
 export function newestTxnOf(data: HistoryUpTo): Zxid {
   const unused = unusedDecision(data);
   return unused?.decision?.kind === "repair" ? unused.follows : data.zxid;
@@ -123,12 +134,18 @@ function has(history: History, { epoch, fingerprint }: HistoryEntry): boolean {
   return history.some((entry) => entry.epoch === epoch && entry.fingerprint === fingerprint);
 }
 
-/** A history keeps this number of its oldest entries, of its newest ones, and of the newest decisions between them. */
+/**
+ * A history keeps this number of its oldest entries, of its newest ones, and of the newest decisions between
+ * them.
+ */
 const oldestMax = 8;
 const newestMax = 24;
 const decisionsMax = 8;
 
-/** @returns A history with more entries. They replace those of the same epochs, but keep a fingerprint that they lack. */
+/**
+ * @returns A history with more entries. They replace those of the same epochs, but keep a fingerprint that
+ *   they lack.
+ */
 export function withEntries(history: History, added: History): History {
   const byEpoch = new Map(history.map((entry) => [entry.epoch, entry]));
   for (const entry of added) {

@@ -1,7 +1,9 @@
 import type { ServerId } from "../quorum/quorum.ts";
 import type { Vote } from "./vote.ts";
 
-/** The same reply to the same server is sent once in this time. Two servers could answer each other for ever. */
+/**
+ * The same reply to the same server is sent once in this time. Two servers could answer each other for ever.
+ */
 const sameReplyMs = 20;
 
 /** Bound of each list. Servers that are not on it ask again by themselves. */

@@ -1,20 +1,20 @@
 /**
  * The vote on one page: is this server a candidate, whom may it back, and what should an operator do?
  *
- * ZAB elects the first server in the order of data (data_order.ts). That is safe while each voter has all that it
- * has acknowledged, and all share one history (history.ts). These rules hold where that is not so:
+ * ZAB elects the first server in the order of data (data_order.ts). That is safe while each voter has all
+ * that it has acknowledged, and all share one history (history.ts). Otherwise a server keeps these rules:
  *
  * 1. It backs no server that lacks a txn which it knows was committed.
  * 2. After its start it waits a moment for all voters, and backs no server that it has not heard itself.
  *    If it has forgotten its accepted epoch, it waits for all voters for good.
  * 3. Without whole data it is no candidate. It backs the best candidate if that has all that it can have
  *    acknowledged, or if those who may have had more are no quorum, or if all are there and none had more.
- * 4. A quorum of empty servers begins anew after 5 s, unless one has heard of data from a client or a member.
- * 5. It gives way if the order of data would erase committed txns of a voter that has all of its own txns.
+ * 4. A quorum of empty servers begins anew after 5 s, unless a client or a member has told one of data.
+ * 5. It gives way if a voter has all of its txns, and committed ones that the election would erase.
  * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
  * 7. If the ensemble has gone on without it, it helps no older data to a quorum.
- * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a candidate
- *    again if the others cannot elect one without it, or have not done so within 5 s.
+ * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a
+ *    candidate again if the others cannot elect one without it, or have not done so within 5 s.
  *
  * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
  */
@@ -24,6 +24,7 @@ import type { Notification, SenderData } from "../protocol/notification.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { type Advice, advise } from "./advice.ts";
+import { type Ballots, ballotsOf, hadOf, isNew, type Votes } from "./ballots.ts";
 import { compare, hasMoreThan, rankOf } from "./data_order.ts";
 import type { InitialVote } from "./election_host.ts";
 import { allCommitted, hasAllTxns, lacksCommitted, replaces } from "./history.ts";
@@ -37,8 +38,7 @@ import {
   rememberedMs,
   type View,
 } from "./view.ts";
-import { abstains, beats, isLaterRound, untrustedZxid, type Vote, voteOf } from "./vote.ts";
-import { finalizeMs } from "./voter_links.ts";
+import { abstains, untrustedZxid, type Vote } from "./vote.ts";
 
 /** How long a quorum of empty servers waits for the other voters, ms. */
 export const newEnsembleWaitMs = 5000;
@@ -82,7 +82,7 @@ export interface Standing extends Progress {
   readonly backs: Vote | null;
   /** When a wait ends, so that the answer changes without news; Infinity for never. */
   readonly dueMs: number;
-  readonly advice: Advice;
+  advice(): Advice;
   /** If it is empty: the newest txn that it has heard of, which it must remember and tell others. Else 0. */
   readonly heardOf: Zxid;
 }
@@ -92,28 +92,29 @@ export interface OwnVote extends InitialVote {
   readonly sender?: SenderData;
 }
 
-type Votes = ReadonlyMap<ServerId, Notification>;
-
 /** The one function. It changes nothing, and reads no clock. */
 export function standingOf(view: View, last: Progress): Standing {
   const first = stanceOf(view);
   const accepted = acceptedVotes(view, first);
-  const { stance, waitsSinceMs, standsAtMs } = afterWaiting(view, first, accepted, last);
+  const ballots = ballotsOf(view, accepted);
+  const { stance, waitsSinceMs, standsAtMs } = afterWaiting(view, first, accepted, ballots, last);
   const own = ownVoteOf(view, stance);
-  const choice = own.isCandidate ? null : choiceOf(view, stance, own, ballotsOf(view, accepted));
+  const choice = own.isCandidate ? null : choiceOf(view, stance, own, ballots);
   const backs = choice !== null && view.nowMs >= choice.fromMs ? choice.vote : null;
   const dueMs = Math.min(standsAtMs, choice === null || backs !== null ? Infinity : choice.fromMs);
-  const advice = advise(view, {
-    refuses: (vote) => refuses(view, stance, vote),
-    areAllNew: (present) => stance === "lacks data" && areAllNew(view, ballotsOf(view, present)),
-  });
   const votes = forElection(accepted, own);
+  // Most inputs of an election need no advice.
+  const advice = () =>
+    advise(view, {
+      refuses: (vote) => refuses(view, stance, vote),
+      areAllNew: (present) => stance === "lacks data" && areAllNew(view, ballotsOf(view, present)),
+    });
   const standing = { stance, waitsSinceMs, own, votes, backs, dueMs, advice, heardOf: heardOf(view) };
   assertInvariants(view, standing);
   return standing;
 }
 
-function assertInvariants(view: View, { stance, own, votes, backs, dueMs, advice }: Standing): void {
+function assertInvariants(view: View, { stance, own, votes, backs, dueMs }: Standing): void {
   const { data, membership: { self }, nowMs } = view;
   assert(
     !own.isCandidate || data.state === "whole" || own.sender?.isNew === true,
@@ -132,7 +133,6 @@ function assertInvariants(view: View, { stance, own, votes, backs, dueMs, advice
     "no leader counts that lacks a committed txn",
   );
   assert(dueMs > nowMs, "a wait ends in the future");
-  assert(advice.next.action === "wait" || advice.next.servers.length > 0, "advice names its servers");
 }
 
 // Is it a candidate?
@@ -147,49 +147,6 @@ function stanceOf(view: View): Stance {
   return view.hindrance === null ? "candidate" : "stands back";
 }
 
-/** Rules 4 and 8: a server that is no candidate becomes one after a wait. It stays one until the search ends. */
-function afterWaiting(view: View, stance: Stance, votes: Votes, last: Progress) {
-  const { data, hindrance, membership, nowMs } = view;
-  const unchanged = { stance, waitsSinceMs: last.waitsSinceMs, standsAtMs: Infinity };
-  const isEmpty = stance === "lacks data" && data.state === "empty";
-  if (!isEmpty && stance !== "stands back") return unchanged;
-  const next: Stance = hindrance === null ? "begins anew" : "is needed";
-  const ballots = ballotsOf(view, votes);
-  if (last.stance === next && !waitsForData(view, ballots)) return { ...unchanged, stance: next };
-
-  const couldWin = isEmpty
-    ? areAllNew(view, ballots)
-    : hasQuorum(membership, [membership.self, ...votes.keys()]);
-  if (!couldWin) return unchanged;
-  const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
-  const readyMs = isEmpty ? beginsAnewAtMs(view, ballots, waitsSinceMs) : 0;
-  const standsAtMs = Math.max(readyMs, waitsSinceMs) + standsBackForMs(view, votes);
-  return nowMs < standsAtMs
-    ? { stance, waitsSinceMs, standsAtMs }
-    : { ...unchanged, stance: next, waitsSinceMs };
-}
-
-/** Rule 8. */
-function standsBackForMs(view: View, votes: Votes): number {
-  const { data, hindrance, membership } = view;
-  if (hindrance === null) return 0;
-  // Empty servers are candidates beside each other.
-  const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
-  if (hasQuorum(membership, able.map(([voter]) => voter))) return standBackMs;
-  const best = bestVote(view, ballotsOf(view, votes));
-  if (best !== null && compare(best, rankOf(data)) >= 0) return standBackMs;
-  const isAnyUnheard = otherVoters(membership).some((voter) => !votes.has(voter));
-  // A leader with a slow disk is better than one that nobody can reach.
-  return (isAnyUnheard ? graceMs : 0) + (hindrance === "no followers" ? graceMs : 0);
-}
-
-/** Rule 6. */
-function staysOut({ data, heard, nowMs }: View): boolean {
-  return heard.values().some(({ vote, hasLedOtherHistory, isLinked, atMs }) =>
-    hasLedOtherHistory && (isLinked || nowMs < atMs + rememberedMs) && isOtherHistory(data, vote)
-  );
-}
-
 /** Rule 5: this server would lead a voter that has all of its txns, and committed ones beyond them. */
 function wouldErase(view: View): boolean {
   const { data, state } = view;
@@ -200,7 +157,7 @@ function wouldErase(view: View): boolean {
   );
 }
 
-/** Rule 5: the best candidate would do that to a voter, even to a damaged one. A person may have to decide. */
+/** Rule 5: the best candidate lacks such txns of a voter, even of a damaged one. */
 function wouldHelpToErase(view: View): boolean {
   const { data } = view;
   const others = dataOfVoters(view).map(({ data }) => data);
@@ -212,16 +169,46 @@ function wouldHelpToErase(view: View): boolean {
   });
 }
 
+/** Rule 6. */
+function staysOut({ data, heard, nowMs }: View): boolean {
+  return heard.values().some(({ vote, hasLedOtherHistory, isLinked, atMs }) =>
+    hasLedOtherHistory && (isLinked || nowMs < atMs + rememberedMs) && isOtherHistory(data, vote)
+  );
+}
+
+/** Rules 4 and 8: it becomes a candidate after a wait, and stays one until the search ends. */
+function afterWaiting(view: View, stance: Stance, votes: Votes, ballots: Ballots, last: Progress) {
+  const { data, hindrance, membership, nowMs } = view;
+  const unchanged = { stance, waitsSinceMs: last.waitsSinceMs, standsAtMs: Infinity };
+  const isEmpty = stance === "lacks data" && data.state === "empty";
+  if (!isEmpty && stance !== "stands back") return unchanged;
+  const next: Stance = hindrance === null ? "begins anew" : "is needed";
+  if (last.stance === next && !waitsForData(view, ballots)) return { ...unchanged, stance: next };
+
+  const couldWin = isEmpty
+    ? areAllNew(view, ballots)
+    : hasQuorum(membership, [membership.self, ...votes.keys()]);
+  if (!couldWin) return unchanged;
+  const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
+  const readyMs = isEmpty ? beginsAnewAtMs(view, ballots, waitsSinceMs) : 0;
+  const standsAtMs = Math.max(readyMs, waitsSinceMs) + standsBackForMs(view, votes, ballots);
+  return nowMs < standsAtMs
+    ? { stance, waitsSinceMs, standsAtMs }
+    : { ...unchanged, stance: next, waitsSinceMs };
+}
+
 /** Rule 4: this server and the voters that are there are empty, and a quorum. */
-function areAllNew(view: View, ballots: Votes): boolean {
+function areAllNew(view: View, ballots: Ballots): boolean {
   const { data, zxid, membership } = view;
-  const others = [...ballots].filter(([voter]) => membership.weightOf(voter) > 0).map(([, vote]) => vote);
+  const others = [...ballots.cast].filter(([voter]) => membership.weightOf(voter) > 0).map(([, vote]) =>
+    vote
+  );
   if (data.state !== "empty" || zxid === untrustedZxid || !others.every(isNew)) return false;
-  return !waitsForData(view, ballots) && hasQuorum(membership, [membership.self, ...ballots.keys()]);
+  return !waitsForData(view, ballots) && hasQuorum(membership, [membership.self, ...ballots.cast.keys()]);
 }
 
 /** Rule 4: there was data, and an absent voter may have it. */
-function waitsForData(view: View, ballots: Votes): boolean {
+function waitsForData(view: View, ballots: Ballots): boolean {
   return heardOf(view) > 0 && waitsForAbsent(view, ballots);
 }
 
@@ -236,11 +223,24 @@ function heardOf({ data, heard }: View): Zxid {
   return Math.min(Math.max(data.hadAtLeast, ...told), Number.MAX_SAFE_INTEGER);
 }
 
-function beginsAnewAtMs(view: View, ballots: Votes, waitsSinceMs: number): number {
-  const isApacheThere = ballots.values().some(({ sender }) => sender === undefined);
-  const certainMs = isApacheThere ? quietFromMs(view, ballots) : 0;
-  if (!isAnyAbsent(view, ballots)) return certainMs;
+function beginsAnewAtMs(view: View, ballots: Ballots, waitsSinceMs: number): number {
+  const isApacheThere = ballots.cast.values().some(({ sender }) => sender === undefined);
+  const certainMs = isApacheThere ? ballots.certainFromMs : 0;
+  if (!ballots.isAnyAbsent) return certainMs;
   return Math.max(certainMs, view.data.isDeclaredNew ? view.startEndsMs : waitsSinceMs + newEnsembleWaitMs);
+}
+
+/** Rule 8. */
+function standsBackForMs(view: View, votes: Votes, { best }: Ballots): number {
+  const { data, hindrance, membership } = view;
+  if (hindrance === null) return 0;
+  // Empty servers are candidates beside each other.
+  const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
+  if (hasQuorum(membership, able.map(([voter]) => voter))) return standBackMs;
+  if (best !== null && compare(best, rankOf(data)) >= 0) return standBackMs;
+  const isAnyUnheard = otherVoters(membership).some((voter) => !votes.has(voter));
+  // A leader with a slow disk is better than one that nobody can reach.
+  return (isAnyUnheard ? graceMs : 0) + (hindrance === "no followers" ? graceMs : 0);
 }
 
 function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View, stance: Stance): OwnVote {
@@ -257,16 +257,15 @@ function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View
   }
   if (state === "whole") return { isCandidate: true, zxid, peerEpoch: currentEpoch, awaitsAllUntilMs };
   const isCandidate = stance === "begins anew" || stance === "is needed";
-  const isNew = state === "empty" && zxid !== untrustedZxid;
+  const mayBeNew = state === "empty" && zxid !== untrustedZxid;
   return {
     isCandidate,
-    zxid: isCandidate || (isNew && hindrance === null) ? 0 : untrustedZxid,
+    // A new server names itself from the start, as Apache's servers could not elect it otherwise.
+    zxid: isCandidate || (mayBeNew && hindrance === null) ? 0 : untrustedZxid,
     // With `initialize` only what can be read counts.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
-    sender: {
-      acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax,
-      isNew,
-    },
+    sender: { acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax, isNew: mayBeNew },
+
     awaitsAllUntilMs,
   };
 }
@@ -276,14 +275,14 @@ export function isAside(stance: Stance): boolean {
   return stance === "gives way" || stance === "stays out";
 }
 
-/** @returns What a leader's history must contain. Against the order of data, a server gives up no txn at all. */
+/** @returns What a leader's history must contain. Under rules 5 and 6 a server gives up no txn at all. */
 export function demandOf(data: DataSummary, stance: Stance): DataSummary {
   return isAside(stance) ? allCommitted(data) : data;
 }
 
 // Whom may it back?
 
-/** @returns The current votes. A refused vote for a candidate is an abstention, and one for a leader is left out. */
+/** A refused vote for a candidate becomes an abstention. One for a leader is left out. */
 function acceptedVotes(view: View, stance: Stance): Votes {
   const votes = new Map<ServerId, Notification>();
   for (const [server, { vote, isCurrent }] of view.heard) {
@@ -321,7 +320,7 @@ function refuses(view: View, stance: Stance, vote: Notification): boolean {
     // A candidate behind this server loses anyway.
     return compare(vote, rankOf(data)) >= 0 && lacksCommitted(candidate, data);
   }
-  // Without data of its own it speaks for all voters that have not agreed, so it never picks one of two histories.
+  // It also refuses what a voter that has not agreed would refuse. So it never picks one of two histories.
   const opposed = dataOfVoters(view).filter((other) =>
     other.data.state === "damaged" || (other.vote.leader !== vote.leader && !abstains(other.vote))
   );
@@ -334,10 +333,10 @@ function choiceOf(
   view: View,
   stance: Stance,
   own: OwnVote,
-  ballots: Votes,
+  ballots: Ballots,
 ): { vote: Vote; fromMs: number } | null {
   const { data, membership } = view;
-  const best = bestVote(view, ballots);
+  const { best } = ballots;
   if (best === null || areAllNew(view, ballots)) return null;
   // A leader gives up if a follower that has voted for it turns out to have more.
   if (stance === "stands back") return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
@@ -345,96 +344,27 @@ function choiceOf(
   if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 
   // A voter in another round will vote in this one too, and may know a better candidate.
-  if (ballots.values().some((vote) => !abstains(vote) && vote.electionEpoch !== best.electionEpoch)) {
+  if (ballots.cast.values().some((vote) => !abstains(vote) && vote.electionEpoch !== best.electionEpoch)) {
     return null;
   }
-  const others = [...ballots].filter(([, vote]) => abstains(vote)).map(([id, vote]) => ({
-    id,
-    ...hadOf(vote),
-  }));
+  const abstaining = [...ballots.cast].filter(([, vote]) => abstains(vote));
+  const others = abstaining.map(([id, vote]) => ({ id, ...hadOf(vote) }));
   const mayHaveHadMore = new Set([
     membership.self,
-    ...absentVoters(view, ballots),
+    ...ballots.absent,
     ...others.filter((other) => !other.isExact || compare(other, best) > 0).map(({ id }) => id),
   ]);
   const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));
   const isAllThereIs = !waitsForAbsent(view, ballots) &&
     [had, ...others].every((each) => compare(best, each) >= 0);
-  return isSafe || isAllThereIs ? { vote: best, fromMs: quietFromMs(view, ballots) } : null;
+  return isSafe || isAllThereIs ? { vote: best, fromMs: ballots.certainFromMs } : null;
 }
 
-/** @returns The newest txn that an abstaining server had. `isExact`: it has acknowledged no later one. */
-function hadOf({ peerEpoch, sender, data }: Pick<Notification, "peerEpoch" | "sender" | "data">) {
-  const lost = data?.state === "whole" ? undefined : data;
-  const max = lost?.isDeclaredNew ? lost.zxid : sender?.acknowledgedMax ?? null;
-  // A new server has only heard of its `hadAtLeast`.
-  return { peerEpoch, zxid: sender?.isNew ? 0 : max ?? lost?.hadAtLeast ?? 0, isExact: max !== null };
+function waitsForAbsent({ data }: View, { isAnyAbsent }: Ballots): boolean {
+  return isAnyAbsent && !data.isDeclaredNew;
 }
 
-/** @returns The first vote of the latest round in the order of data. */
-function bestVote(view: View, ballots: Votes): Vote | null {
-  const weightOf = (server: ServerId) => view.membership.weightOf(server);
-  let best: Vote | null = null;
-  for (const vote of ballots.values()) {
-    if (abstains(vote) || vote.leader === view.membership.self || isForLostData(view, ballots, vote)) {
-      continue;
-    }
-    const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
-      (vote.electionEpoch === best.electionEpoch && beats(vote, best, weightOf));
-    if (isBetter) best = voteOf(vote);
-  }
-  return best;
-}
-
-/** @returns The votes of the voters that have no leader. A new server counts so until its leader is established. */
-function ballotsOf({ membership }: View, votes: Votes): Votes {
-  const voters = otherVoters(membership);
-  return new Map(
-    [...votes].filter(([server, vote]) =>
-      voters.includes(server) && (vote.state === "LOOKING" || (vote.state !== "OBSERVING" && isNew(vote)))
-    ),
-  );
-}
-
-/** @returns The voters that have not told what data there is. */
-function absentVoters(view: View, ballots: Votes): ServerId[] {
-  return otherVoters(view.membership).filter((voter) => {
-    const vote = ballots.get(voter);
-    return vote === undefined || isForLostData(view, ballots, vote);
-  });
-}
-
-/** Votes without weight elect nobody, so nobody waits for them. */
-function isAnyAbsent(view: View, ballots: Votes): boolean {
-  return absentVoters(view, ballots).some((voter) => view.membership.weightOf(voter) > 0);
-}
-
-function waitsForAbsent(view: View, ballots: Votes): boolean {
-  return !view.data.isDeclaredNew && isAnyAbsent(view, ballots);
-}
-
-/** True for a vote for data that its server has lost since. It says nothing about the data of the voter. */
-function isForLostData({ membership }: View, ballots: Votes, vote: Notification): boolean {
-  if (abstains(vote) || isForEmptyServer(vote)) return false;
-  const candidate = ballots.get(vote.leader);
-  return vote.leader === membership.self || (candidate !== undefined && abstains(candidate));
-}
-
-/** Apache's servers repeat an old vote over a new connection. The present one follows at once. */
-function quietFromMs({ heard }: View, ballots: Votes): number {
-  return Math.max(0, ...ballots.keys().map((voter) => heard.get(voter)!.castMs)) + finalizeMs;
-}
-
-/** Apache's servers do not say that they are new. But with any data they would not vote for an empty server. */
-function isNew(vote: Notification): boolean {
-  return vote.sender?.isNew === true || isForEmptyServer(vote);
-}
-
-function isForEmptyServer({ zxid, peerEpoch }: Notification): boolean {
-  return zxid === 0 && peerEpoch === 0;
-}
-
-/** @returns The votes in Apache's terms, where only zxid -1 abstains. New servers vote as usual once all are new. */
+/** In Apache's terms only zxid -1 abstains. New servers vote as usual once all are new. */
 function forElection(votes: Votes, own: OwnVote): Votes {
   if (own.isCandidate && own.sender?.isNew) return votes;
   return new Map([...votes].map(([server, vote]) => [

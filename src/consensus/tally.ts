@@ -5,8 +5,8 @@ import { type HeardVote, sameVote } from "./vote.ts";
 export type Votes = Map<ServerId, HeardVote>;
 
 /**
- * True if the servers that agree with `vote` are a quorum in each of `quorums`. During a reconfiguration there are two:
- * of the committed configuration and of the proposed one.
+ * True if the servers that agree with `vote` are a quorum in each of `quorums`. During a reconfiguration
+ * there are two: of the committed configuration and of the proposed one.
  *
  * @see Apache's FastLeaderElection.getVoteTracker
  */
@@ -17,8 +17,8 @@ export function isQuorum(votes: Votes, vote: HeardVote, quorums: readonly Quorum
 }
 
 /**
- * True if the leader itself says that it leads. Otherwise servers would elect a crashed leader again and again, because
- * its followers still vote for it until they notice (ZOOKEEPER-569).
+ * True if the leader itself says that it leads. Otherwise servers would elect a crashed leader again and
+ * again, because its followers still vote for it until they notice (ZOOKEEPER-569).
  *
  * @see Apache's FastLeaderElection.checkLeader
  */

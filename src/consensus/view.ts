@@ -7,7 +7,9 @@ import type { ElectionMembership } from "./election_host.ts";
 import { type HistoryUpTo, lacksCommitted, lacksDecision } from "./history.ts";
 import { abstains } from "./vote.ts";
 
-/** How long it counts that others serve without this server, ms. They are asked each minute, and may restart. */
+/**
+ * How long it counts that others serve without this server, ms. They are asked each minute, and may restart.
+ */
 export const rememberedMs = 120_000;
 
 /** Why a server cannot lead now. */
@@ -106,7 +108,10 @@ export class Hearing {
     this.#change(server, { isCurrent: false });
   }
 
-  /** The newest epoch that a member without a leader has accepted. One that stays out counts for another history. */
+  /**
+   * The newest epoch that a member without a leader has accepted. One that stays out counts for another
+   * history.
+   */
   get newestAcceptedEpoch(): number {
     const epochs = this.heard.values().map(({ vote }) =>
       vote.state !== "LOOKING" || (vote.data?.state === "whole" && abstains(vote) && vote.peerEpoch === 0)
@@ -139,7 +144,10 @@ export function dataOfVoters({ heard, membership }: View): { vote: Notification;
   });
 }
 
-/** True if an ensemble that does not list this server has reached a later epoch, or a decision that `data` lacks. */
+/**
+ * True if an ensemble that does not list this server has reached a later epoch, or a decision that `data`
+ * lacks.
+ */
 export function isLeftBehind(
   { elsewhere, nowMs }: View,
   epoch: number,

@@ -25,7 +25,10 @@ export function nextRound(round: number): number {
   return round + 1 < roundLimit ? round + 1 : 1;
 }
 
-/** True if a round is later than another one. Round numbers wrap around, so one that is behind by more than half is later. */
+/**
+ * True if a round is later than another one. Round numbers wrap around, so one that is behind by more than
+ * half is later.
+ */
 export function isLaterRound(round: number, than: number): boolean {
   const ahead = round - than;
   return ahead > 0 ? ahead <= roundLimit / 2 : ahead < -roundLimit / 2;
@@ -35,8 +38,8 @@ export function isLaterRound(round: number, than: number): boolean {
 export const nobody: ServerId = longMin;
 
 /**
- * Stands for the zxid of a database that is missing, where `db.autocreate=false` allows no new one. A vote with it does
- * not count (ZOOKEEPER-261).
+ * Stands for the zxid of a database that is missing, where `db.autocreate=false` allows no new one. A vote
+ * with it does not count (ZOOKEEPER-261).
  */
 export const untrustedZxid = -1;
 
@@ -73,9 +76,9 @@ export function beats(
 /**
  * True if two votes agree.
  *
- * For servers that look for a leader, all fields have to be equal. Servers that have one may know it by another zxid and
- * round (ZOOKEEPER-1805), so leader and epoch suffice. If one of the two servers is older than 3.4.6, its epochs differ,
- * and the leader suffices (ZOOKEEPER-1732).
+ * For servers that look for a leader, all fields have to be equal. Servers that have one may know it by
+ * another zxid and round (ZOOKEEPER-1805), so leader and epoch suffice. If one of the two servers is older
+ * than 3.4.6, its epochs differ, and the leader suffices (ZOOKEEPER-1732).
  *
  * @see Apache's Vote.equals
  */

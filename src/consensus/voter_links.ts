@@ -4,14 +4,14 @@ import type { ServerId } from "../quorum/quorum.ts";
 export const finalizeMs = 200;
 
 /**
- * How long to wait for a voter whose first connection attempt has no result yet. Within a data centre that takes some
- * milliseconds. A slower voter is not worth an outage: at best it has a few uncommitted txns more.
+ * How long to wait for a voter whose first connection attempt has no result yet. Within a data centre that
+ * takes some milliseconds. A slower voter is not worth an outage: at best it has a few uncommitted txns more.
  */
 const firstDialMs = 50;
 
 /**
- * Which voters can be reached, and so how long an election waits for them once a quorum agrees: they may know a better candidate.
- * Apache always waits {@link finalizeMs}.
+ * Which voters can be reached, and so how long an election waits for them once a quorum agrees: they may know
+ * a better candidate. Apache always waits {@link finalizeMs}.
  */
 export class VoterLinks {
   /** Missing: no attempt to connect has ended yet. Bound: connected servers and voters. */

@@ -1,5 +1,6 @@
 /**
- * What one of Zoon's servers tells another about its data. It follows a vote and LEADERINFO, where other servers ignore it.
+ * What one of Zoon's servers tells another about its data. It follows a vote and LEADERINFO, where other
+ * servers ignore it.
  *
  *     int32  version    1
  *     int32  state      0 empty, 1 whole, 2 damaged
@@ -15,7 +16,8 @@
  *     int32  epoch
  *     int64  fingerprint       -1 for none
  *     int64  follows
- *     int32  decision   0 none, -1 a gap, else 1 + its place in {@link decisionKinds}. A decision goes on with: int64 from, int64 begins
+ *     int32  decision   0 none, -1 a gap, else 1 + its place in {@link decisionKinds}.
+ *                       A decision goes on with: int64 from, int64 begins
  */
 import { JuteError, type JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
@@ -41,13 +43,18 @@ export const decisionKinds = ["restore", "repair", "recover-quorum", "promote"] 
 /** One epoch of a history. */
 export interface HistoryEntry {
   readonly epoch: number;
-  /** Unsigned checksum of the epoch's first txn, or of the data of its decision; null while there is no txn. */
+  /**
+   * Unsigned checksum of the epoch's first txn, or of the data of its decision; null while there is no txn.
+   */
   readonly fingerprint: number | null;
   /** The newest txn before this epoch. If that is unknown, the zxid with which this epoch begins. */
   readonly follows: Zxid;
   /** Set if an operator began this epoch, and not a leader. */
   readonly decision?: Decision;
-  /** The entries before this one were lost. `follows` is 0, so the history contains no txn of an earlier epoch. */
+  /**
+   * The entries before this one were lost. `follows` is 0, so the history contains no txn of an earlier
+   * epoch.
+   */
   readonly isGap?: true;
 }
 

@@ -4,7 +4,10 @@ import type { LogFields, Logger } from "../base/log.ts";
 /** A server replaces its data at most once in this time, ms. */
 const intervalMs = 3_600_000;
 
-/** Limits how often a server takes its leader's data because its own differs. If that did not help, another time will not either. */
+/**
+ * Limits how often a server takes its leader's data because its own differs. If that did not help, another
+ * time will not either.
+ */
 export class DataReplacement {
   /** Monotonic ms. */
   #notBeforeMs = 0;

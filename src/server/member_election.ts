@@ -43,7 +43,9 @@ export interface MemberElectionHost {
   takeMembership(from: ServerId, text: string): boolean;
 }
 
-/** A server's part in elections: connects the pure {@link Voter} with the election port and the membership. */
+/**
+ * A server's part in elections: connects the pure {@link Voter} with the election port and the membership.
+ */
 export class MemberElection {
   readonly port: ElectionPort;
   readonly #voter: Voter;
@@ -110,7 +112,7 @@ export class MemberElection {
   }
 
   get advice(): Advice {
-    return this.#voter.standing(this.#clock.monotonicMs()).advice;
+    return this.#voter.standing(this.#clock.monotonicMs()).advice();
   }
 
   /** True if this server has usable data, and is no candidate all the same. */
@@ -123,7 +125,10 @@ export class MemberElection {
     return demandOf(this.#database.summary, this.#voter.stance);
   }
 
-  /** A server that asks for a snapshot hides its zxid from the leader. So its vote must have compared the data. */
+  /**
+   * A server that asks for a snapshot hides its zxid from the leader. So its vote must have compared the
+   * data.
+   */
   get hasVouched(): boolean {
     const { election } = this.#voter;
     return election.hasVouched && (!this.#host.wantsSnapshot || !election.wasCandidate);
@@ -136,7 +141,9 @@ export class MemberElection {
     this.#step((nowMs) => this.#voter.look(nowMs));
   }
 
-  /** Says why this server cannot lead now; null if it can again. It acts on elections, and ends no leadership. */
+  /**
+   * Says why this server cannot lead now; null if it can again. It acts on elections, and ends no leadership.
+   */
   setHindrance(hindrance: Hindrance | null): void {
     if (hindrance === this.#hindrance) return;
     this.#hindrance = hindrance;
@@ -207,8 +214,8 @@ export class MemberElection {
   }
 
   /**
-   * Logs why this server finds no leader although there is one: the leader is missing in its `zoo.cfg`, so its address is
-   * unknown.
+   * Logs why this server finds no leader although there is one: the leader is missing in its `zoo.cfg`, so
+   * its address is unknown.
    */
   #warnOfMissingLeader(from: ServerId, { state, leader, configText }: Notification): void {
     if (state !== "LEADING" && state !== "FOLLOWING") return;
@@ -240,6 +247,8 @@ export class MemberElection {
     if (result !== null) {
       this.#database.recallAcceptedEpoch(this.#voter.newestAcceptedEpoch);
       this.#host.onElected(result, this.state);
+      // A voter that stood back may have committed txns that this server lacks.
+      if (this.state === "LEADING") this.#voter.review(this.#clock.monotonicMs());
     }
     this.#host.onElectionStep();
   }
@@ -258,7 +267,8 @@ export class MemberElection {
       send: (to, notification) => this.port.send(to, encodeNotification(notification)),
       connect: (peers) => this.port.connect(peers),
       decided: (vote) => {
-        // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for the result.
+        // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for
+        // the result.
         this.port.rest();
         this.#result = vote;
         this.#isLooking = false;

@@ -17,7 +17,10 @@ const connectLimitTicks = 1;
 const answerLimitTicks = 2;
 /** A mirror that followed for this long, ms, connects again at once. */
 const successMs = 10_000;
-/** Longest wait after a leader's data could not be taken over, ms: each attempt may cost the leader a snapshot. */
+/**
+ * Longest wait after a leader's data could not be taken over, ms: each attempt may cost the leader a
+ * snapshot.
+ */
 const retryMsMax = 60_000;
 
 /**
@@ -27,8 +30,8 @@ const retryMsMax = 60_000;
  * 2. copying: the leader sends what is missing here.
  * 3. following: the leader sends each txn, until the connection ends. Then the mirror looks again.
  *
- * It counts in no quorum. It has no election port and connects to none, so it never votes. No member has a negative id as it has,
- * so no leader counts its acks.
+ * It counts in no quorum. It has no election port and connects to none, so it never votes. No member has a
+ * negative id as it has, so no leader counts its acks.
  */
 export class MirrorPhases extends Phases<FollowerPeer> {
   readonly isObserving = true;

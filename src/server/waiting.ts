@@ -16,7 +16,10 @@ const tellAfterMs = 1000;
 /** Bound of the lines about one wait. */
 const reportedMax = 16;
 
-/** Tells why a member serves nobody and what an operator can do, in the log and for `mntr`. Later it tells if the member has healed. */
+/**
+ * Tells why a member serves nobody and what an operator can do, in the log and for `mntr`. Later it tells if
+ * the member has healed.
+ */
 export class Waiting {
   /** The last time that the data of a leader replaced that of this server, since the start. */
   healed: HealedStatus | undefined;

@@ -58,7 +58,11 @@ export function writeWholeLater(
   file.fsyncLater((error) => done(error ?? (isWanted() ? diskErrorOf(() => disk.rename(next, path)) : null)));
 }
 
-/** Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk. @throws {DiskError} */
+/**
+ * Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk.
+ *
+ * @throws {DiskError}
+ */
 export function overwrite(disk: Disk, path: string, text: string): void {
   const bytes = new TextEncoder().encode(text);
   using file = disk.open(path, disk.exists(path) ? "write" : "create");

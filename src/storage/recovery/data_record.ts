@@ -21,10 +21,16 @@ import { removeLeftovers } from "./prepare.ts";
 import type { ServerLogParts } from "../log/server_log.ts";
 import type { HistoryVerdict, Verdict } from "./verdict.ts";
 
-/** The history is written at most once in this time, ms. After `kill -9` the file lacks the commits of that time. */
+/**
+ * The history is written at most once in this time, ms. After `kill -9` the file lacks the commits of that
+ * time.
+ */
 const writeEveryMs = 50;
 
-/** What a running server keeps on record about its data: its epochs, its history, and the newest txn that it knows was committed. */
+/**
+ * What a running server keeps on record about its data: its epochs, its history, and the newest txn that it
+ * knows was committed.
+ */
 export class DataRecord {
   stored: StoredHistory = noHistory;
   epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
@@ -56,7 +62,11 @@ export class DataRecord {
     this.#committedZxid = committedZxid;
   }
 
-  /** Begins with what the files have. Unless the data is damaged, it mends those of the history. @throws {DiskError} */
+  /**
+   * Begins with what the files have. Unless the data is damaged, it mends those of the history.
+   *
+   * @throws {DiskError}
+   */
   open(verdict: Verdict, { stored, problem, isLost, isCopied }: HistoryVerdict, small: SmallFiles): void {
     const { disk, dirs, logger } = this.#parts;
     const { state, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
@@ -129,8 +139,9 @@ export class DataRecord {
   }
 
   /**
-   * The server starts or stops, and has all txns up to `lastZxid`, durably. With that in its files the next start notices if the end of
-   * the log is missing. A standalone server needs the epochs only if it joins an ensemble later.
+   * The server starts or stops, and has all txns up to `lastZxid`, durably. With that in its files the next
+   * start notices if the end of the log is missing. A standalone server needs the epochs only if it joins an
+   * ensemble later.
    */
   noteEnd(lastZxid: Zxid): void {
     if (lastZxid <= this.#loggedZxid || this.#isTruncating || !this.isAcceptedKnown) return;
@@ -157,7 +168,11 @@ export class DataRecord {
     removeQuietly(this.#parts.disk, joinPath(this.#parts.dirs.snapshots, heardOfName));
   }
 
-  /** The data, which ends at `lastZxid`, goes on in a new epoch. @param fingerprint Of its first txn; null if there is none yet. */
+  /**
+   * The data, which ends at `lastZxid`, goes on in a new epoch.
+   *
+   * @param fingerprint Of its first txn; null if there is none yet.
+   */
   onEpoch(epoch: number, lastZxid: Zxid, fingerprint: number | null): void {
     this.stored = { ...this.stored, history: this.historyWith(epoch, lastZxid, fingerprint) };
   }

@@ -1,7 +1,9 @@
 /**
- * The file `.zoon.doubt`. It exists while a leader's data replaces the files of a server: after a crash they may look whole, and are not.
+ * The file `.zoon.doubt`. It exists while a leader's data replaces the files of a server: after a crash they
+ * may look whole, and are not.
  *
- * Its text is the newest txn that the server can have acknowledged, in hexadecimal, or `unknown`. The words `epoch forgotten` may follow.
+ * Its text is the newest txn that the server can have acknowledged, in hexadecimal, or `unknown`. The words
+ * `epoch forgotten` may follow.
  */
 import type { Disk } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";

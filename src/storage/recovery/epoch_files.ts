@@ -11,7 +11,10 @@ import { adler32 } from "../adler32.ts";
 import { joinPath } from "../file_names.ts";
 import { readText, writeWhole } from "../small_files.ts";
 
-/** The accepted one comes first, and is written first: with that alone, a new server finds the right current one. */
+/**
+ * The accepted one comes first, and is written first: with that alone, a new server finds the right current
+ * one.
+ */
 export const epochNames = ["acceptedEpoch", "currentEpoch"] as const;
 
 export type EpochName = typeof epochNames[number];
@@ -51,7 +54,11 @@ export function readEpoch(disk: Disk, directory: string, name: EpochName): Epoch
   return { epoch: Number(epoch), loggedZxid, isDamaged: false, ...(sum === undefined && { isPlain: true }) };
 }
 
-/** Writes an epoch, durably. After an error or a crash the file has the old or the new one. @throws {DiskError} */
+/**
+ * Writes an epoch, durably. After an error or a crash the file has the old or the new one.
+ *
+ * @throws {DiskError}
+ */
 export function writeEpoch(
   disk: Disk,
   directory: string,
@@ -63,7 +70,11 @@ export function writeEpoch(
   writeWhole(disk, joinPath(directory, name), `${text}\nsum=${sumOf(text)}`);
 }
 
-/** Writes the epochs that the files do not have yet. A file that could not be read before keeps a later one. @throws {DiskError} */
+/**
+ * Writes the epochs that the files do not have yet. A file that could not be read before keeps a later one.
+ *
+ * @throws {DiskError}
+ */
 export function raiseEpochs(disk: Disk, directory: string, epochs: Epochs): void {
   for (const name of epochNames) {
     const { epoch, loggedZxid } = readEpoch(disk, directory, name);

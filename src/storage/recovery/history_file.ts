@@ -109,7 +109,8 @@ function textOf({ history, committed, isStopped }: StoredHistory): string {
       : "";
     return `${epoch} ${fingerprint ?? "none"} ${zxidToHex(follows)}${decided}`;
   });
-  // A shorter checksum would make the file shorter, which takes a second call. So the filler is chosen to give it ten digits.
+  // A shorter checksum would make the file shorter, which takes a second call. So the filler is chosen to
+  // give it ten digits.
   for (let filler = 10;; filler++) {
     const text = [`0 0 2 ${zxidToHex(committed)} ${isStopped ? "stopped" : "running"} ${filler}`, ...entries]
       .join("\n");

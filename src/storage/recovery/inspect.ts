@@ -1,4 +1,7 @@
-/** Reads a data directory, and judges it by `verdict.ts`. It writes nothing, so it also works while a server runs there. */
+/**
+ * Reads a data directory, and judges it by `verdict.ts`. It writes nothing, so it also works while a server
+ * runs there.
+ */
 import type { Disk } from "../../base/disk.ts";
 import { silentLogger } from "../../base/log.ts";
 import { upTo } from "../../consensus/history.ts";

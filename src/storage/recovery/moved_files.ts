@@ -4,7 +4,8 @@ import type { DataDirs } from "../data_dirs.ts";
 import { joinPath, listDated, parentOf } from "../file_names.ts";
 
 /*
- * When new data replaces the files of a server, the old files are not deleted. They move to a directory beside version-2:
+ * When new data replaces the files of a server, the old files are not deleted. They move to a directory
+ * beside version-2:
  *
  *   version-2.before-<time>     files from before a backup was restored; the operator removes them
  *   version-2.replaced-<time>   files from before the data of a leader was taken over; removed after a week
@@ -15,7 +16,10 @@ export type MoveReason = "before" | "replaced" | "kept";
 const replaced = /^version-2\.replaced-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/;
 /** How long replaced files stay, in ms: a week. */
 const replacedKeptMs = 7 * 24 * 3600 * 1000;
-/** Older files are removed early if newer directories have this number of snapshots. Otherwise they could fill the disk. */
+/**
+ * Older files are removed early if newer directories have this number of snapshots. Otherwise they could fill
+ * the disk.
+ */
 const replacedSnapshotsMax = 3;
 const pieceBytes = 256 * 1024;
 
@@ -25,15 +29,18 @@ export function movedName(reason: MoveReason, wallMs: number): string {
 }
 
 /**
- * Moves files of a data directory to a new directory beside it. If the data directory is the root of a file system, that is
- * impossible (EXDEV), so the new directory is inside it. After each call, the file is durable there.
+ * Moves files of a data directory to a new directory beside it. If the data directory is the root of a file
+ * system, that is impossible (EXDEV), so the new directory is inside it. After each call, the file is durable
+ * there.
  */
 export class MovedFiles {
   readonly #disk: Disk;
   readonly #name: string;
   /** New directories, by the directory from which the files come. */
   readonly #directories = new Map<string, string>();
-  /** All new directories with files, including those that {@link #giveUp} removed from {@link #directories}. */
+  /**
+   * All new directories with files, including those that {@link #giveUp} removed from {@link #directories}.
+   */
   readonly #used = new Set<string>();
 
   /** @param name Name of the new directory. If it exists, a number is added. */
@@ -42,7 +49,10 @@ export class MovedFiles {
     this.#name = name;
   }
 
-  /** The new directories. There are none before the first file, and two if the txn log has a directory of its own. */
+  /**
+   * The new directories. There are none before the first file, and two if the txn log has a directory of its
+   * own.
+   */
   get directories(): string[] {
     return [...this.#used];
   }
@@ -64,7 +74,8 @@ export class MovedFiles {
   }
 
   /**
-   * Writes `head` and then the bytes `[from, to)` of a file to a new file. Does nothing if there is a file of that name already.
+   * Writes `head` and then the bytes `[from, to)` of a file to a new file. Does nothing if there is a file of
+   * that name already.
    *
    * @throws {DiskError} Then there is no new file.
    */
@@ -85,7 +96,8 @@ export class MovedFiles {
       copy.fsync();
       disk.fsyncDirectory(parentOf(target));
     } catch (error) {
-      // The disk may be full, and the caller may try again often. The first error says more than a second one.
+      // The disk may be full, and the caller may try again often. The first error says more than a second
+      // one.
       diskErrorOf(() => {
         if (disk.exists(target)) disk.remove(target);
         this.#giveUp(parentOf(path));
@@ -122,12 +134,13 @@ export class MovedFiles {
 }
 
 /**
- * Moves all logs and snapshots but the snapshot of `zxid`, which a leader sent; all if it is null. After a crash at any point the server starts
- * with that snapshot, so the order matters:
+ * Moves all logs and snapshots but the snapshot of `zxid`, which a leader sent; all if it is null. After a
+ * crash at any point the server starts with that snapshot, so the order matters:
  *
  * 1. Newer snapshots, which a start would prefer.
  * 2. All logs.
- * 3. Older snapshots. If the new one were damaged, a start would load them, and without their logs they would lack txns.
+ * 3. Older snapshots. If the new one were damaged, a start would load them, and without their logs they would
+ * lack txns.
  *
  * @throws {DiskError}
  */
@@ -148,7 +161,10 @@ export function moveAllBut(zxid: Zxid | null, disk: Disk, dirs: DataDirs, moved:
   disk.fsyncDirectory(dirs.snapshots);
 }
 
-/** @returns The directories of files that the data of a leader has replaced, by name, the newest first. @throws {DiskError} */
+/**
+ * @returns The directories of files that the data of a leader has replaced, by name, the newest first.
+ * @throws {DiskError}
+ */
 export function findReplaced(disk: Disk, dirs: DataDirs): [name: string, directories: string[]][] {
   const parents = [
     ...new Set([dirs.snapshots, dirs.logs].flatMap((directory) => [parentOf(directory), directory])),
@@ -160,8 +176,8 @@ export function findReplaced(disk: Disk, dirs: DataDirs): [name: string, directo
 }
 
 /**
- * Finds old files that the data of a leader has replaced. They are old after a week, or if newer directories have three
- * snapshots. Files from after `sinceMs` stay longer than a week.
+ * Finds old files that the data of a leader has replaced. They are old after a week, or if newer directories
+ * have three snapshots. Files from after `sinceMs` stay longer than a week.
  *
  * @returns Paths of the files.
  * @throws {DiskError} If a directory cannot be listed.
@@ -179,7 +195,11 @@ export function findOldReplaced(disk: Disk, dirs: DataDirs, nowMs: number, since
   return old;
 }
 
-/** Removes a file. After the last file of a directory for replaced files, removes that directory, too. @throws {DiskError} */
+/**
+ * Removes a file. After the last file of a directory for replaced files, removes that directory, too.
+ *
+ * @throws {DiskError}
+ */
 export function removeOldFile(disk: Disk, path: string): void {
   disk.remove(path);
   const directory = parentOf(path);

@@ -17,8 +17,8 @@ import {
 const traces = ["version-2/currentEpoch", "version-2/acceptedEpoch", "zookeeper_server.pid"];
 
 /**
- * Looks for data in other places, before a server starts with an empty database. Often its dataDir is wrong by one level, and the
- * empty database is the only symptom.
+ * Looks for data in other places, before a server starts with an empty database. Often its dataDir is wrong
+ * by one level, and the empty database is the only symptom.
  *
  * @returns Directories with snapshots or logs. If there are none: traces of data in this server's own directory.
  */
@@ -52,7 +52,8 @@ interface Loaded {
 }
 
 /**
- * Looks for data that this server should have loaded. A member of an ensemble needs less of it, as its leader has the data.
+ * Looks for data that this server should have loaded. A member of an ensemble needs less of it, as its leader
+ * has the data.
  *
  * @throws {DataDirectoryError} If a standalone server would serve an empty database, and {@link misplacedData} finds something.
  */
@@ -75,7 +76,9 @@ function warnOfNearbyData(disk: Disk, dirs: DataDirs, logger: Logger): void {
   );
 }
 
-/** Warns if the txn log may be in a directory that a forgotten `dataLogDir` named: with logs and no snapshots. */
+/**
+ * Warns if the txn log may be in a directory that a forgotten `dataLogDir` named: with logs and no snapshots.
+ */
 function warnOfNearbyLogs(disk: Disk, dirs: DataDirs, logger: Logger): void {
   const dataDir = parentOf(dirs.snapshots);
   const found = [dataDir, parentOf(dataDir)].flatMap((parent) => [
@@ -93,7 +96,8 @@ function warnOfNearbyLogs(disk: Disk, dirs: DataDirs, logger: Logger): void {
 }
 
 /**
- * Looks for snapshots and logs in the data directory itself instead of its `version-2`: then somebody has copied them by hand.
+ * Looks for snapshots and logs in the data directory itself instead of its `version-2`: then somebody has
+ * copied them by hand.
  *
  * @returns What is wrong, with the command that moves them.
  */

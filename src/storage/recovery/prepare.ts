@@ -24,8 +24,8 @@ export interface PrepareOptions extends DataFiles {
 }
 
 /**
- * Prepares a data directory for a server that has locked it and will write to it: removes unfinished files that a crash left, and
- * gives a fixed log its name. To read the directory, this is not needed.
+ * Prepares a data directory for a server that has locked it and will write to it: removes unfinished files
+ * that a crash left, and gives a fixed log its name. To read the directory, this is not needed.
  *
  * @returns True if there is a file named `initialize`, by which an operator says that the server is new. A standalone server removes it.
  * @throws {DiskError}
@@ -49,8 +49,8 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
 }
 
 /**
- * Makes the txns in the logs from `zxid` on durable, and the names of all files. After a process was killed, its last txns can be
- * read, but may not be on the disk yet. They must not be acknowledged before this.
+ * Makes the txns in the logs from `zxid` on durable, and the names of all files. After a process was killed,
+ * its last txns can be read, but may not be on the disk yet. They must not be acknowledged before this.
  *
  * @throws {DiskError}
  */
@@ -85,9 +85,9 @@ function removeEmptyLastLog({ disk, dirs, logger }: PrepareOptions): void {
 }
 
 /**
- * Renames a fixed log. `zkTxnLogToolkit.sh --recover` writes `log.<hex>.fixed`, which Apache reads under that name. Here it
- * becomes `log.<hex>`, if the operator has moved the damaged log away. Not on a member of an ensemble: there the leader may
- * have ordered to remove the log.
+ * Renames a fixed log. `zkTxnLogToolkit.sh --recover` writes `log.<hex>.fixed`, which Apache reads under that
+ * name. Here it becomes `log.<hex>`, if the operator has moved the damaged log away. Not on a member of an
+ * ensemble: there the leader may have ordered to remove the log.
  *
  * @returns False if the file was not renamed.
  */
@@ -106,7 +106,11 @@ function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: 
   return true;
 }
 
-/** Removes Zoon's own small files from a directory without data: `rm version-2/*` leaves the hidden ones. @throws {DiskError} */
+/**
+ * Removes Zoon's own small files from a directory without data: `rm version-2/*` leaves the hidden ones.
+ *
+ * @throws {DiskError}
+ */
 export function removeLeftovers(disk: Disk, dirs: DataDirs): void {
   const paths = [doubtName, heardOfName, historyName, historyCopyName].map((name) =>
     joinPath(dirs.snapshots, name)

@@ -25,7 +25,10 @@ export interface RecoveryOptions extends DataFiles {
   readonly choice?: ZnodeChoice;
   /** Replay only the txns up to this one. Default: all. */
   readonly untilZxid?: Zxid;
-  /** Called for all damage. Recovery then goes on without what is damaged or missing. Without it, the first damage is an error. */
+  /**
+   * Called for all damage. Recovery then goes on without what is damaged or missing. Without it, the first
+   * damage is an error.
+   */
   onDamage?(damage: RecoveryError | CorruptLogError): void;
   /** Called before replay begins, with the snapshot that was loaded; null if there is none. */
   onSnapshot?(snapshot: LoadedSnapshot | null): void;
@@ -44,8 +47,9 @@ export interface LoadedSnapshot {
 const snapshotsTriedMax = 100;
 
 /**
- * Reads the state from disk: the newest snapshot that is whole, and every txn logged after it. Changes nothing on the disk, so
- * that it also works on the directory of a running server (FileTxnSnapLog.restore, ZooKeeperServer.loadData).
+ * Reads the state from disk: the newest snapshot that is whole, and every txn logged after it. Changes
+ * nothing on the disk, so that it also works on the directory of a running server (FileTxnSnapLog.restore,
+ * ZooKeeperServer.loadData).
  *
  * It cannot tell if the end of the log is missing: `inspect.ts` does.
  *
@@ -71,7 +75,9 @@ function report({ onDamage }: RecoveryOptions, damage: RecoveryError): void {
   onDamage(damage);
 }
 
-/** @returns Sessions that own ephemerals and do not exist. The leader closes them (ZooKeeperServer.loadData). */
+/**
+ * @returns Sessions that own ephemerals and do not exist. The leader closes them (ZooKeeperServer.loadData).
+ */
 export function orphansOf(tree: DataTree): SessionId[] {
   return [...tree.ephemerals.sessions()].filter((session) => !tree.sessions.has(session));
 }
@@ -98,14 +104,15 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
         reason: error.message,
       });
       newestReason ||= error.message;
-      // An uncompressed file that has its end was not cut short. If it seems so, a length in it is damaged. For a compressed file
-      // the end was not checked.
+      // An uncompressed file that has its end was not cut short. If it seems so, a length in it is damaged.
+      // For a compressed file the end was not checked.
       const isCut = error instanceof BadSnapshotError && error.isCut &&
         !(hasEnd && compressionOfName(snapshot.name) === "none");
       unusable.add(snapshot, error.message, isCut);
     }
   }
-  // Only unfinished snapshots without a txn: the server was killed while it wrote its first one, and had no data yet.
+  // Only unfinished snapshots without a txn: the server was killed while it wrote its first one, and had no
+  // data yet.
   if (tried === 0 && all.every((snapshot) => snapshot.zxid === 0)) return null;
   report(
     options,
@@ -142,8 +149,9 @@ function startWithoutSnapshot(options: RecoveryOptions): void {
 }
 
 /**
- * Compares the tree with the newest digest in the log. Missing txns leave no gap in the zxids if they end an epoch, but they change
- * the digest. Older digests do not matter: they differ while a snapshot without a digest is completed by replay.
+ * Compares the tree with the newest digest in the log. Missing txns leave no gap in the zxids if they end an
+ * epoch, but they change the digest. Older digests do not matter: they differ while a snapshot without a
+ * digest is completed by replay.
  *
  * @returns An error if they differ.
  */

@@ -1,4 +1,6 @@
-/** The decisions of an operator: restore, repair, `recover-quorum` and promote all make new data from a tree. */
+/**
+ * The decisions of an operator: restore, repair, `recover-quorum` and promote all make new data from a tree.
+ */
 import { assert } from "../../base/assert.ts";
 import type { Disk } from "../../base/disk.ts";
 import { epochsAhead, upTo, withEntries } from "../../consensus/history.ts";
@@ -36,7 +38,11 @@ export interface OldData {
   readonly history: History;
 }
 
-/** Finds all data that a server left in its directories. It loads none, as it may be large or damaged. @throws {DiskError} */
+/**
+ * Finds all data that a server left in its directories. It loads none, as it may be large or damaged.
+ *
+ * @throws {DiskError}
+ */
 export function findOldData(disk: Disk, given: DataDirs): OldData {
   const [snapshots, logs = snapshots] = [given.snapshots, given.logs].filter((directory) =>
     disk.exists(directory)
@@ -75,7 +81,12 @@ export interface DecisionOptions {
   readonly keepsSessions?: boolean;
 }
 
-/** Turns a tree into the first state of a new epoch. @returns Its history. @throws {RecoveryError} If the epochs are used up. */
+/**
+ * Turns a tree into the first state of a new epoch.
+ *
+ * @returns Its history.
+ * @throws {RecoveryError} If the epochs are used up.
+ */
 export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: DecisionOptions): History {
   const from = tree.lastProcessedZxid;
   const epoch = Math.max(epochOf(from), ...seen.map((old) => old.epoch)) + epochsAhead;
@@ -108,8 +119,8 @@ export interface NewData {
 /**
  * Writes a tree as the only data of a server, and moves its old files to a directory beside them.
  *
- * The snapshot comes first: it is newer than all old files, so a server would begin with it. After a crash in between, the next
- * start finds the old data or the new. It never finds an empty directory.
+ * The snapshot comes first: it is newer than all old files, so a server would begin with it. After a crash in
+ * between, the next start finds the old data or the new. It never finds an empty directory.
  *
  * @returns The directories with the old files.
  * @throws {DiskError}

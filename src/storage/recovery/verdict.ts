@@ -1,22 +1,23 @@
 /**
- * The one verdict on a data directory. Servers and commands all judge by this table, from what `inspect.ts` has read.
+ * The one verdict on a data directory. Servers and commands all judge by this table, from what `inspect.ts`
+ * has read.
  *
- * A witness names a txn that the server once had: the end of a snapshot, the second line of `currentEpoch`, and
- * the two files of the history.
+ * A witness names a txn that the server once had: the end of a snapshot, the second line of `currentEpoch`,
+ * and the two files of the history.
  *
- * | findings                                                  | verdict                                       |
- * | --------------------------------------------------------- | --------------------------------------------- |
- * | no txn, no epoch of a leader, and no sign of one          | empty                                         |
- * | none                                                      | whole                                         |
- * | damage; the log's end is readable, no witness is newer    | damaged; had exactly that txn                 |
- * | any other damage, or a witness that is newer than the data | damaged; had at least what the witnesses name |
- * | beside these: `acceptedEpoch` cannot be told              | the accepted epoch is unknown                 |
+ * | findings                                               | verdict                                     |
+ * | ------------------------------------------------------ | ------------------------------------------- |
+ * | no txn, no epoch of a leader, and no sign of one       | empty                                       |
+ * | none                                                   | whole                                       |
+ * | damage; the log's end is readable, no witness is newer | damaged; had exactly that txn               |
+ * | other damage, or a witness that is newer than the data | damaged; had at least what witnesses name   |
+ * | beside these: `acceptedEpoch` cannot be told           | the accepted epoch is unknown               |
  *
- * | the files of the history                                  | the history                                   |
- * | --------------------------------------------------------- | --------------------------------------------- |
- * | at least one can be read, and fits the data               | that of the newer one                         |
- * | both are missing, in a directory that Apache has used     | none: with other servers the epoch decides    |
- * | anything else                                             | lost: a gap up to the newest snapshot         |
+ * | the two files of the history                           | the history                                 |
+ * | ------------------------------------------------------ | ------------------------------------------- |
+ * | at least one can be read, and fits the data            | that of the newer one                       |
+ * | neither, in a directory that Apache used last          | none: between servers the epoch decides     |
+ * | anything else                                          | lost: a gap at the newest snapshot's epoch  |
  */
 import { assert } from "../../base/assert.ts";
 import { epochsAhead } from "../../consensus/history.ts";
@@ -117,13 +118,13 @@ export interface HistoryVerdict {
   readonly isCopied: boolean;
 }
 
-/** @returns The files of the history as witnesses. Those that a stop left may have got other data beside them since. */
+/** @returns The files of the history as witnesses, unless somebody has replaced the data since a stop. */
 export function historyWitnesses({ histories, current, accepted }: HistoryFindings): Witness[] {
   const [hidden] = histories;
   return histories.flatMap((file) => {
     const { path, content } = file;
     if (typeof content === "string") return [];
-    // `rm *` and `cp *` pass over a hidden file. They show in a currentEpoch that is whole, or in no epoch files.
+    // `rm *` and `cp *` skip the hidden file. After them currentEpoch is whole, or both epoch files are gone.
     const isReplaced = file === hidden
       ? current.epoch !== null || (isMissing(current) && isMissing(accepted))
       : current.isPlain;
@@ -211,8 +212,9 @@ function textOf(file: EpochFile | undefined): string {
 }
 
 /**
- * Without epoch files, as for the data of a standalone server, both epochs are that of the newest txn (QuorumPeer.loadDataBase). If one file
- * is missing or damaged, the other one and the txn only say what its epoch was at least.
+ * Without epoch files, as for the data of a standalone server, both epochs are that of the newest txn
+ * (QuorumPeer.loadDataBase). If one file is missing or damaged, the other one and the txn only say what its
+ * epoch was at least.
  *
  * - A server that claims too old a current epoch lets others lead that lack acknowledged writes. So its data counts as damaged.
  * - A server that forgets an accepted epoch could accept it again, and two leaders could get the same one.
@@ -220,9 +222,10 @@ function textOf(file: EpochFile | undefined): string {
 function epochsOf({ dirs, epochFiles, doubt }: Findings, zxid: Zxid) {
   const hasNoFiles = isMissing(epochFiles?.current) && isMissing(epochFiles?.accepted);
   const [current, accepted] = [epochFiles?.current.epoch ?? null, epochFiles?.accepted.epoch ?? null];
-  // The server may have stopped after it had logged txns of a new leader, and before it wrote the leader's epoch. A server with a txn
-  // of an epoch has everything that the epoch began with. So it may claim the epoch of its newest txn. It may not claim the leader's
-  // own epoch if that is later, as it may lack a part of what that one began with. (Apache does claim it, by currentEpoch.tmp.)
+  // The server may have stopped after it had logged txns of a new leader, and before it wrote the leader's
+  // epoch. A server with a txn of an epoch has everything that the epoch began with. So it may claim the
+  // epoch of its newest txn. It may not claim the leader's own epoch if that is later, as it may lack a part
+  // of what that one began with. (Apache does claim it, by currentEpoch.tmp.)
   const oldest = Math.max(current ?? 0, epochOf(zxid));
   const acceptedEpoch = Math.max(accepted ?? 0, oldest);
   const isCurrentKnown = hasNoFiles || current !== null || oldest === accepted;

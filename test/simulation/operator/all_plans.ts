@@ -1,9 +1,10 @@
 /**
- * All plans of a few steps on three servers. There are 21 × 81^n of n steps, but most of them reach a state that another
- * one has reached before. So this is a search over states, and it keeps the first plan for each.
+ * All plans of a few steps on three servers. There are 21 × 81^n of n steps, but most of them reach a state
+ * that another one has reached before. So this is a search over states, and it keeps the first plan for each.
  *
- * A step has two parts that do not affect each other: it stops servers, and it changes the files of a stopped one. Only
- * the first part needs the simulator, and few sequences of stops exist. Both parts are computed once for each input.
+ * A step has two parts that do not affect each other: it stops servers, and it changes the files of a stopped
+ * one. Only the first part needs the simulator, and few sequences of stops exist. Both parts are computed
+ * once for each input.
  */
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { sceneAfterSteps } from "./bad_day.ts";
@@ -28,7 +29,10 @@ interface State {
   readonly removed: readonly (Image | null)[];
 }
 
-/** @returns The plans of exactly that number of steps that reach a new state, and their scenes before the starts. */
+/**
+ * @returns The plans of exactly that number of steps that reach a new state, and their scenes before the
+ *   starts.
+ */
 export function* distinctPlans(
   stepCount: number,
   actions: readonly Action[] = allActions,

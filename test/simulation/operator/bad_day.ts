@@ -1,5 +1,6 @@
 /**
- * Plays a plan of accidents and commands, and then does whatever the servers advise. Four properties must hold:
+ * Plays a plan of accidents and commands, and then does whatever the servers advise. Four properties must
+ * hold:
  *
  * 1. No committed txn is given up unless a decision covers it: one that was made after the txn.
  * 2. Two halves that reach each other do not both go on serving.

@@ -1,4 +1,7 @@
-/** What accidents and operators do to the files of a simulated server that is stopped. The commands run the product's own storage code. */
+/**
+ * What accidents and operators do to the files of a simulated server that is stopped. The commands run the
+ * product's own storage code.
+ */
 import type { WaitingStatus } from "../../../src/admin/status_view.ts";
 import { latin1 } from "../../../src/base/text.ts";
 import type { Decision } from "../../../src/protocol/data_summary.ts";

@@ -1,4 +1,7 @@
-/** A bad day as a value: the files on the disks, and what the operator remembers. A step on a stopped server needs no more. */
+/**
+ * A bad day as a value: the files on the disks, and what the operator remembers. A step on a stopped server
+ * needs no more.
+ */
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import type { Parameters } from "../parameters.ts";
 import { installConfig } from "../sim_config.ts";
@@ -55,7 +58,10 @@ export interface Notes {
   readonly alone: number | null;
   /** Somebody has chosen data that may not be the most. */
   readonly hasChosen: boolean;
-  /** Servers that have run beside one with data, since they got their present disk or a file named `initialize`. */
+  /**
+   * Servers that have run beside one with data, since they got their present disk or a file named
+   * `initialize`.
+   */
   readonly sawData: readonly number[];
 }
 

@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** The next leader chooses its epoch as soon as a quorum has connected. The only other server that has accepted the forgotten one may come later. */
+/**
+ * The next leader chooses its epoch as soon as a quorum has connected. The only other server that has
+ * accepted the forgotten one may come later.
+ */
 export const forgottenEpoch: Scenario = {
   name: "forgotten-epoch",
   summary: "A server that has lost acceptedEpoch does not help a second leader to the same epoch",

@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * A mirror pauses for 500 ms if no voter leads. Its time for reaching the next voter must count from then, and not
- * from its last turn. With these times the pause always ends late in a tick.
+ * A mirror pauses for 500 ms if no voter leads. Its time for reaching the next voter must count from then,
+ * and not from its last turn. With these times the pause always ends late in a tick.
  */
 export const mirrorAfterAPause: Scenario = {
   name: "mirror-after-a-pause",

@@ -2,7 +2,10 @@ import type { SimServer } from "../../kit/sim_server.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** @returns A follower whose tree has a wrong znode, and has just found that out. Its first attempt to heal fails. */
+/**
+ * @returns A follower whose tree has a wrong znode, and has just found that out. Its first attempt to heal
+ *   fails.
+ */
 function withWrongTree(stage: Stage, fail: (follower: SimServer) => void): SimServer {
   const client = stage.client(stage.leader);
   const follower = stage.others.at(-1)!;

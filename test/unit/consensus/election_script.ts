@@ -145,7 +145,7 @@ export class ElectionScript {
       case "state": {
         const { election: { state, round, hasVouched }, deadlineMs } = this.#voter;
         const due = deadlineMs === Infinity ? "never" : `in ${deadlineMs - this.#nowMs} ms`;
-        const waits = this.#voter.standing(this.#nowMs).advice.cause === "new ensemble"
+        const waits = this.#voter.standing(this.#nowMs).advice().cause === "new ensemble"
           ? ", begins a new ensemble soon"
           : hasVouched
           ? ""

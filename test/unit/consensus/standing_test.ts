@@ -1,9 +1,12 @@
-/** The table of `standingOf`. Server 1 of three hears the others; each row is one second after the last of them. */
+/**
+ * The table of `standingOf`. Server 1 of three hears the others; each row is one second after the last of
+ * them.
+ */
 import { expect, test } from "bun:test";
 import { noProgress, type Progress, standingOf } from "../../../src/consensus/standing.ts";
 import { Hearing, type View } from "../../../src/consensus/view.ts";
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
-import type { Notification } from "../../../src/protocol/notification.ts";
+import { longMin, type Notification } from "../../../src/protocol/notification.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
 import { dataOf, zxidOf } from "../../kit/histories.ts";
 
@@ -86,6 +89,7 @@ const table: Row[] = [
   ["an empty server beside two whole ones", empty, beside(whole, whole), "lacks data; backs 3; election", { nowMs: 200 }],
   ["the same before their votes are certain", empty, beside(whole, whole), "lacks data; until 200; election", { nowMs: 199 }],
   ["the same while one is in an earlier round", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole)], "lacks data; election", { nowMs: 200 }],
+  ["a voter takes itself for an observer, and hides its data", empty, [looking(2, empty), looking(3, whole, { leader: longMin, zxid: longMin, peerEpoch: longMin })], "lacks data; election", { nowMs: 200 }],
   ["an empty server beside a damaged one", empty, beside(damaged("1a5")), "lacks data; missing servers: start 3, else repair 2"],
   ["a damaged server that knows its end", damaged("1a5"), beside(whole), "lacks data; backs 2; missing servers: start 3, else initialize 1", { acknowledgedMax: zxidOf("1.5") }],
   ["one that does not", damaged("1a5"), beside(whole), "lacks data; missing servers: start 3, else initialize 1"],
@@ -150,6 +154,7 @@ const table: Row[] = [
   ["a sick server goes before one that nobody could follow", whole, [standsBack(2), standsBack(3)], "stands back; until 1500; election", unreachable],
   ["it was needed, and stays a candidate", whole, beside(whole, whole), "is needed; election", { ...sick, stance: "is needed" }],
   ["its tree is wrong", whole, beside(whole), "stands back; backs 2; until 6000; missing servers: start 3", { hindrance: "wrong tree" }],
+  ["it was elected while a voter with more committed txns stood back", dataOf("1a3"), [standsBack(2)], "gives way; election", leads],
   ["it has recovered", whole, beside(whole, whole), "candidate; election", { stance: "stands back" }],
   ["it leaves a new ensemble to the others", empty, beside(empty, empty), "lacks data; until 6000; new ensemble", unreachable],
   ["an empty server beside one that stands back with more", empty, [standsBack(2), looking(3, dataOf("1a4", { committed: 0 }))], "lacks data; election", { nowMs: 200 }],
@@ -188,10 +193,11 @@ test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, eve
     hindrance: null,
   };
   const times = { nowMs: 1000, startEndsMs: 0, idleSinceMs: 0 };
-  const { stance, own, votes, backs, dueMs, advice } = standingOf(
+  const standing = standingOf(
     { ...self, membership, state, heard, elsewhere, ...times, ...changes },
     { ...noProgress, ...changes },
   );
+  const [{ stance, own, votes, backs, dueMs }, advice] = [standing, standing.advice()];
   const refused = [...heard].filter(([id, { vote, isCurrent }]) =>
     isCurrent && vote.zxid > 0 && votes.get(id)?.zxid !== vote.zxid
   ).map(([id]) => id);

@@ -1,0 +1,79 @@
+/** What the votes of the other voters show about their data. `standing.ts` draws the conclusions. */
+import type { Notification } from "../protocol/notification.ts";
+import type { ServerId } from "../quorum/quorum.ts";
+import type { Rank } from "./data_order.ts";
+import { otherVoters, type View } from "./view.ts";
+import { abstains, beats, isLaterRound, type Vote, voteOf } from "./vote.ts";
+import { finalizeMs } from "./voter_links.ts";
+
+export type Votes = ReadonlyMap<ServerId, Notification>;
+
+export interface Ballots {
+  /** The votes of the voters without a leader. A new server has none until its leader is established. */
+  readonly cast: Votes;
+  /** The voters that have not told what data there is. */
+  readonly absent: readonly ServerId[];
+  /** One of them has weight. The others elect nobody, so nobody waits for them. */
+  readonly isAnyAbsent: boolean;
+  /** The first vote of the latest round in the order of data. */
+  readonly best: Vote | null;
+  /**
+   * From then on the votes are certain, monotonic ms. Apache's servers repeat an old vote over a new
+   * connection, and the present one follows at once.
+   */
+  readonly certainFromMs: number;
+}
+
+export function ballotsOf({ membership, heard }: View, votes: Votes): Ballots {
+  const voters = otherVoters(membership);
+  const weightOf = (server: ServerId) => membership.weightOf(server);
+  const cast = new Map(
+    [...votes].filter(([server, vote]) =>
+      voters.includes(server) && (vote.state === "LOOKING" || (vote.state !== "OBSERVING" && isNew(vote)))
+    ),
+  );
+  // An observer's vote hides its data. So does a vote for a server that is no candidate any more.
+  const tellsOfData = (vote: Notification | undefined) => {
+    if (vote === undefined) return false;
+    if (abstains(vote) || isForEmptyServer(vote)) return true;
+    const candidate = cast.get(vote.leader);
+    return vote.zxid >= 0 && vote.leader !== membership.self && !(candidate && abstains(candidate));
+  };
+  let best: Vote | null = null;
+  for (const vote of cast.values()) {
+    if (abstains(vote) || vote.leader === membership.self || !tellsOfData(vote)) continue;
+    const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
+      (vote.electionEpoch === best.electionEpoch && beats(vote, best, weightOf));
+    if (isBetter) best = voteOf(vote);
+  }
+  const absent = voters.filter((voter) => !tellsOfData(cast.get(voter)));
+  return {
+    cast,
+    absent,
+    isAnyAbsent: absent.some((voter) => weightOf(voter) > 0),
+    best,
+    certainFromMs: Math.max(0, ...cast.keys().map((voter) => heard.get(voter)!.castMs)) + finalizeMs,
+  };
+}
+
+/** The newest txn that an abstaining server had. */
+export interface Had extends Rank {
+  /** It has acknowledged no later one. */
+  readonly isExact: boolean;
+}
+
+export function hadOf({ peerEpoch, sender, data }: Pick<Notification, "peerEpoch" | "sender" | "data">): Had {
+  const lost = data?.state === "whole" ? undefined : data;
+  const max = lost?.isDeclaredNew ? lost.zxid : sender?.acknowledgedMax ?? null;
+  // A new server has only heard of its `hadAtLeast`.
+  return { peerEpoch, zxid: sender?.isNew ? 0 : max ?? lost?.hadAtLeast ?? 0, isExact: max !== null };
+}
+
+/** Apache's servers do not say that they are new. But one with data would not vote for an empty server. */
+export function isNew(vote: Notification): boolean {
+  return vote.sender?.isNew === true || isForEmptyServer(vote);
+}
+
+function isForEmptyServer({ zxid, peerEpoch }: Notification): boolean {
+  return zxid === 0 && peerEpoch === 0;
+}
