@@ -4,7 +4,15 @@
  * A suite that crashes, hangs or reports nothing counts as one failed test.
  */
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 
@@ -271,28 +279,53 @@ export async function runSuites(suites: Suite[]): Promise<number> {
  * Runs suites, also if earlier ones failed. @returns Their results, in the order of the suites.
  *
  * @param atOnce How many run at once. With more than one, each line of output begins with the suite's name.
+ * @param outputDir If given, only one line is printed for a suite, and its output goes to a file there.
  */
-export async function resultsOf(suites: Suite[], atOnce = 1): Promise<SuiteResult[]> {
+export async function resultsOf(suites: Suite[], atOnce = 1, outputDir?: string): Promise<SuiteResult[]> {
   const results: SuiteResult[] = [];
   const rest = suites.entries();
-  const write: Print = (text) => process.stdout.write(text);
   const width = Math.max(...suites.map(({ name }) => name.length));
+  const run = (suite: Suite, label: string) =>
+    outputDir === undefined ? runAloud(suite, label) : runQuietly(suite, outputDir);
   await Promise.all(Array.from({ length: atOnce }, async () => {
     for (const [index, suite] of rest) {
-      console.log(`\n── ${suite.name}`);
-      const print = atOnce === 1 ? write : labelled(`${suite.name.padEnd(width)} │ `, write);
-      results[index] = await resultOf(suite, print);
-      // Ends a line that the suite did not end.
-      if (atOnce > 1) print("\n");
+      results[index] = await run(suite, atOnce === 1 ? "" : `${suite.name.padEnd(width)} │ `);
     }
   }));
   for (const [index, { name, seconds, failures, again }] of results.entries()) {
     if (again === undefined) continue;
-    console.log(`\n── ${name} failed and runs once more`);
-    const second = await resultOf({ name, run: again }, write);
-    results[index] = { ...second, seconds: seconds + second.seconds, failures: failures + second.failures };
+    const second = await run({ name: `${name}, once more`, run: again }, "");
+    results[index] = {
+      ...second,
+      name,
+      seconds: seconds + second.seconds,
+      failures: failures + second.failures,
+    };
   }
   return results;
+}
+
+/** @param label Stands before each line of the suite's output. */
+async function runAloud(suite: Suite, label: string): Promise<SuiteResult> {
+  console.log(`\n── ${suite.name}`);
+  const write: Print = (text) => process.stdout.write(text);
+  const print = label === "" ? write : labelled(label, write);
+  const result = await resultOf(suite, print);
+  // Ends a line that the suite did not end.
+  if (label !== "") print("\n");
+  return result;
+}
+
+async function runQuietly(suite: Suite, outputDir: string): Promise<SuiteResult> {
+  let output = "";
+  const result = await resultOf(suite, (text) => output += text);
+  const file = join(outputDir, `${suite.name.replaceAll(/\W+/g, "-")}.txt`);
+  mkdirSync(outputDir, { recursive: true });
+  writeFileSync(file, output);
+  const { name, passed, failed, seconds } = result;
+  const outcome = failed === 0 ? `${passed} passed` : `${failed} failed; see ${relative(root, file)}`;
+  console.log(`${failed === 0 ? "ok    " : "FAILED"}  ${name}: ${outcome} (${seconds.toFixed(0)} s)`);
+  return result;
 }
 
 async function resultOf(suite: Suite, printLive: Print): Promise<SuiteResult> {

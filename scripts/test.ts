@@ -1,20 +1,52 @@
 #!/usr/bin/env bun
-/** `npm test`: runs every check and suite that needs neither Java nor root. It ends with `N passed, N failed`. */
+/**
+ * `npm test`: a quick run that touches every part. With `--all` it runs every check and suite that needs
+ * neither Java nor root. It ends with `N passed, N failed`.
+ */
+import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { buildHere } from "./build.ts";
 import { checks } from "./check.ts";
-import { bunTestSuite, commandSuite, resultsOf, scriptSuite, type Suite, summarize } from "./suites.ts";
+import { bunTestSuite, commandSuite, resultsOf, root, scriptSuite, type Suite, summarize } from "./suites.ts";
 
-/** These run first, one after another. */
-const preparation: Record<string, () => Suite[]> = {
+type Groups = Record<string, (isQuick: boolean) => Suite[]>;
+
+/** The files of test/e2e/ in a quick run. */
+const quickE2e = [
+  "audit",
+  "backup",
+  "binary",
+  "data_directory",
+  "doctor",
+  "ensemble",
+  "http",
+  "kill9",
+  "offline_tools",
+  "server_tls",
+  "shell",
+  "testing",
+  "top",
+  "workers",
+  "zk_scripts",
+].map((name) => join("e2e", `${name}_test.ts`));
+/** The files of test/simulation/ in a quick run. */
+const quickSimulator = ["checkers_test", "scenarios_test", "simulation_test", "mutex_test"];
+
+/** These run first. */
+const preparation: Groups = {
   check: checks,
   build: () => [buildSuite()],
 };
 
 /** Two of these suites run at once. The end-to-end tests start first, since they take longest and mostly wait. */
-const suites: Record<string, () => Suite[]> = {
-  e2e: () => [
-    bunTestSuite("e2e", "test/e2e", { processPerFile: true, testTimeoutMs: 120_000, rerunFailed: true }),
+const suites: Groups = {
+  e2e: (isQuick) => [
+    bunTestSuite("e2e", "test/e2e", {
+      only: isQuick ? quickE2e : [],
+      processPerFile: true,
+      testTimeoutMs: 120_000,
+      rerunFailed: true,
+    }),
   ],
   unit: () => [
     // Long limits: on a slow machine only hanging tests fail.
@@ -28,8 +60,14 @@ const suites: Record<string, () => Suite[]> = {
       : []),
   ],
   // A fixed seed, so that failures repeat. "bun scripts/fuzz.ts" uses new ones.
-  fuzz: () => [
-    commandSuite("fuzz", process.execPath, ["scripts/fuzz.ts", "--seed", "1", "--seconds", "10"]),
+  fuzz: (isQuick) => [
+    commandSuite("fuzz", process.execPath, [
+      "scripts/fuzz.ts",
+      "--seed",
+      "1",
+      "--seconds",
+      isQuick ? "2" : "10",
+    ]),
     commandSuite("fuzz between servers", process.execPath, [
       "scripts/fuzz.ts",
       "--port",
@@ -37,22 +75,21 @@ const suites: Record<string, () => Suite[]> = {
       "--seed",
       "1",
       "--seconds",
-      "15",
+      isQuick ? "3" : "15",
     ]),
   ],
-  sim: () => [
-    bunTestSuite("simulator", "test/simulation", { testTimeoutMs: 60_000 }),
+  sim: (isQuick) => [
+    bunTestSuite("simulator", "test/simulation", {
+      only: isQuick ? quickSimulator : [],
+      testTimeoutMs: 60_000,
+    }),
     // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
-    scriptSuite("simulation", "scripts/sim.ts", ["--seed", "1", "--seeds", "400"]),
-    scriptSuite("bad days", "scripts/bad_days.ts", [
-      "--steps",
-      "3",
-      "--no-small",
-      "--every",
-      "127",
-      "--seeds",
-      "60",
-    ]),
+    scriptSuite("simulation", "scripts/sim.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "400"]),
+    scriptSuite(
+      "bad days",
+      "scripts/bad_days.ts",
+      isQuick ? ["--seeds", "10"] : "--steps 3 --no-small --every 127 --seeds 60".split(" "),
+    ),
   ],
 };
 
@@ -69,19 +106,33 @@ function buildSuite(): Suite {
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { help: { type: "boolean", short: "h", default: false } },
+  options: {
+    all: { type: "boolean", default: false },
+    help: { type: "boolean", short: "h", default: false },
+  },
 });
+const outputDir = ".cache/test-output";
 const names = [...Object.keys(preparation), ...Object.keys(suites)];
 const unknown = positionals.filter((name) => !names.includes(name));
 if (values.help || unknown.length > 0) {
-  (values.help ? console.log : console.error)(`Usage: npm test [-- GROUP…]
+  (values.help ? console.log : console.error)(`Usage: npm test [-- [--all] [GROUP…]]
 
-Runs the groups in this order, all of them by default: ${names.join(", ")}.
+Without arguments it makes a quick run of all groups, with fewer seeds and end-to-end tests.
+It prints a line for each suite, and what failed. The whole output is in ${outputDir}/.
+
+  GROUP…   run only these groups, each in full: ${names.join(", ")}
+  --all    run everything in full and print all output, as CI does
+
 Conformance, fuzz and e2e use the executable that build leaves in dist/.
 Example: npm test -- check unit`);
   process.exit(values.help ? 0 : 2);
 }
-const chosen = (groups: Record<string, () => Suite[]>) =>
-  Object.keys(groups).filter((name) => positionals.length === 0 || positionals.includes(name))
-    .flatMap((name) => groups[name]());
-process.exit(summarize([...await resultsOf(chosen(preparation)), ...await resultsOf(chosen(suites), 2)]));
+const isQuick = !values.all && positionals.length === 0;
+const run = (groups: Groups) =>
+  resultsOf(
+    Object.keys(groups).filter((name) => positionals.length === 0 || positionals.includes(name))
+      .flatMap((name) => groups[name](isQuick)),
+    2,
+    values.all ? undefined : join(root, outputDir),
+  );
+process.exit(summarize([...await run(preparation), ...await run(suites)]));

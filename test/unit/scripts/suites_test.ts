@@ -9,6 +9,7 @@ import {
   resultsOf,
   root,
   runCommand,
+  type Suite,
   tallyOfJunit,
   tallyOfText,
 } from "../../../scripts/suites.ts";
@@ -86,6 +87,17 @@ test("a second run comes after all suites, and the failure of the first stays in
   ]);
   expect(order).toEqual(["other", "flaky"]);
   expect(first).toMatchObject({ passed: 1, failed: 0, failures: "this run is to fail\n" });
+});
+
+test("the output of a quiet suite is in its file", async () => {
+  const directory = join(root, ".cache", `quiet-${process.pid}`);
+  const run: Suite["run"] = (print) => {
+    print("all that it said\n");
+    return Promise.resolve({ passed: 1, failed: 0, skipped: 0 });
+  };
+  await resultsOf([{ name: "two words", run }], 1, directory);
+  expect(await Bun.file(join(directory, "two-words.txt")).text()).toBe("all that it said\n");
+  rmSync(directory, { recursive: true });
 });
 
 describe("a file that fails", () => {
