@@ -159,7 +159,11 @@ test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
     for (const key of equalKeys) {
       // Zoon's leader writes a txn for each session that moves, and one has moved at each member.
       const hasMarks = target === "zoon" && mode === "leader" && /^zk_(proposal|commit)_count$/.test(key);
-      const expected = hasMarks ? String(Number(valueOf(their, key)) + 3) : valueOf(their, key);
+      // Apache's leader also counts the REVALIDATEs by which Zoon's follower renews its sessions. Zoon's leader
+      // has seen only the one session that moved to each of its followers.
+      const hasRenewals = target === "zoon" && mode === "leader" && key === "zk_revalidate_count";
+      const theirValue = valueOf(their, key);
+      const expected = hasRenewals ? "2" : hasMarks ? String(Number(theirValue) + 3) : theirValue;
       expect([mode, key, valueOf(our, key)]).toEqual([mode, key, expected]);
     }
     for (const key of alikeKeys) {

@@ -5,10 +5,7 @@ const notServing = "This ZooKeeper instance is not currently serving requests\n"
 const waiting =
   "zk_waiting_reason\tit waits for server 3\nzk_waiting_has\tan empty disk\nzk_waiting_next\tstart server 3\n";
 
-test.each([
-  ["serves nobody", notServing, notServing + waiting],
-  ["is read-only", "Mode: read-only\nZxid: 0x1\n", `zk_server_state\tread-only\n${waiting}`],
-])("the console shows why a server %s, and what comes next", async (_what, srvr, mntr) => {
+async function viewOf(srvr: string, mntr: string) {
   const seen = Promise.withResolvers<void>();
   const watch = new EnsembleWatch(
     [{ host: "zk1", port: 2181 }],
@@ -19,7 +16,22 @@ test.each([
   watch.start();
   await seen.promise;
   watch.stop();
-  expect(watch.view(0).servers[0].problem).toContain(
+  return watch.view(0).servers[0];
+}
+
+test.each([notServing, "Mode: follower\nZxid: 0x1\n"])("the console shows a sickness: %#", async (srvr) => {
+  const { sickness } = await viewOf(`${srvr}Sickness: disk; an fsync took 2.0 s\n`, "");
+  expect(sickness).toEqual({
+    cause: "disk",
+    text: expect.stringContaining("an fsync took 2.0 s. Next: look"),
+  });
+});
+
+test.each([
+  ["serves nobody", notServing, notServing + waiting],
+  ["is read-only", "Mode: read-only\nZxid: 0x1\n", `zk_server_state\tread-only\n${waiting}`],
+])("the console shows why a server %s, and what comes next", async (_what, srvr, mntr) => {
+  expect((await viewOf(srvr, mntr)).problem).toContain(
     "it waits for server 3. It has an empty disk. Next: start server 3",
   );
 });
