@@ -36,7 +36,15 @@ export function checkData(config: ServerConfig, add: AddFinding): DataTree | und
   if (!nodeDisk.exists(dirs.snapshots) || !nodeDisk.exists(dirs.logs)) return undefined;
   checkOwners(dataDir, dirs.snapshots, add);
   if (dataLogDir !== dataDir) checkOwners(dataLogDir, dirs.logs, add);
-  const tree = loadData(config, dirs, ({ isAcceptedKnown, epochsText, problems }) => {
+  const tree = loadData(config, dirs, ({ isAcceptedKnown, epochsText, problems }, history) => {
+    if (history.isLost && config.ensemble !== undefined) {
+      add(
+        "warning",
+        `this server has lost the history of its data, so servers in an earlier epoch will not take that data. ${history.problem}`,
+        "put one of the files back, or start it beside the other members: it takes the history of its leader",
+        dataDir,
+      );
+    }
     if (isAcceptedKnown || problems.includes(epochsText)) return;
     add(
       "error",

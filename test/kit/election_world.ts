@@ -5,6 +5,7 @@ import { decodeNotification, encodeNotification, type PeerState } from "../../sr
 import { Majority } from "../../src/quorum/majority.ts";
 import type { ServerId } from "../../src/quorum/quorum.ts";
 import { type Disk, selfOf } from "./histories.ts";
+import { Scheduler } from "./scheduler.ts";
 
 /** How the world treats its servers; all times in milliseconds. */
 export interface Weather {
@@ -19,13 +20,6 @@ interface Link {
   /** Messages sent and not arrived, per direction; they arrive in order. */
   readonly arrivesAtMs: [number, number];
   broken: boolean;
-}
-
-interface Event {
-  readonly atMs: number;
-  /** Among those of one moment. */
-  readonly order: number;
-  readonly run: () => void;
 }
 
 /** After so long without a quorum a leader gives up, and without its leader a follower. */
@@ -59,7 +53,6 @@ class Server {
  * the last message is sent again.
  */
 export class ElectionWorld {
-  nowMs = 0;
   readonly servers: readonly Server[];
   readonly #voters: readonly ServerId[];
   readonly #random: Random;
@@ -67,8 +60,7 @@ export class ElectionWorld {
   readonly #links = new Map<string, Link>();
   readonly #dialling = new Set<string>();
   #cut = new Set<string>();
-  #events: Event[] = [];
-  #order = 0;
+  readonly #scheduler = new Scheduler();
   #epoch = 10;
   /** Called at each decision. */
   onDecided: (sid: ServerId, vote: Vote, state: PeerState) => void = () => {};
@@ -86,6 +78,11 @@ export class ElectionWorld {
       ...[...voters].map(([sid, disk]) => new Server(sid, disk)),
       ...observers.map((sid) => new Server(sid, { zxid: 0, peerEpoch: 0 })),
     ];
+    this.#judgeRolesLater();
+  }
+
+  get nowMs(): number {
+    return this.#scheduler.nowMs;
   }
 
   /** Starts a process, as after a crash. */
@@ -170,15 +167,7 @@ export class ElectionWorld {
 
   /** Lets time pass, and the weather do what it does. */
   run(forMs: number): void {
-    const endMs = this.nowMs + forMs;
-    for (;;) {
-      const event = this.#earliest(endMs);
-      if (event === undefined) break;
-      this.nowMs = Math.max(this.nowMs, event.atMs);
-      event.run();
-      this.#storm();
-    }
-    this.nowMs = endMs;
+    this.#scheduler.run(this.nowMs + forMs);
   }
 
   /** The leader that all running servers have, if it is so. */
@@ -294,27 +283,19 @@ export class ElectionWorld {
     return 1 + randomBelow(this.#random, this.#weather.latencyMsMax);
   }
 
+  /** The weather may strike after each event. */
   #at(atMs: number, run: () => void): void {
-    this.#events.push({ atMs, order: this.#order++, run });
+    this.#scheduler.at(atMs, () => {
+      run();
+      this.#storm();
+    });
   }
 
-  /** The next event; once a while it is a look at how the roles fare. */
-  #earliest(endMs: number): Pick<Event, "atMs" | "run"> | undefined {
-    let next: Event | undefined;
-    for (const event of this.#events) {
-      if (
-        next === undefined || event.atMs < next.atMs || (event.atMs === next.atMs && event.order < next.order)
-      ) {
-        next = event;
-      }
-    }
-    const lookMs = (Math.floor(this.nowMs / 50) + 1) * 50;
-    if (lookMs <= endMs && (next === undefined || next.atMs > lookMs)) {
-      return { atMs: lookMs, run: () => this.#judgeRoles() };
-    }
-    if (next === undefined || next.atMs > endMs) return undefined;
-    this.#events.splice(this.#events.indexOf(next), 1);
-    return next;
+  #judgeRolesLater(): void {
+    this.#at(this.nowMs + 50, () => {
+      this.#judgeRoles();
+      this.#judgeRolesLater();
+    });
   }
 
   #judgeRoles(): void {
