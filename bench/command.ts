@@ -10,14 +10,26 @@ import { Rig, type RigOptions } from "./rig.ts";
 
 /** What a command found. */
 export interface BenchReport {
-  /** Markdown for each page of docs/ that has a section for it. The page "" is only printed. */
+  /**
+   * Markdown for each page of docs/ that has a section for it. "PAGE#PART" is for a section of that part
+   * alone. The page "" is only printed.
+   */
   readonly pages: Readonly<Record<string, string>>;
   /** Everything, for `--json`. */
   readonly figures: unknown;
 }
 
-/** @param name Of its npm script, and of its sections in the docs. @param parts What `--only` may name. */
-export function benchCommand(name: string, about: string, parts: readonly string[] = []) {
+/**
+ * @param name Of its npm script, and of its sections in the docs.
+ * @param parts What `--only` may name.
+ * @param writable Those of them that have a section of their own.
+ */
+export function benchCommand(
+  name: string,
+  about: string,
+  parts: readonly string[] = [],
+  writable: readonly string[] = [],
+) {
   const command = new Command(name).usage("[-- options]").description(about)
     .option("--quick", "short measurements and fewer of them")
     .option("--binary <file>", "Zoon's executable, which is not built anew", binary)
@@ -25,9 +37,11 @@ export function benchCommand(name: string, about: string, parts: readonly string
     .option("--json", "print one JSON object; progress goes to stderr")
     .option("--write", "also write the report into docs/");
   if (parts.length === 0) return command;
-  command.option("--only <parts>", `some of ${parts.join(", ")}; not with --write`, (text) => {
+  const withWrite = writable.length === 0 ? "not with --write" : `with --write only ${writable.join(", ")}`;
+  command.option("--only <parts>", `some of ${parts.join(", ")}; ${withWrite}`, (text) => {
     const named = text.split(",");
-    if (named.every((part) => parts.includes(part)) && !process.argv.includes("--write")) return named;
+    const allowed = process.argv.includes("--write") ? writable : parts;
+    if (named.every((part) => allowed.includes(part))) return named;
     return command.help({ error: true });
   });
   return command;
@@ -46,9 +60,10 @@ export async function runBench(
         ? JSON.stringify({ event: name, figures }, null, 2)
         : `\n${Object.values(pages).join("\n\n")}`,
     );
-    for (const [page, text] of Object.entries(pages).filter(([page]) => options.write && page !== "")) {
+    for (const [key, text] of Object.entries(pages).filter(([key]) => options.write && key !== "")) {
+      const [page, ...part] = key.split("#");
       const file = join(root, "docs", page);
-      writeFileSync(file, withSection(readFileSync(file, "utf8"), name, text));
+      writeFileSync(file, withSection(readFileSync(file, "utf8"), [name, ...part].join(" "), text));
       await runCommand(bin("deno"), ["fmt", "--quiet", file]);
     }
     process.exit(0);

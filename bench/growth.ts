@@ -93,11 +93,16 @@ const sweeps: Readonly<Record<string, Sweep>> = {
   },
 };
 
-/** Tables that are measured in their own ways. */
-const others = { watches: watchesText, workers: workersText, pauses: pausesText };
+/** Tables with sections of their own. */
+const pairs = { watches: watchesText, workers: workersText };
 
 const about = "Measures dist/zoon with zoon bench. A table that the system does not allow is left out.";
-const options = benchCommand("bench:growth", about, Object.keys({ ...sweeps, ...others })).parse().opts();
+const options = benchCommand(
+  "bench:growth",
+  about,
+  [...Object.keys({ ...sweeps, ...pairs }), "pauses"],
+  Object.keys(pairs),
+).parse().opts();
 const figures: Record<string, unknown> = {};
 
 await runBench("bench:growth", options, async (rig) => {
@@ -109,11 +114,16 @@ await runBench("bench:growth", options, async (rig) => {
     );
     parts.push(`**By ${name}.** ${sweep.about}`, table);
   }
-  for (const [name, text] of Object.entries(others)) if (rig.wants(name)) parts.push(await text(rig));
+  if (rig.wants("pauses")) parts.push(await pausesText(rig));
   const method =
     `One Zoon server; ${coresText}, unless a table says otherwise. 1,000 znodes of 100 bytes. CPU is the servers' ` +
     "CPU time for each request. \\* marks where the generator used nearly a whole core and may have been the limit.";
-  return { pages: { "measurements.md": [rig.surroundings(), method, ...parts].join("\n\n") }, figures };
+  const pages: Record<string, string> = {};
+  if (parts.length > 0) pages["measurements.md"] = [rig.surroundings(), method, ...parts].join("\n\n");
+  for (const [name, textOf] of Object.entries(pairs).filter(([name]) => rig.wants(name))) {
+    pages[`measurements.md#${name}`] = `${await textOf(rig)}\n\n${rig.surroundings()}`;
+  }
+  return { pages, figures };
 });
 
 async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
@@ -137,14 +147,13 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
     await setup.prepare?.(target, stack, rig, dataDir);
     // By then the server has returned the memory that filling used.
     if (setup.prepare !== undefined) await Bun.sleep(rig.quick ? 1000 : 4000);
-    const before = memoryMb(target.pids[0]);
     const byMix: ReportedResult[][] = figures[`${name} ${setup.at ?? ""}`.trim()] = [];
     for (const mix of mixes) {
       byMix.push(await resultsOf(rig.binary, target, `--mix ${mix} ${flags} ${setup.load ?? ""}`));
     }
     rows.push(...byMix[0].map(({ parameters }, step) => [
       ...list === undefined
-        ? [setup.at!, before, memoryMb(target.pids[0], "VmHWM")]
+        ? [setup.at!, memoryMb(target.pids[0], "VmHWM")]
         : [stepOf(list, parameters!).value.toLocaleString("en")],
       ...byMix.flatMap((results) => cells(results[step])),
     ]));
@@ -152,5 +161,5 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
   const head = mixes.flatMap((
     mix,
   ) => [`${mix.includes(",") ? "10:1" : mix}/s`, "p99 ms", "p99.9 ms", "CPU µs"]);
-  return tableText([name, ...list === undefined ? ["MB before", "most MB"] : [], ...head], rows);
+  return tableText([name, ...list === undefined ? ["most MB"] : [], ...head], rows);
 }

@@ -30,15 +30,13 @@ export async function watchesText(rig: Rig): Promise<string> {
     const sides = await against(rig, [watched, plain], `--mix ${mix} --in-flight 8`, rounds);
     rows.push({ measure: `${mix.replace(",", " and ")}, CPU µs/request`, values: sides.map(cpuUsOf) });
   }
-  return `**By watches.** ${watchers} other sessions hold ${
-    numberText(watchers * watchesEach)
-  } watches, each of ` +
+  return `${watchers} other sessions hold ${numberText(watchers * watchesEach)} watches, each of ` +
     `another path, and none fires; 50 connections, 8 in flight. Medians of ${rounds} rounds in turns.\n\n` +
     targetsText("without", rows, "with watches");
 }
 
 const workerLoads = {
-  "lists of 100 children": "--mix children --in-flight 8",
+  "lists of 100 children, 32 in flight": "--mix children --in-flight 32 --keys 100k",
   "gets, 32 in flight": "--mix get --in-flight 32",
   "sets, 32 in flight": "--mix set --in-flight 32",
 };
@@ -56,7 +54,7 @@ export async function workersText(rig: Rig): Promise<string> {
   }
   const [main, worker] = await readCostsUs(rig, two);
   return [
-    "**By workers.** `zoon server --workers 2` beside one process; 50 connections. Servers and generator share " +
+    "`zoon server --workers 2` beside one process; 50 connections. Servers and generator share " +
     `the cores. Medians of ${rounds} rounds in turns.`,
     targetsText("one process", rows, "two processes"),
     `A get that the worker serves takes it ${
