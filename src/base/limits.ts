@@ -42,6 +42,8 @@ export const limits = {
   removedZnodesMax: 1_000,
   /** Znodes of a tree. With more, writes that make it grow are refused: the store holds 2^26. */
   znodesMax: 66_000_000,
+  /** Bytes of applied txns that wait for a member's own disk. With more, it lets its clients go until the disk has them. */
+  logWaitingBytesMax: 128 * 1024 * 1024,
   /** Bytes that wait for a slow learner or leader. With more, the connection is closed. */
   learnerOutboundBytesMax: 256 * 1024 * 1024,
   /** Bytes of a packet from a learner that is not up to date yet. A larger one closes the connection. */

@@ -38,6 +38,8 @@ export class LeaderProtocol {
   #quorums: readonly Quorum[];
   #configVersion: Zxid;
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
+  /** The file that is being written in phase "history". */
+  #writing: "acceptedEpoch" | "currentEpoch" | null = null;
   /** When the current step has to be done; in broadcast: when the quorum is checked next. */
   #dueMs: number;
   #pingMs: number;
@@ -381,27 +383,37 @@ export class LeaderProtocol {
       this.epoch > this.#options.acceptedEpoch,
       "a new epoch is above all that this server has accepted",
     );
-    this.#effects.acceptEpoch(this.epoch);
     this.#choice.accept();
     this.#phase = "history";
     this.#dueMs = nowMs + this.#initMs;
-    for (const learner of this.#learners.all()) if (learner.phase === "waitEpoch") this.#sendEpoch(learner);
-    this.#maybeBeginEpoch(nowMs);
+    this.#writing = "acceptedEpoch";
+    this.#effects.acceptEpoch(this.epoch, (nowMs) => {
+      this.#writing = null;
+      if (this.#isOver) return;
+      for (const learner of this.#learners.all()) if (learner.phase === "waitEpoch") this.#sendEpoch(learner);
+      this.#maybeBeginEpoch(nowMs);
+    });
   }
 
+  /** An epoch is durable before a learner hears of it. */
   #sendEpoch(learner: LearnerProgress): void {
+    if (this.#writing === "acceptedEpoch") return;
     learner.phase = "ackEpoch";
-    assert(this.#phase !== "epoch", "an epoch is durable before a learner hears of it");
+    assert(this.#phase !== "epoch", "an epoch is chosen before a learner hears of it");
     this.#effects.sendLeaderInfo(learner, this.epoch);
   }
 
   #maybeBeginEpoch(nowMs: number): void {
-    if (this.#phase !== "history" || !this.#isQuorum(this.#accepted)) return;
-    this.#effects.beginEpoch(this.epoch);
-    this.#phase = "newLeader";
+    if (this.#phase !== "history" || this.#writing !== null || !this.#isQuorum(this.#accepted)) return;
     this.#dueMs = nowMs + this.#initMs;
-    for (const learner of this.#learners.all()) this.#maybeSynchronize(learner, nowMs);
-    this.#maybeEstablish(nowMs);
+    this.#writing = "currentEpoch";
+    this.#effects.beginEpoch(this.epoch, (nowMs) => {
+      this.#writing = null;
+      if (this.#isOver) return;
+      this.#phase = "newLeader";
+      for (const learner of this.#learners.all()) this.#maybeSynchronize(learner, nowMs);
+      this.#maybeEstablish(nowMs);
+    });
   }
 
   #maybeEstablish(nowMs: number): void {

@@ -37,14 +37,14 @@ export interface LearnerIntroduction {
   readonly isBehind: boolean;
 }
 
-/** What a `LeaderProtocol` asks of its host. Calls only queue work and never call the protocol back. */
+/** What a `LeaderProtocol` asks of its host. Calls only queue work. If a write fails, the host steps down. */
 export interface LeaderProtocolEffects {
-  /** Makes the accepted epoch durable before it returns. @throws {DiskError} The leader then steps down. */
-  acceptEpoch(epoch: number): void;
-  /** Makes it durable that this server follows no leader below `epoch`: the next leader starts above. @throws {DiskError} */
+  /** Writes the accepted epoch, and calls `then` with the time when it is durable. */
+  acceptEpoch(epoch: number, then: (nowMs: number) => void): void;
+  /** Makes it durable that this server follows no leader below `epoch`: the next leader starts above. */
   promiseEpoch(epoch: number): void;
-  /** Makes the current epoch durable. @throws {DiskError} The leader then steps down. */
-  beginEpoch(epoch: number): void;
+  /** Writes the current epoch, as {@link acceptEpoch} does. */
+  beginEpoch(epoch: number, then: (nowMs: number) => void): void;
   sendLeaderInfo(learner: LearnerProgress, epoch: number): void;
   /**
    * Sends the learner what it lacks, then NEWLEADER, and from now on every proposal. Sets

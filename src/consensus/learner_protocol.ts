@@ -13,7 +13,7 @@ export interface LearnerProtocolOptions {
   /** From the two epoch files. */
   readonly acceptedEpoch: number;
   readonly currentEpoch: number;
-  /** Newest zxid in the log. All txns up to it are durable and applied. */
+  /** Newest zxid in the log. All txns up to it are applied. */
   readonly lastZxid: Zxid;
   /** Asks for a snapshot by claiming to have no data, for example because the disk could not cut its log back as a leader ordered. */
   readonly wantsSnapshot: boolean;
@@ -37,11 +37,16 @@ export type LeaveCause =
   /** The leader lacks a txn that this server knows was committed. */
   | "other history";
 
-/** What a learner asks of its host. Calls never call the protocol back. */
+/**
+ * What a learner asks of its host. Calls never call the protocol back.
+ *
+ * The host writes epochs and txns in the order of the calls, and need not wait for the disk. It sends an ack that
+ * can count only when all before it is durable.
+ */
 export interface LearnerProtocolEffects {
   /** Sends FOLLOWERINFO or OBSERVERINFO. */
   sendInfo(acceptedEpoch: number): void;
-  /** Makes the accepted epoch durable before it returns. @throws {DiskError} */
+  /** Writes the accepted epoch. @throws {DiskError} */
   acceptEpoch(epoch: number): void;
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void;
   /** Cuts off the log after `zxid` and loads the tree again. @returns False if the disk does not have that state. */
@@ -54,11 +59,11 @@ export interface LearnerProtocolEffects {
   persistSnapshot(): void;
   /** Applies a txn without logging it: {@link persistSnapshot} makes it durable. */
   applyUnlogged(entry: LoggedEntry): void;
-  /** Logs committed txns durably, then applies them. @throws {DiskError} */
+  /** Logs and applies txns of the leader's history. */
   logAndApply(entries: readonly LoggedEntry[]): void;
   /** The configuration that came with NEWLEADER. */
   onLeaderConfig(text: string): void;
-  /** Makes the current epoch durable. @throws {DiskError} */
+  /** Writes the current epoch. */
   beginEpoch(epoch: number): void;
   sendAck(zxid: Zxid): void;
   /** The leader has its quorum: clients may be served. */
@@ -140,7 +145,7 @@ export class LearnerProtocol {
     return { data: this.#leaderData, replaces: this.#replaces };
   }
 
-  get #wantsSnapshot(): boolean {
+  get wantsSnapshot(): boolean {
     return this.#options.wantsSnapshot || this.#replaces;
   }
 
@@ -177,6 +182,7 @@ export class LearnerProtocol {
 
   /** The leader sent a packet. @throws {JuteError} If its data cannot be decoded. */
   onPacket(packet: QuorumPacket): void {
+    if (packet.type === PacketType.beat && this.#phase !== "over") return this.#effects.onBeat(packet.zxid);
     switch (this.#phase) {
       case "info":
         return this.#onLeaderInfo(packet);
@@ -201,7 +207,7 @@ export class LearnerProtocol {
     const answer = data && leaderData && answerOf(data, leaderData);
     if (answer === "lacks") return this.#stayOut();
     this.#replaces = answer === "replaces";
-    const wantsSnapshot = this.#wantsSnapshot;
+    const wantsSnapshot = this.wantsSnapshot;
     // An observer's accepted epoch counts nowhere, so it accepts one only when it begins. An older accepted epoch, from
     // Apache's server, is ignored: if that epoch never began, the observer could follow nobody until there is a later one.
     const oldest = !isObserver ? this.#acceptedEpoch : this.#replaces ? 0 : currentEpoch;
@@ -255,7 +261,7 @@ export class LearnerProtocol {
     ) return this.#stayOut();
     switch (packet.type) {
       case PacketType.diff:
-        if (this.#wantsSnapshot) {
+        if (this.wantsSnapshot) {
           this.#isUnlogged = true;
           this.#lastProposed = 0;
           this.#effects.startEmpty();
@@ -358,7 +364,7 @@ export class LearnerProtocol {
       this.#effects.logAndApply(this.#proposed.splice(0, this.#committed));
       this.#committed = 0;
     }
-    assert(this.#committed === 0 && !this.#isUnlogged, "the leader's history is durable before its epoch");
+    assert(this.#committed === 0 && !this.#isUnlogged, "the leader's history is written before its epoch");
     this.#effects.beginEpoch(this.#epoch);
     this.#phase = "upToDate";
     this.#effects.sendAck(packet.zxid);
@@ -419,8 +425,6 @@ export class LearnerProtocol {
         return this.#effects.onSynced();
       case PacketType.backlog:
         return this.#effects.onBacklog(zxid === 1);
-      case PacketType.beat:
-        return this.#effects.onBeat(zxid);
       case PacketType.handOver:
         return this.#effects.onHandOver(zxid);
       case PacketType.upToDate:

@@ -42,6 +42,7 @@ export class EnsembleServer implements RunningServer {
       databaseUser: {
         onDurable: (zxid) => this.#phases.onDurable(zxid),
         onRefused: (zxid, error) => this.#phases.onRefused(zxid, error),
+        onStepEnd: () => this.#phases.onLogProgress(),
         onFatal,
       },
       ensembleStatus: () => this.#phases.status,

@@ -367,6 +367,8 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.#election.leave();
   }
 
+  protected readonly goesOnWithoutDisk = false;
+
   protected onEnded(): void {
     const { designated, core: { world: { clock } } } = this;
     this.designated = undefined;

@@ -169,6 +169,8 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     super.onFollowingEnded(reason, cause);
   }
 
+  protected readonly goesOnWithoutDisk = false;
+
   onDiskFailed(): void {
     this.#followingSinceMs = Infinity;
   }

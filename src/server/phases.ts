@@ -50,7 +50,8 @@ export interface Participation<Peer> {
  *
  * 1. {@link scheduleEnd} waits for the end of the event-loop turn.
  * 2. {@link leave} closes the connections.
- * 3. The log writes everything, and all of it is applied. So the tree has exactly the txns on the disk (ZOOKEEPER-2845, -4712).
+ * 3. The log writes everything, and all of it is applied. So the tree has exactly the txns on the disk
+ *    (ZOOKEEPER-2845, -4712). A member whose disk is sick does not wait, and has no vote until the log has caught up.
  * 4. {@link onEnded} goes on to the next leader.
  */
 export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer | FollowerPeer>
@@ -97,6 +98,8 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   abstract isLinked(server: ServerId): boolean;
   /** Step 2 of the end. */
   protected abstract leave(participation: Participation<Peer>, reason: string): void;
+  /** True if step 3 of the end does not wait for the log. */
+  protected abstract readonly goesOnWithoutDisk: boolean;
   /** Step 4 of the end. */
   protected abstract onEnded(): void;
 
@@ -131,7 +134,13 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
 
   onDurable(lastZxid: Zxid): void {
     this.core.hub.onDurable(lastZxid);
-    this.#maybeFinish();
+    this.onLogProgress();
+  }
+
+  /** A role that is ending may have waited for this. The log is in the middle of a call, so it goes on after it. */
+  onLogProgress(): void {
+    const { participation, core: { database, world } } = this;
+    if (participation?.isEnding || database.hasLostTxns) world.clock.endOfTurn(() => this.#maybeFinish());
   }
 
   /** The disk did not take `firstZxid` and what follows. */
@@ -142,7 +151,8 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
     hub.held.closeAll("the disk does not take writes");
     if (participation?.isEnding) participation.role?.onRefused(firstZxid, error);
     else hub.onRefused(firstZxid, error);
-    this.#maybeFinish();
+    if (participation !== null) this.scheduleEnd(`the disk does not take writes (${error.code})`);
+    this.onLogProgress();
   }
 
   onFatal(error: Error): void {
@@ -187,9 +197,16 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
 
   #maybeFinish(): void {
     const { participation, core: { database } } = this;
-    if (!participation?.isEnding || database.log.isBusy || database.log.hasFailed) return;
+    const isDue = participation === null ? database.hasLostTxns : participation.isEnding;
+    if (!isDue || this.isStopped || database.log.hasFailed) return;
+    if (database.log.isBusy && (database.hasLostTxns || !this.goesOnWithoutDisk)) return;
     try {
-      participation.peer.finish();
+      participation?.peer.finish();
+      if (database.hasLostTxns) {
+        this.readOnly.end();
+        database.reload();
+        this.reconfiguration.onTreeLoaded();
+      }
     } catch (error) {
       return this.onFatal(error as Error);
     }

@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import { type DiskError, unlessDiskError } from "../base/disk.ts";
+import { type DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
 import { limits } from "../base/limits.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
@@ -30,7 +30,9 @@ import { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
 import type { Verdict } from "./recovery/verdict.ts";
 
 /** The server of a {@link Database}, which is told what becomes of its txns. */
-export type DatabaseUser = Pick<ServerLogUser, "onDurable" | "onRefused" | "onFatal">;
+export type DatabaseUser =
+  & Pick<ServerLogUser, "onDurable" | "onRefused" | "onFatal">
+  & Partial<Pick<ServerLogUser, "onStepEnd">>;
 
 /** What {@link Database.load} found. */
 export interface Recovered {
@@ -66,8 +68,13 @@ const compressions: Readonly<Record<ServerConfig["storage"]["snapshotCompression
 /**
  * The state of a server in memory and on disk: the tree, txn log, snapshots and epochs, and the newest committed txns for
  * learners that lag.
+ *
+ * A member applies a txn when it is committed, so its tree may be ahead of its log. Its files never are: epochs
+ * and snapshots wait for the txns before them.
  */
 export class Database {
+  /** True if the disk has refused txns that the tree has. Then the data must be loaded again. */
+  hasLostTxns = false;
   readonly tree: DataTree;
   readonly log: ServerLog;
   readonly snapshots: SnapshotKeeper;
@@ -96,6 +103,8 @@ export class Database {
       packer: parts.packerFor(compression),
       withLastZxid: storage.serializeLastProcessedZxid,
       giveWay: (work) => steps.run(work),
+      whenLogged: (onEnd) =>
+        tree.lastProcessedZxid <= this.log.durableZxid ? onEnd(null) : this.log.add({ onEnd }),
     });
     // A standalone server has no learners.
     const countMax = config.ensemble === undefined ? 0 : storage.committedTxnsKept;
@@ -110,7 +119,12 @@ export class Database {
         record.onProgress();
         steps.onDurable();
       },
-      onRefused: (zxid, error) => user.onRefused(zxid, error),
+      onRefused: (zxid, error) => {
+        this.hasLostTxns ||= zxid <= tree.lastProcessedZxid;
+        if (this.hasLostTxns) this.snapshots.stop();
+        user.onRefused(zxid, error);
+      },
+      onStepEnd: () => user.onStepEnd?.(),
       onFatal: (error) => user.onFatal(error),
       onFirstTxn: (zxid, bytes, start) =>
         record.onEpoch(epochOf(zxid), this.#lastZxid, fingerprintOfTxn(bytes, start)),
@@ -120,12 +134,12 @@ export class Database {
 
   /** The epoch of the last leader that this server followed, or was. */
   get currentEpoch(): number {
-    return this.#record.epochs.currentEpoch;
+    return this.#record.plannedEpochs.currentEpoch;
   }
 
   /** The newest epoch that this server has accepted from a leader. */
   get acceptedEpoch(): number {
-    return this.#record.epochs.acceptedEpoch;
+    return this.#record.plannedEpochs.acceptedEpoch;
   }
 
   /** The verdict on damaged data, until a leader's snapshot has replaced it; else null. */
@@ -135,7 +149,7 @@ export class Database {
 
   /** What this server tells others of its data. */
   get summary(): DataSummary {
-    const { epochs, isAcceptedKnown, stored } = this.#record;
+    const { plannedEpochs: epochs, isAcceptedKnown, stored } = this.#record;
     const zxid = this.#lastZxid;
     const state = zxid === 0 && epochs.currentEpoch === 0 ? "empty" : "whole";
     return summaryOf(
@@ -264,11 +278,33 @@ export class Database {
     return this.#parts.config.storage.forceSync ? Math.max(0, this.log.durableZxid) : 0;
   }
 
-  /** Writes an epoch, durably. @throws {DiskError} The epoch is unchanged then. */
+  /** Writes an epoch, durably and blocking. @throws {DiskError} The epoch is unchanged then. */
   saveEpoch(name: EpochName, epoch: number): void {
-    const { disk, dirs } = this.#parts;
     assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with whole data");
-    this.#record.saveEpoch(name, epoch, this.#fsyncedZxid);
+    this.#record.saveEpoch(name, epoch, this.#loggedZxidFor(name));
+    this.#onEpochSaved(name);
+  }
+
+  /**
+   * Writes an epoch without blocking, behind the txns that were appended. {@link acceptedEpoch} and
+   * {@link currentEpoch} show it at once, and the old one again after an error.
+   */
+  saveEpochLater(name: EpochName, epoch: number, done: (error: DiskError | null) => void): void {
+    assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with whole data");
+    if (name === "currentEpoch" && !this.#record.isAcceptedKnown) {
+      this.saveEpochLater("acceptedEpoch", this.acceptedEpoch, () => {});
+    }
+    const onEnd = (error: DiskError | null) => done(error ?? diskErrorOf(() => this.#onEpochSaved(name)));
+    this.log.add(this.#record.planEpoch(name, epoch, () => this.#loggedZxidFor(name), onEnd));
+  }
+
+  #loggedZxidFor(name: EpochName): Zxid {
+    return name === "currentEpoch" ? this.#fsyncedZxid : 0;
+  }
+
+  /** @throws {DiskError} */
+  #onEpochSaved(name: EpochName): void {
+    const { disk, dirs } = this.#parts;
     if (name !== "currentEpoch" || !this.#isDeclaredNew) return;
     removeInitializeFiles(disk, dirs);
     this.#isDeclaredNew = false;
@@ -328,6 +364,7 @@ export class Database {
   /** Loads the tree from disk again. @throws {RecoveryError | CorruptLogError | DiskError} */
   reload(): void {
     this.#closeLog();
+    this.hasLostTxns = false;
     try {
       this.load();
     } finally {

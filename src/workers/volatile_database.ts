@@ -22,6 +22,10 @@ export class VolatileDatabase extends Database {
     this.#epochs = { ...this.#epochs, [name]: epoch };
   }
 
+  override saveEpochLater(name: EpochName, epoch: number): void {
+    this.saveEpoch(name, epoch);
+  }
+
   /** An incomplete snapshot is useless. */
   override reload(): void {
     this.needsTree = true;

@@ -15,11 +15,9 @@ export const knownBugs: readonly Mutation[] = [
   },
   {
     bug: "a server goes on with an epoch that it could not write (2307, 4781)",
-    file: "src/storage/recovery/data_record.ts",
-    from:
-      "    writeEpoch(this.#parts.disk, this.#parts.dirs.snapshots, name, epoch, isCurrent ? loggedZxid : 0);\n",
-    to:
-      "    try {\n      writeEpoch(this.#parts.disk, this.#parts.dirs.snapshots, name, epoch);\n    } catch {}\n",
+    file: "src/storage/log/server_log.ts",
+    from: "if (error !== null) this.#refuseQueue(error);",
+    to: "if (error === undefined) this.#refuseQueue(error);",
     noticedBy: ["zookeeper-4781"],
   },
   {
@@ -46,8 +44,9 @@ export const knownBugs: readonly Mutation[] = [
   {
     bug: "txns after a TRUNC are applied and not logged (5094, 2846)",
     file: "src/replication/learner/follower_peer.ts",
-    from: "    if (isLogged) database.log.appendNow(entries);\n",
-    to: "",
+    from: "logAndApply(entries: readonly LoggedEntry[]): void {",
+    to:
+      "logAndApply(entries: readonly LoggedEntry[]): void {\n    return entries.forEach((entry) => this.#apply(entry));",
     noticedBy: ["zookeeper-5094", "zookeeper-2846-after-cut"],
   },
   {

@@ -13,6 +13,7 @@ import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts"
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { HoldOrReason } from "../../serving/held_clients.ts";
 import type { Database } from "../../storage/database.ts";
+import type { EpochName } from "../../storage/recovery/epoch_files.ts";
 import { LeaderFollowers } from "./leader_followers.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 import { LeaderRole } from "./leader_role.ts";
@@ -47,9 +48,6 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   readonly #lastZxid: Zxid;
   readonly #beganMs: number;
   #followers: LeaderFollowers | null = null;
-  /** The newest txn on this server's disk, and when that was last good enough. */
-  #durable: Zxid = -1;
-  #durableMs = 0;
   /** Servers whose last connection ended before they had this leader's data. They may try every second, so later ones are not logged. */
   readonly #refused = new Set<ServerId>();
   #nextLink = 1;
@@ -123,30 +121,10 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     const role = this.role;
     const ownZxid = role === null ? 0 : Math.max(role.lastCommitted, role.ackedBy(this.#parts.self));
     this.#catchDiskErrors(() => this.#protocol.onTimer(nowMs, ownZxid));
-    if (role !== null) this.#checkDisk(role, nowMs);
-  }
-
-  /**
-   * Steps down if this server's disk hangs while the followers' disks go on. Its clients would wait: a txn is applied only when it is
-   * on the server's own disk. If the followers wait for their disks, too, no other leader would do better.
-   */
-  #checkDisk(role: LeaderRole, nowMs: number): void {
-    const { self, tickMs, syncLimitTicks, peer } = this.#parts;
-    const durable = role.ackedBy(self);
-    if (durable >= role.lastCommitted || durable !== this.#durable) {
-      this.#durable = durable;
-      this.#durableMs = nowMs;
-    } else if (nowMs - this.#durableMs > tickMs * syncLimitTicks) {
-      peer.onDiskFailed();
-      this.stepDown(
-        `the disk has taken no txn for ${tickMs * syncLimitTicks} ms, and those of the followers have`,
-      );
-    }
   }
 
   /** See {@link LeaderProtocol.onStandstill}. */
   onStandstill(ms: number): void {
-    this.#durableMs += ms;
     this.#protocol.onStandstill(ms);
   }
 
@@ -243,17 +221,28 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   // LeaderProtocolEffects: what the quorum protocol demands.
 
-  acceptEpoch(epoch: number): void {
-    this.#parts.database.saveEpoch("acceptedEpoch", epoch);
-    this.#parts.onEpochAccepted(epoch);
+  acceptEpoch(epoch: number, then: (nowMs: number) => void): void {
+    this.#saveEpoch("acceptedEpoch", epoch, (nowMs) => {
+      this.#parts.onEpochAccepted(epoch);
+      then(nowMs);
+    });
   }
 
   promiseEpoch(epoch: number): void {
-    this.#parts.database.saveEpoch("acceptedEpoch", epoch);
+    this.#saveEpoch("acceptedEpoch", epoch, () => {});
   }
 
-  beginEpoch(epoch: number): void {
-    this.#parts.database.saveEpoch("currentEpoch", epoch);
+  beginEpoch(epoch: number, then: (nowMs: number) => void): void {
+    this.#saveEpoch("currentEpoch", epoch, then);
+  }
+
+  #saveEpoch(name: EpochName, epoch: number, then: (nowMs: number) => void): void {
+    const { database, host: { turn } } = this.#parts;
+    database.saveEpochLater(name, epoch, (error) => {
+      turn.begin();
+      if (error !== null) this.onThrown(error);
+      else if (!this.hasEnded) this.#catchDiskErrors(() => then(turn.nowMs));
+    });
   }
 
   sendLeaderInfo(progress: LearnerProgress, epoch: number): void {

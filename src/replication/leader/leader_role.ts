@@ -39,8 +39,8 @@ const noBody = new JuteReader();
  * 2. `#sendBatch`: the proposal goes to the log and to the followers.
  * 3. {@link onDurable}, {@link onLearnerAck}: a disk has it.
  * 4. {@link commit}: a quorum of disks has it; the learners are told at once.
- * 5. `#apply`: the tree shows it and the client is answered. This waits for the leader's own disk, so that memory is never
- *    ahead of it: `applied <= min(committed, durable)`.
+ * 5. `#apply`: the tree shows it and the client is answered: `applied <= committed`. The leader's own disk need
+ *    not be in that quorum.
  *
  * Bound: limits.proposalsOutstandingMax.
  */
@@ -65,7 +65,6 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly #syncs = new PendingSyncs<{ readonly claimant: SyncClaimant; readonly request: ClientRequest }>(
     ({ claimant, request }) => claimant.onSyncDone(request),
   );
-  #durable: Zxid;
   #isApplying = false;
   readonly #applySlices: ApplySlices;
   /** The disk refused the last txn. The log says so for the first one only. */
@@ -86,7 +85,6 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#reply = new WriteReplyBuilder(parts.tree.store);
     this.#applySlices = new ApplySlices(parts.host);
     this.#refused = new RefusedWrites(parts.host);
-    this.#durable = parts.commits.lastProposed;
   }
 
   /** Txns proposed and not applied. */
@@ -305,9 +303,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   onDurable(zxid: Zxid): void {
     if (this.#isSteppingDown) return;
     this.#isDiskFull = false;
-    this.#durable = Math.max(this.#durable, zxid);
     this.#onAck(this.#parts.serverId, zxid);
-    this.#applyReady();
   }
 
   /** A learner's disk has `zxid` and all before it. */
@@ -344,7 +340,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * decide about them.
    */
   onRefused(firstZxid: Zxid, error: DiskError): void {
-    const { commits, logger, tree, learners } = this.#parts;
+    const { commits, logger, learners } = this.#parts;
     if (!this.#isDiskFull) {
       logger.error("The disk does not take writes: they are refused until it does", {
         error: error.code,
@@ -353,7 +349,6 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       });
     }
     this.#isDiskFull = true;
-    assert(tree.lastProcessedZxid < firstZxid, "what is applied cannot be refused");
     const refused: Proposal[] = [];
     while (this.#proposals.length > 0 && this.#proposals.at(this.#proposals.length - 1)!.zxid >= firstZxid) {
       refused.push(this.#proposals.pop()!);
@@ -435,13 +430,13 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#parts.commits.onAck(from, zxid, this);
   }
 
-  /** Applies what is committed and durable here. */
+  /** Applies what is committed. */
   #applyReady(): void {
     // A txn that is applied may lead to further commits, which come here again.
     if (this.#isApplying || this.#applySlices.isPaused) return;
     this.#isApplying = true;
     for (let next = this.#proposals.peek(); next !== undefined; next = this.#proposals.peek()) {
-      if (this.#committedCount === 0 || next.zxid > this.#durable) break;
+      if (this.#committedCount === 0) break;
       // A sync that its client sent before this write is answered before it.
       this.#answerSyncs();
       this.#proposals.shift();

@@ -21,6 +21,7 @@ import {
   type LearnerProtocolEffects,
   type LeaveCause,
 } from "../../consensus/learner_protocol.ts";
+import type { EpochName } from "../../storage/recovery/epoch_files.ts";
 import type { ReceivedSnapshot } from "../../storage/snapshots/received_snapshot.ts";
 import { QuorumLink, type QuorumLinkOwner } from "../quorum_link.ts";
 import type { RequestNumbers } from "../request_numbers.ts";
@@ -94,6 +95,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   #role: LearnerRole | null = null;
   /** The leader's tree on this server's disk; null if the leader sent none. */
   #received: ReceivedSnapshot | null = null;
+  /** Txns of the synchronization that the log has, and the tree has not. */
+  #unapplied: readonly LoggedEntry[] = [];
   #leaderZxid: Zxid = 0;
   /** When the leader was last heard, monotonic ms. */
   #heardMs: number;
@@ -197,13 +200,14 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#link?.close(reason);
   }
 
-  /** Makes the tree equal to the log, once that is at rest. See {@link LearnerRole.finish}. */
+  /** Makes the tree equal to the log. See {@link LearnerRole.finish}. */
   finish(): void {
     if (this.#protocol.isTreeAhead) {
       this.#parts.database.reload();
       this.#parts.membership.onTreeLoaded();
       return;
     }
+    this.#applyLogged();
     this.#role?.finish();
     const { tree } = this.#parts.database;
     // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server votes with its log.
@@ -220,6 +224,11 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
       link.leaderInfo = decodeLeaderInfo(packet);
       link.peerFieldBytesMax = link.leaderInfo?.fieldBytesMax ?? link.peerFieldBytesMax;
       this.#parts.peer.onLeaderInfo?.();
+    }
+    const changesFiles = packet.type === PacketType.trunc || packet.type === PacketType.snap ||
+      (packet.type === PacketType.diff && this.#protocol.wantsSnapshot);
+    if (changesFiles && this.#parts.database.log.isBusy) {
+      return this.#end("the leader replaces data here, and the disk has not finished its last writes");
     }
     try {
       this.#protocol.onPacket(packet);
@@ -255,16 +264,20 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   acceptEpoch(epoch: number): void {
-    this.#parts.database.saveEpoch("acceptedEpoch", epoch);
+    // The leader's snapshot follows at once, and its files are written blocking.
+    if (this.#protocol.isTreeAhead) this.#parts.database.saveEpoch("acceptedEpoch", epoch);
+    else this.#saveEpoch("acceptedEpoch", epoch);
   }
 
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
     const { clock, leader, trace } = this.#parts;
-    this.#acceptedMs = clock.monotonicMs();
-    trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch: currentEpoch });
     const data = new Uint8Array(4);
     new DataView(data.buffer).setInt32(0, currentEpoch);
-    this.#link!.send(PacketType.ackEpoch, zxid, data);
+    this.#beforeAck(() => {
+      this.#acceptedMs = clock.monotonicMs();
+      trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch: currentEpoch });
+      this.#link!.send(PacketType.ackEpoch, zxid, data);
+    });
   }
 
   truncate(zxid: Zxid): boolean {
@@ -319,12 +332,21 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   logAndApply(entries: readonly LoggedEntry[]): void {
-    const { database, isLogged } = this.#parts;
-    if (isLogged) database.log.appendNow(entries);
-    for (const entry of entries) {
+    const { database: { log }, isLogged } = this.#parts;
+    if (isLogged) { for (const { bytes, start, end, zxid } of entries) log.append(bytes, start, end, zxid); }
+    this.#unapplied = entries;
+    // If a full disk refuses them, as it may at each attempt, the tree need not be loaded again.
+    this.#beforeAck(() => this.#applyLogged());
+  }
+
+  #applyLogged(): void {
+    const { database: { log, committedLog }, isLogged } = this.#parts;
+    for (const entry of this.#unapplied) {
+      if (isLogged && entry.zxid > log.lastZxid) break;
       this.#apply(entry);
-      database.committedLog.append(entry.zxid, entry.bytes, entry.start, entry.end);
+      committedLog.append(entry.zxid, entry.bytes, entry.start, entry.end);
     }
+    this.#unapplied = [];
     this.#hear();
   }
 
@@ -335,15 +357,16 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   beginEpoch(epoch: number): void {
     const { data } = this.#protocol.leader;
     if (data !== undefined) this.#parts.database.adoptHistory(data);
-    this.#parts.database.saveEpoch("currentEpoch", epoch);
+    this.#saveEpoch("currentEpoch", epoch);
   }
 
   sendAck(zxid: Zxid): void {
-    this.#link!.send(PacketType.ack, zxid, null);
+    this.#beforeAck(() => this.#link!.send(PacketType.ack, zxid, null));
   }
 
   serve(epoch: number): void {
     const { database, peer, trace, isObserver, leader, metrics, clock } = this.#parts;
+    this.#applyLogged();
     const syncTime = isObserver ? metrics.observerSyncTime : metrics.followerSyncTime;
     syncTime.record(clock.monotonicMs() - this.#acceptedMs);
     // The leader's clients have seen the zxid with which its epoch begins. A server that is behind it would refuse them.
@@ -412,6 +435,27 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   leave(reason: string, cause: LeaveCause): void {
     if (cause === "violation") this.#parts.trace?.({ kind: "violation", peer: this.#parts.leader, reason });
     this.#end(reason, cause);
+  }
+
+  #saveEpoch(name: EpochName, epoch: number): void {
+    this.#parts.database.saveEpochLater(name, epoch, (error) => error && this.#onThrown(error));
+  }
+
+  /**
+   * Runs `step` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that need
+   * not wait. Apache's go by the server's id, and may take it for a voter.
+   */
+  #beforeAck(step: () => void): void {
+    const { isObserver, database: { log } } = this.#parts;
+    if (!log.isBusy || (isObserver && this.#link!.leaderInfo !== null)) return step();
+    log.add({
+      onEnd: (error) => {
+        if (error !== null) return this.#onThrown(error);
+        if (this.#hasEnded) return;
+        this.#hear();
+        step();
+      },
+    });
   }
 
   #beginReceiving(): void {

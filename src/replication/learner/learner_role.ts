@@ -37,7 +37,7 @@ export interface LearnerRoleParts extends RoleParts, Pick<PeerParts, "makePrepar
   };
   /** False for an observer that keeps no log (`syncEnabled=false`). */
   readonly isLogged: boolean;
-  /** Newest zxid in the tree, all of it durable. */
+  /** Newest zxid in the tree. */
   readonly lastZxid: Zxid;
   readonly requestNumbers: RequestNumbers;
 }
@@ -59,8 +59,8 @@ const partAckMs = 50;
  * 4. {@link onCommit}: a quorum of disks has it.
  * 5. {@link TxnDelivery}: the tree shows it. The number in the txn tells which client is answered.
  *
- * Memory is never ahead of the disk: `applied <= min(committed, durable)`. An observer gets txns when they are committed
- * ({@link onInform}).
+ * `applied <= committed` and `acked <= durable`. Step 5 does not wait for step 3, so a slow disk here delays no
+ * client. An observer gets txns when they are committed ({@link onInform}).
  */
 export class LearnerRole implements Role {
   readonly mode: "follower" | "observer";
@@ -76,7 +76,6 @@ export class LearnerRole implements Role {
   readonly #unacked = new Deque<Zxid>(1024);
   #partAckedMs = -Infinity;
   #committed: Zxid;
-  #durable: Zxid;
   /** Syncs without an answer from the leader, oldest first. */
   readonly #syncsAsked = new Deque<[SyncClaimant, ClientRequest]>();
   /** The leader's answers to syncs and about sessions. Each is passed on right after its zxid is applied. */
@@ -103,7 +102,6 @@ export class LearnerRole implements Role {
     });
     this.#delivery = new TxnDelivery(parts.host, this.#translated);
     this.#committed = parts.lastZxid;
-    this.#durable = parts.lastZxid;
   }
 
   get outstandingCount(): number {
@@ -182,26 +180,19 @@ export class LearnerRole implements Role {
 
   onDurable(zxid: Zxid): void {
     if (this.#hasEnded) return;
-    this.#durable = Math.max(this.#durable, zxid);
     const { link } = this.#parts;
     while (this.#owesAck(zxid)) {
       const acked = this.#unacked.shift()!;
       // Zoon's leaders take an ack for all earlier txns, too. Apache's count those of each txn.
       if (link.leaderInfo === null || !this.#owesAck(zxid)) link.send(PacketType.ack, acked, null);
     }
-    this.#continueApplying();
   }
 
   #owesAck(durable: Zxid): boolean {
     return this.#unacked.length > 0 && this.#unacked.peek()! <= durable;
   }
 
-  #continueApplying(): void {
-    this.#applySlices.begin();
-    this.#applyReady();
-  }
-
-  /** What is not in the log must not get into the tree: this server leaves its leader. */
+  /** This server leaves its leader. If the tree has one of these txns already, the data is loaded again. */
   onRefused(firstZxid: Zxid, error: DiskError): void {
     this.#parts.logger.error("The disk does not take writes: this server leaves its leader until it does", {
       error: error.code,
@@ -242,14 +233,14 @@ export class LearnerRole implements Role {
     this.#parts.trace?.({ kind: "commit", zxid });
     this.#parts.metrics.learnerCommits.add(1);
     this.#committed = zxid;
-    this.#continueApplying();
+    this.#applySlices.begin();
+    this.#applyReady();
   }
 
   /** INFORM: a committed txn, sent to observers. `entry` is valid during the call only. */
   onInform(entry: LoggedEntry): void {
     const kept = this.#keep(entry);
     if (this.#parts.isLogged) this.#parts.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
-    else this.#durable = kept.zxid;
     this.onCommit(kept.zxid);
   }
 
@@ -308,7 +299,7 @@ export class LearnerRole implements Role {
     if (this.#isApplying || this.#applySlices.isPaused || this.#hasEnded) return;
     this.#isApplying = true;
     for (let next = this.#entries.peek(); next !== undefined; next = this.#entries.peek()) {
-      if (next.zxid > this.#committed || next.zxid > this.#durable) break;
+      if (next.zxid > this.#committed) break;
       // A sync that its client sent before this write is answered before it.
       this.#passAnswers();
       this.#entries.shift();

@@ -126,15 +126,13 @@ export function makeLogFile(options: NewLogOptions, firstZxid: Zxid): LogFile {
   return openAs(options, file, partial, firstZxid);
 }
 
-/**
- * The next log file, created before it is needed. Its first fsync then runs on a thread. For a file that is created on demand, all
- * writes would wait.
- */
+/** The next log file, whose first fsync runs on a thread. It is usually created before it is needed, so that no write waits. */
 export class NextLogFile {
   readonly #options: NewLogOptions;
   readonly #path: string;
   #file: DiskFile | null = null;
   #state: "none" | "making" | "ready" | "failed" = "none";
+  #onMade: ((error: DiskError | null) => void) | null = null;
 
   constructor(options: NewLogOptions) {
     this.#options = options;
@@ -153,13 +151,31 @@ export class NextLogFile {
       writeHeader(file, this.#options.preallocBytes);
       file.fsyncLater((error) => {
         if (this.#file !== file) return;
-        if (error === null) this.#state = "ready";
-        else this.#abandon("failed");
+        this.#onEnd(error);
       });
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#abandon("failed");
+      this.#onEnd(error);
     }
+  }
+
+  get isReady(): boolean {
+    return this.#state === "ready";
+  }
+
+  /** Like {@link prepare}, also after a failure. `done` is not called if the file is dropped first. */
+  whenReady(done: (error: DiskError | null) => void): void {
+    this.#onMade = done;
+    if (this.#state === "failed") this.#state = "none";
+    this.prepare();
+  }
+
+  #onEnd(error: DiskError | null): void {
+    const done = this.#onMade;
+    this.#onMade = null;
+    if (error === null) this.#state = "ready";
+    else this.#abandon("failed");
+    done?.(error);
   }
 
   /** Gives the file its name, which is not durable yet. @returns Null if the file is not ready. @throws {DiskError} */
@@ -181,6 +197,7 @@ export class NextLogFile {
 
   #abandon(state: "none" | "failed"): void {
     this.#state = state;
+    this.#onMade = null;
     if (this.#file === null) return;
     this.#file.close();
     this.#file = null;

@@ -108,6 +108,7 @@ export class LogWriter {
   /** Earlier files that are being fsynced. They are closed afterwards. */
   #fsyncedFiles: LogFile[] = [];
   #isFlushAsked = false;
+  #awaitsFile = false;
 
   readonly #onFileFsynced = (error: DiskError | null): void => {
     this.#fsyncsInFlight--;
@@ -127,9 +128,18 @@ export class LogWriter {
     return this.#buffer.txns > 0 || this.counters.txns > this.#txnsDurable;
   }
 
-  /** True while a thread runs an fsync. {@link LogEffects.onDurable} or {@link LogEffects.onFatal} follows. */
+  /** True while a thread runs an fsync, of txns or of the file that they wait for. One of the effects follows. */
   get isFsyncInFlight(): boolean {
-    return this.#fsyncsInFlight > 0;
+    return this.#fsyncsInFlight > 0 || this.#awaitsFile;
+  }
+
+  get bufferedBytes(): number {
+    return this.#buffer.length;
+  }
+
+  /** The newest txn in the files of this writer; -1 for none. */
+  get lastWritten(): Zxid {
+    return this.#lastWritten;
   }
 
   /** Adds the txn `bytes[start, end)`. It is written by the next {@link flush}. Does nothing after {@link LogEffects.onFatal}. */
@@ -149,7 +159,20 @@ export class LogWriter {
   flush(): void {
     if (this.#state !== "open") return;
     this.#isFlushAsked = this.isFsyncInFlight;
-    if (!this.#isFlushAsked && this.#writeBuffer()) this.#fsync();
+    if (this.#isFlushAsked) return;
+    const needsFile = this.#file === null && this.#buffer.txns > 0 && !this.#next.isReady;
+    if (needsFile && this.#options.forceSync && this.fsyncMode === "thread") this.#awaitFile();
+    else if (this.#writeBuffer()) this.#fsync();
+  }
+
+  /** The fsync of a new file's header must not block the event loop either. */
+  #awaitFile(): void {
+    this.#awaitsFile = true;
+    this.#next.whenReady((error) => {
+      this.#awaitsFile = false;
+      if (error === null) this.flush();
+      else this.#refuseBuffer(error);
+    });
   }
 
   /** Begins a new file with the next txn. Txns that were already appended go into the present file. */
@@ -165,6 +188,7 @@ export class LogWriter {
    */
   close(): void {
     if (this.#state !== "open") return;
+    this.#awaitsFile = false;
     const isAlone = !this.isFsyncInFlight;
     // An entry without a tag is written only after an fsync of all before it: see txn_log_format.ts.
     if (!isAlone && this.#buffer.txns > 0) this.#fsyncInPlace();
@@ -241,7 +265,7 @@ export class LogWriter {
     logger.debug("A new txn log begins", { path: file.path });
     this.#isNameDirty = forceSync;
     if (ready !== null || !forceSync) return file;
-    // This file was created on demand, with a blocking fsync. So the one for its name is blocking, too.
+    // This file was created with a blocking fsync. So the one for its name is blocking, too.
     this.#isNameDirty = false;
     const failure = "The directory of the txn log could not be fsynced";
     return this.#orFail(failure, () => disk.fsyncDirectory(directory)) ? file : null;

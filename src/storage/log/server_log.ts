@@ -1,7 +1,8 @@
 import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
-import { DiskError } from "../../base/disk.ts";
+import { Deque } from "../../base/deque.ts";
+import { DiskError, diskErrorOf } from "../../base/disk.ts";
 import type { Random } from "../../base/random.ts";
 import type { Trace } from "../../base/trace.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
@@ -19,6 +20,20 @@ export interface ServerLogUser extends Pick<LogEffects, "onDurable" | "onRefused
   /** The first txn of an epoch is appended, after {@link ServerLog.lastZxid}. Its entry begins at `bytes[start]`. */
   onFirstTxn(zxid: Zxid, bytes: Uint8Array, start: number): void;
   onSnapshotWanted(): void;
+  /** A {@link LogStep} has ended. */
+  onStepEnd(): void;
+}
+
+/** Work that keeps its place among the txns: it begins when all before it are durable, and later ones wait for it. */
+export interface LogStep {
+  /** Begins the work, and does not block. @throws {DiskError} */
+  run?(done: (error: DiskError | null) => void): void;
+  /**
+   * Called later, unless the log is closed or fails first.
+   *
+   * @param error Of this step, or of a txn or step before it. Nothing behind that is written.
+   */
+  onEnd(error: DiskError | null): void;
 }
 
 /** What a {@link ServerLog} needs. */
@@ -42,6 +57,10 @@ export class ServerLog implements LogEffects {
   readonly #user: ServerLogUser;
   #writer: LogWriter;
   #pacer: FsyncPacer;
+  /** A step that has not ended, and all that waits behind it. */
+  #queue = new Deque<LogStep | LoggedEntry>();
+  #queuedBytes = 0;
+  #isStepRunning = false;
   /** Why the log refused txns of {@link appendNow}. */
   #refusal: DiskError | null = null;
   #failure: DiskError | null = null;
@@ -55,9 +74,14 @@ export class ServerLog implements LogEffects {
     this.#pacer = this.#openPacer();
   }
 
-  /** True while an appended txn is neither durable nor refused. */
+  /** True while an appended txn is neither durable nor refused, or a step has not ended. */
   get isBusy(): boolean {
-    return this.#writer.busy;
+    return this.#writer.busy || this.#queue.length > 0;
+  }
+
+  /** Bytes of txns that wait in memory for the disk. */
+  get waitingBytes(): number {
+    return this.#writer.bufferedBytes + this.#queuedBytes;
   }
 
   /** Why the log could not be written; null while all is well. */
@@ -75,7 +99,68 @@ export class ServerLog implements LogEffects {
     this.#parts.trace?.({ kind: "log", zxid });
     if (counterOf(zxid) === 1) this.#user.onFirstTxn(zxid, bytes, start);
     this.lastZxid = zxid;
-    this.#pacer.append(bytes, start, end, zxid);
+    if (this.#queue.length === 0) return this.#pacer.append(bytes, start, end, zxid);
+    this.#queue.push({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
+    this.#queuedBytes += end - start;
+  }
+
+  /** Adds a step behind all that was appended. */
+  add(step: LogStep): void {
+    this.#queue.push(step);
+    this.#parts.clock.endOfTurn(() => this.#advance());
+  }
+
+  /** Gives the writer the txns up to the next step, and begins that step once they are durable. */
+  #advance(): void {
+    if (this.#isStepRunning || this.hasFailed || this.#queue.length === 0) return;
+    let next = this.#queue.peek();
+    for (; next !== undefined && "zxid" in next; next = this.#queue.peek()) {
+      this.#queue.shift();
+      this.#queuedBytes -= next.end;
+      this.#pacer.append(next.bytes, next.start, next.end, next.zxid);
+    }
+    if (next === undefined || this.#writer.busy) this.#writer.flush();
+    else this.#run(next);
+  }
+
+  #run(step: LogStep): void {
+    const queue = this.#queue;
+    const done = (error: DiskError | null) => {
+      // The log was closed meanwhile.
+      if (queue !== this.#queue) return;
+      this.#isStepRunning = false;
+      if (error !== null) this.#refuseQueue(error);
+      else {
+        queue.shift();
+        step.onEnd(null);
+        this.#advance();
+      }
+      this.#user.onStepEnd();
+    };
+    if (step.run === undefined) return done(null);
+    this.#isStepRunning = true;
+    const error = diskErrorOf(() => step.run!(done));
+    if (error !== null) done(error);
+  }
+
+  /** Gives up all that is queued. @param firstZxid The first txn that the writer has refused, if any. */
+  #refuseQueue(error: DiskError, firstZxid = Infinity): void {
+    const steps: LogStep[] = [];
+    for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
+      if ("zxid" in next) firstZxid = Math.min(firstZxid, next.zxid);
+      else steps.push(next);
+    }
+    this.#queuedBytes = 0;
+    if (firstZxid < Infinity) {
+      this.#parts.trace?.({ kind: "refuse", zxid: firstZxid });
+      this.lastZxid = Math.max(
+        this.durableZxid,
+        counterOf(firstZxid) > 1 ? firstZxid - 1 : this.#writer.lastWritten,
+      );
+      this.#refusal = this.#refusedBy = error;
+      this.#user.onRefused(firstZxid, error);
+    }
+    for (const step of steps) step.onEnd(error);
   }
 
   /** Ends an event-loop turn: what was appended is written and fsynced. */
@@ -91,7 +176,7 @@ export class ServerLog implements LogEffects {
   /** Adds txns, durably, while {@link isBusy} is false. @throws {DiskError} None of them is in the log then. */
   appendNow(entries: readonly LoggedEntry[]): void {
     const writer = this.#writer;
-    assert(!writer.busy, "txns that are waited for are logged alone");
+    assert(!this.isBusy, "txns that are waited for are logged alone");
     this.#refusal = null;
     const mode = writer.fsyncMode;
     writer.fsyncMode = "blocking";
@@ -113,8 +198,11 @@ export class ServerLog implements LogEffects {
     this.durableZxid = this.lastZxid = zxid;
   }
 
-  /** Fsyncs what was appended, and closes the files. */
+  /** Fsyncs what was appended, and closes the files. What waits for a step is dropped. */
   close(): void {
+    this.#queue = new Deque();
+    this.#queuedBytes = 0;
+    this.#isStepRunning = false;
     this.#writer.close();
   }
 
@@ -132,14 +220,11 @@ export class ServerLog implements LogEffects {
     // The next fsync may start first, so that the disk works while the event loop does.
     this.#pacer.onDurable();
     this.#user.onDurable(lastZxid);
+    this.#advance();
   }
 
   onRefused(firstZxid: Zxid, error: DiskError): void {
-    this.#parts.trace?.({ kind: "refuse", zxid: firstZxid });
-    this.lastZxid = Math.max(this.durableZxid, firstZxid - 1);
-    this.#refusal = error;
-    this.#refusedBy = error;
-    this.#user.onRefused(firstZxid, error);
+    this.#refuseQueue(error, firstZxid);
   }
 
   onSnapshotWanted(): void {

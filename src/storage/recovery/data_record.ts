@@ -5,8 +5,8 @@ import { upTo, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { heardOfName, joinPath } from "../file_names.ts";
-import { removeQuietly } from "../small_files.ts";
-import { type EpochName, type Epochs, raiseEpochs, readEpoch, writeEpoch } from "./epoch_files.ts";
+import { removeQuietly, writeWholeLater } from "../small_files.ts";
+import { type EpochName, type Epochs, epochText, raiseEpochs, readEpoch, writeEpoch } from "./epoch_files.ts";
 import {
   noHistory,
   overwriteHistory,
@@ -18,7 +18,7 @@ import {
 import { readHeardOf, writeHeardOf } from "./heard_of.ts";
 import type { SmallFiles } from "./inspect.ts";
 import { removeLeftovers } from "./prepare.ts";
-import type { ServerLogParts } from "../log/server_log.ts";
+import type { LogStep, ServerLogParts } from "../log/server_log.ts";
 import type { HistoryVerdict, Verdict } from "./verdict.ts";
 
 /**
@@ -33,7 +33,10 @@ const writeEveryMs = 50;
  */
 export class DataRecord {
   stored: StoredHistory = noHistory;
+  /** What the epoch files have. */
   epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
+  /** Epochs that wait for their turn on the disk, oldest first. The history is not written before them. */
+  readonly #planned: Partial<Epochs>[] = [];
   /** See {@link Verdict.isAcceptedKnown}. */
   isAcceptedKnown = true;
   /** For an empty server: a txn that it has heard of; 0 for none. */
@@ -102,14 +105,58 @@ export class DataRecord {
    * @throws {DiskError} The epoch is unchanged then.
    */
   saveEpoch(name: EpochName, epoch: number, loggedZxid: Zxid): void {
-    const isCurrent = name === "currentEpoch";
-    if (isCurrent && !this.isAcceptedKnown) this.saveEpoch("acceptedEpoch", this.epochs.acceptedEpoch, 0);
+    if (name === "currentEpoch" && !this.isAcceptedKnown) {
+      this.saveEpoch("acceptedEpoch", this.epochs.acceptedEpoch, 0);
+    }
+    this.#assertOrder(name, epoch);
+    writeEpoch(this.#parts.disk, this.#parts.dirs.snapshots, name, epoch, loggedZxid);
+    this.#onSaved(name, epoch, loggedZxid);
+  }
+
+  /** The epochs as they are once all steps of {@link planEpoch} have succeeded. */
+  get plannedEpochs(): Epochs {
+    return Object.assign({}, this.epochs, ...this.#planned);
+  }
+
+  /** @returns A step for the log that does what {@link saveEpoch} does, and does not block. */
+  planEpoch(name: EpochName, epoch: number, loggedZxid: () => Zxid, onEnd: LogStep["onEnd"]): LogStep {
+    const { disk, dirs: { snapshots: directory } } = this.#parts;
+    const plan = { [name]: epoch };
+    this.#planned.push(plan);
+    let logged = 0;
+    return {
+      run: (done) => {
+        this.#assertOrder(name, epoch);
+        const text = epochText(epoch, logged = loggedZxid());
+        writeWholeLater(
+          disk,
+          joinPath(directory, name),
+          text,
+          () => this.#planned.includes(plan),
+          (error) => {
+            if (error === null) disk.fsyncDirectoryLater(directory, done);
+            else done(error);
+          },
+        );
+      },
+      onEnd: (error) => {
+        this.#planned.shift();
+        if (error === null) this.#onSaved(name, epoch, logged);
+        onEnd(error);
+      },
+    };
+  }
+
+  #assertOrder(name: EpochName, epoch: number): void {
     const { acceptedEpoch } = this.epochs;
     assert(
-      isCurrent ? epoch <= acceptedEpoch : epoch >= acceptedEpoch,
+      name === "currentEpoch" ? epoch <= acceptedEpoch : epoch >= acceptedEpoch,
       "the accepted epoch only grows, and is written before the current one",
     );
-    writeEpoch(this.#parts.disk, this.#parts.dirs.snapshots, name, epoch, isCurrent ? loggedZxid : 0);
+  }
+
+  #onSaved(name: EpochName, epoch: number, loggedZxid: Zxid): void {
+    const isCurrent = name === "currentEpoch";
     this.epochs = { ...this.epochs, [name]: epoch };
     this.isAcceptedKnown = true;
     if (isCurrent) this.#loggedZxid = loggedZxid;
@@ -236,7 +283,8 @@ export class DataRecord {
     this.#timer?.cancel();
     this.#timer = null;
     this.#copying = null;
-    if (this.stored.isStopped && this.stored === this.#written) return;
+    const isAhead = this.#planned.splice(0).length > 0;
+    if (isAhead || (this.stored.isStopped && this.stored === this.#written)) return;
     this.#write(this.stored.committed <= this.#loggedZxid);
     diskErrorOf(() => writeHistoryCopy(this.#parts.disk, this.#parts.dirs.snapshots, this.#forDisk));
   }
@@ -251,7 +299,7 @@ export class DataRecord {
 
   /** Writes new entries to the copy. If that fails, the next txn tries again. */
   #copyLater(): void {
-    if (this.#copying !== null || this.#copied === this.stored.history) return;
+    if (this.#copying !== null || this.#copied === this.stored.history || this.#planned.length > 0) return;
     const stored = this.#copying = this.#forDisk;
     const isWanted = () => this.#copying === stored;
     const done = (error: DiskError | null) => {
@@ -273,6 +321,7 @@ export class DataRecord {
   /** @returns False if there was nothing new. */
   #write(isStopped: boolean): boolean {
     const { disk, dirs } = this.#parts;
+    if (this.#planned.length > 0) return false;
     this.noteCommitted();
     if (this.stored === this.#written && (!isStopped || this.stored.isStopped)) return false;
     this.stored = { ...this.stored, isStopped };

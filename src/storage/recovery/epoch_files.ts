@@ -66,8 +66,13 @@ export function writeEpoch(
   epoch: number,
   loggedZxid: Zxid = 0,
 ): void {
+  writeWhole(disk, joinPath(directory, name), epochText(epoch, loggedZxid));
+}
+
+/** @returns The content of an epoch file. */
+export function epochText(epoch: number, loggedZxid: Zxid): string {
   const text = loggedZxid > 0 ? `${epoch}\n${zxidToHex(loggedZxid)}` : String(epoch);
-  writeWhole(disk, joinPath(directory, name), `${text}\nsum=${sumOf(text)}`);
+  return `${text}\nsum=${sumOf(text)}`;
 }
 
 /**

@@ -24,6 +24,7 @@ export interface SnapshotKeeperParts extends DataFiles {
   readonly withLastZxid: boolean;
   /** See SnapshotWriterOptions. */
   giveWay(work: () => void): void;
+  whenLogged?(done: (error: DiskError | null) => void): void;
 }
 
 /** A complete snapshot, and when it was finished in ms since 1970. */

@@ -8,6 +8,8 @@ import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
   /** Runs `work` when the txn log has had its turn. Default: at once. */
   giveWay?(work: () => void): void;
+  /** Calls `done` when the log has all txns of the tree, durably. Default: at once. */
+  whenLogged?(done: (error: DiskError | null) => void): void;
 }
 
 /** A batch of this size is written and fsynced at once. With more, fsyncs of the txn log would take longer. */
@@ -23,6 +25,7 @@ export class SnapshotWriter {
   readonly #source: SnapshotBytes;
   readonly #file: SnapshotFile;
   readonly #giveWay: (work: () => void) => void;
+  readonly #whenLogged: (done: (error: DiskError | null) => void) => void;
   readonly #onEnd: (error: DiskError | null) => void;
   #batchedBytes = 0;
   #isFlushing = false;
@@ -32,6 +35,7 @@ export class SnapshotWriter {
   constructor(options: SnapshotWriterOptions, onEnd: (error: DiskError | null) => void) {
     this.#onEnd = onEnd;
     this.#giveWay = options.giveWay ?? ((work) => work());
+    this.#whenLogged = options.whenLogged ?? ((done) => done(null));
     this.#source = sourceOf(options);
     this.zxid = this.#source.zxid;
     this.#file = new SnapshotFile(options, this.zxid);
@@ -94,7 +98,11 @@ export class SnapshotWriter {
   readonly #onFlushed = (): void => {
     this.#isFlushing = false;
     if (this.#isBatchFull) return this.#flush();
-    if (!this.#source.isDone) return;
+    // After a power cut, a snapshot that is ahead of the log would look like damage.
+    if (this.#source.isDone) this.#whenLogged((error) => this.#goOn(error, this.#publish));
+  };
+
+  readonly #publish = (): void => {
     this.#file.publishLater((error) =>
       this.#goOn(error, () => {
         this.#ended = true;

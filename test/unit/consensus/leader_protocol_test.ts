@@ -56,16 +56,18 @@ class ScriptedLeader implements LeaderProtocolEffects {
     return learner;
   }
 
-  acceptEpoch(epoch: number): void {
+  acceptEpoch(epoch: number, then: (nowMs: number) => void): void {
     this.#lines.push(`accept epoch ${epoch}`);
+    then(this.nowMs);
   }
 
   promiseEpoch(epoch: number): void {
     this.#lines.push(`promise epoch ${epoch}`);
   }
 
-  beginEpoch(epoch: number): void {
+  beginEpoch(epoch: number, then: (nowMs: number) => void): void {
     this.#lines.push(`begin epoch ${epoch}`);
+    then(this.nowMs);
   }
 
   sendLeaderInfo(learner: LearnerProgress, epoch: number): void {
