@@ -127,6 +127,10 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
       "`500`",
       "followers give up a leader that has been silent for this long; 0 waits for `syncLimit`. Only Zoon has this key",
     ],
+    holdClientsMs: [
+      "`2000`",
+      "a server without a leader keeps its clients for this long, and for 30 % of their session timeout at most. Only Zoon has this key",
+    ],
     preferredLeaders: ["", "ids of the servers that should lead if they can. Only Zoon has this key"],
     leaderConnectDelayDuringRetryMs: ["`100`", "wait before connecting to the leader again"],
     cnxTimeout: ["`5000`", "time to connect to an election port"],

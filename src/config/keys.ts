@@ -94,6 +94,7 @@ export const knownKeys = {
   // Not Apache's, either.
   availabilityZone: named("a zone, such as eu-central-1a"),
   "keeper.disabledFeatures": someOf(keeperFeatureNames),
+  holdClientsMs: whole({ min: 0, unit: ms }),
   preferredLeaders: serverIds,
   silentLeaderMs: whole({ min: 0, unit: ms }),
   maxTreeBytes: size,

@@ -112,6 +112,8 @@ export function buildServerConfig(parts: ConfigParts) {
     disabledKeeperFeatures: values["keeper.disabledFeatures"],
     /** Serve reads while cut off from the ensemble. */
     readOnlyMode: values["readonlymode.enabled"] ?? false,
+    /** Longest time for which a member without a leader keeps its clients. Its workers need that, too. */
+    holdClientsMs: values.holdClientsMs ?? 2000,
     /** A standalone server cannot be reconfigured. This only decides with which error it refuses. */
     reconfigEnabled: values.reconfigEnabled ?? false,
     /** Undefined runs standalone. */

@@ -192,6 +192,8 @@ export class Election {
       this.#state !== "LOOKING" && this.#elected !== undefined,
       "an epoch is established under a leader",
     );
+    // It has this leader's data now, so it speaks for itself if that leader names a successor.
+    this.#hasVouched = true;
     if (!this.#elected.establish(peerEpoch)) return;
     for (const sid of this.#looking.waiting) this.#sendResult(sid);
     this.#looking.clear();

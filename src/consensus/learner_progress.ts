@@ -5,6 +5,8 @@ import { FollowerBacklog } from "./follower_backlog.ts";
 /** Number of a learner's connection, given by the host. */
 export type LinkId = number;
 
+const ackRememberedMs = 5000;
+
 /** How far a learner has come, as its leader knows it (LearnerHandler). */
 export class LearnerProgress {
   readonly link: LinkId;
@@ -53,6 +55,10 @@ export class LearnerProgress {
   #newest: Zxid = 0;
   /** When it last made progress, or began to owe an ack. */
   #progressMs = 0;
+  /** One proposal at a time is timed until its ack; 0 for none. */
+  #timed: Zxid = 0;
+  #timedSinceMs = 0;
+  #lastAckMs = 0;
   readonly #backlog = new FollowerBacklog();
 
   constructor(link: LinkId, nowMs: number, deadlineMs: number) {
@@ -71,6 +77,7 @@ export class LearnerProgress {
     this.#backlog.onProposal(zxid, bytes, nowMs);
     if (this.phase !== "broadcast") return this.#backlog.excuseAll();
     this.#newest = zxid;
+    if (this.#timed === 0) [this.#timed, this.#timedSinceMs] = [zxid, nowMs];
     if (this.#awaited !== 0) return;
     this.#awaited = zxid;
     this.#progressMs = nowMs;
@@ -81,6 +88,16 @@ export class LearnerProgress {
     this.#backlog.onAck(zxid, nowMs);
     this.onProgress(nowMs);
     if (zxid >= this.#awaited) this.#awaited = zxid < this.#newest ? zxid + 1 : 0;
+    if (this.#timed === 0 || zxid < this.#timed) return;
+    this.#timed = 0;
+    this.#lastAckMs = nowMs - this.#timedSinceMs;
+  }
+
+  /** @returns How long its acks take at present, ms; 0 if no recent proposal shows that. */
+  ackMs(nowMs: number): number {
+    const sinceMs = nowMs - this.#timedSinceMs;
+    if (this.#timed !== 0) return Math.max(this.#lastAckMs, sinceMs);
+    return sinceMs < this.#lastAckMs + ackRememberedMs ? this.#lastAckMs : 0;
   }
 
   /** A part of a large packet has arrived, here or there: the next ack is late because the link is slow. */

@@ -14,7 +14,8 @@
  * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
  * 7. If the ensemble has gone on without it, it helps no older data to a quorum.
  * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a
- *    candidate again if the others cannot elect one without it, or have not done so within 5 s.
+ *    candidate again if the others cannot elect one without it, or have not done so within 5 s. While
+ *    its log is behind its tree it backs nobody, and only looks for a leader that others have elected.
  *
  * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
  */
@@ -181,7 +182,7 @@ function afterWaiting(view: View, stance: Stance, votes: Votes, ballots: Ballots
   const { data, hindrance, membership, nowMs } = view;
   const unchanged = { stance, waitsSinceMs: last.waitsSinceMs, standsAtMs: Infinity };
   const isEmpty = stance === "lacks data" && data.state === "empty";
-  if (!isEmpty && stance !== "stands back") return unchanged;
+  if ((!isEmpty && stance !== "stands back") || hindrance === "log behind") return unchanged;
   const next: Stance = hindrance === null ? "begins anew" : "is needed";
   if (last.stance === next && !waitsForData(view, ballots)) return { ...unchanged, stance: next };
 
@@ -238,6 +239,8 @@ function standsBackForMs(view: View, votes: Votes, { best }: Ballots): number {
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
   if (hasQuorum(membership, able.map(([voter]) => voter))) return standBackMs;
   if (best !== null && compare(best, rankOf(data)) >= 0) return standBackMs;
+  // A standstill may not happen again, so it is not worth an outage.
+  if (hindrance === "standstill") return 0;
   const isAnyUnheard = otherVoters(membership).some((voter) => !votes.has(voter));
   // A leader with a slow disk is better than one that nobody can reach.
   return (isAnyUnheard ? graceMs : 0) + (hindrance === "no followers" ? graceMs : 0);
@@ -337,7 +340,7 @@ function choiceOf(
 ): { vote: Vote; fromMs: number } | null {
   const { data, membership } = view;
   const { best } = ballots;
-  if (best === null || areAllNew(view, ballots)) return null;
+  if (best === null || view.hindrance === "log behind" || areAllNew(view, ballots)) return null;
   // A leader gives up if a follower that has voted for it turns out to have more.
   if (stance === "stands back") return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
   const had = hadOf({ ...own, data });

@@ -15,6 +15,10 @@ export const rememberedMs = 120_000;
 /** Why a server cannot lead now. */
 export type Hindrance =
   | "sick disk"
+  /** Its disk lacks txns of its tree, so it has nothing to vote with. */
+  | "log behind"
+  /** Its process has stood still a moment ago. */
+  | "standstill"
   /** It has won an election, and nobody could follow it. */
   | "no followers"
   /** Its tree differs from that of its last leader, whose snapshot has not arrived yet. */

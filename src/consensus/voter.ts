@@ -91,6 +91,11 @@ export class Voter {
     return this.#hearing.newestAcceptedEpoch;
   }
 
+  /** True if the last vote of that server was one of Zoon 0.2 or later. */
+  runsZoon(server: ServerId): boolean {
+    return this.#hearing.heard.get(server)?.vote.data !== undefined;
+  }
+
   /** When to call {@link onTimer}; Infinity for never. */
   get deadlineMs(): number {
     return Math.min(this.#election.deadlineMs, this.#dueMs);

@@ -53,6 +53,8 @@ export const PacketType = {
    * leader: the ids of those that it is ending.
    */
   renew: 903,
+  /** From a learner. 1: it is sick, so it should not lead. 0: it is healthy again. */
+  sick: 904,
 } as const;
 
 export type PacketType = (typeof PacketType)[keyof typeof PacketType];
@@ -323,6 +325,8 @@ export const LearnerFeature = {
   handsOver: 8,
   /** Its `preferredLeaders` names itself. */
   isPreferred: 16,
+  /** It takes BEAT also before it is up to date. */
+  beatsEarly: 32,
 } as const;
 
 /** How a learner introduces itself (LearnerInfo). */
@@ -368,7 +372,7 @@ export interface LeaderInfo {
   readonly takesKeeperWrites: boolean;
   /** Clients need not notice its end: it marks each move of a session (session_move.ts), and knows HANDOVER. False in older releases. */
   readonly isSeamless?: boolean;
-  /** It knows RENEW. False before release 0.3. */
+  /** It knows RENEW and SICK, and beats from its first packet on. False before release 0.3. */
   readonly renews?: boolean;
   /** Its data. Older releases do not tell. */
   readonly data?: DataSummary;

@@ -205,6 +205,12 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     this.#markDirty();
   }
 
+  /** Sends a packet without data before the end of the event-loop turn, unless a tree or many txns are being sent. */
+  sendNow(type: PacketType, zxid: Zxid): void {
+    this.send(type, zxid, null);
+    if (this.#transfer === null) this.flush();
+  }
+
   sendEntry(type: PacketType, zxid: Zxid, bytes: Uint8Array, start: number, end: number): void {
     if (this.#closed) return;
     this.#trace?.({ kind: "send", peer: this.peer, packet: packetName(type), zxid });

@@ -1,33 +1,47 @@
 /**
- * A leader gives its leadership to a follower: for `ydld` and `rqld`, and for `preferredLeaders`.
+ * A leader gives its leadership to a follower: for `ydld` and `rqld`, for `preferredLeaders`, and if it is sick.
  *
- * 1. It proposes nothing more. Writes stay pending at their servers, which send them to the next leader.
- * 2. It waits until all proposals are applied and the follower has them. So no log is cut back, and its own clients can be held, too.
- * 3. It names the follower to that one, and waits until that has left: from then on it accepts learners.
- * 4. It names the follower to all others, and follows it. There is no election. The new epoch is found as always, so a wrong choice is safe.
+ * 1. It picks a follower that keeps up, and tries that one's quorum port.
+ * 2. It proposes nothing more. Writes stay pending at their servers, which send them to the next leader.
+ * 3. It waits until all proposals are applied and the follower has them. So no log is cut back, and its own
+ *    clients can be held, too.
+ * 4. It names the follower to that one, and waits until that has left: from then on it accepts learners.
+ * 5. It names the follower to all others, and follows it. There is no election. The new epoch is found as
+ *    always, so a wrong choice is safe.
  *
- * A server that stops takes steps 1 and 2 only.
+ * If one of the steps 1 to 4 fails, the hand-over is called off, and the leader goes on. A server that stops
+ * takes steps 2 and 3 only.
  */
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
+import { ignoringEvents, type Network } from "../base/network.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { LeaderFollowers } from "../replication/leader/leader_followers.ts";
+import type { MembershipKeeper } from "../replication/membership_keeper.ts";
 import type { ReconfigurationHost } from "./reconfiguration.ts";
 
-/** Longest wait of a server that stops, and of each step of a hand-over, ms. */
+/** Longest wait of a server that stops, for the successor's port, and in steps 3 and 4, ms. */
 const stopWaitMsMax = 200;
+const dialMsMax = 1000;
 const stepMsMax = 750;
 /** Longest wait for the other learners to leave, ms. One that has not heard finds the new leader by asking. */
 const othersMsMax = 50;
 
-/** A preferred server must have followed for this long, ms. The time doubles while leaderships that were handed over do not last. */
+/**
+ * A preferred server must have followed for this long, ms. Without an operator's order, a server is also left
+ * alone for this long after a hand-over to it has failed or has not lasted. The time doubles each time.
+ */
 const settleMs = 5000;
 const settleMsMax = 300_000;
 const lastingMs = 60_000;
+/** A sick leader waits this long, ms: if all disks are slow, its followers are about to say so. */
+const sickMsMin = 200;
 
 export interface HandOverParts {
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly network: Network;
+  readonly members: Pick<MembershipKeeper, "find">;
   readonly host: Pick<ReconfigurationHost, "leader" | "designated" | "scheduleEnd">;
   /** True if `preferredLeaders` names this server. */
   readonly isPreferred: boolean;
@@ -35,10 +49,13 @@ export interface HandOverParts {
 
 export class HandOver {
   readonly #parts: HandOverParts;
-  /** For preferred servers that have lost the leadership soon after they got it from here. Bound: the voters. */
-  readonly #settleMs = new Map<ServerId, number>();
+  /** Servers to which a hand-over has failed or has not lasted. Bound: the voters. */
+  readonly #failed = new Map<ServerId, { readonly atMs: number; readonly settleMs: number }>();
   /** The last time that this server gave way to a preferred one; null once it has led again. */
   #gaveWay: { readonly to: ServerId; readonly atMs: number } | null = null;
+  /** The followers of the leadership that is being handed over. */
+  #inProgress: LeaderFollowers | null = null;
+  #sickSinceMs = Infinity;
 
   constructor(parts: HandOverParts) {
     this.#parts = parts;
@@ -54,58 +71,102 @@ export class HandOver {
     if (this.#gaveWay === null) return;
     const { to, atMs } = this.#gaveWay;
     this.#gaveWay = null;
-    if (this.#parts.clock.monotonicMs() - atMs >= lastingMs) this.#settleMs.delete(to);
-    else this.#settleMs.set(to, Math.min(settleMsMax, 2 * (this.#settleMs.get(to) ?? settleMs)));
+    if (this.#parts.clock.monotonicMs() - atMs >= lastingMs) this.#failed.delete(to);
+    else this.#noteFailure(to);
   }
 
-  /** Gives way to a preferred follower. That one never does so, whatever the other servers' `zoo.cfg` says. */
-  onTimer(nowMs: number): void {
-    if (this.#parts.isPreferred) return;
-    const successor = this.#followers?.successors.find(({ id, isPreferred, sinceMs }) =>
-      isPreferred && nowMs - sinceMs >= (this.#settleMs.get(id) ?? settleMs)
+  /**
+   * Gives way to a healthy follower if this leader is sick, or to a preferred one. A preferred leader does only
+   * the first, whatever the other servers' `zoo.cfg` says.
+   *
+   * @param sickness Why this server should not lead; undefined if it is healthy.
+   */
+  check(nowMs: number, sickness: string | undefined): void {
+    this.#sickSinceMs = sickness === undefined ? Infinity : Math.min(this.#sickSinceMs, nowMs);
+    const followers = this.#followers;
+    if (followers === null || followers === this.#inProgress) return;
+    const successors = followers.successors.filter(({ id, isSick }) => {
+      const failed = this.#failed.get(id);
+      return !isSick && (failed === undefined || nowMs - failed.atMs >= failed.settleMs);
+    });
+    if (nowMs - this.#sickSinceMs >= sickMsMin && followers.canDoWithoutLeader && successors.length > 0) {
+      return this.#begin(followers, successors[0].id, sickness!);
+    }
+    const preferred = successors.find(({ id, isPreferred, sinceMs }) =>
+      isPreferred && nowMs - sinceMs >= (this.#failed.get(id)?.settleMs ?? settleMs)
     );
-    if (successor === undefined) return;
-    this.#gaveWay = { to: successor.id, atMs: nowMs };
-    this.begin(successor.id, "preferredLeaders names it");
+    if (preferred === undefined || this.#parts.isPreferred) return;
+    this.#gaveWay = { to: preferred.id, atMs: nowMs };
+    this.#begin(followers, preferred.id, "preferredLeaders names it");
   }
 
-  /** @param to Default: the best follower. @returns Why it is not possible; null if it has begun. */
-  begin(to: ServerId | undefined, reason: string): string | null {
-    const { host, logger } = this.#parts;
+  /** An operator's order. @param to Default: the best follower. @returns Why it is not possible; null if it has begun. */
+  order(to: ServerId | undefined, reason: string): string | null {
     const followers = this.#followers;
     if (followers === null) return "this server is not the leader";
-    const id = followers.successors.find(({ id }) => id === (to ?? id))?.id;
+    if (followers === this.#inProgress) return "the leadership is being handed over already";
+    const lastFailedMs = (id: ServerId) => this.#failed.get(id)?.atMs ?? 0;
+    const [id] = followers.successors.map(({ id }) => id).filter((id) => id === (to ?? id))
+      .sort((one, other) => lastFailedMs(one) - lastFailedMs(other));
     if (id === undefined) {
-      return "no follower can take over now. It must be up to date, and a quorum must run Zoon 0.2 or later";
+      return "no follower can take over now. It must be up to date and keep up, and a quorum must run Zoon 0.2 or later";
     }
-    logger.info("Handing the leadership over", { to: id, reason });
-    followers.stopProposing();
-    this.#when(followers, () => followers.isDrained(id), stepMsMax, (isDrained) => {
-      if (isDrained) this.#name(followers, id);
-      else host.scheduleEnd(`server ${id} was to take over, and did not catch up in time`);
-    });
+    this.#begin(followers, id, reason);
     return null;
   }
 
-  /** Steps 3 and 4. Learners close their connections themselves: a reset from here could overtake the packet. */
-  #name(followers: LeaderFollowers, id: ServerId): void {
+  /** Step 1. */
+  #begin(followers: LeaderFollowers, id: ServerId, reason: string): void {
+    const { logger, network, members } = this.#parts;
+    logger.info("Handing the leadership over", { to: id, reason });
+    this.#inProgress = followers;
+    const dials = (members.find(id)?.addresses ?? []).map(({ host, quorumPort }) =>
+      network.dial(host, quorumPort, dialMsMax, () => ignoringEvents).then((socket) => socket.destroy())
+    );
+    Promise.any(dials).then(
+      () => this.#followers === followers && this.#drain(followers, id),
+      ({ errors: [error] }: AggregateError) =>
+        this.#callOff(id, `its quorum port cannot be reached: ${error?.message}`),
+    );
+  }
+
+  /** Steps 2 to 5. Learners close their connections themselves: a reset from here could overtake the packet. */
+  #drain(followers: LeaderFollowers, id: ServerId): void {
     const { host } = this.#parts;
-    host.designated = { leader: id, zxid: host.leader!.ackedBy(id) };
-    this.#when(followers, followers.nameSuccessor(id, id), stepMsMax, (hasLeft) => {
-      if (!hasLeft) {
-        host.designated = undefined;
-        return host.scheduleEnd(`server ${id} was to take over, and did not answer in time`);
-      }
-      const end = () => host.scheduleEnd(`the leadership is handed over to server ${id}`);
-      this.#when(followers, followers.nameSuccessor(id, "all"), othersMsMax, end);
+    const resume = followers.pause();
+    const callOff = (reason: string) => {
+      resume();
+      this.#callOff(id, reason);
+    };
+    this.#when(followers, () => followers.isDrained(id), stepMsMax, (isDrained) => {
+      if (!isDrained) return callOff("it did not catch up in time");
+      this.#when(followers, followers.nameSuccessor(id, id), stepMsMax, (hasLeft) => {
+        if (!hasLeft) return callOff("it did not answer in time");
+        host.designated = { leader: id, zxid: host.leader!.ackedBy(id) };
+        const end = () => host.scheduleEnd(`the leadership is handed over to server ${id}`);
+        this.#when(followers, followers.nameSuccessor(id, "all"), othersMsMax, end);
+      });
     });
+  }
+
+  #callOff(id: ServerId, reason: string): void {
+    this.#parts.logger.warn("The hand-over is called off", { to: id, reason });
+    this.#inProgress = this.#gaveWay = null;
+    this.#noteFailure(id);
+  }
+
+  #noteFailure(id: ServerId): void {
+    const beforeMs = this.#failed.get(id)?.settleMs ?? settleMs;
+    const atMs = this.#parts.clock.monotonicMs();
+    this.#failed.set(id, { atMs, settleMs: Math.min(settleMsMax, 2 * beforeMs) });
   }
 
   /** The server is about to stop. Calls `done` when the writes that it has proposed as leader are answered. */
   finishWrites(done: () => void): void {
     const followers = this.#followers;
     if (followers === null) return done();
-    followers.stopProposing();
+    this.#inProgress = followers;
+    followers.pause();
     this.#when(null, () => followers.isDrained(null), stopWaitMsMax, done);
   }
 

@@ -134,8 +134,14 @@ export class MemberElection {
     return election.hasVouched && (!this.#host.wantsSnapshot || !election.wasCandidate);
   }
 
+  /** See {@link Voter.runsZoon}. */
+  runsZoon(server: ServerId): boolean {
+    return this.#voter.runsZoon(server);
+  }
+
   /** Begins an election. This server proposes itself, with the newest txn and the epoch on its disk. */
-  look(): void {
+  look(hindrance = this.#hindrance): void {
+    this.#hindrance = hindrance;
     this.#missingLeader = undefined;
     this.#isLooking = true;
     this.#step((nowMs) => this.#voter.look(nowMs));
@@ -209,7 +215,9 @@ export class MemberElection {
       data: data.state === "empty" ? { ...data, hadAtLeast: heardOf } : data,
       zxid: tree.lastProcessedZxid,
       acknowledgedMax: damage?.isExact ? damage.had : null,
-      hindrance: this.#host.wantsSnapshot ? "wrong tree" : this.#hindrance,
+      hindrance: this.#hindrance === "log behind" || !this.#host.wantsSnapshot
+        ? this.#hindrance
+        : "wrong tree",
     };
   }
 

@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
 import type { EnsembleStatus, LeadershipActions } from "../admin/status_view.ts";
+import { hostAndPort } from "../base/host.ts";
 import type { LogFields } from "../base/log.ts";
 import { Heartbeat, workMsOf } from "../consensus/heartbeat.ts";
 import type { Vote } from "../consensus/vote.ts";
@@ -24,6 +25,7 @@ import { MemberElection, type MemberElectionHost } from "./member_election.ts";
 import { MemberPorts } from "./member_ports.ts";
 import { type Participation, Phases, type PhasesParts } from "./phases.ts";
 import type { DesignatedLeader } from "./reconfiguration.ts";
+import { SickMember } from "./sick_member.ts";
 import { Waiting } from "./waiting.ts";
 
 /**
@@ -40,6 +42,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   readonly #heartbeat: Heartbeat;
   readonly #availability: Availability;
   readonly #waiting: Waiting;
+  readonly #sick: SickMember;
   /** Why the last role ended before clients were served; null if they were. The same again is logged at the level `debug`. */
   #lastFailure: string | null = null;
   /** When {@link timer} is due, monotonic ms. */
@@ -56,7 +59,16 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     core.tree.ephemerals.beforeRemoval = (count) => this.announceWork(count * workMsOf.ephemeral);
     core.hub.watches.onManyEvents = (count) => this.announceWork(count * workMsOf.watchEvent);
     const isPreferred = ensemble.preferredLeaders.includes(self);
-    this.#handOver = new HandOver({ clock, logger, host: this, isPreferred });
+    this.#handOver = new HandOver({
+      clock,
+      logger,
+      network: network.withLogins,
+      members,
+      host: this,
+      isPreferred,
+    });
+    this.#sick = new SickMember(core);
+    core.sickness.onChecked = () => this.#onSicknessChecked();
     this.#availability = new Availability(core.metrics, clock.monotonicMs());
     this.#waiting = new Waiting(
       core,
@@ -131,7 +143,6 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   look(): void {
     const { tree, database, world } = this.core;
-    assert(!database.log.isBusy, "a member votes with exactly the txns on its disk");
     world.trace?.({ kind: "state", state: "LOOKING" });
     this.#availability.onLooking(world.clock.monotonicMs());
     this.#logStep("Now looking for a leader", {
@@ -140,7 +151,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     });
     this.readOnly.onLooking();
     this.#waiting.onLooking();
-    this.#election.look();
+    this.#election.look(this.#sick.hindrance);
   }
 
   onElectionStep(): void {
@@ -163,9 +174,16 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   // Phases: discovery and synchronization.
 
-  onElected(vote: Vote, state: PeerState): void {
-    const { hub, world: { clock, trace } } = this.core;
+  onElected(vote: Vote, elected: PeerState): void {
+    const { hub, database, world: { clock, trace } } = this.core;
     assert(this.#isLooking, "a role begins only after the last one has ended");
+    assert(
+      elected !== "LEADING" || !database.log.isBusy,
+      "a leader begins with exactly the txns on its disk",
+    );
+    const hasVoted = vote.electionEpoch >= 0 && this.#election.hasVouched;
+    const mayObserve = elected === "FOLLOWING" && !hasVoted && this.#election.runsZoon(vote.leader);
+    const state = this.#sick.onElected(clock.monotonicMs(), mayObserve) ? "OBSERVING" : elected;
     hub.turn.begin();
     this.readOnly.end();
     trace?.({ kind: "state", state, leader: vote.leader });
@@ -177,6 +195,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     if (peer instanceof LeaderPeer) { for (const link of this.#quorumPort.takeEarly()) peer.accept(link); }
     else this.#quorumPort.refuseEarly();
     peer.start();
+    this.#setTimer();
   }
 
   #makeLeader(): LeaderPeer {
@@ -205,18 +224,20 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     const { learnerParts, parts: { self, ensemble } } = this;
     const { hasVouched, isAside, demand } = this.#election;
     const isObserver = state === "OBSERVING";
+    const beats = ensemble.silentLeaderMs > 0;
     return new FollowerPeer({
       ...learnerParts,
       leader,
       isObserver,
-      isLogged: !isObserver || ensemble.observerSync,
+      isLogged: !this.#isObserver || !isObserver || ensemble.observerSync,
       data: demand,
-      features: LearnerFeature.handsOver | (ensemble.silentLeaderMs > 0 ? LearnerFeature.beats : 0) |
+      features: LearnerFeature.handsOver | (beats ? LearnerFeature.beats | LearnerFeature.beatsEarly : 0) |
         (ensemble.preferredLeaders.includes(self) ? LearnerFeature.isPreferred : 0),
       wantsSnapshot: learnerParts.wantsSnapshot || isAside,
       hasVouched,
       addresses: this.members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
+      patienceMs: beats && this.#election.runsZoon(leader) ? this.#sick.patienceMs : undefined,
       redialMs: ensemble.leaderRedialMs,
     });
   }
@@ -261,6 +282,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onEstablished();
     this.#handOver.onLeading();
+    this.core.sickness.onReached();
     hub.clients.load();
     this.#serve(role, ensemble.leaderServes);
     world.logger.info("Now leading", { epoch, zxid: `0x${zxidToHex(tree.lastProcessedZxid)}` });
@@ -295,6 +317,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     hub.becomeServing(role, servesClients);
     onServing(role.mode);
     this.#backoff.onServing(nowMs);
+    this.#sick.onServing();
     this.#availability.onServing(role.mode === "leader", nowMs);
     this.#setTimer();
   }
@@ -316,18 +339,20 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   yieldLeadership(): string | null {
-    return this.#handOver.begin(undefined, "an operator asks for it (ydld)");
+    return this.#handOver.order(undefined, "an operator asks for it (ydld)");
   }
 
   askForLeadership(): string | null {
     const peer = this.participation?.peer;
     if (!(peer instanceof FollowerPeer)) return null;
+    const { status } = this.core.sickness;
+    if (status?.cause === "disk") return `this server is sick: ${status.reason}`;
     if (this.isObserving || !this.members.mayLead(this.parts.self)) return "this server may not lead";
     return peer.askForLeadership() ? null : "the leader does not run Zoon 0.2 or later";
   }
 
   onLeadershipAsked(follower: ServerId): void {
-    const reason = this.#handOver.begin(follower, "it asks for it (rqld)");
+    const reason = this.#handOver.order(follower, "it asks for it (rqld)");
     if (reason === null) return;
     this.core.world.logger.warn("A follower asks for the leadership in vain", {
       server: follower,
@@ -349,10 +374,8 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.scheduleEnd(reason);
   }
 
-  protected leave(
-    { peer, role, hasLostTxns }: Participation<LeaderPeer | FollowerPeer>,
-    reason: string,
-  ): void {
+  protected leave(participation: Participation<LeaderPeer | FollowerPeer>, reason: string): void {
+    const { peer, role, hasLostTxns } = participation;
     const { hub, database, world: { logger, clock } } = this.core;
     const state = this.#election.state.toLowerCase();
     const failure = role === undefined ? reason : null;
@@ -360,14 +383,42 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.#lastFailure = failure;
     logger[isRepeated ? "debug" : "warn"](`No longer ${state}`, { phase: peer.phaseName, reason });
     this.#availability.onRoleEnded(clock.monotonicMs());
+    const addresses = this.members.own?.addresses.map(({ host, quorumPort }) =>
+      hostAndPort(host, quorumPort)
+    );
+    this.#sick.onEnded(participation, clock.monotonicMs(), addresses?.join(", ") ?? "");
     database.endServing();
-    hub.becomeIdle(hasLostTxns ? { reason: "the disk does not take writes" } : peer.hold);
+    const isDiskLost = hasLostTxns || this.#sick.isOverBound;
+    hub.becomeIdle(isDiskLost ? { reason: "the disk does not take writes" } : peer.hold);
     this.#waiting.onLooking();
     peer.close(reason);
     this.#election.leave();
   }
 
-  protected readonly goesOnWithoutDisk = false;
+  protected get goesOnWithoutDisk(): boolean {
+    return this.#sick.goesOnWithoutDisk && this.designated?.leader !== this.parts.self;
+  }
+
+  override onLogProgress(): void {
+    super.onLogProgress();
+    if (this.participation === null) this.core.world.clock.endOfTurn(() => this.#onSicknessChecked());
+  }
+
+  #onSicknessChecked(): void {
+    if (this.isStopped) return;
+    const { participation, core: { hub, sickness } } = this;
+    if (participation === null) return this.#election.setHindrance(this.#sick.hindrance);
+    if (participation.isEnding) return this.onLogProgress();
+    hub.turn.readClock();
+    const { peer } = participation;
+    if (peer instanceof FollowerPeer) peer.tellSickness(sickness.status !== undefined);
+    else this.#handOver.check(hub.turn.nowMs, this.#sick.reasonToHandOver);
+    const verdict = this.#sick.judge(participation, hub.turn.nowMs);
+    if (verdict?.keepsLeader) {
+      this.designated ??= { leader: this.leaderId, zxid: this.core.tree.lastProcessedZxid };
+    }
+    if (verdict !== null) this.scheduleEnd(verdict.reason);
+  }
 
   protected onEnded(): void {
     const { designated, core: { world: { clock } } } = this;
@@ -403,7 +454,6 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     const vote: Vote = { leader, zxid, electionEpoch: -1, peerEpoch: -1 };
     this.#election.settle(state, vote);
     this.onElected(vote, state);
-    this.#setTimer();
   }
 
   // The timer of the election, the peer and the heartbeat.
@@ -452,7 +502,6 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     if (peer !== undefined && peer.deadlineMs <= nowMs) {
       hub.turn.begin();
       peer.onTimer(nowMs);
-      this.#handOver.onTimer(nowMs);
     }
     this.#setTimer();
   }

@@ -13,12 +13,14 @@ import type { OwnerRules } from "../protocol/create_mode.ts";
 import { type Zxid, zxidOrNone } from "../protocol/zxid.ts";
 import { SessionIds, type SessionIdShare } from "../session/session_ids.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
+import { FsyncTimer } from "../storage/fsync_timer.ts";
 import { DataTree } from "../tree/data_tree.ts";
 import { WatchManager } from "../watch/watch_manager.ts";
 import { Database, type DatabaseParts, type DatabaseUser, type Recovered } from "../storage/database.ts";
 import { authProviders } from "./auth_providers.ts";
 import { ClientPorts } from "./client_ports.ts";
 import { serverChores } from "./server_chores.ts";
+import { Sickness } from "./sickness.ts";
 import { readStatus } from "./status.ts";
 import { defaultTreeBytesMax, TreeSize } from "./tree_size.ts";
 import { type Chore, Housekeeping } from "./housekeeping.ts";
@@ -64,6 +66,7 @@ export class ServerCore {
   readonly access: Access;
   readonly database: Database;
   readonly hub: ClientHub;
+  readonly sickness: Sickness;
   readonly requestNumbers: RequestNumbers;
   readonly ports: ClientPorts;
   /** Monotonic ms. */
@@ -111,10 +114,13 @@ export class ServerCore {
     const makeDatabase = options.makeDatabase ?? ((parts, user) => new Database(parts, user));
     const { tree, metrics, hub } = this;
     const { packerFor } = world;
+    const fsyncs = new FsyncTimer(disk);
     this.database = makeDatabase(
-      { config, disk, dirs, tree, logger, clock, random, metrics, trace, packerFor },
+      { config, disk: fsyncs.disk, dirs, tree, logger, clock, random, metrics, trace, packerFor },
       options.databaseUser ?? hub,
     );
+    const silentLeaderMs = config.ensemble?.silentLeaderMs ?? 0;
+    this.sickness = new Sickness({ world, fsyncs, database: this.database, silentLeaderMs });
     hub.words.status = () => readStatus(this, options.ensembleStatus?.());
     const resetConnectionStats = () => {
       for (const connection of hub.connections.all()) connection.stats.reset();
@@ -187,7 +193,12 @@ export class ServerCore {
     const { config: { storage }, world: { clock }, database: { snapshots }, hub, tree } = this;
     const chores = serverChores({ config: this.config, clock, hub, tree, snapshots });
     snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
-    this.#housekeeping = new Housekeeping(clock, [...chores, this.treeSize, ...this.regularChores()]);
+    this.#housekeeping = new Housekeeping(clock, [
+      ...chores,
+      ...this.sickness.chores(),
+      this.treeSize,
+      ...this.regularChores(),
+    ]);
   }
 
   /** @returns The chores of all processes that have a tree, workers included. */

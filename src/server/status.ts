@@ -15,6 +15,7 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Database } from "../storage/database.ts";
 import { joinPath, listDated } from "../storage/file_names.ts";
 import type { ServerEnvironment } from "./environment.ts";
+import type { Sickness } from "./sickness.ts";
 import type { TreeSize } from "./tree_size.ts";
 
 export interface StatusParts {
@@ -23,6 +24,7 @@ export interface StatusParts {
   readonly dirs: DataDirs;
   readonly hub: ClientHub;
   readonly treeSize: TreeSize;
+  readonly sickness: Pick<Sickness, "status">;
   readonly database: Pick<Database, "diskError" | "snapshots">;
   /** The port that clients connect to, once it is open. */
   readonly ports: { readonly port: number | undefined };
@@ -61,6 +63,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     lastSnapshot: database.snapshots.last,
     outstandingRequests: hub.flow.pendingCount,
     diskError: database.diskError ?? undefined,
+    sickness: parts.sickness.status,
     certificateDaysLeft: expiresMs && Math.floor((expiresMs - clock.wallMs()) / dayMs),
     znodeCount: tree.store.size,
     ephemeralCount: tree.ephemerals.count,

@@ -29,8 +29,6 @@ import type { ClientHubParts } from "./client_hub_parts.ts";
  * still has the time to reach another server before its session expires.
  */
 const timeoutPart = 0.3;
-/** And for this long at most, ms: it may do better at another server. */
-const holdMsMax = 2000;
 
 /** When the leader, or a leader's quorum, was last heard, monotonic ms; or why clients cannot be held. */
 export type HoldOrReason = { readonly heardMs: number } | { readonly reason: string };
@@ -63,6 +61,8 @@ export class HeldClients {
       return this.#disconnect([...connections].filter(({ isConnected }) => isConnected), held.reason);
     }
     const { heardMs } = held;
+    // A client may do better at another server.
+    const { holdClientsMs } = this.#parts.config;
     if (this.#held.size === 0) this.#sinceMs = heardMs;
     this.#epoch = epochOf(this.#parts.tree.lastProcessedZxid);
     this.#syncing = null;
@@ -70,7 +70,7 @@ export class HeldClients {
       if (!connection.mayBeHeld) continue;
       connection.hold();
       const { id, timeoutMs } = connection.session!;
-      this.#held.set(connection, heardMs + Math.min(holdMsMax, timeoutMs * timeoutPart));
+      this.#held.set(connection, heardMs + Math.min(holdClientsMs, timeoutMs * timeoutPart));
       this.#parts.trace?.({ kind: "hold", session: id, timeoutMs, heardMs });
     }
     this.#closeOverdue();

@@ -103,8 +103,10 @@ export class Database {
       packer: parts.packerFor(compression),
       withLastZxid: storage.serializeLastProcessedZxid,
       giveWay: (work) => steps.run(work),
-      whenLogged: (onEnd) =>
-        tree.lastProcessedZxid <= this.log.durableZxid ? onEnd(null) : this.log.add({ onEnd }),
+      whenLogged: (onEnd) => {
+        if (this.log.isBusy && tree.lastProcessedZxid > this.log.durableZxid) this.log.add({ onEnd });
+        else onEnd(null);
+      },
     });
     // A standalone server has no learners.
     const countMax = config.ensemble === undefined ? 0 : storage.committedTxnsKept;
@@ -167,6 +169,12 @@ export class Database {
 
   get #lastZxid(): Zxid {
     return Math.max(0, this.log.lastZxid);
+  }
+
+  /** True if the tree has txns that wait for this server's disk. */
+  get isTreeAhead(): boolean {
+    const { lastZxid, durableZxid } = this.log;
+    return durableZxid < Math.min(lastZxid, this.tree.lastProcessedZxid);
   }
 
   /** Why the log, the latest snapshot or a leader's data could not be written, as on a full disk; null while all is well. */

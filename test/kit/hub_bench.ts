@@ -171,6 +171,7 @@ export class HubBench {
       learners: voters.length === 1 ? null : {
         broadcast: { onProposed: () => {}, checkBacklog: () => {}, onCommitted: () => {} },
         committedLog: new CommittedLog(0, 0),
+        pauseAfterStandstill: () => {},
         whenConfirmed: () => this.mayWait,
         confirm: () => {
           const round = this.#confirmRound + 1;
@@ -196,6 +197,7 @@ export class HubBench {
         dirs,
         hub: this.hub,
         treeSize,
+        sickness: { status: undefined },
         database,
         ports: { port: 2181 },
         startedMs: 0,

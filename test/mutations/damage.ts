@@ -182,8 +182,8 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server with a wrong tree is a candidate",
     file: "src/server/member_election.ts",
-    from: 'this.#host.wantsSnapshot ? "wrong tree" : ',
-    to: "",
+    from: '"log behind" || !this.#host.wantsSnapshot',
+    to: '"log behind" || this.#host !== null',
     noticedBy: ["wrong-tree-stands-back"],
   },
   {

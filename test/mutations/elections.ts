@@ -92,7 +92,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader holds its clients although its disk has refused txns that followers have",
     file: "src/server/member_phases.ts",
-    from: 'hasLostTxns ? { reason: "the disk does not take writes" } : peer.hold',
+    from: 'isDiskLost ? { reason: "the disk does not take writes" } : peer.hold',
     to: "peer.hold",
     noticedBy: ["leader-with-a-full-disk"],
   },
@@ -183,7 +183,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "the leadership returns at once to a preferred server that keeps dying",
     file: "src/server/hand_over.ts",
-    from: "Math.min(settleMsMax, 2 * (this.#settleMs.get(to) ?? settleMs))",
+    from: "Math.min(settleMsMax, 2 * beforeMs)",
     to: "settleMs",
     noticedBy: ["preferred-leader"],
   },

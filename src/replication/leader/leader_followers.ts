@@ -10,6 +10,7 @@ export interface Successor {
   readonly id: ServerId;
   /** Its `preferredLeaders` names itself. */
   readonly isPreferred: boolean;
+  readonly isSick: boolean;
   /** Since when it is up to date, monotonic ms. */
   readonly sinceMs: number;
 }
@@ -20,6 +21,9 @@ export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "ho
   quorums(): readonly Quorum[];
 }
 
+/** A successor's acks may take this much longer than those of the quickest follower, ms. */
+const lagMsMax = 400;
+
 /** What an established leader does with learners that know more than Apache's protocol: beats and hand-overs. */
 export class LeaderFollowers {
   readonly #parts: LeaderFollowersParts;
@@ -28,16 +32,17 @@ export class LeaderFollowers {
     this.#parts = parts;
   }
 
-  /** Sends a BEAT at once. */
-  beat(promisedMs: number): void {
+  /** Sends a BEAT at once. @returns True if it has promised something. */
+  beat(promisedMs: number): boolean {
     // To give this leader up early is of no use if those who would do so must wait for another follower.
     const beating = this.#voters(LearnerFeature.beats);
     const promises = this.#isQuorum(beating) || this.#voters(null).length === beating.length;
     for (const learner of this.#parts.learners()) {
-      if (!learner.has(LearnerFeature.beats)) continue;
-      learner.link.send(PacketType.beat, promises ? promisedMs : noPromise, null);
-      learner.link.flush();
+      if (learner.has(LearnerFeature.beats)) {
+        learner.link.sendNow(PacketType.beat, promises ? promisedMs : noPromise);
+      }
     }
+    return promises && promisedMs !== noPromise;
   }
 
   /** Followers to which the leadership can be handed over now, the best one first. */
@@ -46,19 +51,29 @@ export class LeaderFollowers {
     const voters = this.#voters(LearnerFeature.handsOver).filter(({ progress }) =>
       turn.nowMs - progress.heardMs <= progress.promisedMs
     );
-    if (role.isPaused || quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
-    return voters.map((learner) => ({
+    if (quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
+    const quickestMs = Math.min(...voters.map(({ progress }) => progress.ackMs(turn.nowMs)));
+    return voters.filter(({ progress }) => progress.ackMs(turn.nowMs) <= quickestMs + lagMsMax).map((
+      learner,
+    ) => ({
       id: learner.progress.serverId,
       isPreferred: learner.has(LearnerFeature.isPreferred),
+      isSick: learner.isSick,
       sinceMs: learner.upToDateMs,
     })).filter(({ id }) => mayLead(id)).sort((one, other) =>
-      Number(other.isPreferred) - Number(one.isPreferred) || role.ackedBy(other.id) - role.ackedBy(one.id)
+      Number(one.isSick) - Number(other.isSick) || Number(other.isPreferred) - Number(one.isPreferred) ||
+      role.ackedBy(other.id) - role.ackedBy(one.id)
     );
   }
 
-  /** See {@link LeaderRole.isPaused}. */
-  stopProposing(): void {
-    this.#parts.role.isPaused = true;
+  /** True if the followers that are not sick are a quorum without this leader. */
+  get canDoWithoutLeader(): boolean {
+    return this.#isQuorum(this.#voters(null).filter(({ isSick }) => !isSick));
+  }
+
+  /** See {@link LeaderRole.pause}. */
+  pause(): () => void {
+    return this.#parts.role.pause();
   }
 
   /** True if all proposals that were sent are applied, and that follower has them. */

@@ -8,7 +8,7 @@ import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/lead
 import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
 import type { Vote } from "../../consensus/vote.ts";
-import { encodeLeaderInfo, PacketType } from "../../protocol/quorum_packet.ts";
+import { encodeLeaderInfo, LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { HoldOrReason } from "../../serving/held_clients.ts";
@@ -50,6 +50,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   #followers: LeaderFollowers | null = null;
   /** Servers whose last connection ended before they had this leader's data. They may try every second, so later ones are not logged. */
   readonly #refused = new Set<ServerId>();
+  /** Without another BEAT, followers may leave from then on, monotonic ms. */
+  #promiseEndsMs = Infinity;
   #nextLink = 1;
   #quorums: readonly Quorum[];
 
@@ -86,6 +88,11 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   get hold(): HoldOrReason {
     return { heardMs: this.#protocol.quorumHeardMs(this.#parts.host.turn.nowMs) };
+  }
+
+  /** See {@link LeaderProtocol.isWithoutFollowers}. */
+  get isWithoutFollowers(): boolean {
+    return this.#protocol.isWithoutFollowers;
   }
 
   /** For `mntr`. */
@@ -151,7 +158,29 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   /** Sends a BEAT at once. */
   beat(): void {
-    this.followers?.beat(this.#parts.peer.promisedMs ?? noPromise);
+    if (this.hasEnded) return;
+    const { peer: { promisedMs = noPromise }, clock } = this.#parts;
+    for (const learner of this.#learners.values()) this.#beatEarly(learner);
+    this.pauseAfterStandstill();
+    const isPromised = this.#followers?.beat(promisedMs) === true;
+    this.#promiseEndsMs = isPromised ? clock.monotonicMs() + promisedMs : Infinity;
+  }
+
+  /** A learner that waits for this leader need not wait for initLimit if it freezes. */
+  #beatEarly({ link, features, progress }: LearnerLink): void {
+    if (progress.phase === "broadcast" || (features & LearnerFeature.beatsEarly) === 0) return;
+    link.sendNow(PacketType.beat, this.#parts.peer.promisedMs ?? noPromise);
+  }
+
+  /**
+   * The followers may have another leader by now. A txn that is proposed then would have to be cut off the log,
+   * which costs this server its clients.
+   */
+  pauseAfterStandstill(): void {
+    if (this.#parts.clock.monotonicMs() <= this.#promiseEndsMs) return;
+    this.#promiseEndsMs = Infinity;
+    const resume = this.role!.pause();
+    if (!this.whenConfirmed(resume)) resume();
   }
 
   /** See {@link LeaderProtocol.checkQuorum}. */
@@ -193,7 +222,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     }
   }
 
-  onIntroduced({ link, progress }: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void {
+  onIntroduced(learner: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void {
+    const { link, progress } = learner;
+    this.#beatEarly(learner);
     const { serverId, isObserver, acceptedEpoch } = info;
     const { logger, trace, host } = this.#parts;
     logger[this.#logLevelOf(serverId)]("Learner connected", {

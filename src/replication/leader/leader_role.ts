@@ -48,11 +48,6 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly mode: ServerMode;
   readonly asksForSync: boolean;
   readonly takesKeeperWrites = true;
-  /**
-   * While this is set, new proposals go neither to the log nor to the followers. If the leadership ends then,
-   * their writes are still pending at their servers, which send them to the next leader.
-   */
-  isPaused = false;
   readonly #parts: LeaderRoleParts;
   readonly #reply: WriteReplyBuilder;
   /** Proposed and not applied, in zxid order. The first {@link #committedCount} are committed. */
@@ -60,6 +55,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   #committedCount = 0;
   /** Number of proposals, the newest ones, that neither the log nor the followers have yet. */
   #batchCount = 0;
+  /** Calls of {@link pause} that are in force. */
+  #pauses = 0;
   readonly #batching = new ProposalBatching();
   /** Syncs of clients of this server. */
   readonly #syncs = new PendingSyncs<{ readonly claimant: SyncClaimant; readonly request: ClientRequest }>(
@@ -103,6 +100,20 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /** The newest proposal that the log and the followers were given. */
   get lastSent(): Zxid {
     return this.lastProposed - this.#batchCount;
+  }
+
+  /**
+   * From now on new proposals go neither to the log nor to the followers. If the leadership ends meanwhile, their
+   * writes are still pending at their servers, which send them to the next leader.
+   *
+   * @returns Ends this pause. To be called once at most.
+   */
+  pause(): () => void {
+    this.#pauses++;
+    return () => {
+      this.#pauses--;
+      this.#parts.host.turn.begin();
+    };
   }
 
   /** @returns The newest zxid that a voter has acked; -1 for a server without a vote. */
@@ -280,9 +291,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   onTurnEnd(): void {
-    const { host, commits } = this.#parts;
+    const { host, commits, learners } = this.#parts;
     if (this.#applySlices.resume()) this.#applyReady();
-    if (this.#batchCount === 0 || this.isPaused) return;
+    if (this.#batchCount === 0) return;
+    learners?.pauseAfterStandstill();
+    if (this.#pauses > 0) return;
     const inFlight = commits.outstandingCount - this.#batchCount;
     if (this.#batching.waits(this.#batchCount, inFlight, host.turn.nowMs, host.batchWritesFrom)) {
       host.turn.soon.set();

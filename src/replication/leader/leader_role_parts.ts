@@ -39,6 +39,8 @@ export interface Learners {
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean;
   /** Asks the followers whether they still follow. @returns The round that `LeaderRole.onConfirmed` reports. */
   confirm(): number;
+  /** Pauses the role until a quorum has confirmed it, if this leader has been silent beyond its promise. */
+  pauseAfterStandstill(): void;
   /** Ends this leadership: the disk refuses what followers have already, or the epoch has no zxids left. */
   stepDown(reason: string): void;
 }

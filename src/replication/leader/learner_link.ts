@@ -41,6 +41,8 @@ export class LearnerLink implements QuorumLinkOwner {
   syncedUpTo: Zxid = -1;
   /** When it was sent UPTODATE, monotonic ms. */
   upToDateMs = Infinity;
+  /** It has said so by SICK. */
+  isSick = false;
   /** The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one counts. */
   #ackedUpTo: Zxid = -1;
   readonly #parts: LeaderPeerParts;
@@ -137,6 +139,9 @@ export class LearnerLink implements QuorumLinkOwner {
         return this.#protocol.onPong(progress);
       case PacketType.beat:
         progress.promisedMs = packet.zxid > 0 ? packet.zxid : Infinity;
+        return;
+      case PacketType.sick:
+        this.isSick = packet.zxid === 1;
         return;
       case PacketType.handOver:
         return this.#parts.peer.onLeadershipAsked?.(progress.serverId);

@@ -91,6 +91,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   readonly #delivery: TxnDelivery;
   /** What the leader's last BEAT promised, ms; null before the first. */
   #promisedMs: number | null = null;
+  #hasBeaten = false;
+  #isToldSick = false;
   #link: QuorumLink | null = null;
   #role: LearnerRole | null = null;
   /** The leader's tree on this server's disk; null if the leader sent none. */
@@ -181,9 +183,16 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Sends a BEAT at once, if the leader sends some. */
   beat(): void {
-    if (this.#promisedMs === null || this.#hasEnded) return;
-    this.#link!.send(PacketType.beat, this.#parts.peer.promisedMs ?? noPromise, null);
-    this.#link!.flush();
+    if (this.#promisedMs === null || this.#hasEnded || !this.isUpToDate) return;
+    this.#hasBeaten = true;
+    this.#link!.sendNow(PacketType.beat, this.#parts.peer.promisedMs ?? noPromise);
+  }
+
+  /** Tells the leader if that is news to it, and if it would understand. */
+  tellSickness(isSick: boolean): void {
+    if (isSick === this.#isToldSick || !this.isUpToDate || !this.#link!.leaderInfo?.renews) return;
+    this.#isToldSick = isSick;
+    this.#link!.send(PacketType.sick, Number(isSick), null);
   }
 
   /** Asks the leader for its leadership. @returns False if it would not understand. */
@@ -422,9 +431,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   onBeat(promisedMs: number): void {
-    const isFirst = this.#promisedMs === null;
     this.#promisedMs = promisedMs;
-    if (isFirst) this.beat();
+    if (!this.#hasBeaten) this.beat();
   }
 
   onHandOver(successor: ServerId): void {
@@ -478,9 +486,13 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   get #silenceMsMax(): number {
-    const { tickMs, initLimitTicks, syncLimitTicks } = this.#parts;
+    const { tickMs, initLimitTicks, syncLimitTicks, patienceMs = Infinity } = this.#parts;
     const limitMs = tickMs * (this.#protocol.isSynced ? syncLimitTicks : initLimitTicks);
-    return Math.min(limitMs, this.#promisedMs || Infinity);
+    if (this.isUpToDate) return Math.min(limitMs, this.#promisedMs || Infinity);
+    // Only a leader that beats early has sent a BEAT before its LEADERINFO.
+    const isFirstPacketDue = this.#link !== null && this.epoch === 0 && this.#promisedMs === null;
+    const promisedMs = isFirstPacketDue ? 0 : this.#promisedMs || Infinity;
+    return Math.min(limitMs, Math.max(promisedMs, patienceMs));
   }
 
   #onConnected(socket: Socket): QuorumLink {

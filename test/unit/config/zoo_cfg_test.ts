@@ -109,6 +109,7 @@ describe("a zoo.cfg with nothing but a data directory and a port", () => {
       availabilityZone: undefined,
       disabledKeeperFeatures: undefined,
       readOnlyMode: false,
+      holdClientsMs: 2000,
       reconfigEnabled: false,
       ensemble: undefined,
     });

@@ -1,0 +1,113 @@
+/**
+ * What a member does about its own sickness (sickness.ts), and about a winner of an election that does not lead.
+ *
+ * - A sick member is no candidate. If it is elected before it finds out, it steps down.
+ * - A follower goes on with a sick disk: only its acks wait. But to join the next leader it would need that disk.
+ *   So it joins as an observer, which keeps its clients, and as a follower once the disk has recovered.
+ * - What waits for the disk has a bound. Beyond it the member lets its clients go.
+ * - A learner waits 1 s for a winner, and a winner that too few have reached stands back. The time doubles
+ *   whenever it runs out, so that a slow network gets its leader, too.
+ */
+import { limits } from "../base/limits.ts";
+import type { Hindrance } from "../consensus/view.ts";
+import { LeaderPeer } from "../replication/leader/leader_peer.ts";
+import type { FollowerPeer } from "../replication/learner/follower_peer.ts";
+import type { Participation } from "./phases.ts";
+import type { ServerCore } from "./server_core.ts";
+
+const patienceMsMin = 1000;
+
+const hindrances = { disk: "sick disk", port: "no followers", standstill: "standstill" } as const;
+
+type Attempt = Participation<LeaderPeer | FollowerPeer>;
+
+/** Why a role must end. `keepsLeader`: the member joins the same leader again, without an election. */
+export interface Verdict {
+  readonly reason: string;
+  readonly keepsLeader?: boolean;
+}
+
+export class SickMember {
+  /** How long a learner waits for a winner that runs Zoon, ms. */
+  patienceMs = patienceMsMin;
+  /** True if the present role is an observer's only because the disk is sick. */
+  #observesInstead = false;
+  /** The last attempt to observe has failed. The leader may need this member's vote, or its disk. */
+  #mustVote = false;
+  #electedMs = 0;
+  #wasSickWhenElected = false;
+  readonly #core: Pick<ServerCore, "sickness" | "database">;
+
+  constructor(core: Pick<ServerCore, "sickness" | "database">) {
+    this.#core = core;
+  }
+
+  /** Why this member should not lead, while it has no role. */
+  get hindrance(): Hindrance | null {
+    const { database, sickness: { status } } = this.#core;
+    if (database.log.isBusy || database.hasLostTxns) return "log behind";
+    return status === undefined ? null : hindrances[status.cause];
+  }
+
+  /** True if the next role need not wait until the log has caught up. */
+  get goesOnWithoutDisk(): boolean {
+    return this.#isDiskSick && !this.isOverBound;
+  }
+
+  get isOverBound(): boolean {
+    return this.#core.database.log.waitingBytes > limits.logWaitingBytesMax;
+  }
+
+  get #isDiskSick(): boolean {
+    return this.#core.sickness.status?.cause === "disk";
+  }
+
+  /** Why this leader should hand over. A standstill counts only if it was in this leadership. */
+  get reasonToHandOver(): string | undefined {
+    const { status, standstillMs } = this.#core.sickness;
+    return this.#isDiskSick || standstillMs > this.#electedMs ? status?.reason : undefined;
+  }
+
+  /**
+   * A leader is elected or designated.
+   *
+   * @param mayObserve True if this member would follow a leader that runs Zoon, and has not helped to elect it.
+   * @returns True if it observes instead.
+   */
+  onElected(nowMs: number, mayObserve: boolean): boolean {
+    this.#electedMs = nowMs;
+    this.#wasSickWhenElected = this.#isDiskSick;
+    return this.#observesInstead = mayObserve && this.#isDiskSick && !this.#mustVote;
+  }
+
+  /** @returns Null if the role may go on. */
+  judge({ peer, role }: Attempt, nowMs: number): Verdict | null {
+    if (this.isOverBound) return { reason: "too many txns wait for the disk" };
+    if (peer instanceof LeaderPeer) {
+      // One that was sick before is the best that there is.
+      const fellSick = role === undefined && this.#isDiskSick && !this.#wasSickWhenElected;
+      return fellSick ? { reason: this.#core.sickness.status!.reason } : null;
+    }
+    if (!this.#observesInstead) return null;
+    if (role !== undefined) {
+      return this.#isDiskSick ? null : { reason: "the disk has recovered", keepsLeader: true };
+    }
+    const isLate = nowMs - this.#electedMs > patienceMsMin;
+    return isLate ? { reason: "the leader does not serve without this server's vote" } : null;
+  }
+
+  onServing(): void {
+    this.patienceMs = patienceMsMin;
+    this.#mustVote = false;
+  }
+
+  /** A role has ended, or an attempt to get one. @param quorumAddress This member's. */
+  onEnded({ peer, role }: Attempt, nowMs: number, quorumAddress: string): void {
+    if (role !== undefined) return;
+    this.#mustVote = this.#observesInstead;
+    // The two sides have begun at different times.
+    const tookLong = nowMs - this.#electedMs >= this.patienceMs / 2;
+    if (!(peer instanceof LeaderPeer)) this.patienceMs *= tookLong ? 2 : 1;
+    else if (tookLong && peer.isWithoutFollowers) this.#core.sickness.onUnreached(quorumAddress);
+  }
+}

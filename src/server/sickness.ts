@@ -1,0 +1,110 @@
+/**
+ * Finds out whether this server is sick: its disk is slow, its process has stood still, or it was elected and
+ * could not be reached.
+ *
+ * A sick server says so in its log and in `mntr`. As a member it is no candidate while the others can do without
+ * it (consensus/standing.ts), and it hands its leadership over (hand_over.ts).
+ */
+import type { SicknessStatus } from "../admin/status_view.ts";
+import type { Database } from "../storage/database.ts";
+import type { FsyncTimer } from "../storage/fsync_timer.ts";
+import type { ServerEnvironment } from "./environment.ts";
+import type { Chore } from "./housekeeping.ts";
+
+const checkMs = 100;
+/** How long a standstill or an unreached port counts, ms. */
+const rememberedMs = 30_000;
+/** The shortest standstill that counts, ms, unless `silentLeaderMs` allows a longer one. */
+const standstillMsMin = 500;
+
+type Cause = SicknessStatus["cause"];
+
+const remedies: Readonly<Record<Cause, string>> = {
+  disk: "check this disk, and what else writes to it",
+  standstill: "check the CPU limit of the container, swapping, and the host of the virtual machine",
+  port: "let the other servers reach that port: check firewalls, and this server's line in each zoo.cfg",
+};
+
+export interface SicknessParts {
+  readonly world: Pick<ServerEnvironment, "clock" | "logger" | "process" | "absolutePath">;
+  readonly fsyncs: FsyncTimer;
+  readonly database: Pick<Database, "isTreeAhead">;
+  readonly silentLeaderMs: number;
+}
+
+export class Sickness {
+  /** Called after each check. */
+  onChecked: () => void = () => {};
+  readonly #parts: SicknessParts;
+  readonly #past = new Map<Cause, { readonly reason: string; readonly atMs: number }>();
+  #cpuMs = 0;
+  #logged: Cause | undefined;
+
+  constructor(parts: SicknessParts) {
+    this.#parts = parts;
+  }
+
+  /** Undefined while this server is healthy. Of several causes, the gravest. */
+  get status(): SicknessStatus | undefined {
+    const { fsyncs: { slow }, database: { isTreeAhead: isBehind }, world } = this.#parts;
+    if (slow !== undefined) {
+      const time = slow.hasEnded ? `took ${seconds(slow.ms)}` : `has taken ${seconds(slow.ms)} so far`;
+      return { cause: "disk", reason: `an fsync in ${world.absolutePath(slow.directory)} ${time}`, isBehind };
+    }
+    const cause = (["port", "standstill"] as const).find((each) => this.#past.has(each));
+    return cause && { cause, reason: this.#past.get(cause)!.reason, isBehind };
+  }
+
+  /** When the process last stood still, monotonic ms; -Infinity if that no longer counts. */
+  get standstillMs(): number {
+    return this.#past.get("standstill")?.atMs ?? -Infinity;
+  }
+
+  /** @returns The chores that time the disk and the process, from now on. */
+  chores(): Chore[] {
+    this.#cpuMs = this.#parts.world.process.cpuSeconds() * 1000;
+    return [
+      { everyMs: checkMs, run: (nowMs, lateMs) => this.#check(nowMs, lateMs) },
+      { everyMs: 1000, run: () => this.#parts.fsyncs.probe() },
+    ];
+  }
+
+  /** This server was elected, and too few followers came. @param address Of its quorum port. */
+  onUnreached(address: string): void {
+    const reason = `it was elected, and too few followers reached its quorum port ${address}`;
+    this.#past.set("port", { reason, atMs: this.#parts.world.clock.monotonicMs() });
+    this.#logChange();
+  }
+
+  /** A quorum follows this server. */
+  onReached(): void {
+    this.#past.delete("port");
+  }
+
+  #check(nowMs: number, lateMs: number): void {
+    const { fsyncs, world, silentLeaderMs } = this.#parts;
+    fsyncs.onTime(checkMs);
+    const cpuMs = world.process.cpuSeconds() * 1000;
+    // Long work is no sickness: any other server would need as long for it.
+    if (lateMs - (cpuMs - this.#cpuMs) >= Math.max(standstillMsMin, silentLeaderMs)) {
+      this.#past.set("standstill", { reason: `the process stood still for ${seconds(lateMs)}`, atMs: nowMs });
+    }
+    this.#cpuMs = cpuMs;
+    for (const [cause, { atMs }] of this.#past) if (nowMs - atMs > rememberedMs) this.#past.delete(cause);
+    this.#logChange();
+    this.onChecked();
+  }
+
+  #logChange(): void {
+    const { status } = this;
+    if (status?.cause === this.#logged) return;
+    this.#logged = status?.cause;
+    const { logger } = this.#parts.world;
+    if (status === undefined) logger.info("This server is healthy again");
+    else logger.warn("This server is sick", { reason: status.reason, remedy: remedies[status.cause] });
+  }
+}
+
+function seconds(ms: number): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
