@@ -12,7 +12,8 @@ export class ApplySlices {
   /** The other txns are applied from {@link resume} on. */
   isPaused = false;
   readonly #host: ClientHub;
-  #beganMs = 0;
+  /** When the slice of this event-loop turn began; null before its first txn. */
+  #beganMs: number | null = null;
   #work = 0;
   #eventCount = 0;
 
@@ -22,11 +23,12 @@ export class ApplySlices {
 
   /** Input has come that may let txns be applied. */
   begin(): void {
-    if (!this.isPaused) this.#beganMs = this.#host.turn.nowMs;
+    this.#beganMs ??= this.#host.turn.nowMs;
   }
 
   /** An event-loop turn ends. @returns True if the next slice begins. Replies that are ready do not wait for it. */
   resume(): boolean {
+    this.#beganMs = null;
     if (!this.isPaused) return false;
     this.#host.turn.send();
     this.isPaused = false;
@@ -41,6 +43,6 @@ export class ApplySlices {
     this.#eventCount = eventCount;
     if (this.#work < workPerClockRead) return;
     this.#work = 0;
-    this.isPaused = this.#host.mustYield(this.#beganMs);
+    this.isPaused = this.#host.mustYield(this.#beganMs ??= this.#host.turn.nowMs);
   }
 }

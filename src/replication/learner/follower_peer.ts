@@ -446,7 +446,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   #saveEpoch(name: EpochName, epoch: number): void {
-    this.#parts.database.saveEpochLater(name, epoch, (error) => error && this.#onThrown(error));
+    this.#parts.database.saveEpochLater(name, epoch, (error) => this.#onWritten(error));
   }
 
   /**
@@ -458,12 +458,16 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     if (!log.isBusy || (isObserver && this.#link!.leaderInfo !== null)) return step();
     log.add({
       onEnd: (error) => {
-        if (error !== null) return this.#onThrown(error);
+        this.#onWritten(error);
         if (this.#hasEnded) return;
         this.#hear();
         step();
       },
     });
+  }
+
+  #onWritten(error: DiskError | null): void {
+    if (error !== null && !this.#hasEnded) this.#onThrown(error);
   }
 
   #beginReceiving(): void {

@@ -269,16 +269,18 @@ test("each step of a protocol waits for its quorum and for nothing else, whateve
       isMember: (id) => id !== 8,
       mayLead: (id) => voters.includes(id),
     }, {
-      acceptEpoch: (epoch) => {
+      acceptEpoch: (epoch, then) => {
         expect(chosen).toBe(false);
         expect(majority(new Set(told.keys()))).toBe(true);
         expect(epoch).toBe(Math.max(3, ...told.values()) + 1);
         chosen = true;
+        then(0);
       },
       promiseEpoch: (epoch) => expect(epoch).toBeGreaterThan(leader.epoch),
-      beginEpoch: () => {
+      beginEpoch: (_epoch, then) => {
         expect([chosen, begun, majority(accepted)]).toEqual([true, false, true]);
         begun = true;
+        then(0);
       },
       sendLeaderInfo: () => expect(chosen).toBe(true),
       synchronize: () => expect(begun).toBe(true),

@@ -123,7 +123,6 @@ describe("a leader that breaks the protocol", () => {
       PacketType.sync,
       PacketType.upToDate,
       PacketType.backlog,
-      PacketType.beat,
       PacketType.handOver,
       PacketType.renew,
     ],
@@ -132,7 +131,8 @@ describe("a leader that breaks the protocol", () => {
   test("is left at every packet that the phase does not allow", () => {
     for (const [after, allowed] of expected.entries()) {
       for (const type of [...Object.values(PacketType), 0, 20, -1]) {
-        if (allowed.includes(type)) continue;
+        // A BEAT may come at any time.
+        if (allowed.includes(type) || type === PacketType.beat) continue;
         const follower = followerAfter(after);
         follower.onPacket(leaderPacket(type as PacketType, zxid("5.0")));
         expect(follower.take()).toEqual([

@@ -219,6 +219,7 @@ describe("packets", () => {
       "BEAT",
       "HANDOVER",
       "RENEW",
+      "SICK",
     ]);
     expect(packetName(99)).toBe("packet type 99");
   });

@@ -405,6 +405,7 @@ describe("writes that are batched", () => {
     await group.settle();
     const third = group.server(3);
     third.follow(1);
+    await group.settle();
     await group.pass(2);
     expect([third.has("/e"), third.state]).toEqual([true, leader.state]);
     expect(leader.takeSent().filter((packet) => packet === "PROPOSAL 10.5")).toHaveLength(2);

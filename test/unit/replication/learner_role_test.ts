@@ -17,6 +17,8 @@ const other = 0x300000000000002n;
 const answers = (client: BenchClient) =>
   client.take().map(({ xid, zxid, error }) => `${xid} ${show(zxid)} ${error}`);
 
+const large = (path: string) => ({ ...create(path), data: new Uint8Array(100_000) });
+
 describe("a follower", () => {
   test("acks durable txns in order, committed or not", () => {
     const desk = new LearnerDesk();
@@ -40,16 +42,14 @@ describe("a follower", () => {
     expect(desk.sent()).toEqual(["ACK 5.2"]);
   });
 
-  test("applies txns that are committed and durable, whichever comes first", () => {
+  test("applies txns when they are committed, and acks them when they are durable", () => {
     const desk = new LearnerDesk();
     const [first, second, third] = ["/a", "/b", "/c"].map((path) => desk.propose(create(path)));
     desk.role.onCommit(first);
     desk.role.onCommit(second);
-    expect([desk.has("/a"), desk.role.outstandingCount]).toEqual([false, 3]);
-    desk.role.onDurable(first);
-    expect([desk.has("/a"), desk.has("/b"), desk.role.outstandingCount]).toEqual([true, false, 2]);
+    expect([desk.has("/b"), desk.role.outstandingCount, desk.sent()]).toEqual([true, 1, []]);
     desk.role.onDurable(third);
-    expect([desk.has("/b"), desk.has("/c")]).toEqual([true, false]);
+    expect([desk.has("/c"), desk.sent()]).toEqual([false, ["ACK 5.1", "ACK 5.2", "ACK 5.3"]]);
     expect(show(desk.bench.tree.lastProcessedZxid)).toBe("5.2");
     desk.role.onCommit(third);
     expect([desk.has("/c"), desk.role.outstandingCount]).toEqual([true, 0]);
@@ -150,17 +150,19 @@ describe("a sync", () => {
     client.request(1, OpCode.sync, (body) => body.string("/"));
     client.request(2, OpCode.exists, readBody("/a"));
     expect([desk.sent(), desk.role.pendingSyncs]).toEqual([["REQUEST -1"], 1]);
-    const first = desk.propose(create("/a"));
+    const first = desk.propose(large("/a"));
     const second = desk.propose(create("/b"));
+    // Applying is paused after the first txn, as after long work.
+    desk.bench.hub.mustYield = () => true;
     desk.role.onCommit(first);
-    desk.role.onSynced();
-    desk.bench.endTurn();
-    expect([answers(client), desk.role.pendingSyncs]).toEqual([[], 1]);
-    // What is committed later it does not wait for.
     desk.role.onCommit(second);
-    desk.role.onDurable(first);
+    desk.role.onSynced();
+    expect([desk.has("/b"), desk.role.pendingSyncs]).toEqual([false, 1]);
+    // What is committed later it does not wait for.
+    desk.role.onCommit(desk.propose(create("/c")));
+    desk.role.onTurnEnd();
     desk.bench.endTurn();
-    expect([answers(client), desk.role.pendingSyncs]).toEqual([["1 5.1 0", "2 5.1 0"], 0]);
+    expect([answers(client), desk.role.pendingSyncs]).toEqual([["1 5.2 0", "2 5.2 0"], 0]);
   });
 
   test("is answered at once if nothing is left to apply, the oldest first", () => {
@@ -180,10 +182,10 @@ describe("a sync", () => {
     const client = desk.client(session);
     const [first, second] = ["/a", "/b"].map((path) => desk.propose(create(path)));
     client.request(1, OpCode.sync, (body) => body.string("/"));
+    desk.role.onCommit(first);
+    desk.refuse(second);
     desk.role.onCommit(second);
     desk.role.onSynced();
-    desk.refuse(second);
-    desk.role.onDurable(first);
     desk.bench.endTurn();
     expect([answers(client), show(desk.bench.tree.lastProcessedZxid)]).toEqual([[], "5.1"]);
   });
@@ -248,8 +250,8 @@ test("PING is answered with the sessions that were active since the last one; wi
 describe("a full disk", () => {
   test("disconnects the leader, and refused txns are neither acked nor applied", () => {
     const desk = new LearnerDesk();
-    const [first, second, third] = ["/a", "/b", "/c"].map((path) => desk.propose(create(path)));
-    for (const zxid of [first, second, third]) desk.role.onCommit(zxid);
+    const [first, second] = ["/a", "/b", "/c"].map((path) => desk.propose(create(path)));
+    desk.role.onCommit(first);
     desk.role.onDurable(first);
     expect(desk.sent()).toEqual(["ACK 5.1"]);
     desk.refuse(second);
@@ -304,10 +306,10 @@ describe("the end of a learner's role", () => {
 });
 
 describe("an observer", () => {
-  test("logs committed txns, applies them once they are durable, and acks nothing", () => {
+  test("logs and applies committed txns, and acks nothing", () => {
     const desk = new LearnerDesk("observer");
     const zxid = desk.inform(create("/a"));
-    expect([desk.logged, desk.has("/a")]).toEqual([["5.1"], false]);
+    expect([desk.logged, desk.has("/a")]).toEqual([["5.1"], true]);
     desk.role.onDurable(zxid);
     expect([desk.has("/a"), desk.sent()]).toEqual([true, []]);
     expect([desk.role.mode, desk.remembered]).toEqual(["observer", ["5.1"]]);

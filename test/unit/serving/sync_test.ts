@@ -29,15 +29,14 @@ function syncAndRead({ bench, reader }: ReturnType<typeof leading>): void {
   bench.endTurn();
 }
 
-test("sync on a leader waits until committed txns are durable on its own disk", () => {
+test("sync on a leader shows committed txns, though its own disk lacks them", () => {
   const world = leading();
   const { bench, role, reader } = world;
   // Followers tell their clients of it from now on.
   for (const follower of [2, 3]) role.onLearnerAck(follower, role.lastProposed);
-  expect(role.lastCommitted).toBe(role.lastProposed);
   syncAndRead(world);
-  expect(reader.take()).toEqual([]);
-  bench.settle();
+  bench.confirm();
+  bench.endTurn();
   expect(reader.take().map(({ xid, error }) => [xid, error])).toEqual([[1, 0], [2, 0]]);
 });
 
@@ -77,7 +76,7 @@ test("sync on a leader is also confirmed by acks of a later proposal, such as th
   expect(reader.take().map(({ xid, error }) => [xid, error])).toEqual([[1, 0], [2, 0]]);
 });
 
-test("a write after a sync is answered after it, though one fsync completes both", () => {
+test("a write after a sync is answered after it, though one commit completes both", () => {
   const { bench, role, reader } = leading();
   const commit = () => {
     for (const follower of [2, 3]) role.onLearnerAck(follower, role.lastProposed);
@@ -87,8 +86,6 @@ test("a write after a sync is answered after it, though one fsync completes both
   reader.request(2, OpCode.create, createBody("/b"));
   commit();
   bench.endTurn();
-  expect(reader.take()).toEqual([]);
-  bench.settle();
   expect(reader.take().map(({ xid, error }) => [xid, error])).toEqual([[1, 0], [2, 0]]);
 });
 
@@ -103,7 +100,6 @@ test("a write after a sync is answered after it on a follower, too", () => {
   const commit = ([entry]: readonly LoggedEntry[]) => {
     role.onProposal(entry);
     role.onCommit(entry.zxid);
-    return entry.zxid;
   };
   writer.request(1, OpCode.create, createBody("/a"));
   commit(bench.relay());
@@ -111,10 +107,7 @@ test("a write after a sync is answered after it on a follower, too", () => {
   reader.request(2, OpCode.create, createBody("/b"));
   const proposed = bench.relay();
   role.onSynced();
-  const zxid = commit(proposed);
-  follower.endTurn();
-  expect(reader.take()).toEqual([]);
-  follower.hub.onDurable(zxid);
+  commit(proposed);
   follower.endTurn();
   expect(reader.take().map(({ xid, error }) => [xid, error])).toEqual([[1, 0], [2, 0]]);
 });

@@ -12,6 +12,9 @@ function bench(config = { flushDelayMs: 0, batchTxnsMax: 1000 }) {
   disk.makeDirectory(dirs.logs);
   const effects = new RecordedEffects();
   effects.onDurable = () => pacer.onDurable();
+  // Only the fsyncs of txns take time here, not those of a new file and its name.
+  disk.fsyncDirectoryLater = (_path, done) => done(null);
+  const endFileFsync = () => !disk.exists(`${dirs.logs}/log.1`) && disk.laterCount > 0 && disk.runLater();
   const log = openLog(disk, effects, { fsyncMode: "thread" });
   const clock = new ManualClock();
   const metrics = new ServerMetrics();
@@ -25,6 +28,7 @@ function bench(config = { flushDelayMs: 0, batchTxnsMax: 1000 }) {
     }
     clock.endTurn();
     pacer.onTurnEnd();
+    endFileFsync();
     return log.counters.txns;
   };
   /** @returns Number of txns written so far. */
@@ -45,11 +49,11 @@ test("each fsync is counted once, with its txns", () => {
 });
 
 test("with flushDelay txns wait for the timer or for a full batch", () => {
-  const { log, clock, turn, endFsync } = bench({ flushDelayMs: 10, batchTxnsMax: 2 });
+  const { clock, turn, endFsync } = bench({ flushDelayMs: 10, batchTxnsMax: 2 });
   expect([turn(0), clock.timers.size]).toEqual([0, 0]);
   expect([turn(1), clock.timers.size]).toEqual([0, 1]);
   clock.fireNext(clock.nowMs + 10);
-  expect(log.counters.txns).toBe(1);
+  expect(turn(0)).toBe(1);
   endFsync();
   expect(turn(2)).toBe(3);
 });

@@ -6,6 +6,7 @@
 import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
+import type { LogWriter } from "../../../src/storage/log/log_writer.ts";
 import { paddedLogBytes } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryOf } from "../../kit/txns.ts";
@@ -27,6 +28,14 @@ function setUp(): { disk: MemoryDisk; effects: RecordedEffects } {
   disk.fsyncDirectory("/data");
   disk.fsyncDirectory("/");
   return { disk, effects: new RecordedEffects() };
+}
+
+/** Writes the first txn of a log. The fsyncs of the new file and of its name end; that of the txn is in flight. */
+function beginFsync(log: LogWriter, disk: MemoryDisk, zxid: number): void {
+  append(log, zxid);
+  log.flush();
+  disk.runLater();
+  disk.runLater();
 }
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
@@ -111,8 +120,7 @@ describe("a batch", () => {
   test("waits while an fsync is in flight, and the next fsync covers all txns that waited", () => {
     const { disk, effects } = setUp();
     const log = openLog(disk, effects, { fsyncMode: "thread" });
-    append(log, 1);
-    log.flush();
+    beginFsync(log, disk, 1);
     append(log, 2);
     log.flush();
     append(log, 3);
@@ -131,8 +139,7 @@ describe("a batch", () => {
   test("without a flush() stays in the buffer when an fsync ends", () => {
     const { disk, effects } = setUp();
     const log = openLog(disk, effects, { fsyncMode: "thread" });
-    append(log, 1);
-    log.flush();
+    beginFsync(log, disk, 1);
     append(log, 2);
     disk.settle();
     expect(effects.take()).toEqual(["durable 1"]);
@@ -232,11 +239,13 @@ describe("a file that is made ahead", () => {
     expect(readZxids(disk).at(-1)).toBe(nextZxid);
   });
 
-  test("is not needed: if the disk has no room for it, rolls still work", () => {
+  test("is tried again at the roll if the disk had no room for it", () => {
     const disk = new MemoryDisk();
     disk.makeDirectory(dirs.logs);
     const effects = new RecordedEffects();
-    disk.fault = ({ path }) => path.endsWith("/.log.next") ? "ENOSPC" : null;
+    let attempts = 0;
+    disk.fault = ({ operation, path }) =>
+      operation === "open" && path.endsWith("/.log.next") && attempts++ % 2 === 1 ? "ENOSPC" : null;
     const log = openLog(disk, effects, { fsyncMode: "thread", rollPolicy: rollPolicy(8) });
     for (let zxid = 1; zxid <= 40; zxid++) {
       append(log, zxid);
@@ -269,6 +278,7 @@ describe("a roll", () => {
     append(log, 2);
     log.roll();
     log.flush();
+    disk.runLater();
     append(log, 3);
     log.flush();
     disk.settle();
@@ -364,8 +374,7 @@ describe("a full disk", () => {
   test("that fills during an fsync refuses only the txns that waited", () => {
     const { disk, effects } = setUp();
     const log = openLog(disk, effects, { preallocBytes: 0, fsyncMode: "thread" });
-    append(log, 1);
-    log.flush();
+    beginFsync(log, disk, 1);
     disk.capacityBytes = disk.usedBytes;
     append(log, 2, 9000);
     log.flush();
@@ -507,8 +516,7 @@ describe("closing", () => {
   test("fsyncs everything, but calls nothing durable if another fsync is in flight, which might still fail", () => {
     const { disk, effects } = setUp();
     const log = openLog(disk, effects, { fsyncMode: "thread" });
-    append(log, 1);
-    log.flush();
+    beginFsync(log, disk, 1);
     append(log, 2);
     log.close();
     disk.settle();
