@@ -164,7 +164,7 @@ export class LearnerLink implements QuorumLinkOwner {
     if (progress.phase !== "broadcast") {
       return link.close(`it acked 0x${zxidToHex(zxid)} before it was up to date`);
     }
-    if (zxid > this.#leader.role!.lastProposed) {
+    if (zxid > this.#leader.role!.lastSent) {
       return link.close(`it acked 0x${zxidToHex(zxid)}, which was never proposed`);
     }
     // The ack of UPTODATE, or of a part of a large proposal.

@@ -84,6 +84,7 @@ test("a write after a sync is answered after it, though one commit completes bot
   commit();
   reader.request(1, OpCode.sync, readBody("/"));
   reader.request(2, OpCode.create, createBody("/b"));
+  role.onTurnEnd();
   commit();
   bench.endTurn();
   expect(reader.take().map(({ xid, error }) => [xid, error])).toEqual([[1, 0], [2, 0]]);
