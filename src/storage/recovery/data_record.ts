@@ -176,6 +176,11 @@ export class DataRecord {
     this.#isTruncating = true;
     if (history !== undefined || this.stored.committed > zxid) {
       this.#writeDurably({ ...noHistory, history: history ?? this.stored.history });
+    } else if (this.#copied === null) {
+      // After a crash, a leader's snapshot without any file of the history would look like a lost history.
+      this.#copying = null;
+      writeHistoryCopy(disk, dirs.snapshots, this.#forDisk);
+      this.#copied = this.stored.history;
     }
     // An epoch of another history says nothing about the new data.
     const currentEpoch = Math.min(this.epochs.currentEpoch, history?.length ? epochOf(zxid) : Infinity);

@@ -390,6 +390,16 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     }
   });
 
+  test("on an empty disk does not look like a lost history, if the server is killed before it serves", () => {
+    const disk = new MemoryDisk();
+    disk.makeDirectory(dirs.snapshots);
+    const open = openDatabase(disk);
+    expect(open.database.summary.state).toBe("empty");
+    replace(open, common);
+    for (const name of ["acceptedEpoch", "currentEpoch"] as const) open.database.saveEpoch(name, 2);
+    expect(openDatabase(disk).database.summary.history).toEqual([]);
+  });
+
   test("does not miss own txns that the tree replaced, if the txns after it begin an epoch", () => {
     const later = zxids(["3.1-3.2"]);
     const { disk, open } = ownDisk(7)();
