@@ -121,7 +121,13 @@ export class HandOver {
     logger.info("Handing the leadership over", { to: id, reason });
     this.#inProgress = followers;
     const dials = (members.find(id)?.addresses ?? []).map(({ host, quorumPort }) =>
-      network.dial(host, quorumPort, dialMsMax, () => ignoringEvents).then((socket) => socket.destroy())
+      network.dial(host, quorumPort, dialMsMax, () => ignoringEvents).then(
+        (socket) => socket.destroy(),
+        (error) => {
+          // Release 0.2 resets the connection at once, so it was reached.
+          if (!String(error).includes("ECONNRESET")) throw error;
+        },
+      )
     );
     Promise.any(dials).then(
       () => this.#followers === followers && this.#drain(followers, id),

@@ -92,7 +92,11 @@ export class QuorumPort {
   #onLearner(link: QuorumLink): void {
     const fate = this.#parts.onLearner(link);
     if (fate === "taken") return;
-    if (fate === "refused") return link.close(notLeading);
+    if (fate === "refused") {
+      // A leader tries this port before a hand-over, and sends nothing. A reset would look like a failure to it.
+      link.packetBytesMax = limits.learnerGreetingBytesMax;
+      link.setOwner({ onPacket: () => link.close(notLeading), onLinkClosed: () => this.#early.delete(link) });
+    }
     if (this.#early.size >= limits.earlyLearnersMax) this.#makeRoom();
     this.#early.add(link);
     this.#parts.clock.setTimer(earlyLearnerMs, () => {

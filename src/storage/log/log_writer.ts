@@ -369,7 +369,7 @@ export class LogWriter {
     this.counters.fsyncs++;
     this.counters.lastFsyncMs = ms;
     if (ms <= fsyncWarningMs) return;
-    logger.warn("Slow fsync of the txn log; all writes waited for it", {
+    logger.warn("Slow fsync of the txn log", {
       ms: Math.round(ms),
       directory,
     });
