@@ -1,4 +1,5 @@
 import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { sicknessCauses, sicknessRemedy } from "../../src/admin/sickness_text.ts";
 import { sequenceRemedy } from "../../src/protocol/sequence_counter.ts";
 import { foreignProtocol } from "../../src/serving/foreign_protocol.ts";
 import { wrongUsage } from "../kit/errors.ts";
@@ -7,6 +8,13 @@ import { fileReason } from "../kit/files/file_reason.ts";
 
 /** Bytes of a log that are read, from its end. */
 const logBytesMax = 64 * 1024 * 1024;
+
+/** For each cause of a sickness: words of its reason in the log, and what they mean. */
+const sicknesses = {
+  disk: { sign: "an fsync in", seen: "an fsync took more than 1 s" },
+  standstill: { sign: "stood still", seen: "the process stood still" },
+  port: { sign: "its quorum port", seen: "the server was elected, and its quorum port was not reached" },
+};
 
 /** Log lines that tell of a fault, as Apache's servers and Zoon write them. */
 const signs: readonly {
@@ -40,6 +48,12 @@ const signs: readonly {
     seen: () => "fsyncs of the txn log were slow",
     advice: "give the log a device of its own with dataLogDir",
   },
+  ...sicknessCauses.map((cause) => ({
+    pattern: new RegExp(`This server is sick.*${sicknesses[cause].sign}`),
+    severity: "warning" as const,
+    seen: () => sicknesses[cause].seen,
+    advice: sicknessRemedy({ cause }),
+  })),
   {
     pattern: /The disk does not take writes|No space left on device/,
     severity: "error",

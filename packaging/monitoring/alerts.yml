@@ -63,7 +63,7 @@ groups:
         expr: max_over_time(zoon_sick{cause="port"}[5m]) == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} was elected, and no follower reached its quorum port"
+          summary: "{{ $labels.instance }} was elected, and too few followers reached its quorum port"
           description: "Open the first port of its server.N line for the other servers. `zoon doctor -s HOSTS` tries it."
 
       - alert: ZooKeeperServerStoodStill

@@ -5,6 +5,7 @@
  * A sick server says so in its log and in `mntr`. As a member it is no candidate while the others can do without
  * it (consensus/standing.ts), and it hands its leadership over (hand_over.ts).
  */
+import { sicknessRemedy } from "../admin/sickness_text.ts";
 import type { SicknessStatus } from "../admin/status_view.ts";
 import type { Database } from "../storage/database.ts";
 import type { FsyncTimer } from "../storage/fsync_timer.ts";
@@ -18,12 +19,6 @@ const rememberedMs = 30_000;
 const standstillMsMin = 500;
 
 type Cause = SicknessStatus["cause"];
-
-const remedies: Readonly<Record<Cause, string>> = {
-  disk: "check this disk, and what else writes to it",
-  standstill: "check the CPU limit of the container, swapping, and the host of the virtual machine",
-  port: "let the other servers reach that port: check firewalls, and this server's line in each zoo.cfg",
-};
 
 export interface SicknessParts {
   readonly world: Pick<ServerEnvironment, "clock" | "logger" | "process" | "absolutePath">;
@@ -101,7 +96,7 @@ export class Sickness {
     this.#logged = status?.cause;
     const { logger } = this.#parts.world;
     if (status === undefined) logger.info("This server is healthy again");
-    else logger.warn("This server is sick", { reason: status.reason, remedy: remedies[status.cause] });
+    else logger.warn("This server is sick", { reason: status.reason, remedy: sicknessRemedy(status) });
   }
 }
 

@@ -48,7 +48,9 @@ export class Waiting {
     const { database, world: { clock } } = this.#core;
     if (clock.monotonicMs() - this.#sinceMs < tellAfterMs) return undefined;
     const data = database.summary;
-    const { cause, about, next, ifLost } = this.#advise();
+    const { about, next, ifLost, cause: advised } = this.#advise();
+    // A new ensemble with all of its voters waits for nobody.
+    const cause = advised === "new ensemble" && about.length === 0 ? "election" : advised;
     const damage = data.state === "empty" ? "its disk is empty" : database.damage?.problems[0];
     const common = { has: dataText(data, damage), damage, awaited: next.action === "start" ? about : [] };
     const { diskError } = database;
@@ -72,10 +74,7 @@ export class Waiting {
     return {
       ...common,
       cause,
-      // A new ensemble with all of its voters waits for nobody.
-      reason: reasons[cause === "new ensemble" && about.length === 0 ? "election" : cause](
-        serversText(about),
-      ),
+      reason: reasons[cause](serversText(about)),
       next: this.#stepText(next) + lost,
     };
   }
