@@ -4,7 +4,7 @@
  * Problem: ZAB takes a higher epoch for newer data. That holds within one history. Restores, images of disks
  * and new beginnings make other histories, and the server with the higher epoch would erase the others.
  *
- * Idea: a server keeps a list of its epochs. Each entry has a checksum of the epoch's first txn, and names
+ * Idea: a server keeps a list of its epochs. Each entry has a fingerprint of the epoch's first txn, and names
  * the txn before it. So the list tells where each epoch ends, and whether another server means the same epoch
  * by that number.
  *
@@ -99,9 +99,12 @@ export function newestTxnOf(data: HistoryUpTo): Zxid {
   return unused?.decision?.kind === "repair" ? unused.follows : data.zxid;
 }
 
-/** True if `other` went on from a decision that is not in `history`. */
+/** True if `other` went on from a decision that is not in `history`. A later gap may hide one. */
 export function lacksDecision(history: History, other: History): boolean {
-  return other.some((entry) => entry.decision !== undefined && !has(history, entry));
+  const lastEpoch = history.at(-1)?.epoch ?? 0;
+  return other.some((entry) =>
+    entry.isGap ? entry.epoch > lastEpoch : entry.decision && !has(history, entry)
+  );
 }
 
 /** @param history Says which txn `zxid` is, as another history may use the same epochs. */

@@ -59,6 +59,21 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     null,
   ],
   [
+    "its own writes are not erased then either",
+    "kill",
+    [["restore", 3], ["restore", 1], ["start", 3], ["start", 1], ["drop: .zoon.epochs", 3], [
+      "drop: epochHistory",
+      3,
+    ], ["replace", 1]],
+    [3, 1, 2],
+  ],
+  [
+    "the others stop for a server that has gone on alone, and has lost its history",
+    "stop",
+    [["recover quorum", 2], ["drop: .zoon.epochs", 2], ["drop: epochHistory", 2]],
+    [3, 1, 2],
+  ],
+  [
     "an empty server remembers that a voter has told of data",
     "run",
     [["stop", 2], ["replace", 3], ["stop", 1], ["wipe", 2]],

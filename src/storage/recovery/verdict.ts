@@ -22,7 +22,7 @@
 import { assert } from "../../base/assert.ts";
 import { epochsAhead } from "../../consensus/history.ts";
 import type { DataState } from "../../protocol/data_summary.ts";
-import { epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import { epochOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { Doubt } from "./doubt.ts";
 import type { EpochFile, Epochs } from "./epoch_files.ts";
 import { type HistoryFile, noHistory, type StoredHistory } from "./history_file.ts";
@@ -165,7 +165,9 @@ export function historyOf({ histories, current, snapshotEpoch }: HistoryFindings
     return { stored: noHistory, problem: isDamaged ? problem : null, isLost: false, isCopied: false };
   }
   const history = [{ epoch: snapshotEpoch, fingerprint: null, follows: 0, isGap: true } as const];
-  return { stored: { ...noHistory, history }, problem, isLost: true, isCopied: false };
+  // It cannot tell which txns were committed. But a history without its last epoch must not replace them.
+  const committed = makeZxid(epochOf(had), 0);
+  return { stored: { ...noHistory, history, committed }, problem, isLost: true, isCopied: false };
 }
 
 /** @param epochProblem Null if the current epoch is known. */
