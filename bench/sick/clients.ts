@@ -80,6 +80,14 @@ class Client {
   }
 }
 
+/** Creates the znode, and gives Java's compiler some work to see. */
+async function warmUp(session: WireSession): Promise<void> {
+  await session.create(path);
+  for (let round = 0; round < 20; round++) {
+    await Promise.all(Array.from({ length: 50 }, () => [session.setData(path, ""), session.getData(path)]).flat());
+  }
+}
+
 /** @returns Undefined if the promise is rejected or takes longer. */
 export function atMost<T>(ms: number, promise: Promise<T>): Promise<T | undefined> {
   const { promise: late, resolve } = Promise.withResolvers<undefined>();
@@ -108,7 +116,7 @@ export class Clients implements Disposable {
   async add(servers: readonly Target[], timeoutMs = 30_000): Promise<void> {
     for (const isWriter of [true, false]) {
       const session = await WireSession.open(servers[0], { timeoutMs });
-      if (isWriter) await session.create(path);
+      if (isWriter) await warmUp(session);
       this.#clients.push(new Client(servers, isWriter, session));
     }
   }
