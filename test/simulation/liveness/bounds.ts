@@ -43,13 +43,14 @@ export function complaintOf(probe: Probe, course: Course): [property: string, me
   ];
 }
 
-/**
- * A healthy server serves its clients, and so does one with a sick disk. But a leader that has lost only one
- * link keeps its quorum, and the server at the other end stays out.
- */
+/** A healthy server serves its clients, and so does one with a sick disk, unless a sick leader keeps it out. */
 function mustServe(server: SimServer, { sick }: Course): boolean {
   const own = sick.get(server);
-  return (own === undefined || isOfDisk(own)) && ![...sick.values()].includes("oneWayLink");
+  // Such a leader keeps its quorum. Of two servers, the one with the higher id dials the other's election port.
+  const mayStayOut = [...sick].some(([{ id }, sickness]) =>
+    sickness === "oneWayLink" || (sickness === "electionPort" && id < server.id)
+  );
+  return (own === undefined || isOfDisk(own)) && !mayStayOut;
 }
 
 /** @returns When a wait has to end. */
