@@ -1,7 +1,7 @@
 /**
  * What a member does about its own sickness (sickness.ts), and about a winner of an election that does not lead.
  *
- * - A sick member is no candidate. If it is elected before it finds out, it steps down.
+ * - A sick member is no candidate. If it finds out on its way to a role, it begins anew.
  * - A follower goes on with a sick disk: only its acks wait. But to join the next leader it would need that disk.
  *   So it joins as an observer, which keeps its clients, and as a follower once the disk has recovered.
  * - What waits for the disk has a bound. Beyond it the member lets its clients go.
@@ -81,14 +81,13 @@ export class SickMember {
   }
 
   /** @returns Null if the role may go on. */
-  judge({ peer, role }: Attempt, nowMs: number): Verdict | null {
+  judge({ role }: Attempt, nowMs: number): Verdict | null {
     if (this.isOverBound) return { reason: "too many txns wait for the disk" };
-    if (peer instanceof LeaderPeer) {
-      // One that was sick before is the best that there is.
+    if (!this.#observesInstead) {
+      // If it was sick before, the others cannot do without it.
       const fellSick = role === undefined && this.#isDiskSick && !this.#wasSickWhenElected;
       return fellSick ? { reason: this.#core.sickness.status!.reason } : null;
     }
-    if (!this.#observesInstead) return null;
     if (role !== undefined) {
       return this.#isDiskSick ? null : { reason: "the disk has recovered", keepsLeader: true };
     }

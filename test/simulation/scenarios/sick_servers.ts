@@ -173,11 +173,11 @@ const handOverCalledOff: Scenario = {
 
 const winnerWithAHangingDisk: Scenario = {
   name: "winner-with-a-hanging-disk",
-  summary: "The disk of the server that would win the next election hangs. The others go on within 3 s",
+  summary: "The leader dies as a disk begins to hang, also that of the next winner. Clients go on within 3 s",
   run(trace) {
-    for (const voters of [3, 5]) {
+    for (const [voters, sickId] of [[3, 3], [3, 2], [5, 5], [5, 2]]) {
       const ward = new Ward({ trace, voters });
-      const [first, sick] = [ward.server(1), ward.server(voters)];
+      const [first, sick] = [ward.server(1), ward.server(sickId)];
       ward.ensemble.sendWord(first, "rqld");
       ward.until("server 1 to lead", () => ward.ensemble.leader() === first).pass(1000);
       // All disks have all txns, so the highest id wins.
@@ -188,7 +188,7 @@ const winnerWithAHangingDisk: Scenario = {
       slowDown(ward, sick, Infinity);
       first.kill();
       if (voters === 3) ward.pass(100).server(1).start();
-      ward.pass(sickMs - 1000).expectServed(servers.slice(1, -1), 3000).settle();
+      ward.pass(sickMs - 1000).expectServed(servers.slice(1), 3000).settle();
     }
   },
 };
