@@ -84,7 +84,9 @@ class Client {
 async function warmUp(session: WireSession): Promise<void> {
   await session.create(path);
   for (let round = 0; round < 20; round++) {
-    await Promise.all(Array.from({ length: 50 }, () => [session.setData(path, ""), session.getData(path)]).flat());
+    await Promise.all(
+      Array.from({ length: 50 }, () => [session.setData(path, ""), session.getData(path)]).flat(),
+    );
   }
 }
 

@@ -49,6 +49,7 @@ import { quorumLostItsData } from "./quorum_lost_its_data.ts";
 import { readErrorAtTheStart } from "./read_error_at_the_start.ts";
 import { returnedAfterRemoval } from "./returned_after_removal.ts";
 import { oneHolder } from "./one_holder.ts";
+import { sickServers } from "./sick_servers.ts";
 import { silentLeaders } from "./silent_leaders.ts";
 import { stalledDisk } from "./stalled_disk.ts";
 import { syncAtADeposedLeader } from "./sync_at_a_deposed_leader.ts";
@@ -142,4 +143,5 @@ export const scenarios: readonly Scenario[] = [
   ...silentLeaders,
   ...oneHolder,
   ...handOvers,
+  ...sickServers,
 ];
