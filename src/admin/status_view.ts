@@ -143,7 +143,7 @@ export interface SicknessStatus {
   readonly cause: "disk" | "standstill" | "port";
   /** A phrase such as `an fsync in /data has taken 3.2 s so far`. */
   readonly reason: string;
-  /** True if the tree has committed txns that this server's disk lacks: the others go on without it. */
+  /** True if the others go on without this disk: it lacks committed txns, and commits are quick. */
   readonly isBehind: boolean;
 }
 

@@ -9,6 +9,7 @@ import { sicknessRemedy } from "../admin/sickness_text.ts";
 import type { SicknessStatus } from "../admin/status_view.ts";
 import type { Database } from "../storage/database.ts";
 import type { FsyncTimer } from "../storage/fsync_timer.ts";
+import { CommitTimer } from "./commit_timer.ts";
 import type { ServerEnvironment } from "./environment.ts";
 import type { Chore } from "./housekeeping.ts";
 
@@ -23,7 +24,7 @@ type Cause = SicknessStatus["cause"];
 export interface SicknessParts {
   readonly world: Pick<ServerEnvironment, "clock" | "logger" | "process" | "absolutePath">;
   readonly fsyncs: FsyncTimer;
-  readonly database: Pick<Database, "isTreeAhead">;
+  readonly database: Pick<Database, "isTreeAhead" | "log" | "tree">;
   readonly silentLeaderMs: number;
 }
 
@@ -32,6 +33,7 @@ export class Sickness {
   onChecked: () => void = () => {};
   readonly #parts: SicknessParts;
   readonly #past = new Map<Cause, { readonly reason: string; readonly atMs: number }>();
+  readonly #commits = new CommitTimer();
   #cpuMs = 0;
   #logged: Cause | undefined;
 
@@ -41,7 +43,9 @@ export class Sickness {
 
   /** Undefined while this server is healthy. Of several causes, the gravest. */
   get status(): SicknessStatus | undefined {
-    const { fsyncs: { slow }, database: { isTreeAhead: isBehind }, world } = this.#parts;
+    const { fsyncs: { slow }, database, world } = this.#parts;
+    // If all disks are slow, one of them is still the last to have each txn.
+    const isBehind = database.isTreeAhead && !this.#commits.isSlow;
     if (slow !== undefined) {
       const time = slow.hasEnded ? `took ${seconds(slow.ms)}` : `has taken ${seconds(slow.ms)} so far`;
       return { cause: "disk", reason: `an fsync in ${world.absolutePath(slow.directory)} ${time}`, isBehind };
@@ -77,8 +81,9 @@ export class Sickness {
   }
 
   #check(nowMs: number, lateMs: number): void {
-    const { fsyncs, world, silentLeaderMs } = this.#parts;
+    const { fsyncs, database: { log, tree }, world, silentLeaderMs } = this.#parts;
     fsyncs.onTime(checkMs);
+    this.#commits.onTime(checkMs, log.lastZxid, tree.lastProcessedZxid);
     const cpuMs = world.process.cpuSeconds() * 1000;
     // Long work is no sickness: any other server would need as long for it.
     if (lateMs - (cpuMs - this.#cpuMs) >= Math.max(standstillMsMin, silentLeaderMs)) {

@@ -4,6 +4,7 @@ import { chmodSync, chownSync, mkdirSync, readdirSync, truncateSync, writeFileSy
 import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
+import { checkLog } from "../../cli/doctor/log_checks.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../testing/free_port.ts";
 import { until } from "../wire/until.ts";
@@ -190,4 +191,17 @@ test("nothing is found on a healthy server that answers all four-letter words", 
   expect(await doctor("-s", address)).toEqual({ code: 0, findings: [] });
   await server.stop();
   expect((await doctor("-s", address)).code).toBe(2);
+});
+
+test("a sickness is found in a log", () => {
+  const log = freshPath();
+  const reasons = [
+    "an fsync in /d took 1.2 s",
+    "the process stood still for 0.7 s",
+    "nobody reached its quorum port a:1",
+  ];
+  writeFileSync(log, reasons.map((reason) => `WARN  This server is sick reason="${reason}"\n`).join(""));
+  expect(checkLog(log).map(({ advice }) => advice)).toEqual(
+    ["dmesg", "CPU quota", "open that port"].map((words) => expect.stringContaining(words)),
+  );
 });
