@@ -170,7 +170,7 @@ export class LeaderProtocol {
     learner.phase = "waitEpoch";
     if (this.#phase === "epoch") return this.#onAcceptedEpoch(learner, acceptedEpoch, nowMs);
     if (this.#mustStepDownFor(learner, info, nowMs)) {
-      this.#promiseUpTo(acceptedEpoch);
+      this.#acceptUpTo(acceptedEpoch);
       return this.#stepDown(`server ${serverId} has accepted the later epoch ${acceptedEpoch}`);
     }
     this.#sendEpoch(learner);
@@ -338,7 +338,7 @@ export class LeaderProtocol {
   #giveUp(): void {
     const { votersAhead, newestAhead } = this.#choice;
     if (this.#phase === "epoch" && votersAhead.size > 0) {
-      this.#promiseUpTo(newestAhead);
+      this.#acceptUpTo(newestAhead);
       const servers = [...votersAhead].join(", ");
       return this.#stepDown(`the servers ${servers} have accepted later epochs, up to ${newestAhead}`);
     }
@@ -470,7 +470,7 @@ export class LeaderProtocol {
   }
 
   /** The next leadership of this server is to begin above `epoch`. */
-  #promiseUpTo(epoch: number): void {
+  #acceptUpTo(epoch: number): void {
     const next = this.#choice.toAcceptFor(epoch);
     if (next !== undefined) this.#effects.promiseEpoch(next);
   }

@@ -33,7 +33,7 @@ export interface LearnerIntroduction {
   readonly isObserver: boolean;
   readonly acceptedEpoch: number;
   readonly configVersion: Zxid;
-  /** True if it is known to have no txn that this leader lacks. */
+  /** True if it would lose an election against this leader. */
   readonly isBehind: boolean;
 }
 

@@ -74,6 +74,12 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     [3, 1, 2],
   ],
   [
+    "a leader moves to a later epoch for a damaged server that claims one",
+    "run",
+    [["damage", 2], ["cut: currentEpoch", 2], ["damage: currentEpoch", 2]],
+    null,
+  ],
+  [
     "an empty server remembers that a voter has told of data",
     "run",
     [["stop", 2], ["replace", 3], ["stop", 1], ["wipe", 2]],

@@ -7,7 +7,7 @@ import { noPromise } from "../../consensus/heartbeat.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/leader_protocol.ts";
 import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
-import type { Vote } from "../../consensus/vote.ts";
+import { abstains, type Vote } from "../../consensus/vote.ts";
 import { encodeLeaderInfo, LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
@@ -371,11 +371,11 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return this.#protocol.check.start();
   }
 
-  /** @returns True if the server is known to have no txn that this leader lacks: it would lose an election. */
+  /** @returns True if the server would lose an election: it is no candidate, or this leader has its txns. */
   #isBehind(server: ServerId): boolean {
     const vote = this.#ownVotes.get(server);
     if (vote === undefined) return false;
-    return vote.peerEpoch < this.epoch ||
+    return abstains(vote) || vote.peerEpoch < this.epoch ||
       (vote.peerEpoch === this.epoch && vote.zxid <= (this.role?.lastProposed ?? this.#lastZxid));
   }
 
