@@ -106,10 +106,12 @@ Connect(i, j, acceptedBefore) ==
   /\ UNCHANGED <<state, currentEpoch, lastProcessed, zabState, acceptedEpoch, lastCommitted, lastSnapshot, initialHistory,
                  currentVote, leadingVoteSet, tempMaxEpoch, packetsSync, verifyVars, unused>>
 
+\* The follower's acks still count when the leader's own disk completes the quorum.
 Disconnect(i, j) ==
   /\ RemoveLearner(i, j)
   /\ msgs' = [msgs EXCEPT ![j][i] = << >>]
-  /\ UNCHANGED <<serverVars, currentVote, leadingVoteSet, tempMaxEpoch, followerVars, verifyVars, early, unused>>
+  /\ early' = [early EXCEPT ![i][j] = @ \union {msgs[j][i][k].mzxid: k \in {n \in 1..Len(msgs[j][i]): msgs[j][i][n].mtype = ACK}}]
+  /\ UNCHANGED <<serverVars, currentVote, leadingVoteSet, tempMaxEpoch, followerVars, verifyVars, unused>>
 
 \* A follower whose data is newer than the leader's. The specified leader steps down at once, the simulated one a little
 \* later. Until then it may not synchronize the follower, which its books do not have.
@@ -118,10 +120,10 @@ IsAhead(i, j) ==
   /\ IsMoreRecentThan([currentEpoch |-> msgs[j][i][1].mepoch, lastZxid |-> msgs[j][i][1].mzxid],
                       [currentEpoch |-> currentEpoch[i], lastZxid |-> lastProcessed[i].zxid])
 
-\* The ack of a server without data does not count if the server has not voted for this leader: it may have lost what it had.
+\* The ack of a server that stood back, or has no data, does not count if the server has not voted for this leader.
 AckEpoch(i, j, epoch) ==
   LET last == Len(msgs[i][j]) IN
-  IF epoch = -1 /\ history[i] = << >>
+  IF epoch = -1
   THEN /\ msgs' = [msgs EXCEPT ![i][j][last].mepoch = -1]
        /\ UNCHANGED <<serverVars, currentVote, leaderVars, followerVars, verifyVars, unused>>
   ELSE msgs[i][j][last].mepoch = epoch /\ Same

@@ -61,10 +61,15 @@ export class SpecifiedEvents implements EnsembleListener {
   readonly #elections = new Map<number, number>();
   /** Leaders that have chosen the epoch of their leadership. */
   readonly #hasEpoch = new Set<number>();
+  /** And those that have begun it. */
+  readonly #hasBegun = new Set<number>();
   /** Proposals that a leader has made and sent to nobody yet. */
   readonly #unsent = new Map<number, number[]>();
-  /** The latest event of each server, and the event that ends its present step. */
-  readonly #latest = new Map<number, string>();
+  /** The newest txn that each server has given its log. */
+  readonly #logged = new Map<number, number>();
+  /** What a follower has received while its disk took the leader's history. It handles that after its ack. */
+  readonly #behindNewLeader = new Map<number, [is: string, zxid: number][]>();
+  /** By server: the event that ends its present step. */
   readonly #pending = new Map<number, string>();
   #isOver = false;
 
@@ -75,9 +80,6 @@ export class SpecifiedEvents implements EnsembleListener {
   }
 
   onEnded({ id }: SimServer, _how: EndOfProcess): void {
-    // A leader's epoch and its message are one step, too.
-    const last = this.#latest.get(id);
-    if (last === "FOLLOWERINFO" || last === "ACKEPOCH") this.#isOver = true;
     this.#leave(id);
   }
 
@@ -97,6 +99,7 @@ export class SpecifiedEvents implements EnsembleListener {
       case "acceptedEpoch":
         return this.#onAcceptedEpoch(id, event.epoch);
       case "currentEpoch":
+        this.#hasBegun.add(id);
         return this.#add("current epoch", id, makeZxid(event.epoch, 0));
       case "established":
         return this.#add("established", id, makeZxid(event.epoch, 0));
@@ -104,6 +107,7 @@ export class SpecifiedEvents implements EnsembleListener {
         this.#unsent.get(id)?.push(event.zxid);
         return;
       case "log":
+        this.#logged.set(id, event.zxid);
         if (phase === "up to date") this.#add("logged", id, event.zxid, this.#leaders.get(id));
         return;
       case "commit":
@@ -126,7 +130,6 @@ export class SpecifiedEvents implements EnsembleListener {
   }
 
   #add(is: string, server: number, zxid: number, peer = 0): void {
-    this.#latest.set(server, is);
     const end = steps.get(is);
     if (end !== undefined) this.#pending.set(server, end);
     else if (this.#pending.get(server) === is) this.#pending.delete(server);
@@ -142,17 +145,28 @@ export class SpecifiedEvents implements EnsembleListener {
     this.#leaders.set(server, leader);
     this.#elections.set(server, (this.#elections.get(server) ?? 0) + 1);
     this.#hasEpoch.delete(server);
+    this.#hasBegun.delete(server);
     this.#unsent.set(server, []);
     this.#add("elected", server, 0, leader);
   }
 
   #leave(server: number): void {
     if (this.#pending.delete(server)) this.#isOver = true;
-    // They are in its log all the same.
-    this.#onProposed(server, Infinity);
+    // Proposals that were sent to nobody count if they are in its log.
+    this.#onProposed(server, this.#logged.get(server) ?? 0);
+    this.#unsent.delete(server);
+    this.#behindNewLeader.delete(server);
     if ((this.#phases.get(server) ?? null) !== null) this.#add("left", server, 0);
     this.#phases.set(server, null);
     for (let peer = 1; peer <= this.#voters; peer++) this.#links.delete(`${server} ${peer}`);
+  }
+
+  /** With a quorum, the specified leader writes its epoch in the same step. */
+  #hasQuorum(leader: number, having?: "isEpochAcked"): boolean {
+    const followers = [...this.#links].filter(([key, link]) =>
+      key.startsWith(`${leader} `) && (!having || link[having])
+    );
+    return 2 * (followers.length + 1) > this.#voters;
   }
 
   #onAcceptedEpoch(server: number, epoch: number): void {
@@ -186,6 +200,7 @@ export class SpecifiedEvents implements EnsembleListener {
           isSynced: false,
           isNewLeaderAcked: false,
         });
+        if (!this.#hasEpoch.has(id) && this.#hasQuorum(id)) this.#pending.set(id, "accepted epoch");
         this.#add("connected", id, makeZxid(event.epoch, 0), peer);
         return this.#add("FOLLOWERINFO", id, 0, peer);
       }
@@ -199,6 +214,9 @@ export class SpecifiedEvents implements EnsembleListener {
       case "receive":
         if (event.packet === "ACKEPOCH") {
           if (link !== undefined) link.isEpochAcked = true;
+          if (!this.#hasBegun.has(id) && this.#hasQuorum(id, "isEpochAcked")) {
+            this.#pending.set(id, "current epoch");
+          }
           return this.#add("ACKEPOCH", id, 0, peer);
         }
         if (event.packet !== "ACK" || counterOf(event.zxid) !== 0) return;
@@ -210,6 +228,8 @@ export class SpecifiedEvents implements EnsembleListener {
         if (event.packet === "LEADERINFO") {
           if (link?.isInformed !== false) return;
           link.isInformed = true;
+          // The follower has left while the leader wrote its epoch, and with it the specified message.
+          if (!this.#phases.get(peer) || link.election !== this.#elections.get(peer)) return;
         } else if (link?.isSynced !== true) return;
         return this.#onSend(id, event.packet, event.zxid, peer);
     }
@@ -225,12 +245,16 @@ export class SpecifiedEvents implements EnsembleListener {
       if (event.packet !== "ACK") return this.#onSend(id, event.packet, event.zxid, leader);
       if (counterOf(event.zxid) !== 0) return this.#add("send ACK", id, event.zxid, leader);
       if (phase === "following") this.#add("send ACK of NEWLEADER", id, event.zxid, leader);
+      for (const [is, zxid] of this.#behindNewLeader.get(id) ?? []) this.#add(is, id, zxid, leader);
+      this.#behindNewLeader.delete(id);
       return;
     }
     if (event.kind !== "receive") return;
     switch (event.packet) {
       case "LEADERINFO":
+        return this.#add(event.packet, id, 0, leader);
       case "NEWLEADER":
+        this.#behindNewLeader.set(id, []);
         return this.#add(event.packet, id, 0, leader);
       case "DIFF":
       case "TRUNC":
@@ -238,8 +262,9 @@ export class SpecifiedEvents implements EnsembleListener {
         return this.#add("DIFF, TRUNC or SNAP", id, 0, leader);
       case "PROPOSAL":
       case "COMMIT":
-        if (phase === "following") this.#add(`early ${event.packet}`, id, event.zxid, leader);
-        return;
+        if (phase !== "following") return;
+        if (this.#behindNewLeader.get(id)?.push([`early ${event.packet}`, event.zxid])) return;
+        return this.#add(`early ${event.packet}`, id, event.zxid, leader);
       case "UPTODATE":
         if (phase !== "following") return;
         this.#phases.set(id, "up to date");
