@@ -35,8 +35,9 @@ export function bestOf<Data extends DataSummary>(all: readonly Data[]): Data | u
     +isRepaired(one) - +isRepaired(other)
   );
   const rivals = sorted.filter((one) => qualityOf(one) === qualityOf(sorted[0]));
-  // A repair covers the txns of others without having them.
-  const givesWay = (one: Data) => rivals.some((other) => !isRepaired(other) && hasMoreThan(other, one));
+  // The history of damaged or repaired data names txns that it no longer has.
+  const givesWay = (one: Data) =>
+    rivals.some((other) => other.state === "whole" && !isRepaired(other) && hasMoreThan(other, one));
   return rivals.find((one) => !givesWay(one)) ?? sorted[0];
 }
 

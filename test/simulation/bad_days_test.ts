@@ -80,6 +80,12 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     null,
   ],
   [
+    "the damaged server that can read the most is repaired, not the one that had the most",
+    "run",
+    [["initialize", 3], ["replace", 2], ["remove log", 1], ["damage", 3]],
+    [3, 2, 1],
+  ],
+  [
     "an empty server remembers that a voter has told of data",
     "run",
     [["stop", 2], ["replace", 3], ["stop", 1], ["wipe", 2]],
