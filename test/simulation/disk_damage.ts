@@ -167,7 +167,8 @@ export class DiskDamage {
         this.#doubtful.delete(server);
         return;
       case "load":
-        if (event.from !== "disk") return;
+        // At the end of a role no files are read, and the tree may be ahead of the log.
+        if (event.from !== "disk" || event.sessions === undefined) return;
         // A disk that fails to read at the start is damaged, too, for all that the server knows.
         if (event.zxid < 0 && !this.#doubtful.has(server)) {
           this.#doubtful.set(server, this.#durable.get(server) ?? 0);
