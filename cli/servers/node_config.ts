@@ -17,7 +17,7 @@ export function isOwnKey(key: string): boolean {
   return ownKeys.includes(key) || /^(?:server\.|group|weight)/.test(key);
 }
 
-/** Whoever tries a container or a TTL znode should see it go. The usual interval is a minute. */
+/** Removes empty containers and expired TTL znodes every second, not every minute, so that a test need not wait. */
 const containerCheck: Setting = ["znode.container.checkIntervalMs", "1000"];
 
 /**

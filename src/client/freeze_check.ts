@@ -1,5 +1,5 @@
 /**
- * Finds out early that the server of a session is frozen, or that its machine is gone.
+ * Detects a frozen or unreachable server early, so that the session can move to another one.
  *
  * Problem: such a server closes no connection. ZooKeeper's rule leaves it after two thirds of the session timeout,
  * and by then the holder of a lock has had to give up. But silence alone is no reason to leave sooner. A server

@@ -124,7 +124,8 @@ export function historyWitnesses({ histories, current, accepted }: HistoryFindin
   return histories.flatMap((file) => {
     const { path, content } = file;
     if (typeof content === "string") return [];
-    // `rm *` and `cp *` skip the hidden file. After them currentEpoch is whole, or both epoch files are gone.
+    // The hidden file may be left over from replaced data, because `rm *` and `cp *` skip it.
+    // A whole currentEpoch is the sign of `cp *`. Two missing epoch files are the sign of `rm *`.
     const isReplaced = file === hidden
       ? current.epoch !== null || (isMissing(current) && isMissing(accepted))
       : current.isPlain;

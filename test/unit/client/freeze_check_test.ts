@@ -41,7 +41,7 @@ test.each([[30_000, 2_500], [10_000, 1_250], [4_000, 750]])(
   },
 );
 
-test("an idle client leaves when its ping is overdue, also if the machine is gone", async () => {
+test("an idle client leaves a frozen or unreachable server when its ping is overdue", async () => {
   const { own, staysMs } = await connected();
   own.mode = "silent";
   expect(await staysMs()).toBe(12_500);
