@@ -88,7 +88,8 @@ export function connect(connectionString: string, options?: ClientOptions): Prom
 }
 
 /**
- * Returns a client at once and opens its session in the background. Call `connected()` to wait for the session.
+ * Returns a client at once and opens its session in the background. Call `connected()` to wait for the
+ * session.
  *
  * @throws {BadArgumentsError} The connection string or an option is invalid.
  */

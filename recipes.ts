@@ -1,5 +1,6 @@
 /**
- * Recipes for ZooKeeper: locks, elections, queues, caches, groups, service discovery and more. They use the client of `zoon`.
+ * Recipes for ZooKeeper: locks, elections, queues, caches, groups, service discovery and more. They use the
+ * client of `zoon`.
  *
  * @example
  * ```ts

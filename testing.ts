@@ -1,5 +1,6 @@
 /**
- * Real ZooKeeper servers for test suites. A test starts them, cuts, pauses or kills them, and they end with it.
+ * Real ZooKeeper servers for test suites. A test starts them, cuts, pauses or kills them, and they end with
+ * it.
  *
  * @example
  * ```ts

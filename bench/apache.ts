@@ -1,5 +1,8 @@
 #!/usr/bin/env bun
-/** `npm run bench:apache`: Zoon beside Apache ZooKeeper 3.8 on this machine, one server and three, with logs that are fsynced. */
+/**
+ * `npm run bench:apache`: Zoon beside Apache ZooKeeper 3.8 on this machine, one server and three, with logs
+ * that are fsynced.
+ */
 import { resolve } from "node:path";
 import type { Result } from "../cli/bench/result.ts";
 import { medianOf } from "../cli/bench/statistics.ts";

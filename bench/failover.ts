@@ -1,5 +1,8 @@
 #!/usr/bin/env bun
-/** `npm run bench:failover`: how long no write succeeds after the leader is killed or falls silent, beside Apache. */
+/**
+ * `npm run bench:failover`: how long no write succeeds after the leader is killed or falls silent, beside
+ * Apache.
+ */
 import { whole } from "../cli/kit/flags.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { alternate, fillTree, startBench } from "./load.ts";

@@ -37,7 +37,10 @@ export function startBench(binary: string, target: Target, flags: string | reado
   return { ...child, report };
 }
 
-/** Runs `zoon bench`. @throws {Error} A request failed or a connection broke: the figures would mean something else. */
+/**
+ * Runs `zoon bench`.
+ * @throws {Error} A request failed or a connection broke: the figures would mean something else.
+ */
 export async function resultsOf(binary: string, target: Target, flags: string | readonly string[]) {
   const { results } = await startBench(binary, target, flags).report();
   for (const { all, lostConnections, problem } of results) {
@@ -72,7 +75,10 @@ export async function against(
   return sides.map((_, side) => results.filter(({ clusterIndex }) => clusterIndex === side));
 }
 
-/** Measures something other than a load on two sides, in turns as `--against` does. @returns The values of each side. */
+/**
+ * Measures something other than a load on two sides, in turns as `--against` does.
+ * @returns The values of each side.
+ */
 export async function alternate<S, T>(
   sides: readonly S[],
   rounds: number,

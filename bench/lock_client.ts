@@ -1,7 +1,8 @@
 #!/usr/bin/env bun
 /**
- * Zoon's side of `npm run bench:locks`, a process of its own as Curator's is (test/interop/java/LockBench.java). For each line
- * `MEASURE MILLISECONDS` on standard input it prints a line `COUNT MILLISECONDS`.
+ * Zoon's side of `npm run bench:locks`, a process of its own as Curator's is
+ * (test/interop/java/LockBench.java). For each line `MEASURE MILLISECONDS` on standard input it prints a line
+ * `COUNT MILLISECONDS`.
  */
 import { createInterface } from "node:readline";
 import { connect, type ZooKeeper } from "../mod.ts";
@@ -44,7 +45,9 @@ const measures: Record<string, (endMs: number) => Promise<number>> = {
     return await handovers(await clients, "/bench/clients", endMs);
   },
 
-  /** The leader closes its session, and the next in line takes over: each time with a new session in the line. */
+  /**
+   * The leader closes its session, and the next in line takes over: each time with a new session in the line.
+   */
   async successions(endMs) {
     let leader = await connect(address);
     await new Election(leader, "/bench/leader", { layout: "latch" }).campaign();

@@ -1,5 +1,7 @@
 #!/usr/bin/env bun
-/** `npm run bench:released`: today's build beside a release, in turns. It shows whether a feature costs speed. */
+/**
+ * `npm run bench:released`: today's build beside a release, in turns. It shows whether a feature costs speed.
+ */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -75,7 +77,10 @@ async function startRows(rig: Rig, binaries: readonly string[]): Promise<Row[]> 
   return [...rows, { measure: "server to ready, ms", values }];
 }
 
-/** Builds the executable of a commit with that commit's own dependencies and build script, and keeps it in .cache. */
+/**
+ * Builds the executable of a commit with that commit's own dependencies and build script, and keeps it in
+ * .cache.
+ */
 function buildRelease(rig: Rig, commit: string): string {
   const run = (cwd: string, command: string, ...words: string[]) =>
     execFileSync(command, words, { cwd, encoding: "utf8" });

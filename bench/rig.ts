@@ -1,4 +1,7 @@
-/** What every benchmark needs: a temporary directory, child processes, progress, a time limit, facts about the machine. */
+/**
+ * What every benchmark needs: a temporary directory, child processes, progress, a time limit, facts about the
+ * machine.
+ */
 import { spawnSync } from "node:child_process";
 import {
   closeSync,
@@ -79,7 +82,10 @@ export class Rig {
     return mkdtempSync(join(this.#scratch, `${name}-`));
   }
 
-  /** @param apache Its version, if it was measured. @returns Machine, versions and other load, in Markdown. */
+  /**
+   * @param apache Its version, if it was measured.
+   * @returns Machine, versions and other load, in Markdown.
+   */
   surroundings(apache?: string): string {
     const { cores, cpu, memoryBytes, system, runtime } = thisMachine();
     const busy = [this.#busyBefore, busyShare()];

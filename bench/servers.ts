@@ -75,7 +75,10 @@ export async function startEnsemble(rig: Rig, side: Side, options: ServerOptions
   };
 }
 
-/** @param words `server` or `ensemble`, with its flags. @returns Time from the start until it prints that it is ready. */
+/**
+ * @param words `server` or `ensemble`, with its flags.
+ * @returns Time from the start until it prints that it is ready.
+ */
 export async function readyMs(rig: Rig, binary: string, words: string): Promise<number> {
   const beganMs = performance.now();
   await using child = startChild([binary, ...words.split(" "), "--data-dir", rig.directory("start")]);
@@ -83,7 +86,10 @@ export async function readyMs(rig: Rig, binary: string, words: string): Promise<
   return performance.now() - beganMs;
 }
 
-/** @param field `VmHWM` for the most since its start. @returns Resident memory of a process in MB; NaN if unknown. */
+/**
+ * @param field `VmHWM` for the most since its start.
+ * @returns Resident memory of a process in MB; NaN if unknown.
+ */
 export function memoryMb(pid: number, field = "VmRSS"): number {
   return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(textOf(`/proc/${pid}/status`))?.[1]) * 1024 /
     1e6;

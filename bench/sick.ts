@@ -1,5 +1,7 @@
 #!/usr/bin/env bun
-/** `npm run bench:sick`: what clients notice of a sick server, beside Apache. It makes a table of the guide. */
+/**
+ * `npm run bench:sick`: what clients notice of a sick server, beside Apache. It makes a table of the guide.
+ */
 import { Option } from "@commander-js/extra-typings";
 import { markdownTable } from "../cli/bench/report/formats.ts";
 import { othersThan } from "../test/kit/leader_faults.ts";

@@ -8,7 +8,9 @@ export interface Row {
   readonly measure: string;
   /** Zoon's value in each round, and the other side's if it has such a thing. */
   readonly values: readonly (readonly number[])[];
-  /** The other side's CPU time per request, divided by Zoon's. Other work on the machine hardly changes it. */
+  /**
+   * The other side's CPU time per request, divided by Zoon's. Other work on the machine hardly changes it.
+   */
   readonly cpuRatio?: number;
 }
 

@@ -1,4 +1,7 @@
-/** The table of commands. A start of `zoon` loads only the definition of the command that it runs, which in turn loads its code. */
+/**
+ * The table of commands. A start of `zoon` loads only the definition of the command that it runs, which in
+ * turn loads its code.
+ */
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 
 type Definitions = Readonly<Record<string, () => Promise<CommandUnknownOpts>>>;
@@ -62,7 +65,10 @@ const hidden: Definitions = {
   "zk-server": async () => (await import("./zk_scripts/command.ts")).defineZkServerCommand(),
 };
 
-/** Commands that print while they change files or znodes. A closed pipe or a full disk must not stop them halfway. */
+/**
+ * Commands that print while they change files or znodes. A closed pipe or a full disk must not stop them
+ * halfway.
+ */
 export const changingCommands: ReadonlySet<string> = new Set([
   "backup",
   "certificates",
@@ -77,7 +83,10 @@ export const changingCommands: ReadonlySet<string> = new Set([
 
 const names = [...Object.values(shown), hidden].flatMap(Object.keys);
 
-/** @param first The first argument of `zoon`. @returns True if it stands where a command would, and is none. */
+/**
+ * @param first The first argument of `zoon`.
+ * @returns True if it stands where a command would, and is none.
+ */
 export function isUnknown(first = "help"): boolean {
   return first !== "help" && !first.startsWith("-") && !names.includes(first);
 }
@@ -89,8 +98,8 @@ export interface Commands {
 }
 
 /**
- * Loads the commands that a call of `zoon` needs. That is the one that it names, or none for `--version`. Help, completion and the
- * correction of a misspelt name need all.
+ * Loads the commands that a call of `zoon` needs. That is the one that it names, or none for `--version`.
+ * Help, completion and the correction of a misspelt name need all.
  *
  * @param first The first argument of `zoon`.
  */

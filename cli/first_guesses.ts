@@ -20,7 +20,10 @@ const guesses: readonly (readonly [RegExp, string])[] = [
   [/^(?:benchmark|perf|load)$/, "to measure servers: zoon bench"],
 ];
 
-/** @param words The arguments of `zoon`, which has no such command. @returns What was probably meant; null if that is unknown. */
+/**
+ * @param words The arguments of `zoon`, which has no such command.
+ * @returns What was probably meant; null if that is unknown.
+ */
 export function adviceFor(words: readonly string[]): string | null {
   const [name] = words;
   const guess = guesses.find(([names]) => names.test(name));

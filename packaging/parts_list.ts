@@ -16,8 +16,9 @@ export interface Part {
 }
 
 /**
- * The libraries in Bun: name, licence, source, and the key of its version in `process.versions`. Their notices are
- * in runtime_licenses/. At an upgrade of Bun, compare both with node_modules/bun-types/docs/project/license.mdx.
+ * The libraries in Bun: name, licence, source, and the key of its version in `process.versions`. Their
+ * notices are in runtime_licenses/. At an upgrade of Bun, compare both with
+ * node_modules/bun-types/docs/project/license.mdx.
  */
 const linkedByBun = [
   ["JavaScriptCore", "LGPL-2.0-or-later AND BSD-2-Clause", "oven-sh/WebKit", "webkit"],

@@ -1,5 +1,8 @@
 #!/usr/bin/env bun
-/** Plays bad days in the simulator: accidents, an operator's commands, and then the servers' advice. Ends with `N passed, N failed`. */
+/**
+ * Plays bad days in the simulator: accidents, an operator's commands, and then the servers' advice. Ends with
+ * `N passed, N failed`.
+ */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { countPlans, distinctPlans } from "../test/simulation/operator/all_plans.ts";

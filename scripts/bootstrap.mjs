@@ -32,7 +32,8 @@ const child = spawn(bun, [resolve(root, file), ...args], { stdio: "inherit" });
 child.on("error", (error) => stop(error.message));
 for (const signal of ["SIGTERM", "SIGHUP", "SIGINT"]) {
   process.on(signal, () => {
-    // Ctrl-C on a terminal reaches the child by itself, and a second signal would end it without a clean stop.
+    // Ctrl-C on a terminal reaches the child by itself, and a second signal would end it without a clean
+    // stop.
     if (signal !== "SIGINT" || !process.stdin.isTTY) child.kill(signal);
   });
 }

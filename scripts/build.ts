@@ -2,7 +2,8 @@
 /**
  * Compiles cli/main.ts with the Bun runtime into one executable.
  *
- * For other platforms it fetches Bun's own npm packages with the npm client, at the version that package.json pins.
+ * For other platforms it fetches Bun's own npm packages with the npm client, at the version that package.json
+ * pins.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -32,8 +33,8 @@ interface Platform {
 }
 
 /**
- * The platforms by the last part of their file's name. "musl" is for Alpine Linux. The x64 runtimes need no AVX2: Bun's
- * packages named "baseline" hold the same files.
+ * The platforms by the last part of their file's name. "musl" is for Alpine Linux. The x64 runtimes need no
+ * AVX2: Bun's packages named "baseline" hold the same files.
  */
 const platforms: Readonly<Record<string, Platform>> = {
   "linux-x64": { target: "bun-linux-x64", runtime: "bun-linux-x64" },
@@ -87,8 +88,8 @@ export function writeChecksums(): void {
 }
 
 /**
- * Flags of `bun build` for the executable and the npm package. Names are not shortened: that gains no speed and makes
- * stack traces useless.
+ * Flags of `bun build` for the executable and the npm package. Names are not shortened: that gains no speed
+ * and makes stack traces useless.
  */
 export function bundleFlags(): string[] {
   const facts = {
@@ -102,8 +103,8 @@ export function bundleFlags(): string[] {
 }
 
 function compile(file: string, flags: string[]): void {
-  // Written elsewhere and renamed: a running executable cannot be overwritten, and no one can start an incomplete one.
-  // Bun embeds the source maps, and leaves them beside the executable, too.
+  // Written elsewhere and renamed: a running executable cannot be overwritten, and no one can start an
+  // incomplete one. Bun embeds the source maps, and leaves them beside the executable, too.
   const scratch = join(dist, `.${basename(file)}.${process.pid}`);
   const partial = join(scratch, basename(file));
   mkdirSync(scratch, { recursive: true });
@@ -113,7 +114,8 @@ function compile(file: string, flags: string[]): void {
     ...bundleFlags(),
     // Bytecode shortens the start from about 45 ms to 11 ms.
     "--bytecode",
-    // Each command in a file of its own, so that a start reads only its own code. Only this format can be split.
+    // Each command in a file of its own, so that a start reads only its own code. Only this format can be
+    // split.
     "--format=esm",
     "--splitting",
     "--sourcemap",

@@ -1,5 +1,8 @@
 #!/usr/bin/env bun
-/** `npm run chaos`: kills, pauses and isolates real servers under load, and checks every reply that clients got. */
+/**
+ * `npm run chaos`: kills, pauses and isolates real servers under load, and checks every reply that clients
+ * got.
+ */
 import { spawnSync } from "node:child_process";
 import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -85,8 +85,8 @@ if (values.server !== undefined) {
 }
 
 /**
- * A worker replies to writes from the txns that the main process made, and to reads from a tree of its own. These files have both. What
- * else it does differently is tested in test/unit/workers.
+ * A worker replies to writes from the txns that the main process made, and to reads from a tree of its own.
+ * These files have both. What else it does differently is tested in test/unit/workers.
  */
 const workerTests = ["multi", "watch"];
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /**
- * `npm run damage`: damages the files of stopped servers in 20 ways, starts them again, and prints what became of the data: with Zoon,
- * and beside it with Apache ZooKeeper.
+ * `npm run damage`: damages the files of stopped servers in 20 ways, starts them again, and prints what
+ * became of the data: with Zoon, and beside it with Apache ZooKeeper.
  */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

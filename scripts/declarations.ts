@@ -1,6 +1,6 @@
 /**
- * Reads the declarations that the compiler makes for the npm package. They have the exact signatures and the comments, and a fixed
- * layout: each statement begins a line, and members are indented by four blanks.
+ * Reads the declarations that the compiler makes for the npm package. They have the exact signatures and the
+ * comments, and a fixed layout: each statement begins a line, and members are indented by four blanks.
  */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";

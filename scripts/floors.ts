@@ -75,7 +75,9 @@ export const entryPoints: readonly string[] = ["mod.ts", "recipes.ts", "testing.
 export interface Import {
   /** As the file has it. */
   readonly specifier: string;
-  /** Path of the imported file from the repository root; undefined for a package, or if there is no such file. */
+  /**
+   * Path of the imported file from the repository root; undefined for a package, or if there is no such file.
+   */
   readonly target: string | undefined;
   readonly line: number;
 }

@@ -1,5 +1,8 @@
 #!/usr/bin/env bun
-/** `npm run test:interop`: tests with other clients, and with data directories that move between Zoon and Apache. */
+/**
+ * `npm run test:interop`: tests with other clients, and with data directories that move between Zoon and
+ * Apache.
+ */
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { ensureApache } from "../test/interop/apache_install.ts";

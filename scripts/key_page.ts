@@ -1,5 +1,7 @@
 #!/usr/bin/env bun
-/** Writes docs/guide/keys.md from the table of keys. Run it after a change of a key: a test compares the two. */
+/**
+ * Writes docs/guide/keys.md from the table of keys. Run it after a change of a key: a test compares the two.
+ */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { KeyRow } from "../src/config/key_row.ts";

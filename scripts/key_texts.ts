@@ -1,4 +1,7 @@
-/** Default and meaning of the keys of zoo.cfg, for `key_page.ts`. A test checks each default in backticks against the server's. */
+/**
+ * Default and meaning of the keys of zoo.cfg, for `key_page.ts`. A test checks each default in backticks
+ * against the server's.
+ */
 import type { KnownKey } from "../src/config/keys.ts";
 
 export type KeyTexts = { readonly [K in KnownKey]?: readonly [byDefault: string, meaning: string] };

@@ -1,4 +1,11 @@
-/** A rule of `deno lint`: inside src/ only io/ touches the clock, randomness, timers and the runtime. */
+/**
+ * Rules for `deno lint`:
+ * - Inside src/ only io/ touches the clock, randomness, timers and the runtime.
+ * - Comments keep to the formatter's line width. The formatter does not wrap them.
+ */
+
+/** `fmt.lineWidth` in deno.json. */
+const lineWidth = 110;
 
 /** Globals that are effects wherever they are named. A local of such a name must be renamed. */
 const effects = new Set(
@@ -14,7 +21,8 @@ interface Node {
 }
 interface Context {
   readonly filename: string;
-  report(finding: { readonly node: Node; readonly message: string }): void;
+  readonly sourceCode: { readonly text: string; getAllComments(): readonly Pick<Node, "range">[] };
+  report(finding: ({ readonly node: Node } | Pick<Node, "range">) & { readonly message: string }): void;
 }
 
 const plugin = {
@@ -46,9 +54,34 @@ const plugin = {
         };
       },
     },
+    "comment-width": {
+      create: (context: Context) => ({ Program: () => reportWideComments(context) }),
+    },
   },
 };
 export default plugin;
+
+function reportWideComments(context: Context): void {
+  const { text } = context.sourceCode;
+  for (const { range: [start, end] } of context.sourceCode.getAllComments()) {
+    let lineStart = text.lastIndexOf("\n", start) + 1;
+    for (const line of text.slice(lineStart, end).split("\n")) {
+      const width = line.trimEnd().length;
+      if (width > lineWidth && !cannotBeWrapped(line)) {
+        context.report({
+          range: [lineStart, lineStart + width],
+          message: `this comment line has ${width} columns: wrap it at ${lineWidth}`,
+        });
+      }
+      lineStart += line.length + 1;
+    }
+  }
+}
+
+/** A row of a Markdown table, or a single word such as a URL. */
+function cannotBeWrapped(line: string): boolean {
+  return /^\s*(\*|\/\/) +(\|.*\||\S+)\s*$/.test(line);
+}
 
 /** `a.process`, `{ process: 1 }`, `interface { process: string }`: a name, not the global. */
 function isMemberName(node: Node): boolean {

@@ -1,6 +1,7 @@
 #!/usr/bin/env bun
 /**
- * `npm run migrate`: replaces three Apache ZooKeeper servers by three of Zoon's under load, and checks the result.
+ * `npm run migrate`: replaces three Apache ZooKeeper servers by three of Zoon's under load, and checks the
+ * result.
  */
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";

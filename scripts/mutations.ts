@@ -153,7 +153,10 @@ function noticedBy(name: string, copy: string): Promise<string | null> {
   );
 }
 
-/** Runs a program until it prints a problem. @returns The problem's first line; null if the program succeeds. */
+/**
+ * Runs a program until it prints a problem.
+ * @returns The problem's first line; null if the program succeeds.
+ */
 function firstProblem(
   cwd: string,
   args: string[],

@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /**
- * Writes docs/reference from the comments of the library. Run it after a change of the public API or its comments: a test compares
- * the two. `@ignore` in a comment keeps a declaration off the pages.
+ * Writes docs/reference from the comments of the library. Run it after a change of the public API or its
+ * comments: a test compares the two. `@ignore` in a comment keeps a declaration off the pages.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -53,7 +53,9 @@ interface Entry {
   readonly text: string;
 }
 
-/** @returns The exports of a module by name, with the types that their signatures name and no module exports. */
+/**
+ * @returns The exports of a module by name, with the types that their signatures name and no module exports.
+ */
 function entriesOf(modules: Modules, exported: ReadonlySet<Declaration>, file: string): Entry[] {
   const shown = new Set(exportsOf(modules, file).filter(isPublic));
   const texts = new Map<Declaration, string>();
@@ -79,7 +81,10 @@ function entriesOf(modules: Modules, exported: ReadonlySet<Declaration>, file: s
   })).sort((a, b) => a.name.localeCompare(b.name, "en"));
 }
 
-/** @returns The first line and the public members. A base that is not exported gives its members in place of its name. */
+/**
+ * @returns The first line and the public members. A base that is not exported gives its members in place of
+ *   its name.
+ */
 function outline(
   modules: Modules,
   exported: ReadonlySet<Declaration>,

@@ -1,6 +1,6 @@
 /**
- * Signs an executable for macOS. The system kills a program whose signature does not match its bytes, and Bun leaves Intel executables
- * with the runtime's old one.
+ * Signs an executable for macOS. The system kills a program whose signature does not match its bytes, and Bun
+ * leaves Intel executables with the runtime's old one.
  *
  * The signature is an ad-hoc one, without an identity, like the one that Apple's linker makes:
  *
@@ -27,7 +27,10 @@ interface Layout {
   readonly codeBytes: number;
 }
 
-/** @returns The executable with a valid signature. @throws {Error} If it is no 64-bit Mach-O file with room for one. */
+/**
+ * @returns The executable with a valid signature.
+ * @throws {Error} If it is no 64-bit Mach-O file with room for one.
+ */
 export function signMachO(file: Uint8Array, name: string): Uint8Array {
   const { linkEdit, codeSignature, textBytes, codeBytes } = layoutOf(file);
   const identifier = new TextEncoder().encode(`${name}\0`);
@@ -70,7 +73,10 @@ export function signMachO(file: Uint8Array, name: string): Uint8Array {
   return signed;
 }
 
-/** @returns True if the signature of an executable matches its bytes. @throws {Error} If it is no 64-bit Mach-O file with one. */
+/**
+ * @returns True if the signature of an executable matches its bytes.
+ * @throws {Error} If it is no 64-bit Mach-O file with one.
+ */
 export function isSignatureValid(file: Uint8Array): boolean {
   const { codeBytes } = layoutOf(file);
   const view = new DataView(file.buffer, file.byteOffset, file.byteLength);

@@ -1,6 +1,7 @@
 #!/usr/bin/env bun
 /**
- * `npm run sim`: whole ensembles in one process, by seed. Ends with `N passed, N failed` and one line of totals.
+ * `npm run sim`: whole ensembles in one process, by seed. Ends with `N passed, N failed` and one line of
+ * totals.
  */
 import { execFileSync, spawn } from "node:child_process";
 import { closeSync, openSync, writeSync } from "node:fs";

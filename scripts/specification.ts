@@ -1,5 +1,7 @@
 #!/usr/bin/env bun
-/** `npm run test:specification`: replays runs of the simulator in Apache's TLA+ specification of ZooKeeper. */
+/**
+ * `npm run test:specification`: replays runs of the simulator in Apache's TLA+ specification of ZooKeeper.
+ */
 import { parseArgs } from "node:util";
 import {
   drawParameters,
@@ -48,7 +50,10 @@ if (
   process.exit(values.help ? 0 : 2);
 }
 
-/** What the specification can express. It knows no changes of the membership, and no disks that lose what they had. */
+/**
+ * What the specification can express. It knows no changes of the membership, and no disks that lose what they
+ * had.
+ */
 const specifiedFaults: readonly FaultKind[] = [
   "cut",
   "cutOneWay",

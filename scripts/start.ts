@@ -9,7 +9,9 @@ import { root } from "./suites.ts";
 /** What the executable is made of. Folders count, too, since their time changes when a file is deleted. */
 const sources = ["cli", "src", "web", "scripts", "mod.ts", "recipes.ts", "package-lock.json"];
 
-/** @returns True if the executable is newer than all its sources, and than the commit whose name it prints. */
+/**
+ * @returns True if the executable is newer than all its sources, and than the commit whose name it prints.
+ */
 function isBuilt(): boolean {
   const built = statSync(binary, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const isOlder = (path: string) => (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) < built;

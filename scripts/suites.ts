@@ -144,8 +144,9 @@ export interface BunTestOptions {
   /** Only files whose path contains one of these words. */
   only?: string[];
   /**
-   * A file that fails runs once more, alone after all suites, and the second result counts. For real servers on a busy machine
-   * only: what is deterministic has no second try. The output of both runs stays, and the table counts such files.
+   * A file that fails runs once more, alone after all suites, and the second result counts. For real servers
+   * on a busy machine only: what is deterministic has no second try. The output of both runs stays, and the
+   * table counts such files.
    */
   rerunFailed?: boolean;
 }
@@ -349,7 +350,10 @@ async function resultOf(suite: Suite, printLive: Print): Promise<SuiteResult> {
 /** The summary repeats this many failures of a suite, each with this many lines of this length at most. */
 const excerpt = { failures: 4, lines: 15, columns: 300 };
 
-/** @returns The first tests that failed in the output of `bun test`, with their errors. Of other programs, the last lines. */
+/**
+ * @returns The first tests that failed in the output of `bun test`, with their errors. Of other programs, the
+ *   last lines.
+ */
 export function failuresIn(output: string): string {
   const failures = new Map<string, string[]>();
   let since: string[] = [];

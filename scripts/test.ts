@@ -38,7 +38,9 @@ const preparation: Groups = {
   build: () => [buildSuite()],
 };
 
-/** Two of these suites run at once. The end-to-end tests start first, since they take longest and mostly wait. */
+/**
+ * Two of these suites run at once. The end-to-end tests start first, since they take longest and mostly wait.
+ */
 const suites: Groups = {
   e2e: (isQuick) => [
     bunTestSuite("e2e", "test/e2e", {

@@ -19,14 +19,23 @@ export interface EnsembleOptions {
   readonly config?: Readonly<Record<string, string | number | boolean>> | undefined;
 }
 
-/** One server of an {@linkcode Ensemble}. A test can cut its network, slow its disk, and pause or kill its process. */
+/**
+ * One server of an {@linkcode Ensemble}. A test can cut its network, slow its disk, and pause or kill its
+ * process.
+ */
 export interface EnsembleServer {
   readonly id: number;
   /** `host:port` for clients of this server alone. */
   readonly address: string;
-  /** Kills the server with SIGKILL. When this resolves, clients in this process know that they are disconnected. */
+  /**
+   * Kills the server with SIGKILL. When this resolves, clients in this process know that they are
+   * disconnected.
+   */
   kill(): Promise<void>;
-  /** Starts the server again with its old data. Resolves when it serves clients; at once if too few servers run for a quorum. */
+  /**
+   * Starts the server again with its old data. Resolves when it serves clients; at once if too few servers
+   * run for a quorum.
+   */
   start(): Promise<void>;
   /** Stops the process with SIGSTOP. Connections stay open, and nobody answers. */
   pause(): Promise<void>;
@@ -69,13 +78,17 @@ export interface Ensemble extends AsyncDisposable {
 const serversMax = 9;
 const optionNames = { known: ["servers", "config"], foreign: { size: "servers", count: "servers" } };
 /**
- * Keys that a test cannot set. The list of servers is different for each of them, so that it can be cut off, and cannot change.
+ * Keys that a test cannot set. The list of servers is different for each of them, so that it can be cut off,
+ * and cannot change.
  */
 const ownKeys =
   /^(?:dataDir|dataLogDir|clientPort|clientPortAddress|reconfigEnabled|dynamicConfigFile|server\..*)$/;
 /** How often to look for a leader, in ms. */
 const leaderPollMs = 20;
-/** How long to wait until a client finds out that its session has ended, in ms. Then the session is ended once more. */
+/**
+ * How long to wait until a client finds out that its session has ended, in ms. Then the session is ended once
+ * more.
+ */
 const retryMs = 500;
 
 /**
@@ -121,7 +134,8 @@ class RunningEnsemble implements Ensemble {
     this.servers = places.map(({ id, address, log }): EnsembleServer => {
       const order = (action: KeeperOrder["action"], delayMs = 0) => async () => {
         await keeper.ask({ action, server: id, delayMs });
-        // Connections that broke are reported in this turn of the event loop. So clients know it before the test goes on.
+        // Connections that broke are reported in this turn of the event loop. So clients know it before the
+        // test goes on.
         await new Promise((done) => setImmediate(done));
       };
       return {
@@ -164,7 +178,8 @@ class RunningEnsemble implements Ensemble {
       stopListening = zk.onState(() => isOver(zk) && done());
     });
     while (!isOver(zk)) {
-      // A second client continues the session and closes it. The first one may take it back in between, so this may need repeats.
+      // A second client continues the session and closes it. The first one may take it back in between, so
+      // this may need repeats.
       const second = await connect(this.connectionString, { session }).catch(() => null);
       await second?.close();
       await Promise.race([told, new Promise((done) => setTimeout(done, retryMs))]);

@@ -2,8 +2,8 @@
 import { createServer, type Server } from "node:net";
 
 /**
- * Each process takes its ports from blocks of its own. It owns a block as long as it listens on the block's first port, so
- * tests that run at the same time never get the same port.
+ * Each process takes its ports from blocks of its own. It owns a block as long as it listens on the block's
+ * first port, so tests that run at the same time never get the same port.
  */
 const blockSize = 100;
 /** Most blocks of a process. After the last one it uses the ports of the first again. */

@@ -14,8 +14,8 @@ const headBytes = 20;
 const addressBytesMax = 2048;
 
 /**
- * Replaces the address in that message, so that the receiver connects through a proxy, too. Holds the message back until it is
- * complete, since Java expects it in one piece. Later bytes pass unchanged.
+ * Replaces the address in that message, so that the receiver connects through a proxy, too. Holds the message
+ * back until it is complete, since Java expects it in one piece. Later bytes pass unchanged.
  */
 export class HandshakeRewriter {
   readonly #address: () => string;

@@ -1,9 +1,10 @@
 /**
- * The process that runs the servers of a test ensemble and their network. In the test's own process the network would stop
- * whenever the test computes or is at a breakpoint.
+ * The process that runs the servers of a test ensemble and their network. In the test's own process the
+ * network would stop whenever the test computes or is at a breakpoint.
  *
- * It reads JSON lines from stdin: first its options, then orders. It writes JSON lines to stdout: first the servers' addresses,
- * then an answer for each order. When stdin ends, for whatever reason, it ends the servers and deletes their files.
+ * It reads JSON lines from stdin: first its options, then orders. It writes JSON lines to stdout: first the
+ * servers' addresses, then an answer for each order. When stdin ends, for whatever reason, it ends the
+ * servers and deletes their files.
  */
 import { mkdtempSync, readdirSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -27,7 +28,10 @@ const defaults: Readonly<Record<string, string>> = {
 };
 
 const directoryName = /^zoon-testing-(\d+)-/;
-/** Younger files are never removed, in ms: a process in another container, which cannot be seen from here, may use them. */
+/**
+ * Younger files are never removed, in ms: a process in another container, which cannot be seen from here, may
+ * use them.
+ */
 const leftoverMsMin = 3600 * 1000;
 
 /** Removes the files of keepers that were killed, as test runners do when a test takes too long. */

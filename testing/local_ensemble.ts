@@ -1,8 +1,9 @@
 /**
- * Real servers on loopback, each a process with an ordinary zoo.cfg. `zoon ensemble`, `zoon/testing`, the project's own tests,
- * chaos runs and benchmarks all use this class.
+ * Real servers on loopback, each a process with an ordinary zoo.cfg. `zoon ensemble`, `zoon/testing`, the
+ * project's own tests, chaos runs and benchmarks all use this class.
  *
- * With proxies, all traffic passes a {@linkcode ProxyNetwork}, which can cut it. Without them, nothing disturbs a measurement.
+ * With proxies, all traffic passes a {@linkcode ProxyNetwork}, which can cut it. Without them, nothing
+ * disturbs a measurement.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -21,7 +22,10 @@ export interface ServerPlan<S> {
 /** What the servers have in common. */
 export interface LocalEnsembleOptions {
   readonly cfg?: Cfg;
-  /** Directory for their files, which the caller removes. Default: a temporary one that ends with the ensemble. */
+  /**
+   * Directory for their files, which the caller removes. Default: a temporary one that ends with the
+   * ensemble.
+   */
   readonly dir?: string;
   readonly hasProxies?: boolean;
 }
@@ -49,8 +53,8 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
   }
 
   /**
-   * Writes the files of new servers on free ports, and starts none of them. A single server is standalone. They are killed
-   * when this process ends.
+   * Writes the files of new servers on free ports, and starts none of them. A single server is standalone.
+   * They are killed when this process ends.
    */
   static async create<S extends LocalServer>(
     plans: readonly ServerPlan<S>[],
@@ -121,13 +125,19 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
     for (const member of this.members) member.configure(cfg);
   }
 
-  /** Starts these servers, or all that do not run, and waits as {@linkcode settled} does. @returns The leader. */
+  /**
+   * Starts these servers, or all that do not run, and waits as {@linkcode settled} does.
+   * @returns The leader.
+   */
   start(...ids: number[]): Promise<S> {
     for (const id of ids.length > 0 ? ids : this.ids) this.member(id).start();
     return this.settled();
   }
 
-  /** @returns The leader; undefined if there is none now. One that was just deposed may not know it yet, and has an older zxid. */
+  /**
+   * @returns The leader; undefined if there is none now. One that was just deposed may not know it yet, and
+   *   has an older zxid.
+   */
   async leader(among: readonly S[] = this.members): Promise<S | undefined> {
     const zxids = await Promise.all(among.map(async (member) => {
       const answer = await member.word("srvr", 500);
@@ -169,7 +179,10 @@ export class LocalEnsemble<S extends LocalServer> implements AsyncDisposable {
     return parts.join("\n");
   }
 
-  /** Stops observers, then followers, and the leader last, so that there is no election. @param graceMs As for one server. */
+  /**
+   * Stops observers, then followers, and the leader last, so that there is no election.
+   * @param graceMs As for one server.
+   */
   async stop(graceMs: number): Promise<void> {
     // Asks first: once its followers have stopped, the leader steps down.
     const leader = await this.leader();

@@ -46,11 +46,17 @@ export interface ServerProgram {
   readonly hasInput?: boolean;
   /** True for a process group of its own, which Ctrl-C does not reach. */
   readonly isDetached?: boolean;
-  /** Called when the process has ended. @param sent The hardest signal that it was sent; undefined if it ended by itself. */
+  /**
+   * Called when the process has ended.
+   * @param sent The hardest signal that it was sent; undefined if it ended by itself.
+   */
   onEnd?(how: string, sent: EndSignal | undefined): void;
 }
 
-/** One server of a `LocalEnsemble`: a child process that can be paused, killed and started again, with its files and ports. */
+/**
+ * One server of a `LocalEnsemble`: a child process that can be paused, killed and started again, with its
+ * files and ports.
+ */
 export class LocalServer {
   readonly id: number;
   readonly isObserver: boolean;
@@ -114,7 +120,10 @@ export class LocalServer {
     return this.#isPaused;
   }
 
-  /** Resolves with true when it serves clients, which its first output on stdout says, and with false if it ended before. */
+  /**
+   * Resolves with true when it serves clients, which its first output on stdout says, and with false if it
+   * ended before.
+   */
   get ready(): Promise<boolean> {
     return this.#ready;
   }
@@ -193,7 +202,10 @@ export class LocalServer {
     return !isLate;
   }
 
-  /** Freezes the server: connections stay open, and nobody answers. {@linkcode isPaused} tells whether that worked. */
+  /**
+   * Freezes the server: connections stay open, and nobody answers. {@linkcode isPaused} tells whether that
+   * worked.
+   */
   pause(): void {
     this.#isPaused ||= this.#setPaused(true);
   }

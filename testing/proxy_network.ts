@@ -1,9 +1,10 @@
 /**
- * A network of TCP proxies on loopback, in which a test can block, delay and break connections. There is a proxy for each pair of
- * servers, and one for the clients of each server.
+ * A network of TCP proxies on loopback, in which a test can block, delay and break connections. There is a
+ * proxy for each pair of servers, and one for the clients of each server.
  *
- * If a direction is blocked, the proxy reads nothing from the sender. Bytes on their way, and the end of a connection, arrive
- * after the block, as with TCP. A connection that is opened through a blocked link is accepted and gets no bytes.
+ * If a direction is blocked, the proxy reads nothing from the sender. Bytes on their way, and the end of a
+ * connection, arrive after the block, as with TCP. A connection that is opened through a blocked link is
+ * accepted and gets no bytes.
  */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { HandshakeRewriter } from "./handshake_rewriter.ts";
@@ -145,7 +146,10 @@ export class ProxyNetwork {
     return network;
   }
 
-  /** The ports of server `to` for the zoo.cfg of server `from`: those of proxies, unless it is the same server. */
+  /**
+   * The ports of server `to` for the zoo.cfg of server `from`: those of proxies, unless it is the same
+   * server.
+   */
   portsSeenBy(from: Place, to: Place): Omit<ServerPorts, "client"> {
     if (from === to) return this.#ports[to - 1];
     return { quorum: this.#proxy(from, to, "quorum"), election: this.#proxy(from, to, "election") };
@@ -191,7 +195,8 @@ export class ProxyNetwork {
   }
 
   #listen(from: Place, to: Place, service: keyof ServerPorts): Promise<void> {
-    // A server's first message contains its election address, and the receiver connects there. It must be that of a proxy.
+    // A server's first message contains its election address, and the receiver connects there. It must be
+    // that of a proxy.
     const rewriter = () =>
       service === "election"
         ? new HandshakeRewriter(() => `${host}:${this.#proxy(to, from, "election")}`)

@@ -1,4 +1,7 @@
-/** Comparisons of two texts. Each is made once and not at every redraw of the page: long texts take half a second. */
+/**
+ * Comparisons of two texts. Each is made once and not at every redraw of the page: long texts take half a
+ * second.
+ */
 import { useMemo } from "preact/hooks";
 import { changedLines, type DiffLine, linePairs } from "./line_diff.ts";
 

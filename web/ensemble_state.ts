@@ -31,7 +31,10 @@ export function isServing({ state }: ServerView): boolean {
   return serving.has(state);
 }
 
-/** @returns Whether the newest request that needs a quorum was answered. A quorum may exist that the page does not see. */
+/**
+ * @returns Whether the newest request that needs a quorum was answered. A quorum may exist that the page does
+ *   not see.
+ */
 export function isServed({ probes }: EnsembleView): boolean {
   return probes.at(-1)?.result === "answered";
 }
@@ -82,8 +85,8 @@ export function quorumText(ensemble: EnsembleView): string {
 }
 
 /**
- * @returns The times at which a new epoch was first seen. A leader that only stood still for a while keeps its epoch, and one that is
- *   elected again between two samples gets a new one.
+ * @returns The times at which a new epoch was first seen. A leader that only stood still for a while keeps
+ *   its epoch, and one that is elected again between two samples gets a new one.
  */
 export function leadershipsOf(servers: readonly Pick<ServerView, "samples">[]): number[] {
   const all = servers.flatMap(({ samples }) => samples).toSorted((one, other) => one.atMs - other.atMs);

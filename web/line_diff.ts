@@ -10,7 +10,10 @@ export interface DiffLine {
 
 /** Kept lines that are shown before and after a change. */
 const around = 3;
-/** The page stands still during a comparison. After this time, all from the first changed line to the last counts as changed. */
+/**
+ * The page stands still during a comparison. After this time, all from the first changed line to the last
+ * counts as changed.
+ */
 const compareMaxMs = 500;
 
 /** @returns The changed lines in their order, with some lines around them. */

@@ -1,4 +1,6 @@
-/** Where the page is, as its address tells: `#/a/b` is a znode, `#servers` and `#locks` are the other views. */
+/**
+ * Where the page is, as its address tells: `#/a/b` is a znode, `#servers` and `#locks` are the other views.
+ */
 
 export type View = "tree" | "servers" | "locks";
 

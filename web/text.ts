@@ -1,7 +1,8 @@
 /** How names, times and amounts are written. */
 
 /**
- * Characters that would be invisible or change the direction of writing. Names from users must look like what they are.
+ * Characters that would be invisible or change the direction of writing. Names from users must look like what
+ * they are.
  */
 const hidden = /[\0-\x1f\x7f-\x9f\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
 const hiddenInText = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff]/g;

@@ -3,7 +3,9 @@ import type { WatchersReply } from "../cli/console/messages.ts";
 import { get } from "./api.ts";
 import { amount } from "./text.ts";
 
-/** Sessions that watch a znode. They are read on request only, because each server then lists all its watches. */
+/**
+ * Sessions that watch a znode. They are read on request only, because each server then lists all its watches.
+ */
 export function Watchers({ path }: { readonly path: string }) {
   const [reply, setReply] = useState<WatchersReply | null>(null);
   const [problem, setProblem] = useState<string | null>(null);

@@ -1,14 +1,17 @@
 /**
  * Makes an exact snapshot from a fuzzy one and the txn log behind it, in little memory.
  *
- * Problem: to replay the log, all znodes were loaded. For 10 million znodes that takes 2 GB, beside a server that needs its own.
+ * Problem: to replay the log, all znodes were loaded. For 10 million znodes that takes 2 GB, beside a server
+ * that needs its own.
  *
  * Idea: the log changes few znodes.
  *
  * 1. Read the log, and note the paths that it changes.
- * 2. Load only these znodes, and those above them. Of the others only their part of the tree's digest is kept.
+ * 2. Load only these znodes, and those above them. Of the others only their part of the tree's digest is
+ *    kept.
  * 3. Replay the log. The digest is that of the whole tree, so it shows missing or damaged txns as ever.
- * 4. Copy the snapshot, but take the changed znodes from memory. Those that the log created follow at the end.
+ * 4. Copy the snapshot, but take the changed znodes from memory. Those that the log created follow at the
+ *    end.
  */
 import { type Disk, DiskError, type DiskFile } from "../../src/base/disk.ts";
 import { silentLogger } from "../../src/base/log.ts";
@@ -48,7 +51,8 @@ export interface MergeOptions {
 /**
  * Prepares an exact snapshot of a server's data, as of its newest txn.
  *
- * @returns Null if all data must be loaded: files are damaged or change, or the log does not name each znode that it changes.
+ * @returns Null if all data must be loaded: files are damaged or change, or the log does not name each znode
+ *   that it changes.
  */
 export function mergeSnapshot({ disk, dirs, tree, fieldBytesMax }: MergeOptions): MergedCursor | null {
   try {

@@ -10,15 +10,18 @@ import { wrongUsage } from "../kit/errors.ts";
 import { stopSignals } from "../kit/process/stop_signals.ts";
 
 /**
- * A server on the same disk that fsyncs its log waits for the unwritten bytes of this file, too. So the file is fsynced after few bytes, and
- * writing pauses after each fsync.
+ * A server on the same disk that fsyncs its log waits for the unwritten bytes of this file, too. So the file
+ * is fsynced after few bytes, and writing pauses after each fsync.
  */
 const fsyncEveryBytes = 256 * 1024;
 /** The pause is this many times as long as the fsync, at most {@link pauseMsMax}. */
 const pauseFactor = 2;
 const pauseMsMax = 100;
 
-/** A snapshot file that gets its name when it is complete and durable. The ending of the name sets the compression. */
+/**
+ * A snapshot file that gets its name when it is complete and durable. The ending of the name sets the
+ * compression.
+ */
 export class NewFile {
   readonly path: string;
   /** Where the file is until it is complete. */

@@ -29,7 +29,10 @@ export function otherMember(config: ServerConfig, installed: string = installedC
     : `Save the data of another member, such as server.${other.id} on ${other.addresses[0].host}`;
 }
 
-/** @returns The configuration of the server with this data directory; undefined if it is in none of the usual places. */
+/**
+ * @returns The configuration of the server with this data directory; undefined if it is in none of the usual
+ *   places.
+ */
 function configOf(dataDir: string, installed: string): ServerConfig | undefined {
   for (const path of [join(dirname(dataDir), "zoo.cfg"), installed]) {
     if (!existsSync(path)) continue;

@@ -25,7 +25,8 @@ export interface RestoreFlags {
  * Makes the data directories of a new ensemble.
  *
  * @returns The exit code.
- * @throws {CliError} If the file is no backup, or a directory has data or belongs to a running server. No file has changed then.
+ * @throws {CliError} If the file is no backup, or a directory has data or belongs to a running server. No
+ *   file has changed then.
  */
 export async function restoreBackup(
   file: string,
@@ -72,7 +73,8 @@ export async function restoreBackup(
 }
 
 /**
- * A decision covers only the txns that the old files have. Members that run would write more, and the server would stay out.
+ * A decision covers only the txns that the old files have. Members that run would write more, and the server
+ * would stay out.
  *
  * @throws {CliError} If one of the servers or another member runs.
  */

@@ -25,7 +25,8 @@ const lowPriority = 10;
 /**
  * Saves the data of a server in a new file.
  *
- * @param words With `--server` the file to write, else the server's directory or zoo.cfg, and the file to write.
+ * @param words With `--server` the file to write, else the server's directory or zoo.cfg, and the file to
+ *   write.
  * @returns The exit code.
  * @throws {CliError} If the data is missing or unreadable, or the file cannot be written.
  */

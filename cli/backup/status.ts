@@ -7,7 +7,10 @@ import { writeOut } from "../kit/output.ts";
 import { showTime } from "../kit/text/times.ts";
 import { examineBackup, fuzzyRemedy } from "../server_files/read_backup.ts";
 
-/** @returns The exit code: 0 if the backup can be restored. @throws {CliError} If the file is no whole snapshot. */
+/**
+ * @returns The exit code: 0 if the backup can be restored.
+ * @throws {CliError} If the file is no whole snapshot.
+ */
 export function showBackup(file: string, { json }: { readonly json?: true }): ExitCode {
   const { isExact, zxid, newestChangeMs, ...counts } = examineBackup(file);
   const status = {

@@ -43,7 +43,9 @@ export interface RoundSettings {
   onStart?(): void;
 }
 
-/** Runs loads on one ensemble or two. It creates the znodes that they need, and {@link cleanUp} deletes those. */
+/**
+ * Runs loads on one ensemble or two. It creates the znodes that they need, and {@link cleanUp} deletes those.
+ */
 export class Bench {
   readonly targets: readonly Target[];
   readonly rounds: Round[] = [];
@@ -135,7 +137,10 @@ export class Bench {
     return this.#leftovers;
   }
 
-  /** Prints the measurements of a second. If the reader has closed the pipe, the run stops and still cleans up. */
+  /**
+   * Prints the measurements of a second. If the reader has closed the pipe, the run stops and still cleans
+   * up.
+   */
   #tell(second: object): void {
     if (!this.stopped && !writeAll(1, `${JSON.stringify(second)}\n`)) this.#interruption.stop();
   }

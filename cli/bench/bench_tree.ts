@@ -1,4 +1,7 @@
-/** Creates the znodes that a load needs below a parent of its own, and deletes that parent with everything below it. */
+/**
+ * Creates the znodes that a load needs below a parent of its own, and deletes that parent with everything
+ * below it.
+ */
 import { NoNodeError } from "../../mod.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
@@ -34,7 +37,10 @@ export class BenchTree {
     this.#load = load;
   }
 
-  /** Creates the parent. @throws {CliError} There is no session, the chroot does not exist, or it is not permitted. */
+  /**
+   * Creates the parent.
+   * @throws {CliError} There is no session, the chroot does not exist, or it is not permitted.
+   */
   async create(): Promise<void> {
     await using client = await this.#open();
     await client.create(this.path).catch((error: Error) => {
@@ -93,7 +99,10 @@ export class BenchTree {
     }
   }
 
-  /** Deletes the parent and everything below. Tries again if a connection is lost. @throws {CliError} Something is left. */
+  /**
+   * Deletes the parent and everything below. Tries again if a connection is lost.
+   * @throws {CliError} Something is left.
+   */
   async remove(): Promise<void> {
     const { hosts, path } = this;
     const signal = AbortSignal.timeout(removalMaxMs);

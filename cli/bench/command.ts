@@ -57,7 +57,9 @@ const slowerOption = () =>
   )
     .argParser(percent);
 
-/** `zoon bench`: measures servers under load. `question.ts` has the defaults, as some depend on the question. */
+/**
+ * `zoon bench`: measures servers under load. `question.ts` has the defaults, as some depend on the question.
+ */
 export function defineBenchCommand() {
   return withTlsFlags(new CommandWithHints("bench"))
     .description("Measure how fast servers are, Apache's too.")

@@ -59,7 +59,8 @@ export type Side = Pick<SavedRun, "clusters" | "results">;
 const oldTimerMs = 1;
 
 /**
- * @param tookTurns True if round n of both sides ran one after the other, so that other work affected both alike.
+ * @param tookTurns True if round n of both sides ran one after the other, so that other work affected both
+ *   alike.
  * @returns Null if a side has no round with a success.
  */
 export function compare(
@@ -121,7 +122,10 @@ function figureOf(values: readonly (readonly number[])[] | null, tookTurns: bool
   return { a, b, bToA: b / a, one: spreadOf(one), other: spreadOf(other), ratio: spreadOf(ratios) };
 }
 
-/** @returns The ratio of the cores that other work left to the sides, if that work was a limit for one of them; else 1. */
+/**
+ * @returns The ratio of the cores that other work left to the sides, if that work was a limit for one of
+ *   them; else 1.
+ */
 function unfairnessOf(...sides: (readonly SavedResult[])[]): number {
   if (!sides.flat().some(({ cpu }) => cpu?.othersWereLimit)) return 1;
   // Earlier releases did not save it.
@@ -186,13 +190,19 @@ export function isSlowerBy({ low, high, figure }: Verdict, share: number): boole
   return one === other ? one : null;
 }
 
-/** @returns True if the noise is small, and B is so near the limit that no longer run can tell on which side it is. */
+/**
+ * @returns True if the noise is small, and B is so near the limit that no longer run can tell on which side
+ *   it is.
+ */
 export function isAtLimit({ ratio, high, allowance, figure }: Verdict, share: number): boolean {
   const limit = figure === "p50Ms" ? 1 + share : 1 - share;
   return Math.abs(Math.log(ratio / limit)) < allowance && Math.log(high / ratio) < 2 * allowance;
 }
 
-/** @param slowerMax The value of `--fail-if-slower`. @returns True if more rounds would add nothing to the answer. */
+/**
+ * @param slowerMax The value of `--fail-if-slower`.
+ * @returns True if more rounds would add nothing to the answer.
+ */
 export function isSettled(verdict: Verdict, slowerMax?: number): boolean {
   return isPrecise(verdict) &&
     (slowerMax === undefined || isSlowerBy(verdict, slowerMax) !== null || isAtLimit(verdict, slowerMax));

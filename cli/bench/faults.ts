@@ -118,7 +118,10 @@ export class Faults {
     throw failure(`${flag} needs ${needed}. --data-dir says where it is; --fault run:… is for other servers`);
   }
 
-  /** Runs the load with the faults, and then looks for its writes. @returns Undefined if the user stopped it before it began. */
+  /**
+   * Runs the load with the faults, and then looks for its writes.
+   * @returns Undefined if the user stopped it before it began.
+   */
   async run(bench: Bench, load: LoadPlan): Promise<FaultReport | undefined> {
     let all: Promise<unknown> | undefined;
     const round = await bench.round(load, {

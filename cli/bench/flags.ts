@@ -1,4 +1,7 @@
-/** Reads the values of the flags of `zoon bench`. Each reader throws commander's own error, which names the flag. */
+/**
+ * Reads the values of the flags of `zoon bench`. Each reader throws commander's own error, which names the
+ * flag.
+ */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
 import { durationMs, milliseconds } from "../kit/flags.ts";
@@ -9,7 +12,10 @@ export interface SizeRange {
   readonly max: number;
 }
 
-/** Most bytes of data in a request. Servers refuse requests above 1 MiB (`jute.maxbuffer`), including path and header. */
+/**
+ * Most bytes of data in a request. Servers refuse requests above 1 MiB (`jute.maxbuffer`), including path and
+ * header.
+ */
 export const sizeMax = 1_000_000;
 export const rateMax = 10_000_000;
 /** Requests per second of `zoon bench check`: small, medium and large. */
@@ -114,7 +120,10 @@ export interface Fault {
   readonly lengthMs: number;
 }
 
-/** Reads `pause:leader@3s`, `kill:2@3s+1s`, `slow=300ms:1@3s` or `run:COMMAND@3s`, and adds it to the faults of earlier flags. */
+/**
+ * Reads `pause:leader@3s`, `kill:2@3s+1s`, `slow=300ms:1@3s` or `run:COMMAND@3s`, and adds it to the faults
+ * of earlier flags.
+ */
 export function fault(text: string, earlier: readonly Fault[] = []): readonly Fault[] {
   const [, what, subject, at, length] =
     /^(kill|stop|pause|cut|slow(?:=[^:]+)?):(leader|follower|observer|\d+)@([^@+]+)(?:\+(.+))?$/.exec(text) ??

@@ -6,7 +6,10 @@ import { countText, milliseconds, plural } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
 import { maxOf } from "./statistics.ts";
 
-/** Limits for latencies. Beside them a goal demands that the rate is kept, and that no request or connection fails. */
+/**
+ * Limits for latencies. Beside them a goal demands that the rate is kept, and that no request or connection
+ * fails.
+ */
 export interface Goal {
   readonly conditions: readonly Condition[];
   /** Share of the rate that must succeed (default: 0.95). */
@@ -80,8 +83,8 @@ export function requestsOf(operation: string): string {
 }
 
 /**
- * @returns Enough requests in flight on each connection to reach the rate while the goal is met (Little's law). With more,
- * overloaded servers would still have a backlog in the next step.
+ * @returns Enough requests in flight on each connection to reach the rate while the goal is met (Little's
+ * law). With more, overloaded servers would still have a backlog in the next step.
  */
 export function inFlightFor({ conditions }: Goal, rate: number, connections: number): number {
   const roomMs = Math.max(250, 2 * maxOf(conditions.map(({ limitMs }) => limitMs)));
@@ -103,8 +106,9 @@ export interface Found {
 }
 
 /**
- * Doubles the rate until it misses the goal, then halves the gap. One pause of the machine or a cold server is enough for a
- * miss, so the rate that ends the search must miss twice. If it meets the goal the second time, the search goes on above it.
+ * Doubles the rate until it misses the goal, then halves the gap. One pause of the machine or a cold server
+ * is enough for a miss, so the rate that ends the search must miss twice. If it meets the goal the second
+ * time, the search goes on above it.
  *
  * @param probe Runs a rate. Undefined ends the search.
  */

@@ -129,13 +129,18 @@ export class Outcome {
     return sumOf(this.ends.map(figure));
   }
 
-  /** @returns The longest wait of a request in the intervals that end in this span, or else in the next one. */
+  /**
+   * @returns The longest wait of a request in the intervals that end in this span, or else in the next one.
+   */
   longestWaitMs(fromMs: number, toMs: number): number {
     const later = this.#waits.filter(({ atMs }) => atMs > fromMs);
     return maxOf(later.filter(({ atMs }, at) => at === 0 || atMs <= toMs).map(({ ms }) => ms));
   }
 
-  /** @returns The longest time without a success on any connection. The limits are those of {@link longestShared}. */
+  /**
+   * @returns The longest time without a success on any connection. The limits are those of
+   *   {@link longestShared}.
+   */
   longestSilence(fromMs?: number, toMs?: number): Silence {
     return longestShared(this.ends.map(({ silences }) => silences), fromMs, toMs);
   }

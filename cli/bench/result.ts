@@ -55,7 +55,9 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
     lostSessions: outcome.sum((end) => end.lostSessions),
     longestSilenceMs: rounded(outcome.longestSilence().ms),
     longestWriteSilenceMs: writeSilence === null ? null : rounded(writeSilence.ms),
-    /** Tells these latencies from those of earlier releases, which under `--rate` included the bench's timer. */
+    /**
+     * Tells these latencies from those of earlier releases, which under `--rate` included the bench's timer.
+     */
     excludesTimer: true,
     stopped: outcome.isStopped,
     problem: problemOf(outcome, all),
@@ -105,7 +107,10 @@ function cpuOf(outcome: Outcome, all: Tally) {
   };
 }
 
-/** @returns The time without a success that the load itself does not explain: an open loop pauses between requests. */
+/**
+ * @returns The time without a success that the load itself does not explain: an open loop pauses between
+ *   requests.
+ */
 function silenceMinMs({ rate, workers }: LoadPlan): number {
   return remarkableMs + (rate === null ? 0 : 1000 * workers / rate);
 }

@@ -118,7 +118,10 @@ export function readSavedRun(file: string): SavedRun {
   return data.stopped === undefined ? withStopsFound(data) : data;
 }
 
-/** Earlier releases did not say that a run was stopped. But it then has less time, or fewer requests, than planned. */
+/**
+ * Earlier releases did not say that a run was stopped. But it then has less time, or fewer requests, than
+ * planned.
+ */
 function withStopsFound(saved: SavedRun): SavedRun {
   const { ops, durationMs } = saved.parameters;
   const results = saved.results.map((result) => {

@@ -28,7 +28,10 @@ export function meanOf(values: readonly number[]): number {
   return sumOf(values) / values.length;
 }
 
-/** The mean for figures that are compared by their ratio: the ratio of two such means is the mean of the ratios. */
+/**
+ * The mean for figures that are compared by their ratio: the ratio of two such means is the mean of the
+ * ratios.
+ */
 export function geometricMeanOf(values: readonly number[]): number {
   return Math.exp(meanOf(values.map(Math.log)));
 }
@@ -45,7 +48,10 @@ export function partsOf<T>(values: readonly T[], count: number): T[][] {
   return Array.from({ length }, (_, part) => values.slice(edge(part), edge(part + 1)));
 }
 
-/** @returns The order of the sides in a round, from 1 on. They take turns in going first, so that a drift favours none. */
+/**
+ * @returns The order of the sides in a round, from 1 on. They take turns in going first, so that a drift
+ *   favours none.
+ */
 export function inTurn<T>(sides: readonly T[], round: number): readonly T[] {
   return round % 2 === 1 ? sides : sides.toReversed();
 }
@@ -69,12 +75,16 @@ function estimate(ratio: number, logNoise: number, allowance: number): Estimate 
   return { ratio, low: ratio / factor, high: ratio * factor, allowance };
 }
 
-/** Student's t for an interval of 98 %, by degrees of freedom from 1. A formula follows from 6 on, right within 1 %. */
+/**
+ * Student's t for an interval of 98 %, by degrees of freedom from 1. A formula follows from 6 on, right
+ * within 1 %.
+ */
 const studentT = [31.82, 6.96, 4.54, 3.75, 3.36];
 
 /**
- * Two processes of the same program differ by a few percent, by their memory layout and compiled code. No number of rounds
- * averages that out, so each interval is wider by this share. Runs at different times differ more.
+ * Two processes of the same program differ by a few percent, by their memory layout and compiled code. No
+ * number of rounds averages that out, so each interval is wider by this share. Runs at different times differ
+ * more.
  */
 const pairedAllowance = 0.03;
 const apartAllowance = 0.05;
@@ -93,8 +103,8 @@ const unknownNoise = 0.1;
 /**
  * Estimates a ratio of two runs that did not take turns, from how much the fifths of each run differ.
  *
- * A machine's speed drifts, so two runs differ about as much as two of these fifths do. The usual standard error, which
- * shrinks with the number of samples, would call most equal servers different.
+ * A machine's speed drifts, so two runs differ about as much as two of these fifths do. The usual standard
+ * error, which shrinks with the number of samples, would call most equal servers different.
  *
  * @param series The figure over time, of each run.
  * @param unfairness A factor by which the machine is known to have favoured one run.

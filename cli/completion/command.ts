@@ -8,7 +8,10 @@ Examples:
   $ eval "$(zoon completion bash)"
   $ zoon completion fish > ~/.config/fish/completions/zoon.fish`;
 
-/** The library's script needs the package bash-completion. This one needs nothing, and keeps to Bash 3.2, which macOS has. */
+/**
+ * The library's script needs the package bash-completion. This one needs nothing, and keeps to Bash 3.2,
+ * which macOS has.
+ */
 const bashScript = `# Completion of zoon's commands and flags for Bash.
 _zoon_complete() {
   local line=\${COMP_LINE:0:COMP_POINT} words value rest

@@ -1,6 +1,6 @@
 /**
- * Builds the page from web/. This is a macro: the bundler runs it and puts its result into the executable. When zoon
- * runs from source, it runs when the console starts.
+ * Builds the page from web/. This is a macro: the bundler runs it and puts its result into the executable.
+ * When zoon runs from source, it runs when the console starts.
  */
 import { join } from "node:path";
 

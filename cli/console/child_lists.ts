@@ -1,13 +1,17 @@
 /**
  * Names of the children of open znodes, kept up to date by watches.
  *
- * A short list has a one-shot watch. Once it has fired, the next request reads the list again. Reading a long list again for
- * each change would cost megabytes, so it has a recursive watch, which tells the child that was created or deleted.
+ * A short list has a one-shot watch. Once it has fired, the next request reads the list again. Reading a long
+ * list again for each change would cost megabytes, so it has a recursive watch, which tells the child that
+ * was created or deleted.
  */
 import { UnimplementedError, type WatchEvent, type ZooKeeper } from "../../mod.ts";
 import { placeOf } from "./visible_rows.ts";
 
-/** Number of children that makes a list long. A recursive watch also reports changes further below, so it is not used for fewer. */
+/**
+ * Number of children that makes a list long. A recursive watch also reports changes further below, so it is
+ * not used for fewer.
+ */
 const manyChildren = 1_000;
 
 /** Number of lists to keep. The least recently used is dropped first. */

@@ -1,4 +1,7 @@
-/** Shows whether clients are served: sends a request that needs a quorum four times a second, and records how long each takes. */
+/**
+ * Shows whether clients are served: sends a request that needs a quorum four times a second, and records how
+ * long each takes.
+ */
 import { ZkError } from "../../mod.ts";
 import type { Probe } from "./ensemble_messages.ts";
 

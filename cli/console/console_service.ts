@@ -161,7 +161,9 @@ export class ConsoleService {
     return json(details);
   }
 
-  /** Sessions that watch a znode. The znode is read first, so that only a client that may read it gets them. */
+  /**
+   * Sessions that watch a znode. The znode is read first, so that only a client that may read it gets them.
+   */
   async #watchers(path: string): Promise<WatchersReply> {
     const { session, ensemble, ask, target } = this.#parts;
     const { client } = session.use();

@@ -1,4 +1,6 @@
-/** The console's session with the ensemble. It is open only while a page is, and is replaced if it expires. */
+/**
+ * The console's session with the ensemble. It is open only while a page is, and is replaced if it expires.
+ */
 import { type ClientOptions, openClient, type ZooKeeper } from "../../mod.ts";
 import { ChildLists } from "./child_lists.ts";
 import type { ConnectionView } from "./messages.ts";

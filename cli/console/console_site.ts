@@ -18,7 +18,10 @@ import type { ConnectionView } from "./messages.ts";
 import { PageStreams } from "./page_streams.ts";
 import type { ServerFiles } from "./znode_history.ts";
 
-/** Time from the last page's end until the session is closed and the servers are left alone. A reload takes less. */
+/**
+ * Time from the last page's end until the session is closed and the servers are left alone. A reload takes
+ * less.
+ */
 const idleMs = 10_000;
 /** How often the list of members is read. */
 const membersMs = 15_000;
@@ -47,7 +50,10 @@ export class ConsoleSite {
   readonly #streams: PageStreams;
   readonly #service: ConsoleService;
   readonly #options: SiteOptions;
-  /** The probe's own session: in the other one a request waits for the replies before it, such as those of a search. */
+  /**
+   * The probe's own session: in the other one a request waits for the replies before it, such as those of a
+   * search.
+   */
   readonly #probeSession: ConsoleSession;
   #sentMs = 0;
   /** True after the connection was lost, until there is another one. */
@@ -169,7 +175,8 @@ export class ConsoleSite {
       const { text } = await client.getConfig();
       this.#ensemble.setMembers(await membersOf(text, this.#options.servers, nodeDialer.resolve));
     } catch {
-      // The list is not readable, or the server is older than 3.5 and has none. The page then shows the servers that the user named.
+      // The list is not readable, or the server is older than 3.5 and has none. The page then shows the
+      // servers that the user named.
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Reads a deleted subtree from the files of a server. This loads the server's whole tree as it was before the deletion, which may take
- * gigabytes of memory, so another process does it and prints the znodes.
+ * Reads a deleted subtree from the files of a server. This loads the server's whole tree as it was before the
+ * deletion, which may take gigabytes of memory, so another process does it and prints the znodes.
  */
 import { z } from "zod";
 import { nodeDisk } from "../../src/io/node_disk.ts";
@@ -29,7 +29,8 @@ const line = z.object({
 });
 
 /**
- * The other process: prints a znode and all that was below it before it was last deleted. Ephemerals are left out.
+ * The other process: prints a znode and all that was below it before it was last deleted. Ephemerals are left
+ * out.
  *
  * @param path As the server has it, without a chroot.
  * @throws {CliError} It was not found. The message says why.
@@ -48,7 +49,8 @@ export function printDeleted(path: string, { logs, snapshots }: ServerFiles): vo
 /**
  * Starts the other process and reads what it prints.
  *
- * @returns Parents before their children. @throws {CommandError} It cannot be found, or is too large; says why.
+ * @returns Parents before their children.
+ * @throws {CommandError} It cannot be found, or is too large; says why.
  */
 export async function readDeletedSubtree(
   path: string,

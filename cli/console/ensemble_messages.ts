@@ -1,4 +1,6 @@
-/** What the console tells its page about the ensemble's servers. Types only: the page imports this file, too. */
+/**
+ * What the console tells its page about the ensemble's servers. Types only: the page imports this file, too.
+ */
 
 /** What the page can do to a server of a local ensemble. */
 export type ServerAction = "kill" | "start" | "pause" | "resume" | "cut" | "heal";

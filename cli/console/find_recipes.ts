@@ -104,7 +104,10 @@ async function semaphoreAt(
   return semaphoreOf(lists[0], lists[1]);
 }
 
-/** Instances of a service can have any name, so this reads the data of one. @returns Null if it is no instance. */
+/**
+ * Instances of a service can have any name, so this reads the data of one.
+ * @returns Null if it is no instance.
+ */
 async function serviceOf(
   client: ZooKeeper,
   path: string,

@@ -1,9 +1,9 @@
 /**
  * Decides whether the console answers a request.
  *
- * A page from elsewhere can make a browser send requests to 127.0.0.1. It cannot read the answers, unless its own host
- * name resolves to 127.0.0.1 (DNS rebinding): then the Host header has that name. Nor can it set headers or know the
- * token that the console's page has.
+ * A page from elsewhere can make a browser send requests to 127.0.0.1. It cannot read the answers, unless its
+ * own host name resolves to 127.0.0.1 (DNS rebinding): then the Host header has that name. Nor can it set
+ * headers or know the token that the console's page has.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 

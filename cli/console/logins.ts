@@ -1,8 +1,8 @@
 /**
  * Lets people log in with a user and a password of ZooKeeper's scheme digest.
  *
- * ZooKeeper accepts any user and password, and only compares them with ACLs. So a login to the console must also be allowed to read
- * a certain znode.
+ * ZooKeeper accepts any user and password, and only compares them with ACLs. So a login to the console must
+ * also be allowed to read a certain znode.
  */
 import { createHash } from "node:crypto";
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
@@ -14,7 +14,9 @@ import type { Login } from "./guard.ts";
 const loginsMax = 50;
 /** Logins that are checked at once: each opens a session. */
 const checksMax = 8;
-/** How long a login is trusted. After that it is checked again, with the next request or while a page is open. */
+/**
+ * How long a login is trusted. After that it is checked again, with the next request or while a page is open.
+ */
 const trustedMs = 30_000;
 
 interface Visitor {
@@ -77,7 +79,10 @@ export class Logins {
     return visitor.site;
   }
 
-  /** Closes the pages of those who may not log in any more. A login without a page is checked with its next request. */
+  /**
+   * Closes the pages of those who may not log in any more. A login without a page is checked with its next
+   * request.
+   */
   async #checkAgain(): Promise<void> {
     for (const [key, visitor] of [...this.#visitors]) {
       try {
@@ -100,7 +105,10 @@ export class Logins {
   }
 }
 
-/** @returns Whether a session may log in: it may read the znode, and not everybody may. @throws {ZkError} No server answers. */
+/**
+ * @returns Whether a session may log in: it may read the znode, and not everybody may.
+ * @throws {ZkError} No server answers.
+ */
 export async function mayLogIn(client: ZooKeeper, path: string): Promise<boolean> {
   // The ACL may have changed, and this server may not know yet.
   await client.sync(path);

@@ -22,7 +22,8 @@ const everywhere: ReadonlySet<string> = new Set(["", "0.0.0.0", "::", "0:0:0:0:0
  * Reads `/zookeeper/config`.
  *
  * @param named Servers that the user named. They come first, even if they are not members.
- * @param resolve Gives the addresses of a host name, since the user and the list may name one server differently.
+ * @param resolve Gives the addresses of a host name, since the user and the list may name one server
+ *   differently.
  */
 export async function membersOf(
   config: string,

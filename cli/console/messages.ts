@@ -1,4 +1,7 @@
-/** What the console's page and its server tell each other, as JSON. Types only: the page imports this file, too. */
+/**
+ * What the console's page and its server tell each other, as JSON. Types only: the page imports this file,
+ * too.
+ */
 import type { EnsembleView } from "./ensemble_messages.ts";
 
 export interface TreeRow {
@@ -121,7 +124,9 @@ export interface HistoryEntry {
   readonly kind: "create" | "delete" | "setData" | "setACL";
   /** Version of the data after the change; null if it did not change. */
   readonly version: number | null;
-  /** Base64 of the data after the change; null if it changed no data, or this session could not read it then. */
+  /**
+   * Base64 of the data after the change; null if it changed no data, or this session could not read it then.
+   */
   readonly data: string | null;
 }
 

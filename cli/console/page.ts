@@ -55,7 +55,10 @@ function fileOf(type: string, text: string): PageFile {
   return { type, plain, gzip: new Uint8Array(gzipSync(plain, { level: 9 })) };
 }
 
-/** The top bar is part of the HTML, so that it shows before the script runs. @param token Base64url, so it needs no escapes. */
+/**
+ * The top bar is part of the HTML, so that it shows before the script runs.
+ * @param token Base64url, so it needs no escapes.
+ */
 function htmlOf(token: string): string {
   return `<!doctype html>
 <html lang="en">

@@ -1,4 +1,6 @@
-/** Recognises locks, elections and groups by the names that ZooKeeper's client libraries give to their znodes. */
+/**
+ * Recognises locks, elections and groups by the names that ZooKeeper's client libraries give to their znodes.
+ */
 import type { RecipeKind } from "./messages.ts";
 
 /** What a name says about who created it. */
@@ -12,8 +14,8 @@ export interface RecipeName {
 }
 
 /**
- * Names that Curator, kazoo, go-zookeeper, ZooKeeper's own recipes and Zoon give. The part before the number tells the recipe. The
- * number is a signed 32-bit integer, so after 2^31 - 1 it is negative.
+ * Names that Curator, kazoo, go-zookeeper, ZooKeeper's own recipes and Zoon give. The part before the number
+ * tells the recipe. The number is a signed 32-bit integer, so after 2^31 - 1 it is negative.
  */
 const patterns: readonly (readonly [RegExp, RecipeKind, isShared: boolean])[] = [
   [/(?:__READ__|__rlock__)(\d{10}|-\d{9,10})$/, "read-write lock", true],
@@ -39,7 +41,10 @@ export interface RecipeLine {
   readonly members: readonly (RecipeName & { readonly state: "holds" | "waits" | "member" })[];
 }
 
-/** Curator's LeaderSelector, kazoo's Election and `zoon elect` name their znodes as locks do. Then only a word in the path can tell which it is. */
+/**
+ * Curator's LeaderSelector, kazoo's Election and `zoon elect` name their znodes as locks do. Then only a word
+ * in the path can tell which it is.
+ */
 const pathWords: readonly (readonly [RegExp, RecipeKind])[] = [
   [/(?:^|[^a-z])(?:elect|elections?|leaders?|leadership)(?![a-z])/i, "election"],
   [/(?:^|[^a-z])(?:locks?|locking|mutex|mutexes)(?![a-z])/i, "lock"],

@@ -55,7 +55,8 @@ export async function runConsole(flags: ConsoleFlags): Promise<ExitCode> {
     const { pathname } = new URL(request.url);
     const acceptsGzip = request.headers.get("accept-encoding")?.includes("gzip") === true;
     const file = files.answer(pathname, acceptsGzip);
-    // Every browser gets the page: it has no data, and asks for the login. Programs learn at once that they need one.
+    // Every browser gets the page: it has no data, and asks for the login. Programs learn at once that they
+    // need one.
     const isForBrowser = pathname !== "/" || request.headers.get("accept")?.includes("text/html") === true;
     const needsLogin = password !== null || flags.login !== undefined;
     if (file !== null && needsLogin && isForBrowser) return file;

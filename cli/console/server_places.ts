@@ -1,4 +1,6 @@
-/** Where the console finds the servers, the launcher of a local ensemble, and the logs that hold the history. */
+/**
+ * Where the console finds the servers, the launcher of a local ensemble, and the logs that hold the history.
+ */
 import { formatServer } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../servers/control_client.ts";
 import { controlPath, nodePaths } from "../servers/ensemble_directory.ts";

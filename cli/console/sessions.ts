@@ -113,7 +113,10 @@ function placeOf(answers: readonly Answer[], session: string) {
   return null;
 }
 
-/** @returns Address and session timeout of the client in the reply to `cons`; null if the session is not in it. */
+/**
+ * @returns Address and session timeout of the client in the reply to `cons`; null if the session is not in
+ *   it.
+ */
 export function connectionOf(
   text: string,
   session: string,
@@ -132,8 +135,9 @@ export function connectionOf(
 const zoneStepMs = 15 * 60_000;
 
 /**
- * Reads the reply to `dump`. It has local times with a zone like "CET", which is ambiguous. But zones differ by multiples of a quarter of
- * an hour, and sessions expire within less, so the time within the quarter is enough.
+ * Reads the reply to `dump`. It has local times with a zone like "CET", which is ambiguous. But zones differ
+ * by multiples of a quarter of an hour, and sessions expire within less, so the time within the quarter is
+ * enough.
  *
  * @returns `expiresInMs` is null where the server does not know it: only the leader does.
  */

@@ -1,6 +1,6 @@
 /**
- * Puts deleted znodes back, with all that was below them. The user's own session writes them, so ACLs apply. As the data comes from the logs,
- * only those who could read all of it may do that.
+ * Puts deleted znodes back, with all that was below them. The user's own session writes them, so ACLs apply.
+ * As the data comes from the logs, only those who could read all of it may do that.
  */
 import type { ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
@@ -14,7 +14,11 @@ import type { ZnodeContent } from "../znodes/subtree_copy.ts";
 
 const shownMax = 12;
 
-/** @returns What {@link undelete} would do. @throws {ZkError} @throws {CommandError} It cannot be put back; says why. */
+/**
+ * @returns What {@link undelete} would do.
+ * @throws {ZkError}
+ * @throws {CommandError} It cannot be put back; says why.
+ */
 export async function planUndelete(
   client: ZooKeeper,
   place: LogPlace,

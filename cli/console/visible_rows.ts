@@ -19,7 +19,10 @@ export function linesBelow({ names, open }: OpenZnode): number {
   return open.reduce((sum, [, znode]) => sum + linesBelow(znode), names.length);
 }
 
-/** @returns The lines `from` to `from + count - 1`. Line 0 is the root itself, whose children are always visible. */
+/**
+ * @returns The lines `from` to `from + count - 1`. Line 0 is the root itself, whose children are always
+ *   visible.
+ */
 export function linesOf(root: OpenZnode, from: number, count: number): Line[] {
   const lines: Line[] = [];
   if (from <= 0 && count > 0) lines.push({ path: "/", name: "/", depth: 0, isOpen: true });

@@ -10,14 +10,17 @@ export interface WalkEnd {
   readonly limit: string | null;
 }
 
-/** Requests that are in flight at once: enough to keep a connection busy, few enough to leave the server free. */
+/**
+ * Requests that are in flight at once: enough to keep a connection busy, few enough to leave the server free.
+ */
 const requestsInFlight = 64;
 
 /** From this many children on a znode is crowded: what is below it comes last. */
 const crowd = 1_000;
 
 /**
- * Reads names level by level, so that a limit cuts off what is deep or crowded, not what comes late in the alphabet.
+ * Reads names level by level, so that a limit cuts off what is deep or crowded, not what comes late in the
+ * alphabet.
  *
  * @param readsMax How many znodes are asked for their children.
  * @param signal Ends the walk. Its reason is text, such as "it took 5 s".

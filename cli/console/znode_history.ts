@@ -1,8 +1,8 @@
 /**
  * Finds the changes of a znode, and znodes that were deleted.
  *
- * Reading the logs checks no permissions. So each version of the data is shown only to those who could read it then, and each name only to
- * those who could list it, by the ACLs that the logs have for that time.
+ * Reading the logs checks no permissions. So each version of the data is shown only to those who could read
+ * it then, and each name only to those who could list it, by the ACLs that the logs have for that time.
  */
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
 import { type LoggedChange, searchLogs } from "./log_search.ts";
@@ -78,7 +78,8 @@ async function checkRead(client: ZooKeeper, path: string): Promise<boolean> {
 }
 
 /**
- * Finds deleted znodes below a path. Ephemeral znodes and those of locks are left out, because programs delete them in normal use.
+ * Finds deleted znodes below a path. Ephemeral znodes and those of locks are left out, because programs
+ * delete them in normal use.
  *
  * @throws {ZkError} The path may not be read.
  */
@@ -104,7 +105,10 @@ export async function readDeleted(client: ZooKeeper, place: LogPlace, path: stri
   return { znodes: newest.slice(0, deletedMax), more: newest.length > deletedMax, note };
 }
 
-/** Follows the ACLs in the logs, to tell who could list a name when it was deleted: who could read all znodes above it. */
+/**
+ * Follows the ACLs in the logs, to tell who could list a name when it was deleted: who could read all znodes
+ * above it.
+ */
 class NameRights {
   readonly #top: string;
   readonly #mayRead: PastRights;

@@ -1,11 +1,16 @@
-/** The variables of Confluent's image `cp-zookeeper`: `ZOOKEEPER_SNAP_COUNT` is the key `snapCount`, and so on. */
+/**
+ * The variables of Confluent's image `cp-zookeeper`: `ZOOKEEPER_SNAP_COUNT` is the key `snapCount`, and so
+ * on.
+ */
 import { knownKeys } from "../../src/config/keys.ts";
 import type { Variables } from "./variable_reader.ts";
 
 const prefix = "ZOOKEEPER_";
 const lettersOf = (name: string) => name.replace(/[^a-z0-9]/gi, "").toLowerCase();
 
-/** The keys by their letters. The image takes no directories from variables, and spells OCSP in its own way. */
+/**
+ * The keys by their letters. The image takes no directories from variables, and spells OCSP in its own way.
+ */
 const keys: ReadonlyMap<string, string> = new Map([
   ...[...Object.keys(knownKeys), "authProvider.x509", "authProvider.sasl"]
     .filter((key) => key !== "dataDir" && key !== "dataLogDir").map((key) => [lettersOf(key), key] as const),

@@ -10,8 +10,8 @@ const confluentVolumes = "/var/lib/zookeeper";
 const ownPaths = { ZOO_CONF_DIR: "/conf", ZOO_DATA_DIR: "/data", ZOO_DATA_LOG_DIR: "/datalog" } as const;
 
 /**
- * Finds the directories of a container. If the volume of Bitnami's or Confluent's image is mounted, they are those of that image, since
- * data elsewhere would be lost with the container.
+ * Finds the directories of a container. If the volume of Bitnami's or Confluent's image is mounted, they are
+ * those of that image, since data elsewhere would be lost with the container.
  *
  * @param exists Whether a path is there.
  */
@@ -44,7 +44,10 @@ function otherImage(
   return { dataDir: `${confluentVolumes}/data`, dataLogDir: exists(log) ? log : undefined };
 }
 
-/** @returns True if a container's command means its server: none, `zkServer.sh start-foreground`, or the script of another image. */
+/**
+ * @returns True if a container's command means its server: none, `zkServer.sh start-foreground`, or the
+ *   script of another image.
+ */
 export function isServerCommand([program = "", action]: readonly string[]): boolean {
   const name = basename(program);
   return name === "" || name === "run.sh" || program === "/etc/confluent/docker/run" ||

@@ -6,8 +6,9 @@ import { findUser } from "../kit/process/system_users.ts";
 import type { ImagePaths } from "./variables.ts";
 
 /**
- * Gives the directories of a container that was started as root to the user `$ZOO_USER`, and starts this program again as that user. So a
- * new volume, which belongs to root, can be used. Returns if there is nothing to change: another user started it, or the variable is not set.
+ * Gives the directories of a container that was started as root to the user `$ZOO_USER`, and starts this
+ * program again as that user. So a new volume, which belongs to root, can be used. Returns if there is
+ * nothing to change: another user started it, or the variable is not set.
  *
  * @throws {CliError} If there is no such user, or root may not become another user.
  */
@@ -38,7 +39,10 @@ export function continueAsOwnUser({ confDir, dataDir, dataLogDir }: ImagePaths):
   process.execve!(process.execPath, [...selfCommand(), "container"], environment);
 }
 
-/** Changes the owner of a directory and all in it, as far as possible: the server names files that it cannot use. */
+/**
+ * Changes the owner of a directory and all in it, as far as possible: the server names files that it cannot
+ * use.
+ */
 function giveTo(path: string, uid: number, gid: number): void {
   const stat = lstatSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isSymbolicLink()) return;

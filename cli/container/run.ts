@@ -14,7 +14,8 @@ import { imagePaths, isServerCommand } from "./image.ts";
 import { VariableError, Variables } from "./variable_reader.ts";
 
 /**
- * Writes zoo.cfg and myid from the environment if they do not exist, and runs the server; or runs another command in its place.
+ * Writes zoo.cfg and myid from the environment if they do not exist, and runs the server; or runs another
+ * command in its place.
  *
  * @throws {CliError} If a variable is invalid, a file cannot be written or the server cannot start.
  */
@@ -73,7 +74,10 @@ function readVariables(): { readonly paths: ImagePaths; readonly files: Containe
   }
 }
 
-/** Removes the new files if no server starts with them. Otherwise corrected variables would have no effect. @throws {CliError} */
+/**
+ * Removes the new files if no server starts with them. Otherwise corrected variables would have no effect.
+ * @throws {CliError}
+ */
 function requireValid(zooCfg: string, made: readonly string[]): ServerConfig {
   try {
     return loadServerConfig(configSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
@@ -85,8 +89,8 @@ function requireValid(zooCfg: string, made: readonly string[]): ServerConfig {
 }
 
 /**
- * Compares the variable for this server's id with the file `myid`, which wins. A volume of another server has that server's file, and two
- * servers with one id would both vote.
+ * Compares the variable for this server's id with the file `myid`, which wins. A volume of another server has
+ * that server's file, and two servers with one id would both vote.
  *
  * @throws {CliError} If they differ in an ensemble.
  */

@@ -13,8 +13,8 @@ export interface Protection {
 type Section = readonly [name: string, options: readonly (readonly [name: string, value: string])[]];
 
 /**
- * Reads Bitnami's variables for logins and TLS. With `ZOO_ENABLE_AUTH=yes` clients must log in. In Bitnami's image they may stay
- * anonymous, and only the znodes that existed at the first start are closed to them.
+ * Reads Bitnami's variables for logins and TLS. With `ZOO_ENABLE_AUTH=yes` clients must log in. In Bitnami's
+ * image they may stay anonymous, and only the znodes that existed at the first start are closed to them.
  *
  * @param loginFile Where the JAAS file will be.
  * @throws {VariableError} If protection is wanted and a part of it is missing.

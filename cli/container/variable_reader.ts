@@ -12,11 +12,17 @@ export class VariableError extends Error {
 
 /** Beginnings of the variables of the three images. */
 const ofImages = /^(?:ZOO|ZOOKEEPER|ALLOW)_/;
-/** Kubernetes sets such variables for each service. A service `zookeeper-client` gives `ZOOKEEPER_CLIENT_PORT=tcp://…`. */
+/**
+ * Kubernetes sets such variables for each service. A service `zookeeper-client` gives
+ * `ZOOKEEPER_CLIENT_PORT=tcp://…`.
+ */
 const serviceName = /_SERVICE_(?:HOST|PORT)(?:_|$)|_PORT_\d+_(?:TCP|UDP|SCTP)/;
 const serviceValue = /^(?:tcp|udp|sctp):\/\//;
 
-/** The environment of a container. It remembers which variables were read, so that a warning can name the others. */
+/**
+ * The environment of a container. It remembers which variables were read, so that a warning can name the
+ * others.
+ */
 export class Variables {
   readonly #values: ReadonlyMap<string, string>;
   readonly #readFile: (path: string) => Uint8Array;

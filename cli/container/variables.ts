@@ -1,6 +1,7 @@
 /**
- * The environment variables of ZooKeeper's container images as a zoo.cfg: those of the official image `zookeeper`, of Bitnami's image
- * and chart, and of Confluent's image. Their names do not collide; only `ZOO_SERVERS` has two forms, told apart by `server.N=`.
+ * The environment variables of ZooKeeper's container images as a zoo.cfg: those of the official image
+ * `zookeeper`, of Bitnami's image and chart, and of Confluent's image. Their names do not collide; only
+ * `ZOO_SERVERS` has two forms, told apart by `server.N=`.
  */
 import { knownKeyOf, prometheusProvider } from "../../src/config/keys.ts";
 import { confluentLines } from "./confluent.ts";
@@ -105,7 +106,8 @@ export function containerFiles(
       "it is needed with ZOOKEEPER_SERVERS: this server's place in that list, from 1",
     );
   }
-  // With only a port for TLS, Confluent's image opens no other. Lines of the official image have the port themselves.
+  // With only a port for TLS, Confluent's image opens no other. Lines of the official image have the port
+  // themselves.
   const hasPort = [...servers, ...extra].some((line) => /^server\.\d.*;/.test(line)) ||
     (port === undefined && variables.get("ZOOKEEPER_SECURE_CLIENT_PORT") !== undefined);
   const userKeys = new Set(
@@ -175,8 +177,8 @@ function readId(variables: Variables): Pick<ContainerFiles, "myId" | "idVariable
 }
 
 /**
- * Reads `server.1=zk1:2888:3888;2181 …` (official), `zk1:2888:3888::1,zk2:2888:3888::2` (Bitnami), or `zk1:2888:3888;zk2:2888:3888`
- * (Confluent). In Confluent's image each server has a client port of its own.
+ * Reads `server.1=zk1:2888:3888;2181 …` (official), `zk1:2888:3888::1,zk2:2888:3888::2` (Bitnami), or
+ * `zk1:2888:3888;zk2:2888:3888` (Confluent). In Confluent's image each server has a client port of its own.
  */
 function serverLines(variables: Variables, clientPort: string): string[] {
   const name = variables.get("ZOO_SERVERS") === undefined ? "ZOOKEEPER_SERVERS" : "ZOO_SERVERS";

@@ -30,7 +30,8 @@ interface Pair {
 }
 
 /**
- * Compares a znode and all below it in two trees. Versions and times do not count: the trees may be of different ensembles.
+ * Compares a znode and all below it in two trees. Versions and times do not count: the trees may be of
+ * different ensembles.
  *
  * @returns The differences, parents before their children, children by name.
  */
@@ -61,7 +62,10 @@ class Comparison {
     return { path, before: this.#old.stateOf(before), after: this.#now.stateOf(after) };
   }
 
-  /** @returns Children that differ or have children, the last name first. The others, usually most, are not worth a path string. */
+  /**
+   * @returns Children that differ or have children, the last name first. The others, usually most, are not
+   *   worth a path string.
+   */
   pairsBelow(parent: Pair): Pair[] {
     const [old, now] = [this.#old.tree.store, this.#now.tree.store];
     const pairs: Pair[] = [];

@@ -22,7 +22,8 @@ export interface SideFlags extends CredentialFlags {
 }
 
 /**
- * @param text A data directory, a snapshot or backup file, servers, or else a moment of the server in `dataDir`.
+ * @param text A data directory, a snapshot or backup file, servers, or else a moment of the server in
+ *   `dataDir`.
  * @param path Of a running ensemble only this subtree is read.
  * @throws {CliError} If it is none of these, or cannot be read.
  */

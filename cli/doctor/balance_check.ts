@@ -4,7 +4,10 @@ import type { ServerEvidence } from "../servers/server_evidence.ts";
 /** With fewer clients for each server, chance explains an imbalance, and it does no harm. */
 const clientsPerServerMin = 10;
 
-/** Finds clients that sit on some servers only, as after a rolling restart. Observers have clients of their own. */
+/**
+ * Finds clients that sit on some servers only, as after a rolling restart. Observers have clients of their
+ * own.
+ */
 export function checkBalance(servers: readonly ServerEvidence[]): Finding[] {
   const voters = servers.flatMap(({ server, report }) =>
     report?.mode === "leader" || report?.mode === "follower" ? [{ server, count: report.connections }] : []

@@ -15,7 +15,9 @@ import { damageRemedy } from "../server_files/server_storage.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { limitFindings } from "../servers/limit_findings.ts";
 
-/** A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer. */
+/**
+ * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
+ */
 const largePart = 0.8;
 /** Fewer children are not measured: their names fit into any limit. */
 const manyChildren = 1000;

@@ -31,8 +31,8 @@ const snapshotBytesPerSecond = 50e6;
 
 /**
  * @param timeoutMs How long to wait for each other member.
- * @returns All that is wrong with a zoo.cfg, the directories that it names, and this machine. It changes nothing, apart from a small
- *   file that measures the disk and is removed.
+ * @returns All that is wrong with a zoo.cfg, the directories that it names, and this machine. It changes
+ *   nothing, apart from a small file that measures the disk and is removed.
  */
 export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Finding[]> {
   const configFiles: string[] = [];
@@ -58,7 +58,8 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
 
 /**
  * @param onRead Called with the path of each file that belongs to the configuration.
- * @returns What is wrong with the lines of a zoo.cfg and the space of its directories. No config if a server would not start with it.
+ * @returns What is wrong with the lines of a zoo.cfg and the space of its directories. No config if a server
+ *   would not start with it.
  */
 export function checkConfig(
   zooCfg: string,

@@ -115,7 +115,10 @@ export function heapBytes(commandLine: string): number {
   return Number(digits) * units[unit.toLowerCase()];
 }
 
-/** @returns The process of the server that uses a data directory now: Zoon by its lock, Apache by zkServer.sh's file. */
+/**
+ * @returns The process of the server that uses a data directory now: Zoon by its lock, Apache by
+ *   zkServer.sh's file.
+ */
 export function runningServer(dataDir: string): number | undefined {
   const identity = textOf(join(dataDir, ".zoon.lock")).split("\n")[0];
   if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);

@@ -51,7 +51,10 @@ export async function checkNetwork(
   }
 }
 
-/** Reports a `myid` that came from another machine, with its data or an image. @param here Servers with an address of this machine. */
+/**
+ * Reports a `myid` that came from another machine, with its data or an image.
+ * @param here Servers with an address of this machine.
+ */
 function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[], add: AddFinding): void {
   if (here.length === 0 || serverId === undefined || here.includes(serverId)) return;
   const names = here.map((id) => `server.${id}`).join(" and ");

@@ -1,4 +1,7 @@
-/** Reports the ports that answer without a certificate, in an ensemble that uses TLS. Without TLS, all ports are known to be open. */
+/**
+ * Reports the ports that answer without a certificate, in an ensemble that uses TLS. Without TLS, all ports
+ * are known to be open.
+ */
 import { connect } from "../../mod.ts";
 import { tlsLineNames } from "../../src/admin/words/tls_lines.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
@@ -35,7 +38,10 @@ export async function checkOpenPorts(
   return [...findings, { severity: "note", where: "ensemble", seen, advice: problem }];
 }
 
-/** Tries the ports that a zoo.cfg lists. If the server does not run, the lines that would open them are reported. */
+/**
+ * Tries the ports that a zoo.cfg lists. If the server does not run, the lines that would open them are
+ * reported.
+ */
 export async function checkListedPorts(
   config: ServerConfig,
   zooCfg: string,

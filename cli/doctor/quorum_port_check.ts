@@ -1,6 +1,7 @@
 /**
- * Finds a member that can win an election and then not be followed: its election port can be reached from this
- * machine, and its quorum port cannot. If both are closed, this machine may just be outside the firewall.
+ * Finds a member that can win an election and then not be followed: its election port can be reached from
+ * this machine, and its quorum port cannot. If both are closed, this machine may just be outside the
+ * firewall.
  */
 import { hostAndPort } from "../../src/base/host.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";

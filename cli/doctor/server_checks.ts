@@ -26,7 +26,10 @@ export function checkServers(servers: readonly ServerEvidence[]): Finding[] {
   return [...checkHealth(servers), ...limitFindings(limits), ...checkBalance(servers)];
 }
 
-/** @returns What is wrong with the servers themselves, apart from their clients' data and where the clients are. */
+/**
+ * @returns What is wrong with the servers themselves, apart from their clients' data and where the clients
+ *   are.
+ */
 export function checkHealth(servers: readonly ServerEvidence[]): Finding[] {
   const single = servers.flatMap((server) =>
     serverChecks.flatMap((check) => {

@@ -10,8 +10,8 @@ import type { AddFinding } from "../servers/finding.ts";
 const serviceUser = "zookeeper";
 
 /**
- * Reports what the server's user is not permitted to do: to read a key that belongs to root, or to write into `dataDir`. Only root can find
- * out, since other users see the files with their own rights.
+ * Reports what the server's user is not permitted to do: to read a key that belongs to root, or to write into
+ * `dataDir`. Only root can find out, since other users see the files with their own rights.
  *
  * @param configFiles What the configuration was read from.
  */
@@ -46,7 +46,10 @@ export function checkUser(config: ServerConfig, configFiles: readonly string[], 
   }
 }
 
-/** @returns The owner of `dataDir`; if that is root or nobody yet, the user of the installed service. Undefined if nobody else is known. */
+/**
+ * @returns The owner of `dataDir`; if that is root or nobody yet, the user of the installed service.
+ *   Undefined if nobody else is known.
+ */
 function userOf({ storage: { dataDir }, configFile }: ServerConfig): SystemUser | undefined {
   const owner = statSync(dataDir, { throwIfNoEntry: false });
   if (owner !== undefined && owner.uid !== 0) {

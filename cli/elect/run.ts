@@ -75,7 +75,8 @@ async function lead(
     };
     return await run.run(leadership, command, { env, graceMs });
   } finally {
-    // After a loss there may be no server to resign to. The znode then ends with the session, so this does not wait.
+    // After a loss there may be no server to resign to. The znode then ends with the session, so this does
+    // not wait.
     if (leadership.held) await leadership.release();
     else void leadership.release();
   }

@@ -13,8 +13,8 @@ export interface ControlServer {
 }
 
 /**
- * Listens for commands on a Unix socket. It replaces a socket that an earlier launcher left: the caller holds the lock of the
- * directory, so no other launcher is running.
+ * Listens for commands on a Unix socket. It replaces a socket that an earlier launcher left: the caller holds
+ * the lock of the directory, so no other launcher is running.
  *
  * @param handle Carries out a command. Must not reject.
  * @throws {Error} If the socket cannot be created.

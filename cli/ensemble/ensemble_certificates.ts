@@ -40,7 +40,8 @@ export function tlsSettings(directory: string): Setting[] {
  * Reads which certificates an existing ensemble uses.
  *
  * @param config A node's zoo.cfg.
- * @returns The keys that name them, with their paths now, as the directory may have been moved; none if it was made without TLS.
+ * @returns The keys that name them, with their paths now, as the directory may have been moved; none if it
+ *   was made without TLS.
  */
 export function usedCertificates(directory: string, config: string): Setting[] {
   if (!existsSync(config)) return [];

@@ -11,7 +11,9 @@ import { busyPorts, busyPortText } from "./ports.ts";
 import { isServing, leaderOf, type NodeView } from "../servers/node_view.ts";
 import { chooseNodes } from "./choose_nodes.ts";
 
-/** The ensemble counts as ready this long after it has a leader, even if some nodes do not follow yet, in ms. */
+/**
+ * The ensemble counts as ready this long after it has a leader, even if some nodes do not follow yet, in ms.
+ */
 const stragglersMs = 2_000;
 /** `start` answers after this time at the latest, even if the node does not serve clients yet, in ms. */
 const startWatchMs = 5_000;

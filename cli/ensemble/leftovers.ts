@@ -9,8 +9,8 @@ const stopMs = 5_000;
 const checkMs = 20;
 
 /**
- * Stops nodes that are left from a run whose launcher was killed. Most stop by themselves; those that are paused or hang do
- * not. A process counts as a node only if that node's zoo.cfg is on its command line.
+ * Stops nodes that are left from a run whose launcher was killed. Most stop by themselves; those that are
+ * paused or hang do not. A process counts as a node only if that node's zoo.cfg is on its command line.
  *
  * @returns A message for each node that was still running.
  */

@@ -12,8 +12,8 @@ export interface Terminal {
 }
 
 /**
- * Shows a table of the nodes that is updated in place, and above it a line for each event. A terminal with too few rows shows
- * only the lines.
+ * Shows a table of the nodes that is updated in place, and above it a line for each event. A terminal with
+ * too few rows shows only the lines.
  */
 export class LiveDisplay implements Display {
   readonly #terminal: Terminal;

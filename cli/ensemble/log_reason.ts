@@ -1,5 +1,6 @@
 /**
- * Finds the line in a server's log that probably says why the server ended: the last error, else the last line.
+ * Finds the line in a server's log that probably says why the server ended: the last error, else the last
+ * line.
  *
  * @returns The line without its time; undefined if the log is empty.
  */

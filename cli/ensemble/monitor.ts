@@ -8,7 +8,10 @@ const answerTimeoutMs = 2_000;
 /** Interval at which each node is polled: while states change, and at other times, in ms. */
 const busyMs = 50;
 const quietMs = 1_000;
-/** Nodes are polled at the short interval for at most this long after a change, in ms. Elections are over by then. */
+/**
+ * Nodes are polled at the short interval for at most this long after a change, in ms. Elections are over by
+ * then.
+ */
 const watchfulMs = 10_000;
 
 /** Clock, network and processes for the monitor. Tests replace them. */
@@ -43,7 +46,9 @@ interface Watched {
   askAgainAt: number;
 }
 
-/** Keeps the state of all nodes up to date: polls those that run, and is told when a process starts or ends. */
+/**
+ * Keeps the state of all nodes up to date: polls those that run, and is told when a process starts or ends.
+ */
 export class Monitor {
   readonly #nodes: readonly Watched[];
   readonly #host: MonitorHost;
@@ -164,7 +169,8 @@ export class Monitor {
     const found = stateOfFinding(finding);
     // If nothing listens on the port any more, the node is not starting again.
     const state = found === "starting" && before !== "starting" ? "silent" : found;
-    // Only the second failure counts: a process that has just ended does not answer either, and `ended` will tell.
+    // Only the second failure counts: a process that has just ended does not answer either, and `ended` will
+    // tell.
     const missedPoll = state === "silent" && before !== "silent" && !node.missedPoll;
     node.missedPoll = missedPoll;
     if (missedPoll) return;

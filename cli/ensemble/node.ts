@@ -14,7 +14,9 @@ export interface NodeEvents {
   onEnd(reason: string): void;
 }
 
-/** A server of `zoon ensemble`. It has a pid file, ends with this program, and can be cut off without a proxy. */
+/**
+ * A server of `zoon ensemble`. It has a pid file, ends with this program, and can be cut off without a proxy.
+ */
 export class Node extends LocalServer {
   readonly #pidFile: string;
   readonly #events: NodeEvents;
@@ -64,7 +66,8 @@ export class Node extends LocalServer {
   override pause(): void {
     super.pause();
     if (!this.isPaused || process.platform === "win32") return;
-    // A frozen process cannot notice that this program was killed. The shell does, by the end of the pipe, and resumes it.
+    // A frozen process cannot notice that this program was killed. The shell does, by the end of the pipe,
+    // and resumes it.
     this.#guard = spawn("/bin/sh", ["-c", 'read -r _; kill -s CONT "$0"', String(this.pid)], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,

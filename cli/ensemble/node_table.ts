@@ -29,7 +29,10 @@ const liveColumns: readonly Column[] = [
   { title: "" },
 ];
 
-/** @returns A table of the nodes' states. The last column says why a node is down, or which faults it was given. */
+/**
+ * @returns A table of the nodes' states. The last column says why a node is down, or which faults it was
+ *   given.
+ */
 export function nodeTable(nodes: readonly NodeView[], options: TableOptions): string[] {
   return tableLines(
     liveColumns,

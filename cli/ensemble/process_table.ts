@@ -5,7 +5,10 @@ import { dirname } from "node:path";
 import { textOf } from "../kit/process/port_owner.ts";
 import { isEnsemble } from "../servers/ensemble_directory.ts";
 
-/** @returns The command line of a process, with a blank after each word; empty if it has ended or the system does not tell. */
+/**
+ * @returns The command line of a process, with a blank after each word; empty if it has ended or the system
+ *   does not tell.
+ */
 function commandOf(pid: number): string {
   if (existsSync("/proc/self/cmdline")) return textOf(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
   const ps = spawnSync("ps", ["-ww", "-o", "command=", "-p", String(pid)], { encoding: "utf8" });

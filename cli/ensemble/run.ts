@@ -111,7 +111,10 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
   process.exit(end === "stopped" && !hasOutputFailed() ? ExitCode.done : ExitCode.failed);
 }
 
-/** Opens a port for the console: another one if this one is busy. @returns Its address; undefined if that failed. */
+/**
+ * Opens a port for the console: another one if this one is busy.
+ * @returns Its address; undefined if that failed.
+ */
 async function openConsole(
   dataDir: string,
   port: number,
@@ -127,7 +130,10 @@ async function openConsole(
     .then(({ url }) => url, () => undefined);
 }
 
-/** @throws {CliError} If another launcher uses the directory. The message says how to see and to stop its ensemble. */
+/**
+ * @throws {CliError} If another launcher uses the directory. The message says how to see and to stop its
+ *   ensemble.
+ */
 async function lockEnsemble(dataDir: string): Promise<DataLock> {
   try {
     return lockDataDir(nodeDisk, resolve(dataDir), processIdentity);

@@ -19,7 +19,11 @@ export interface OrderFlags {
   readonly delayMs?: number;
 }
 
-/** `zoon ensemble status`. @returns 0 if there is a leader. @throws {CliError} If no ensemble is running there. */
+/**
+ * `zoon ensemble status`.
+ * @returns 0 if there is a leader.
+ * @throws {CliError} If no ensemble is running there.
+ */
 export async function showEnsemble({ dataDir, json }: OrderFlags): Promise<ExitCode> {
   const reply = await order(dataDir, { command: "status" });
   if (reply.kind !== "status") throw unexpected(reply);

@@ -1,6 +1,9 @@
 import { Command } from "@commander-js/extra-typings";
 
-/** `zoon foreground`: becomes a command that has the terminal. Hidden from users; see `kit/process/job_control.ts`. */
+/**
+ * `zoon foreground`: becomes a command that has the terminal. Hidden from users; see
+ * `kit/process/job_control.ts`.
+ */
 export function defineForegroundCommand() {
   return new Command("foreground")
     .description("Become another program, in the foreground of the terminal.")

@@ -44,7 +44,10 @@ function ownServer(): string {
   return reachInstalled()?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
 }
 
-/** A server whose whitelist lacks `srvr` does answer. Whether it serves clients is unknown then, and it counts as healthy. */
+/**
+ * A server whose whitelist lacks `srvr` does answer. Whether it serves clients is unknown then, and it counts
+ * as healthy.
+ */
 function isHealthy({ kind }: ServerFinding, mustServe: boolean): boolean {
   return kind === "serving" || kind === "forbidden" || (kind === "looking" && !mustServe);
 }

@@ -1,6 +1,9 @@
 import { Argument, Command } from "@commander-js/extra-typings";
 
-/** `zoon kerberos-ticket`: `zoon server` runs it in a thread of its own, because it waits for the KDC. Hidden from users. */
+/**
+ * `zoon kerberos-ticket`: `zoon server` runs it in a thread of its own, because it waits for the KDC. Hidden
+ * from users.
+ */
 export function defineKerberosTicketCommand() {
   return new Command("kerberos-ticket")
     .description("Get a ticket for another server, in a thread of this one.")

@@ -1,8 +1,9 @@
 /**
  * Offers the console on a port of this process, a server or the launcher of a local ensemble.
  *
- * This process only listens, and passes bytes on. The first connection starts `zoon console` as a child process, which ends a minute
- * after the last connection. So the console costs nothing while no page is open, and never delays a server's clients.
+ * This process only listens, and passes bytes on. The first connection starts `zoon console` as a child
+ * process, which ends a minute after the last connection. So the console costs nothing while no page is open,
+ * and never delays a server's clients.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { connect, createServer } from "node:net";
@@ -18,7 +19,10 @@ export interface BuiltInConsoleOptions {
   readonly port: number;
   /** Flags of `zoon console`. */
   readonly flags: readonly string[];
-  /** Called before each start of the console, with a directory for sockets. @returns Further flags, and `close` for its end. */
+  /**
+   * Called before each start of the console, with a directory for sockets.
+   * @returns Further flags, and `close` for its end.
+   */
   readonly serve?: (directory: string) => { readonly flags: readonly string[]; close(): void };
   /** Called if the console ended by itself. */
   readonly onFailure: (code: number, reason: string) => void;

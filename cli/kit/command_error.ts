@@ -4,7 +4,10 @@ export class CommandError extends Error {
   /** Name of the error for programs, such as `NONODE`. Printed by `--json`. */
   readonly code: string;
   readonly path: string | null;
-  /** What Apache's shell says of it, which scripts may look for; else the message. The shell prints it before the message. */
+  /**
+   * What Apache's shell says of it, which scripts may look for; else the message. The shell prints it before
+   * the message.
+   */
   readonly sentence: string;
 
   constructor(

@@ -41,7 +41,10 @@ const sentencesWithoutPath = new Map<number, string>([
   ],
 ]);
 
-/** The names in `KeeperErrorCode = …` that are not just the code's (KeeperException.getCodeMessage). Null: Apache has none. */
+/**
+ * The names in `KeeperErrorCode = …` that are not just the code's (KeeperException.getCodeMessage). Null:
+ * Apache has none.
+ */
 const codeMessages = new Map<number, string | null>([
   [ErrorCode.ok, null],
   [ErrorCode.unknownSession, null],

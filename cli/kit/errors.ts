@@ -20,7 +20,10 @@ export const ExitCode = {
 
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
-/** Ends the program with a message and no stack trace. The message names what failed, the value and the remedy. */
+/**
+ * Ends the program with a message and no stack trace. The message names what failed, the value and the
+ * remedy.
+ */
 export class CliError extends Error {
   override name = "CliError";
   readonly exitCode: ExitCode;

@@ -1,6 +1,7 @@
 /**
- * Turns a server's refusal into a sentence that says what to do. The answer on the wire is a code and no more, so the
- * sentence often needs one more look at the server: which parent is missing, which version the znode has now.
+ * Turns a server's refusal into a sentence that says what to do. The answer on the wire is a code and no
+ * more, so the sentence often needs one more look at the server: which parent is missing, which version the
+ * znode has now.
  */
 import { ErrorCode, errorName, MultiError, ZkError, type ZooKeeper } from "../../mod.ts";
 import { keeperPaths } from "../../src/protocol/keeper_features.ts";

@@ -3,7 +3,10 @@ import { connect, type Socket } from "node:net";
 /** Name of the launcher's socket in the directory of a local ensemble. */
 export const launcherSocketName = "control.sock";
 
-/** @returns What to listen on and connect to for the socket at an absolute path. On Windows that is a named pipe. */
+/**
+ * @returns What to listen on and connect to for the socket at an absolute path. On Windows that is a named
+ *   pipe.
+ */
 export function socketAddress(path: string): string {
   return process.platform === "win32"
     ? `\\\\.\\pipe\\zoon-${Bun.hash(path.toLowerCase()).toString(16)}`
@@ -11,7 +14,8 @@ export function socketAddress(path: string): string {
 }
 
 /**
- * Sends a command to the launcher of a local ensemble and waits for the reply, without a time limit. Both are one line of JSON.
+ * Sends a command to the launcher of a local ensemble and waits for the reply, without a time limit. Both are
+ * one line of JSON.
  *
  * @param path Path of the launcher's socket.
  * @returns The line; undefined if no launcher is running, and null if it ends before it replies.

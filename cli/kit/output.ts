@@ -2,13 +2,18 @@ import { writeSync } from "node:fs";
 import { ExitCode } from "./errors.ts";
 import { fileReason } from "./files/file_reason.ts";
 
-/** Warnings that the shell has printed with their line. The client has some of them, too, and need not repeat them. */
+/**
+ * Warnings that the shell has printed with their line. The client has some of them, too, and need not repeat
+ * them.
+ */
 export const printedWarnings = new Set<string>();
 
 let hasFailed = false;
 let isOnlyReport = false;
 
-/** True if output was lost, as on a full disk. The cause has been printed, and the exit code must not be 0. */
+/**
+ * True if output was lost, as on a full disk. The cause has been printed, and the exit code must not be 0.
+ */
 export function hasOutputFailed(): boolean {
   return hasFailed;
 }
@@ -37,10 +42,11 @@ export function noteLostOutput(error: unknown): void {
 }
 
 /**
- * Writes text to a file descriptor, synchronously: nothing is lost if the process ends right after. The runtime's
- * streams take some 15 ms to load, a large part of a short command's time.
+ * Writes text to a file descriptor, synchronously: nothing is lost if the process ends right after. The
+ * runtime's streams take some 15 ms to load, a large part of a short command's time.
  *
- * @returns False if the text was not written. For stdout the cause is printed once, unless the reader has closed the pipe.
+ * @returns False if the text was not written. For stdout the cause is printed once, unless the reader has
+ *   closed the pipe.
  */
 export function writeAll(descriptor: number, text: string): boolean {
   let rest = new TextEncoder().encode(text);
@@ -74,8 +80,9 @@ const chunkLength = 64 * 1024;
 const heldMaxMs = 50;
 
 /**
- * Writes many lines to stdout in few calls. The first line goes out at once, so that a long search shows results early. Later lines wait
- * until there are 64 KB of them, or until a line comes 50 ms after the last write. {@link end} writes the rest.
+ * Writes many lines to stdout in few calls. The first line goes out at once, so that a long search shows
+ * results early. Later lines wait until there are 64 KB of them, or until a line comes 50 ms after the last
+ * write. {@link end} writes the rest.
  */
 export class LineOutput {
   #text = "";

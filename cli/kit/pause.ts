@@ -6,15 +6,18 @@ const lookEveryMs = 50;
 
 let nextLookMs = 0;
 
-/** A pause in a long computation: resolves in the next event-loop turn, so that the session can send its pings. */
+/**
+ * A pause in a long computation: resolves in the next event-loop turn, so that the session can send its
+ * pings.
+ */
 export function pause(): Promise<void> {
   collectIfLarge();
   return new Promise((done) => setImmediate(done));
 }
 
 /**
- * Collects garbage if the process is large, in a tenth of the time at most. The runtime lets garbage grow with all memory in use, and so
- * doubles the size of a process that holds one long reply.
+ * Collects garbage if the process is large, in a tenth of the time at most. The runtime lets garbage grow
+ * with all memory in use, and so doubles the size of a process that holds one long reply.
  */
 export function collectIfLarge(): void {
   const startMs = performance.now();

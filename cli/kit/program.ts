@@ -68,8 +68,8 @@ function fitted(text: string, { columns }: { readonly columns?: number }): strin
 }
 
 /**
- * Turns `help backup save` into `backup save --help`. Commander's own `help` ignores the second name, and prints the help of
- * all commands for an unknown one.
+ * Turns `help backup save` into `backup save --help`. Commander's own `help` ignores the second name, and
+ * prints the help of all commands for an unknown one.
  */
 function withHelpFlag(program: CommandUnknownOpts, words: readonly string[]): readonly string[] {
   const [first, ...names] = words;
@@ -112,7 +112,10 @@ function inheritSettings(command: CommandUnknownOpts, parent: CommandUnknownOpts
   for (const child of command.commands) inheritSettings(child, command);
 }
 
-/** @returns A message about a file that the system refused, which is no bug of Zoon; undefined for any other error. */
+/**
+ * @returns A message about a file that the system refused, which is no bug of Zoon; undefined for any other
+ *   error.
+ */
 function fileProblem(error: unknown): string | undefined {
   const reason = refusalOfFile(error);
   if (reason === undefined) return undefined;
@@ -125,8 +128,8 @@ function fileProblem(error: unknown): string | undefined {
  * Runs the program.
  *
  * @param complain Prints a message on stderr.
- * @returns The exit code of a failure; undefined if there was none: then `process.exitCode` counts, which an action
- *   may have set.
+ * @returns The exit code of a failure; undefined if there was none: then `process.exitCode` counts, which an
+ *   action may have set.
  */
 export async function runProgram(
   program: CommandUnknownOpts,

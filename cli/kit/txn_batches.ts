@@ -1,10 +1,15 @@
 /** Splits many writes into transactions that every server accepts. */
 
-/** Operations of one transaction, and bytes of their paths and data: well below a server's `jute.maxbuffer`. */
+/**
+ * Operations of one transaction, and bytes of their paths and data: well below a server's `jute.maxbuffer`.
+ */
 export const batchOperationsMax = 1_000;
 const batchBytesMax = 512 * 1024;
 
-/** Transactions in flight. All travel on one connection in their order, so that parents exist before their children arrive. */
+/**
+ * Transactions in flight. All travel on one connection in their order, so that parents exist before their
+ * children arrive.
+ */
 export const batchesInFlight = 4;
 
 /** Bytes that an operation takes beside path and data. */

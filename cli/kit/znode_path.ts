@@ -1,7 +1,10 @@
 import { checkPath } from "./path_check.ts";
 import { wrongUsage } from "./errors.ts";
 
-/** @returns The path. @throws {CliError} If it is malformed. The message suggests the path that was probably meant. */
+/**
+ * @returns The path.
+ * @throws {CliError} If it is malformed. The message suggests the path that was probably meant.
+ */
 export function checkedPath(path: string): string {
   try {
     return checkPath(path);

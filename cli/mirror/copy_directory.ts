@@ -18,7 +18,10 @@ const sourceSchema = z.object({
 
 const pathOf = (directory: string) => join(directory, ".zoon.mirror");
 
-/** @returns The data of a copy. A zoo.cfg in the directory does not matter: it may name the data of another server. */
+/**
+ * @returns The data of a copy. A zoo.cfg in the directory does not matter: it may name the data of another
+ *   server.
+ */
 export function copyStorage(directory: string): ServerStorage {
   const flags = { dataDir: directory, logLevel: "info", logFormat: "text" } as const;
   const { config } = loadServerConfig(configSources(undefined, flags));

@@ -40,7 +40,10 @@ const noMembers =
 /** Largest txn in bytes. The copy must take whatever the source allows. */
 const fieldBytesMax = 0x3fffffff;
 
-/** @returns The configuration of the server that keeps the copy. @throws {CliError} If the zoo.cfg is wrong, or lacks the members. */
+/**
+ * @returns The configuration of the server that keeps the copy.
+ * @throws {CliError} If the zoo.cfg is wrong, or lacks the members.
+ */
 export function mirrorConfig({ directory, membership, file, client }: MirrorOptions): ServerConfig {
   try {
     const given = file === undefined ? [] : readEntries(file, { readFile });

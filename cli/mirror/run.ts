@@ -82,7 +82,8 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
 }
 
 /**
- * Asks the source for its members, and checks that the directory is empty or has a copy of it. Waits until the source serves.
+ * Asks the source for its members, and checks that the directory is empty or has a copy of it. Waits until
+ * the source serves.
  *
  * @returns The members, if the source tells them. @throws {CliError} If the directory has other data.
  */

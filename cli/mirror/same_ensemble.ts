@@ -1,6 +1,7 @@
 /**
- * Finds out if a copy and a running ensemble have the same history. ZooKeeper gives ensembles no id, so znodes must tell: each has the zxids
- * of its creation and its last changes. Ensembles that were made from one backup differ in what has changed since.
+ * Finds out if a copy and a running ensemble have the same history. ZooKeeper gives ensembles no id, so
+ * znodes must tell: each has the zxids of its creation and its last changes. Ensembles that were made from
+ * one backup differ in what has changed since.
  */
 import type { Stat } from "../../src/protocol/stat.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";

@@ -17,7 +17,8 @@ import { failure } from "../kit/errors.ts";
 /**
  * Makes a server the only member in its zoo.cfg.
  *
- * @returns A copy of the old file. @throws {CliError} If it cannot be written. The message has the lines to write by hand.
+ * @returns A copy of the old file.
+ * @throws {CliError} If it cannot be written. The message has the lines to write by hand.
  */
 export function listOnly(zooCfg: string, member: EnsembleMember): string {
   try {

@@ -1,4 +1,7 @@
-/** The certificates of `zoon secure`. Files that are there are only checked. Missing ones are made if the directory can sign them. */
+/**
+ * The certificates of `zoon secure`. Files that are there are only checked. Missing ones are made if the
+ * directory can sign them.
+ */
 import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -86,7 +89,10 @@ function isValid({ validFrom, validTo }: X509Certificate): boolean {
   return Date.parse(validFrom) <= Date.now() && Date.now() < Date.parse(validTo);
 }
 
-/** @param chain A certificate, then those that signed it. @returns Why it does not lead to an authority; undefined if it does. */
+/**
+ * @param chain A certificate, then those that signed it.
+ * @returns Why it does not lead to an authority; undefined if it does.
+ */
 function chainProblem(
   chain: string,
   authorities: readonly X509Certificate[],

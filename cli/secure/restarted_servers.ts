@@ -11,7 +11,10 @@ export interface Step {
   readonly title: string;
   /** What to do with zoo.cfg. @param file The server's own certificate. */
   advice(file: string): readonly string[];
-  /** @returns What the server still lacks; null if nothing. Undefined if that cannot be seen: then a restart must do. */
+  /**
+   * @returns What the server still lacks; null if nothing. Undefined if that cannot be seen: then a restart
+   *   must do.
+   */
   lacks(server: ServerAddress): Promise<string | null | undefined>;
 }
 
@@ -64,7 +67,9 @@ export class RestartedServers {
     );
   }
 
-  /** Names one server after another, the leader last, and waits until each has restarted and all serve again. */
+  /**
+   * Names one server after another, the leader last, and waits until each has restarted and all serve again.
+   */
   async restartEach(step: Step): Promise<void> {
     const modes = await Promise.all(this.#servers.map((server) => this.#anyModeOf(server)));
     const leaderLast = this.#servers

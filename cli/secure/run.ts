@@ -18,7 +18,10 @@ export interface SecureFlags {
   readonly step?: number;
 }
 
-/** @returns 0 when the last step is done, and no port of any member answers without a certificate. @throws {CliError} */
+/**
+ * @returns 0 when the last step is done, and no port of any member answers without a certificate.
+ * @throws {CliError}
+ */
 export async function runSecure(directory: string, flags: SecureFlags): Promise<ExitCode> {
   const hosts = flags.server ?? namedServers();
   if (hosts === undefined) throw wrongUsage("name all servers: -s host:port,host:port…");
@@ -59,7 +62,10 @@ All servers use TLS. ${tried} ports were tried, and none answers without a certi
   return ExitCode.done;
 }
 
-/** @param asked The steps before this one count as done, unless a server shows that they are not. @returns A step from 1 on. */
+/**
+ * @param asked The steps before this one count as done, unless a server shows that they are not.
+ * @returns A step from 1 on.
+ */
 async function firstStep(
   steps: readonly Step[],
   servers: readonly ServerAddress[],

@@ -5,7 +5,10 @@ import { openPortAdvice, openPortText, portName, tryPorts } from "../servers/por
 import { findingOf, pairsOf } from "../servers/server_report.ts";
 import { answerMs, type RestartedServers, type Step } from "./restarted_servers.ts";
 
-/** @param path Where the servers have their certificates. @returns The three steps, each with the measurement that shows it done. */
+/**
+ * @param path Where the servers have their certificates.
+ * @returns The three steps, each with the measurement that shows it done.
+ */
 export function stepsOf(ensemble: RestartedServers, securePort: number, path: string): readonly Step[] {
   const ca = join(path, "ca.pem");
   const tryPortsOf = async ({ host }: ServerAddress) => {

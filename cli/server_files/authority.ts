@@ -1,5 +1,6 @@
 /**
- * A private certificate authority: signs certificates for servers and clients, and lists of revoked certificates.
+ * A private certificate authority: signs certificates for servers and clients, and lists of revoked
+ * certificates.
  *
  * Load `reflect-metadata` first, as `certificate_files.ts` does.
  */
@@ -91,7 +92,8 @@ export class Authority {
   }
 
   /**
-   * Signs the authority's own certificate anew. Key and name stay, so certificates that it signed before stay valid.
+   * Signs the authority's own certificate anew. Key and name stay, so certificates that it signed before stay
+   * valid.
    *
    * @returns undefined if another authority has signed it.
    */
@@ -138,7 +140,11 @@ export class Authority {
     return { certificate: pemOf(certificate), key: await keyPem(keys.privateKey) };
   }
 
-  /** Adds a certificate to the list of revoked ones. @param list The list until now, as PEM. @returns The new one. */
+  /**
+   * Adds a certificate to the list of revoked ones.
+   * @param list The list until now, as PEM.
+   * @returns The new one.
+   */
   async revoke(certificate: string, list: string | undefined): Promise<string> {
     const before = list === undefined ? [] : new X509Crl(list).entries;
     const { serialNumber } = new X509Certificate(certificate);

@@ -1,7 +1,7 @@
 /**
  * A directory of certificates:
  *
- *     ca.pem         the authority's certificate, for all servers and clients: `ssl.trustStore.location` and `--ca`
+ *     ca.pem         the authority's certificate, for all: `ssl.trustStore.location` and `--ca`
  *     ca.key         its key, which signs the others
  *     <name>.pem     key and certificate of a server or a client: `ssl.keyStore.location` and `--cert`
  *     revoked.pem    list of revoked certificates, once there is one: `ssl.crl.location`
@@ -31,7 +31,10 @@ import { passwordVariable } from "../kit/connect/tls_flags.ts";
 import type { Authority, Issued, Owner } from "./authority.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 
-/** Loaded later than `reflect-metadata`, which its library needs. Bun runs the CommonJS modules of one graph in any order. */
+/**
+ * Loaded later than `reflect-metadata`, which its library needs. Bun runs the CommonJS modules of one graph
+ * in any order.
+ */
 const signing = () => import("./authority.ts");
 
 const dayMs = 86_400_000;
@@ -79,8 +82,8 @@ export class CertificateFiles {
   }
 
   /**
-   * Opens the directory's authority; makes the directory and the authority if there is none. With `renew`, an authority that would
-   * expire before new certificates is renewed.
+   * Opens the directory's authority; makes the directory and the authority if there is none. With `renew`, an
+   * authority that would expire before new certificates is renewed.
    *
    * @throws {CliError}
    */
@@ -143,7 +146,11 @@ export class CertificateFiles {
     return fileOf(path, certificate, found === undefined ? "new" : "renewed");
   }
 
-  /** Revokes a certificate and moves its file away. @returns The list of revoked certificates. @throws {CliError} */
+  /**
+   * Revokes a certificate and moves its file away.
+   * @returns The list of revoked certificates.
+   * @throws {CliError}
+   */
   async revoke(name: string): Promise<string> {
     const path = this.#pathOf(name);
     if (!existsSync(path)) throw wrongUsage(`there is no ${path} to revoke`);

@@ -1,4 +1,7 @@
-/** Finds a running server by its data: Apache's locks nothing, and opens no file until the first write after its start. */
+/**
+ * Finds a running server by its data: Apache's locks nothing, and opens no file until the first write after
+ * its start.
+ */
 import { realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { DataDirs } from "../../src/storage/data_dirs.ts";
@@ -6,13 +9,16 @@ import { CliError, failure } from "../kit/errors.ts";
 import { entriesOf, findPortOwner, linkOf, portOwnerText, textOf } from "../kit/process/port_owner.ts";
 import { type ServerStorage, storageOf } from "./server_storage.ts";
 
-/** In the command line of an Apache server its main class, and behind that a zoo.cfg, or a port and a data directory. */
+/**
+ * In the command line of an Apache server its main class, and behind that a zoo.cfg, or a port and a data
+ * directory.
+ */
 const apacheMain =
   /\0org\.apache\.zookeeper\.server\.(?:quorum\.QuorumPeerMain|ZooKeeperServerMain)\0(?:\d+\0)?([^\0]+)/;
 
 /**
- * Finds the process that uses the data of a server. It looks for open files, for Apache's servers by their command lines, and for a
- * process on the client port of the zoo.cfg.
+ * Finds the process that uses the data of a server. It looks for open files, for Apache's servers by their
+ * command lines, and for a process on the client port of the zoo.cfg.
  *
  * @param procDirectory Where the kernel lists processes. Without one, only the port tells.
  * @returns For example `process 4711 (java) has /data/version-2/log.1 open`; undefined if there is none.

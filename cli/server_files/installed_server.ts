@@ -13,14 +13,17 @@ export async function hostsToAsk(): Promise<string> {
   return namedServers() ?? await hostsOfEnsemble() ?? reachInstalled()?.all ?? "127.0.0.1:2181";
 }
 
-/** @returns `host:port,host:port…` of the installed server and all other members; undefined if its zoo.cfg cannot be read. */
+/**
+ * @returns `host:port,host:port…` of the installed server and all other members; undefined if its zoo.cfg
+ *   cannot be read.
+ */
 export function hostsOfInstalled(file: string = installedConfig): string | undefined {
   return installedAddresses(file, clientTls() !== undefined)?.all;
 }
 
 /**
- * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this process connects with the
- * server's own from now on, as `zkServer.sh status` does.
+ * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this
+ * process connects with the server's own from now on, as `zkServer.sh status` does.
  */
 export function reachInstalled(): InstalledAddresses | undefined {
   const zooCfg = installedZooCfg();
@@ -32,7 +35,8 @@ export function reachInstalled(): InstalledAddresses | undefined {
     const { tls } = loadServerConfig(configSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
     if (tls !== undefined) connectAsServer(tls, { isAlone: addresses.own === addresses.all });
   } catch {
-    // Not every user may read the server's key. The command then says that the port speaks TLS, and names the flags.
+    // Not every user may read the server's key. The command then says that the port speaks TLS, and names the
+    // flags.
   }
   return addresses;
 }

@@ -31,7 +31,8 @@ export function pastFilesOf(path: string = ownServerData()): PastFiles {
  *
  * @param dataDir Names a server, as for {@link pastFilesOf}.
  * @param moment A time, a zxid, or `now`.
- * @throws {CliError} If it is none of these, or the files do not reach back to it. The message says how far they reach.
+ * @throws {CliError} If it is none of these, or the files do not reach back to it. The message says how far
+ *   they reach.
  */
 export async function loadMoment(dataDir: string | undefined, moment: string): Promise<DataTree> {
   const zxid = moment === "now" ? Infinity : readZxid(moment);

@@ -82,7 +82,10 @@ function restoreTo({ config, dirs, old }: Target, tree: DataTree, history: Histo
   }
 }
 
-/** Gives restored files to the owner of `dataDir`, since root may restore for a server that runs as another user. */
+/**
+ * Gives restored files to the owner of `dataDir`, since root may restore for a server that runs as another
+ * user.
+ */
 function giveToOwner(dataDir: string, directories: readonly string[]): void {
   const { uid, gid } = statSync(dataDir);
   if (process.getuid?.() !== 0 || uid === 0) return;

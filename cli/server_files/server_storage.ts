@@ -66,7 +66,10 @@ export function damageRemedy(storage: ServerStorage): string {
     }`;
 }
 
-/** @returns What a file is that somebody took for a zoo.cfg, such as an archive of the data; undefined if that is unknown. */
+/**
+ * @returns What a file is that somebody took for a zoo.cfg, such as an archive of the data; undefined if that
+ *   is unknown.
+ */
 function otherFormatOf(path: string): string | undefined {
   const start = new Uint8Array(512);
   let file: number | undefined;

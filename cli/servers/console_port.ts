@@ -17,7 +17,10 @@ export interface ConsolePortOptions {
   readonly logger: Logger;
 }
 
-/** Opens the console's port. @throws {CliError} The port cannot be opened, or the server has no port for clients. */
+/**
+ * Opens the console's port.
+ * @throws {CliError} The port cannot be opened, or the server has no port for clients.
+ */
 export async function openConsolePort(
   server: RunningServer,
   { port, mayWrite, storage, logger }: ConsolePortOptions,

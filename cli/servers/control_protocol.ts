@@ -1,5 +1,6 @@
 /**
- * How other terminals talk to the launcher over its socket: one line of JSON each way, then the connection ends.
+ * How other terminals talk to the launcher over its socket: one line of JSON each way, then the connection
+ * ends.
  */
 import { z } from "zod";
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";

@@ -121,8 +121,8 @@ export function wipeEnsemble(directory: string, layout: Layout): void {
 }
 
 /**
- * Writes the files of all nodes. In existing files only the given settings change, and the paths if the directory was moved:
- * edits by hand stay.
+ * Writes the files of all nodes. In existing files only the given settings change, and the paths if the
+ * directory was moved: edits by hand stay.
  *
  * @param before The layout until now, if it had other ports.
  */
@@ -132,7 +132,8 @@ export function writeEnsemble(
   settings: readonly Setting[],
   before: Layout = layout,
 ): void {
-  // This file is written first, so that after a crash the next start knows the ensemble and writes the missing files.
+  // This file is written first, so that after a crash the next start knows the ensemble and writes the
+  // missing files.
   writeWhole(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
   for (const node of layout.nodes) {
     const { home, config, data } = nodePaths(directory, node.id);
@@ -190,7 +191,10 @@ function rewrite(path: string, edit: (text: string) => string): void {
   if (edited !== text) writeWhole(path, edited);
 }
 
-/** Reads a file so that it can be edited and written back by {@link writeWhole} without a change to other bytes. */
+/**
+ * Reads a file so that it can be edited and written back by {@link writeWhole} without a change to other
+ * bytes.
+ */
 function configText(path: string): string {
   return latin1(plainBytes(readFileSync(path)));
 }

@@ -57,7 +57,10 @@ export async function findPorts(
   }
 }
 
-/** @param ownHost Takes the place of 0.0.0.0, by which a server may list itself. @returns The ports in the `server.N` lines. */
+/**
+ * @param ownHost Takes the place of 0.0.0.0, by which a server may list itself.
+ * @returns The ports in the `server.N` lines.
+ */
 export function listedPorts({ servers }: Membership, ownHost: string): ServerPort[] {
   return servers.flatMap(({ addresses, client, secureClient }) =>
     addresses.flatMap(({ host: listed, electionPort, quorumPort }): ServerPort[] => {

@@ -1,6 +1,9 @@
 /** A fault of a configuration, a server or an ensemble, and what to do about it. */
 export interface Finding {
-  /** An error loses data or service now or at the next restart; a warning may do so one day. A note is no fault. */
+  /**
+   * An error loses data or service now or at the next restart; a warning may do so one day. A note is no
+   * fault.
+   */
   readonly severity: "error" | "warning" | "note";
   /** The server or file that it is about. */
   readonly where: string;

@@ -14,7 +14,9 @@ function sequenceFinding({ path, numbersLeft }: HighCounter): Omit<Finding, "whe
   };
 }
 
-/** From this part of `maxTreeBytes` on, a tree counts as full: a write is refused before it crosses the limit. */
+/**
+ * From this part of `maxTreeBytes` on, a tree counts as full: a write is refused before it crosses the limit.
+ */
 const fullPart = 0.99;
 
 /** @returns Undefined if the tree is far from its limit. */
@@ -44,7 +46,8 @@ function treeSizeFinding(size: TreeSizeStatus): Omit<Finding, "where"> | undefin
 /**
  * All servers have the same data, so they mostly have the same findings.
  *
- * @returns One finding about sequence numbers, and one for each value of `maxTreeBytes` that the tree is near.
+ * @returns One finding about sequence numbers, and one for each value of `maxTreeBytes` that the tree is
+ *   near.
  */
 export function limitFindings(
   servers: readonly {

@@ -17,11 +17,15 @@ export function isOwnKey(key: string): boolean {
   return ownKeys.includes(key) || /^(?:server\.|group|weight)/.test(key);
 }
 
-/** Removes empty containers and expired TTL znodes every second, not every minute, so that a test need not wait. */
+/**
+ * Removes empty containers and expired TTL znodes every second, not every minute, so that a test need not
+ * wait.
+ */
 const containerCheck: Setting = ["znode.container.checkIntervalMs", "1000"];
 
 /**
- * Short timeouts, as all nodes are on one machine. Session timeouts may still be as long as in real ensembles.
+ * Short timeouts, as all nodes are on one machine. Session timeouts may still be as long as in real
+ * ensembles.
  */
 const localSettings: readonly Setting[] = [
   ["tickTime", "500"],
@@ -80,8 +84,8 @@ export function withSettings(text: string, settings: readonly Setting[]): string
 }
 
 /**
- * Changes the ports in the server lines of a zoo.cfg or a dynamic file. Other ports stay, as servers that are not part of the
- * layout may have joined.
+ * Changes the ports in the server lines of a zoo.cfg or a dynamic file. Other ports stay, as servers that are
+ * not part of the layout may have joined.
  */
 export function withPorts(text: string, from: Layout, to: Layout): string {
   const moved = new Map<string, string>();

@@ -79,7 +79,10 @@ export function stateOfFinding(finding: ServerFinding): NodeState {
   }
 }
 
-/** @returns The id of the leader; undefined if there is none. One that was just deposed may not know it yet, and has an older zxid. */
+/**
+ * @returns The id of the leader; undefined if there is none. One that was just deposed may not know it yet,
+ *   and has an older zxid.
+ */
 export function leaderOf(nodes: readonly NodeView[]): number | undefined {
   return nodes.filter(({ state }) => isLeading(state)).sort((a, b) => Number(b.zxid) - Number(a.zxid))[0]?.id;
 }

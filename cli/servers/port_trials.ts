@@ -1,6 +1,6 @@
 /**
- * Measures whether an ensemble is secure: tries each port of each member, first without TLS, then with TLS and no
- * certificate. `zoon secure`, `doctor` and `status` all judge by this.
+ * Measures whether an ensemble is secure: tries each port of each member, first without TLS, then with TLS
+ * and no certificate. `zoon secure`, `doctor` and `status` all judge by this.
  */
 import { connect } from "node:net";
 import { hostAndPort } from "../../src/base/host.ts";

@@ -49,7 +49,8 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     }
     await drain();
     if (stopStart.signal.aborted) process.exit(ExitCode.done);
-    // After an unexpected error a part of the server may still run. The process must end, since nothing could stop that part.
+    // After an unexpected error a part of the server may still run. The process must end, since nothing could
+    // stop that part.
     setTimeout(() => process.exit(), halfStartedMs).unref();
     throw startFailure(error, config);
   }
@@ -80,7 +81,10 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
   process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
 }
 
-/** Opens the port of the console if `--console` is given. If the port is taken, the server warns and serves its clients anyway. */
+/**
+ * Opens the port of the console if `--console` is given. If the port is taken, the server warns and serves
+ * its clients anyway.
+ */
 async function openConsole(
   server: RunningServer,
   { storage }: ServerConfig,

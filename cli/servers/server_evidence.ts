@@ -42,7 +42,8 @@ export type EvidenceWord = "srvr" | "conf" | "mntr" | "cons" | "hash" | "dirs" |
  * Asks a server. Never rejects.
  *
  * @param words What to ask (default: all that the checks need).
- * @param ask Sends a word. By default only an empty reply to the first one needs an explanation: that to `hash` may well be empty.
+ * @param ask Sends a word. By default only an empty reply to the first one needs an explanation: that to
+ *   `hash` may well be empty.
  */
 export async function examineServer(
   address: ServerAddress,

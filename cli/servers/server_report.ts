@@ -108,7 +108,10 @@ function finite(text: string): number {
   return Number.isFinite(value) ? value : 0;
 }
 
-/** Removes the build date and the commit after the last dash. In Debian's package that is an unfilled placeholder. */
+/**
+ * Removes the build date and the commit after the last dash. In Debian's package that is an unfilled
+ * placeholder.
+ */
 function shortVersion(text: string): string {
   return text.replace(/,.*$/s, "").replace(/-(?:[0-9a-f]{40}|\$\{.*\})$/, "");
 }
@@ -119,7 +122,10 @@ export interface MonitorReport {
   readonly ephemerals: number | undefined;
   readonly watches: number | undefined;
   readonly dataBytes: number | undefined;
-  /** Learners in step with this leader: followers, those of them without a vote, observers. `learners` counts all. */
+  /**
+   * Learners in step with this leader: followers, those of them without a vote, observers. `learners` counts
+   * all.
+   */
   readonly syncedFollowers: number | undefined;
   readonly syncedNonVotingFollowers: number | undefined;
   readonly syncedObservers: number | undefined;
@@ -127,14 +133,17 @@ export interface MonitorReport {
   /** How often since its start the server's data differed from the digest of a txn. */
   readonly digestMismatches?: number;
   /**
-   * Code of the error with which the server's disk refuses writes, such as ENOSPC; undefined while writes succeed.
+   * Code of the error with which the server's disk refuses writes, such as ENOSPC; undefined while writes
+   * succeed.
    */
   readonly diskError?: string;
   /** Why the data of a leader has replaced the server's own since its start; undefined if it has not. */
   readonly healed?: string;
   /** Why a read-only server has no leader. */
   readonly waiting?: Waiting;
-  /** What a mirror does (`zoon mirror`), such as `Following server 2 (zk2:2888)`; undefined for other servers. */
+  /**
+   * What a mirror does (`zoon mirror`), such as `Following server 2 (zk2:2888)`; undefined for other servers.
+   */
   readonly mirror?: string;
   /** Txns that its leader has and it has not; undefined unless it follows one. */
   readonly mirrorBehindTxns?: number;

@@ -26,7 +26,8 @@ export function batchHost(source: ShellHost["source"], json: boolean): BatchHost
 /**
  * Runs `work` to its end or until a signal, then ends the session and writes all output.
  *
- * @param end Ends the session. By default it is closed, so that its ephemeral znodes are deleted now and not after its timeout.
+ * @param end Ends the session. By default it is closed, so that its ephemeral znodes are deleted now and not
+ *   after its timeout.
  * @returns The exit code.
  */
 export async function runBatch(

@@ -74,7 +74,10 @@ Examples:
   $ zoon shell -f register.zk --var host=a
   $ zoon shell --keep-going < script`;
 
-/** Accepts the flags of Apache's shell as well as ours. Words after the command's name are left to the command. */
+/**
+ * Accepts the flags of Apache's shell as well as ours. Words after the command's name are left to the
+ * command.
+ */
 class ShellCommandLine extends Command {
   override parseOptions(args: string[]): { operands: string[]; unknown: string[] } {
     const ours = fromApacheFlags(args, (flag, advice) => {

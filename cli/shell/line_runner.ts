@@ -16,7 +16,10 @@ export interface Outcome {
   readonly failure?: Failure;
 }
 
-/** Runs lines and prints their results and errors: in the language of `zoon shell`, or as Apache's zkCli does. No method rejects. */
+/**
+ * Runs lines and prints their results and errors: in the language of `zoon shell`, or as Apache's zkCli does.
+ * No method rejects.
+ */
 export interface LineRunner {
   /** True between `begin` and `commit`. */
   readonly isInTransaction: boolean;

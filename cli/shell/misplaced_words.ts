@@ -23,7 +23,10 @@ export function misplacedWords(
     flagForData(command, words);
 }
 
-/** Every other command of `zoon` takes `-s HOST` anywhere. Here `-s` after the command is one of zkCli's flags, mostly `--stat`. */
+/**
+ * Every other command of `zoon` takes `-s HOST` anywhere. Here `-s` after the command is one of zkCli's
+ * flags, mostly `--stat`.
+ */
 function serverAfterCommand(
   command: ShellCommand,
   words: readonly string[],
@@ -31,7 +34,8 @@ function serverAfterCommand(
 ): string | null {
   const end = words.includes("--") ? words.indexOf("--") : words.length;
   const hasData = command.operands.some(({ kind }) => kind === "data");
-  // Where no data is taken, a host without a port can be recognised, too. `get /a -s true` is zkCli's old form of a watch.
+  // Where no data is taken, a host without a port can be recognised, too. `get /a -s true` is zkCli's old
+  // form of a watch.
   const isServer = (word: string) =>
     servers.test(word) || (!hasData && /^(?!true$|false$|watch$)\w[\w.,-]*$/.test(word));
   const at = words.findIndex((word, index) => word === "-s" && index + 1 < end && isServer(words[index + 1]));

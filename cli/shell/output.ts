@@ -3,7 +3,9 @@ import { isClosedPipe, outputProblem } from "../kit/output.ts";
 
 /** Output of a shell: results go to stdout, everything else to stderr, both in the order of the calls. */
 export interface ShellOutput {
-  /** True if results are not written any more: the reader has closed the pipe, or there is a {@link problem}. */
+  /**
+   * True if results are not written any more: the reader has closed the pipe, or there is a {@link problem}.
+   */
   readonly isLost: boolean;
   /** Why results could not be written, as on a full disk. A closed pipe is no problem. */
   readonly problem: string | null;
@@ -28,8 +30,9 @@ interface Chunk {
 }
 
 /**
- * Writes to files and pipes. What is printed in one event-loop turn takes one write. A pipe is written off the main thread, so a slow
- * reader slows the shell down while the session's pings continue. (The runtime's streams take longer to load than most commands run.)
+ * Writes to files and pipes. What is printed in one event-loop turn takes one write. A pipe is written off
+ * the main thread, so a slow reader slows the shell down while the session's pings continue. (The runtime's
+ * streams take longer to load than most commands run.)
  */
 export class Output implements ShellOutput {
   isLost = false;

@@ -36,9 +36,10 @@ export interface ParsedCall {
 }
 
 /**
- * Reads the words after a command's name, and checks all that can be checked without a server. As in Apache's shell, flags may stand
- * before, between or after the operands, `-sw` is `-s -w`, and `-t5`, `-t=5` and `-t 5` are the same. Beyond that, flags have long
- * names, and `--` precedes operands that begin with `-`. Negative numbers, quoted words and values of variables are never flags.
+ * Reads the words after a command's name, and checks all that can be checked without a server. As in Apache's
+ * shell, flags may stand before, between or after the operands, `-sw` is `-s -w`, and `-t5`, `-t=5` and
+ * `-t 5` are the same. Beyond that, flags have long names, and `--` precedes operands that begin with `-`.
+ * Negative numbers, quoted words and values of variables are never flags.
  *
  * @throws {CommandError} In most cases a {@linkcode UsageError}.
  */

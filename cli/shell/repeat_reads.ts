@@ -50,7 +50,10 @@ export function repeatingReads(client: ZooKeeper, writesSent: () => number): Zoo
   });
 }
 
-/** @throws {ConnectionLossError} No connection came in time, or `mayRepeat` says no. @throws What `read` throws. */
+/**
+ * @throws {ConnectionLossError} No connection came in time, or `mayRepeat` says no.
+ * @throws What `read` throws.
+ */
 export async function repeatRead<T>(
   client: ZooKeeper,
   read: () => Promise<T>,

@@ -73,7 +73,9 @@ export interface Call<F extends FlagTable = FlagTable> {
   readonly operands: readonly Word[];
   /** The operand of kind `data`, or the content of `--file`; null if there is neither. */
   readonly data: Uint8Array | null;
-  /** True if the result is printed as JSON. A command that prints its text piece by piece must not do so then. */
+  /**
+   * True if the result is printed as JSON. A command that prints its text piece by piece must not do so then.
+   */
   readonly json: boolean;
   /** While a script is checked: the texts of the words whose values are not known yet. */
   readonly pending: readonly string[];
@@ -99,7 +101,10 @@ export interface Answer {
   /** Called only for `--json`. Absent if the command has printed that itself. */
   readonly json?: () => Json;
   readonly value?: Kept;
-  /** Says what is missing from the result, or that the answer to a question is no. It is printed on stderr, and the exit code is 1. */
+  /**
+   * Says what is missing from the result, or that the answer to a question is no. It is printed on stderr,
+   * and the exit code is 1.
+   */
   readonly incomplete?: string;
 }
 
@@ -122,7 +127,10 @@ export interface RunnerSession {
   readonly closed: boolean;
   /** The client if it is connected now, else null. */
   readonly ready: ZooKeeper | null;
-  /** @returns The client, connected. @throws {CommandError} The session is closed, or no server can be reached. */
+  /**
+   * @returns The client, connected.
+   * @throws {CommandError} The session is closed, or no server can be reached.
+   */
   client(): Promise<ZooKeeper>;
   /** Closes the session and opens another; null: with the same servers. @throws {CommandError} */
   connect(servers: string | null): Promise<void>;
@@ -160,21 +168,30 @@ export interface Shell {
   /** Mode of addWatch calls without `-m`. */
   addWatchMode: AddWatchMode;
 
-  /** Makes {@link client} a connected one. The shell does so itself for a command that needs a session. @throws {CommandError} */
+  /**
+   * Makes {@link client} a connected one. The shell does so itself for a command that needs a session.
+   * @throws {CommandError}
+   */
   connect(): Promise<void>;
   /**
-   * @returns The listener for a watch on this path, which prints its events. It is the same for all watches: a watch that is set
-   *   twice then fires once, as in Apache's shell.
+   * @returns The listener for a watch on this path, which prints its events. It is the same for all watches:
+   *   a watch that is set twice then fires once, as in Apache's shell.
    */
   watcher(path: string): WatchListener;
   /** To be called when the session has created an ephemeral znode. */
   onEphemeral(path: string): void;
-  /** @throws {CommandError} Once, if a script's session has expired with ephemeral znodes: the script relies on them. */
+  /**
+   * @throws {CommandError} Once, if a script's session has expired with ephemeral znodes: the script relies
+   *   on them.
+   */
   checkEphemerals(): void;
   /** Ends the shell after this command. */
   quit(): void;
 
-  /** Writes a long result to stdout. A slow reader slows it down, and it stops when nobody takes the output any more. */
+  /**
+   * Writes a long result to stdout. A slow reader slows it down, and it stops when nobody takes the output
+   * any more.
+   */
   printAll(pieces: Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>): Promise<void>;
   /** Reads a local file, or standard input for `-`. @throws {UsageError} It cannot be read. */
   readInput(file: string): Promise<Uint8Array>;
@@ -182,7 +199,10 @@ export interface Shell {
   lendTerminal<T>(work: () => Promise<T>): Promise<T>;
   /** Writes a line to stderr. */
   warn(line: string): void;
-  /** @returns A progress line on stderr; it shows nothing if stderr is not a terminal. It is cleared when the command prints or ends. */
+  /**
+   * @returns A progress line on stderr; it shows nothing if stderr is not a terminal. It is cleared when the
+   *   command prints or ends.
+   */
   progress(): Progress;
 }
 
@@ -232,7 +252,10 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly isQuestion?: boolean;
   /** What `name = command` keeps: a text, or the data or path of a znode with its Stat. Absent: nothing. */
   readonly keeps?: "text" | "data" | "path";
-  /** Between `begin` and `commit` it is a step of the transaction, or runs at once. Absent: it is refused there. */
+  /**
+   * Between `begin` and `commit` it is a step of the transaction, or runs at once. Absent: it is refused
+   * there.
+   */
   readonly inTransaction?: StepSpec<F> | "runs";
   /** Finds flags and operands that do not go together, before anything is sent. @throws {CommandError} */
   check?(call: Call<F>): void;
@@ -242,8 +265,8 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    */
   readonly rehearse?: "runs" | ((call: Call<F>, shell: Rehearsal) => Promise<void> | void);
   /**
-   * True if `run` sends all its requests at once and prints nothing itself. The next line may then be sent before the replies
-   * come.
+   * True if `run` sends all its requests at once and prints nothing itself. The next line may then be sent
+   * before the replies come.
    */
   sendsAtOnce?(call: Call<F>): boolean;
   /** Of a command with `sendsAtOnce`: true if it changes znodes. */
@@ -262,8 +285,8 @@ const defaults = { flags: {}, operands: [], needsSession: true };
 /**
  * Defines a command. The types of the call's flags follow from the definition.
  *
- * The result has a wider type, since a table holds commands with different flags. That is safe: {@linkcode parseCall}
- * creates calls from the same flags.
+ * The result has a wider type, since a table holds commands with different flags. That is safe:
+ * {@linkcode parseCall} creates calls from the same flags.
  */
 export function defineCommand<const F extends FlagTable = Record<never, never>>(
   command: Omit<ShellCommand<F>, keyof typeof defaults> & Partial<ShellCommand<F>>,

@@ -54,7 +54,8 @@ const valueFlags: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Replaces zkCli's flags by ours, up to the first word of the command. The rest is left as it is, but `--server` is moved to the front.
+ * Replaces zkCli's flags by ours, up to the first word of the command. The rest is left as it is, but
+ * `--server` is moved to the front.
  *
  * @param onUnknown Called for a flag of other shells, and for a word that resembles one of zkCli's flags:
  *   commander would read `-serve x` as `-s erve`.

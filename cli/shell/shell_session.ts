@@ -31,8 +31,8 @@ const stateNames: Readonly<Record<ClientState, string>> = {
 /** What a session needs of its shell. */
 export interface SessionHost {
   /**
-   * True for an interactive shell: it also reports successful connections, and opens another session at once after an
-   * expiry.
+   * True for an interactive shell: it also reports successful connections, and opens another session at once
+   * after an expiry.
    */
   readonly interactive: boolean;
   /** Prints a notice of one or more lines. */
@@ -41,7 +41,9 @@ export interface SessionHost {
   onState?(change: StateChange): void;
 }
 
-/** The shell's session. It is opened when a command needs it, replaced after an expiry, and closed at the end. */
+/**
+ * The shell's session. It is opened when a command needs it, replaced after an expiry, and closed at the end.
+ */
 export class ShellSession {
   readonly #options: ShellOptions;
   readonly #host: SessionHost;

@@ -20,7 +20,10 @@ const chunkChars = 64 * 1024;
 export interface ShellHost {
   /** Where its commands come from: the command line, a file, standard input, or a person. */
   readonly source: "words" | "file" | "stdin" | "prompt";
-  /** True if the shell is to behave as Apache's, which prints no notes of its own, and the same for a terminal as for a pipe. */
+  /**
+   * True if the shell is to behave as Apache's, which prints no notes of its own, and the same for a terminal
+   * as for a pipe.
+   */
   readonly isZkCli?: boolean;
   readonly output: ShellOutput;
   readonly screen: Screen | null;
@@ -32,7 +35,10 @@ export interface ShellHost {
   readonly pauseTerminal?: () => () => void;
 }
 
-/** What lasts from one command to the next. It runs calls that have been parsed, whatever the syntax of their lines. */
+/**
+ * What lasts from one command to the next. It runs calls that have been parsed, whatever the syntax of their
+ * lines.
+ */
 export class ShellState implements Shell {
   readonly commands: readonly ShellCommand[];
   readonly session: RunnerSession;
@@ -82,7 +88,9 @@ export class ShellState implements Shell {
     return this.host.source === "file" || this.host.source === "stdin";
   }
 
-  /** With `--keep-going`, the lines after a failed `cd` or `connect` must not act at the old place or servers. */
+  /**
+   * With `--keep-going`, the lines after a failed `cd` or `connect` must not act at the old place or servers.
+   */
   onFailure({ name }: ShellCommand, { exitCode }: Failure): void {
     if (this.isScript && name === "cd") this.place = null;
     if (this.isScript && name === "connect" && exitCode === ExitCode.usage) void this.session.close();

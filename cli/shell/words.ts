@@ -64,7 +64,10 @@ export type Lookup = (name: string, field: string | undefined) => Replacement | 
 export class Word {
   /** The word as text; bytes are read as UTF-8. */
   readonly text: string;
-  /** Its start, as far as that was typed without quotes and variables. Only this can make it a flag or a comment. */
+  /**
+   * Its start, as far as that was typed without quotes and variables. Only this can make it a flag or a
+   * comment.
+   */
   readonly bare: string;
   readonly source: Source;
   #data: Uint8Array | null | undefined;
@@ -94,7 +97,9 @@ export class Word {
     return use?.value.emptyPart ?? use?.name;
   }
 
-  /** The word as data, also if it is not valid UTF-8. Null if it is just the value of a znode without data. */
+  /**
+   * The word as data, also if it is not valid UTF-8. Null if it is just the value of a znode without data.
+   */
   get data(): Uint8Array | null {
     return this.#data === undefined ? this.#data = encoder.encode(this.text) : this.#data;
   }
@@ -120,7 +125,8 @@ export function splitLine(line: string, lookup: Lookup = () => undefined): Split
 }
 
 /**
- * @returns How to type a word so that {@linkcode splitLine} gives it back. @param quote A quote that is already open.
+ * @returns How to type a word so that {@linkcode splitLine} gives it back.
+ * @param quote A quote that is already open.
  */
 export function typeWord(text: string, quote: SplitLine["openQuote"] = null): string {
   if (quote === "'") return `'${text}`;

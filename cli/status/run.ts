@@ -52,7 +52,9 @@ export async function runStatus({ server, timeout, json }: StatusFlags): Promise
   return ExitCode.failed;
 }
 
-/** @returns The ports of the ensemble that need no certificate; undefined unless this command connects by TLS. */
+/**
+ * @returns The ports of the ensemble that need no certificate; undefined unless this command connects by TLS.
+ */
 async function openPorts(
   addresses: readonly ServerAddress[],
   servers: readonly ServerStatus[],

@@ -3,7 +3,9 @@ import { type ServerEvidence, waitingIn } from "../servers/server_evidence.ts";
 import { lagTxnsOf, rate, ratesBetween } from "../servers/server_rates.ts";
 import { waitingText } from "../servers/waiting.ts";
 
-/** Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement. */
+/**
+ * Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement.
+ */
 export interface ServerLoad {
   /** `host:port`. */
   readonly server: string;
@@ -20,7 +22,9 @@ export interface ServerLoad {
   readonly connections?: number;
   readonly watches?: number;
   readonly znodes?: number;
-  /** Txns that the leader has and this server does not yet. The servers are asked at slightly different times. */
+  /**
+   * Txns that the leader has and this server does not yet. The servers are asked at slightly different times.
+   */
   readonly lagTxns?: number;
   readonly diskBytes?: number;
 }
@@ -115,7 +119,9 @@ function newestZxid(servers: readonly ServerEvidence[]): string | undefined {
     : zxids.reduce((most, each) => BigInt(each) > BigInt(most) ? each : most);
 }
 
-/** @returns The txns of the zxid's epoch. A new epoch begins at 0, so the rate is unknown for one interval. */
+/**
+ * @returns The txns of the zxid's epoch. A new epoch begins at 0, so the rate is unknown for one interval.
+ */
 function countOf(zxid: string | undefined): number | undefined {
   return zxid === undefined ? undefined : Number(BigInt(zxid) & 0xffffffffn);
 }

@@ -156,7 +156,9 @@ function bodyEndOf({ bytes, start, end }: LogFileReader): number {
   }
 }
 
-/** A log file that is written with new checksums. It must not exist, and gets its name when it is complete. */
+/**
+ * A log file that is written with new checksums. It must not exist, and gets its name when it is complete.
+ */
 class LogCopy {
   readonly path: string;
   readonly #partialPath: string;

@@ -10,8 +10,8 @@ const names = new Map<number, string>(Object.entries(OpCode).map(([name, code]) 
 const times = new Intl.DateTimeFormat("en-US", { dateStyle: "short", timeStyle: "long" });
 
 /**
- * @returns The line that Apache's TxnLogToolkit prints for a txn. An ACL has a newline in it, there and here. Characters that a
- *   terminal would act on are escaped.
+ * @returns The line that Apache's TxnLogToolkit prints for a txn. An ACL has a newline in it, there and here.
+ *   Characters that a terminal would act on are escaped.
  */
 export function txnLine(header: TxnHeader, txn: TxnBody): string {
   const { timeMs, clientId, cxid, zxid, type } = header;

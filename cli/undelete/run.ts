@@ -51,7 +51,10 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   return ExitCode.done;
 }
 
-/** @returns The installed server's ensemble if the data are read there, so that they return to where they come from. */
+/**
+ * @returns The installed server's ensemble if the data are read there, so that they return to where they come
+ *   from.
+ */
 function hostsOfData(dataDir: string | undefined): string | undefined {
   return (dataDir ?? ownServerData()) === installedConfig ? hostsOfInstalled() : undefined;
 }

@@ -4,7 +4,9 @@ import { configPath, scriptVariable } from "./script_variable.ts";
 
 const variable = "CLIENT_JVMFLAGS";
 
-/** Sets the variable with the flags for clients as Apache's zkCli.sh does: from the scripts beside zoo.cfg. */
+/**
+ * Sets the variable with the flags for clients as Apache's zkCli.sh does: from the scripts beside zoo.cfg.
+ */
 export function takeClientFlags(): void {
   try {
     const flags = scriptVariable(variable, configPath("zoo.cfg", undefined));

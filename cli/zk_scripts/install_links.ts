@@ -6,7 +6,8 @@ import { scriptNames } from "./names.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 
 /**
- * Makes a link to this program for each name. Links are replaced; a file of that name stays, since it may be Apache's.
+ * Makes a link to this program for each name. Links are replaced; a file of that name stays, since it may be
+ * Apache's.
  *
  * @throws {CliError} If a link cannot be made.
  */

@@ -1,6 +1,9 @@
 import { basename } from "node:path";
 
-/** ZooKeeper's scripts that `zoon` replaces when it is called by their names, and the arguments that each stands for. */
+/**
+ * ZooKeeper's scripts that `zoon` replaces when it is called by their names, and the arguments that each
+ * stands for.
+ */
 const scripts: Readonly<Record<string, readonly string[]>> = {
   "zkServer.sh": ["zk-server"],
   "zkCli.sh": ["shell", "--as-zkcli"],

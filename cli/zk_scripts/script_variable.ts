@@ -8,7 +8,10 @@ import { readFile } from "../kit/files/read_file.ts";
 /** Scripts beside zoo.cfg that Apache's and Debian's start scripts run first. */
 const scripts = ["zookeeper-env.sh", "java.env", "environment"] as const;
 
-/** @returns A variable as Apache's start script would have it: from the scripts beside zoo.cfg, else from the environment. */
+/**
+ * @returns A variable as Apache's start script would have it: from the scripts beside zoo.cfg, else from the
+ *   environment.
+ */
 export function scriptVariable(name: string, zooCfg: string): string | undefined {
   const directory = dirname(zooCfg);
   const known: Environment = { ...process.env, ZOOCFGDIR: directory };

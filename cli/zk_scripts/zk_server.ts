@@ -121,8 +121,8 @@ async function start(zooCfg: string): Promise<ExitCode> {
 }
 
 /**
- * Opens the file for the server's output. Without `ZOO_LOG_DIR` it is in the current directory, or in the data directory if this user may not
- * write there, as in `/`.
+ * Opens the file for the server's output. Without `ZOO_LOG_DIR` it is in the current directory, or in the
+ * data directory if this user may not write there, as in `/`.
  */
 function openLog(
   zooCfg: string,
@@ -179,7 +179,10 @@ async function status(zooCfg: string): Promise<ExitCode> {
   return ExitCode.failed;
 }
 
-/** The server's own certificate, by which this command can ask it. The server's name is not checked: nothing but its role is read. */
+/**
+ * The server's own certificate, by which this command can ask it. The server's name is not checked: nothing
+ * but its role is read.
+ */
 function identityOf({ keyStore }: TlsConfig): TlsOptions & { readonly rejectUnauthorized: boolean } {
   const { path, password, passwordPath } = keyStore;
   const secret = passwordPath === undefined ? password : secretText(readNamedFile(passwordPath));

@@ -8,7 +8,8 @@ import { CliError, failure } from "../kit/errors.ts";
  * Finds out from the logs when a znode was last deleted, and loads the tree as it was before.
  *
  * @param path As the server has it, without a chroot.
- * @returns Null if the logs have no deletion of it. @throws {CliError} It was ephemeral, or the files do not reach back.
+ * @returns Null if the logs have no deletion of it.
+ * @throws {CliError} It was ephemeral, or the files do not reach back.
  */
 export function loadBeforeDeletion(
   files: PastFiles,

@@ -1,6 +1,6 @@
 /**
- * The sorted children of a znode. There may be millions, so their names stay in the bytes of the reply until they are used, and
- * sorting pauses for the session's pings.
+ * The sorted children of a znode. There may be millions, so their names stay in the bytes of the reply until
+ * they are used, and sorting pauses for the session's pings.
  */
 import {
   ConnectionLossError,

@@ -1,8 +1,8 @@
 import { NoAuthError, NoNodeError, type Stat, type ZooKeeper } from "../../mod.ts";
 
 /**
- * Compares a znode's data. No data is not the same as empty data. Call `sync` first: a server that lags behind
- * could show data that another client has replaced.
+ * Compares a znode's data. No data is not the same as empty data. Call `sync` first: a server that lags
+ * behind could show data that another client has replaced.
  *
  * @returns The Stat if the znode has this data; null if it has other data, is missing, or may not be read.
  */

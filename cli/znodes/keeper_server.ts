@@ -1,6 +1,6 @@
 /**
- * Requests of ClickHouse Keeper, which Zoon has, too. They do in one request what takes ZooKeeper's own requests many. Callers do without
- * them where a server lacks or refuses them.
+ * Requests of ClickHouse Keeper, which Zoon has, too. They do in one request what takes ZooKeeper's own
+ * requests many. Callers do without them where a server lacks or refuses them.
  */
 import { UnimplementedError, ZkError, type ZooKeeper } from "../../mod.ts";
 import { limits } from "../../src/base/limits.ts";
@@ -21,7 +21,8 @@ const known = new WeakMap<ZooKeeper, Promise<ReadonlySet<string>>>();
 /**
  * Deletes a znode and all below it in one txn.
  *
- * @returns How many znodes were deleted. Null: nothing was, and other requests will tell why. @throws {ZkError} The connection broke.
+ * @returns How many znodes were deleted. Null: nothing was, and other requests will tell why.
+ * @throws {ZkError} The connection broke.
  */
 export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<number | null> {
   const serverPath = withChroot(client.chroot, path);
@@ -59,7 +60,10 @@ export function listWithStats(client: ZooKeeper, path: string): Promise<JuteRead
   );
 }
 
-/** @returns The body of the reply; null if the server lacks the request, or refuses it. @throws {ZkError} The connection broke. */
+/**
+ * @returns The body of the reply; null if the server lacks the request, or refuses it.
+ * @throws {ZkError} The connection broke.
+ */
 async function ask(
   client: ZooKeeper,
   feature: string,

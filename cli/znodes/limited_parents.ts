@@ -1,12 +1,12 @@
 /**
  * Creates znodes below parents whose ACL does not allow it, such as those of another user.
  *
- * ZooKeeper checks the parent's ACL for each new child, and a transaction cannot change ACLs. So a new parent first gets its ACL and more
- * entries, which give all rights to this client alone. They are removed once all children are there. Others never have more rights than the ACL
- * gives them.
+ * ZooKeeper checks the parent's ACL for each new child, and a transaction cannot change ACLs. So a new parent
+ * first gets its ACL and more entries, which give all rights to this client alone. They are removed once all
+ * children are there. Others never have more rights than the ACL gives them.
  *
- * The entries name the logins of this client. If it has none, it gets {@link ownLogin}: an entry for its address would let in everybody on the
- * same machine.
+ * The entries name the logins of this client. If it has none, it gets {@link ownLogin}: an entry for its
+ * address would let in everybody on the same machine.
  */
 import { type Acl, NoAuthError, Perms, ZkError, type ZooKeeper } from "../../mod.ts";
 import { parentPath } from "../../src/protocol/path.ts";
@@ -14,7 +14,10 @@ import { aclKey } from "../kit/text/acl_text.ts";
 import { ownLogin } from "./own_login.ts";
 import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
 
-/** Permissions of the entries for each login. Nobody else divides them like this, so a later call recognises them. */
+/**
+ * Permissions of the entries for each login. Nobody else divides them like this, so a later call recognises
+ * them.
+ */
 const addedPerms: readonly number[] = [Perms.create | Perms.delete | Perms.write | Perms.admin, Perms.read];
 
 /** The server replaces "auth" by all names under which the client has logged in. */
@@ -65,7 +68,8 @@ export class LimitedParents {
   }
 
   /**
-   * @returns The ACL for the moment in which data and ACL of a znode are replaced: it lets only those read who may do so before and after.
+   * @returns The ACL for the moment in which data and ACL of a znode are replaced: it lets only those read
+   *   who may do so before and after.
    */
   async between(before: readonly Acl[], after: readonly Acl[]): Promise<readonly Acl[]> {
     const both = [
@@ -99,7 +103,10 @@ export class LimitedParents {
     if (at >= 0) this.#parents.splice(at, 1);
   }
 
-  /** Removes the additional entries, those of the top last: until then a later call can look below it, and what is limited is complete. */
+  /**
+   * Removes the additional entries, those of the top last: until then a later call can look below it, and
+   * what is limited is complete.
+   */
   async limit(signal: AbortSignal): Promise<void> {
     await forEachPipelined(
       this.#parents.toReversed(),

@@ -8,8 +8,9 @@ import { statePath } from "../kit/files/state_path.ts";
 let unsaved: string | undefined;
 
 /**
- * A login for scheme digest that only this user of this machine has. A command without a login gives itself rights by it, for the time of its
- * work. The password is in a file, so that the command can continue after an interruption.
+ * A login for scheme digest that only this user of this machine has. A command without a login gives itself
+ * rights by it, for the time of its work. The password is in a file, so that the command can continue after
+ * an interruption.
  *
  * @returns Such as `zoon-restore:PASSWORD`.
  */

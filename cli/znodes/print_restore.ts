@@ -20,7 +20,8 @@ const plannedWords: typeof doneWords = {
 };
 
 /**
- * Prints the steps of a restore, and a summary. Znodes that already have the right data and ACL are only counted.
+ * Prints the steps of a restore, and a summary. Znodes that already have the right data and ACL are only
+ * counted.
  *
  * @throws What the restore throws, after the steps before it were printed.
  */

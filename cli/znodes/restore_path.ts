@@ -14,8 +14,8 @@ export interface RestoredPath {
 }
 
 /**
- * Writes a subtree of an earlier tree into an ensemble. Missing parents of the old path are restored, too. The parent of a new path must
- * exist. What the result lacks is printed on stderr.
+ * Writes a subtree of an earlier tree into an ensemble. Missing parents of the old path are restored, too.
+ * The parent of a new path must exist. What the result lacks is printed on stderr.
  *
  * @returns As `restoreSubtree`. @throws {CliError}
  */

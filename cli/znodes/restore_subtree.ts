@@ -1,8 +1,9 @@
 /**
  * Writes a subtree of a backup or of an earlier state into a running ensemble.
  *
- * It sends the difference as ordinary writes, which are replicated and logged, fire watches and need permission. A large subtree takes
- * several transactions and is not atomic. If one fails, the same call continues from there.
+ * It sends the difference as ordinary writes, which are replicated and logged, fire watches and need
+ * permission. A large subtree takes several transactions and is not atomic. If one fails, the same call
+ * continues from there.
  */
 import {
   type Acl,
@@ -32,10 +33,14 @@ export interface RestoreOptions {
   readonly dryRun: boolean;
   /**
    * - `keep`: znodes that exist stay as they are.
-   * - `replace`: they get the data and ACL of the subtree. If another client changes a znode meanwhile, the restore ends.
+   * - `replace`: they get the data and ACL of the subtree. If another client changes a znode meanwhile, the
+   *   restore ends.
    */
   readonly existing: "keep" | "replace";
-  /** Also delete what exists below the target and is not in the subtree. Live ephemerals stay, and their parents. */
+  /**
+   * Also delete what exists below the target and is not in the subtree. Live ephemerals stay, and their
+   * parents.
+   */
   readonly deleteOthers?: boolean;
   /** Takes a sentence about what the result lacks. */
   readonly onLoss?: (sentence: string) => void;
@@ -73,9 +78,11 @@ interface PlacedZnode {
  * Writes a subtree.
  *
  * @param target Path for the first znode. Its parent must exist.
- * @param znodes Each is followed by all that is below it. They are consumed batch by batch, so there may be millions.
+ * @param znodes Each is followed by all that is below it. They are consumed batch by batch, so there may be
+ *   millions.
  * @returns Each step, once it is done. The caller must consume them to the end.
- * @throws {CliError} The server refused a request. The message names it, and how to continue. @throws {CommandError} Interrupted.
+ * @throws {CliError} The server refused a request. The message names it, and how to continue.
+ * @throws {CommandError} Interrupted.
  */
 export async function* restoreSubtree(
   client: ZooKeeper,
@@ -157,7 +164,10 @@ async function listPresent(
   throw failure(`${target} cannot be created: its parent ${parent} does not exist`);
 }
 
-/** An interrupted call leaves parents that only its login may list. What it has completed below them may be closed to it. */
+/**
+ * An interrupted call leaves parents that only its login may list. What it has completed below them may be
+ * closed to it.
+ */
 async function listReadable(
   client: ZooKeeper,
   target: string,
@@ -262,7 +272,8 @@ async function send(
   const shown = steps.map(({ action, path }) => ({ action, path }));
   if (dryRun) return { done: Promise.resolve(shown) };
   const multi = client.multi();
-  // ZooKeeper has no setACL in transactions. A parent needs its new ACL before the transaction creates its children.
+  // ZooKeeper has no setACL in transactions. A parent needs its new ACL before the transaction creates its
+  // children.
   const before: (() => Promise<unknown>)[] = [];
   const after: typeof before = [];
   const closed: Promise<unknown>[] = [];

@@ -1,7 +1,7 @@
 /**
- * Reads the Stats of many znodes from a server that does not send them with a list of children, such as Apache's. One `multiRead` for
- * many znodes is several times faster there than a request for each. But it can only get a Stat together with the data, so it is used
- * only as long as the data is small.
+ * Reads the Stats of many znodes from a server that does not send them with a list of children, such as
+ * Apache's. One `multiRead` for many znodes is several times faster there than a request for each. But it can
+ * only get a Stat together with the data, so it is used only as long as the data is small.
  */
 import type { Stat, ZooKeeper } from "../../mod.ts";
 

@@ -1,8 +1,8 @@
 /**
  * Reads whole subtrees and creates them elsewhere.
  *
- * A small subtree is created in one transaction. A larger one takes several, parents before their children: it is not atomic, and changes
- * that other clients make meanwhile may be missing.
+ * A small subtree is created in one transaction. A larger one takes several, parents before their children:
+ * it is not atomic, and changes that other clients make meanwhile may be missing.
  */
 import {
   type Acl,
@@ -171,7 +171,8 @@ export async function openParents<T extends ZnodeContent>(
 }
 
 /**
- * Moves a subtree: one transaction if it is small enough, else a copy and then deletions that check for changes.
+ * Moves a subtree: one transaction if it is small enough, else a copy and then deletions that check for
+ * changes.
  *
  * @param nodes The subtree at `from`, as {@link readSubtree} gave it.
  * @returns What the copy has lost, in sentences.

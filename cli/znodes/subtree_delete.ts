@@ -14,14 +14,20 @@ const multisMax = 10;
 /** Characters of all paths in one transaction: well below a server's `jute.maxbuffer`. */
 const multiCharsMax = 256 * 1024;
 
-/** Paths that are listed before they are deleted. Of a smaller subtree nothing is deleted if a part of it cannot be listed. */
+/**
+ * Paths that are listed before they are deleted. Of a smaller subtree nothing is deleted if a part of it
+ * cannot be listed.
+ */
 const portionMax = 50_000;
 
 /** How often the subtree is listed again because other clients changed it meanwhile. */
 const roundsMax = 5;
 
 export interface DeleteOptions {
-  /** Znodes per transaction; 0 deletes one by one. Without it all are deleted at once, if the server can do that. */
+  /**
+   * Znodes per transaction; 0 deletes one by one. Without it all are deleted at once, if the server can do
+   * that.
+   */
   readonly batch?: number;
   readonly signal: AbortSignal;
   readonly onFound?: (count: number) => void;
@@ -70,7 +76,10 @@ export async function deleteSubtree(
   }
 }
 
-/** @returns The paths of a subtree in portions, each znode after all that are below it. @throws As {@link walk}. */
+/**
+ * @returns The paths of a subtree in portions, each znode after all that are below it.
+ * @throws As {@link walk}.
+ */
 async function* childrenFirst(
   client: ZooKeeper,
   root: string,

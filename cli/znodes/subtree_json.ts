@@ -6,12 +6,15 @@
  *   "format": "zoon subtree",
  *   "version": 1,
  *   "path": "/app",
- *   "znode": { "data": "x", "children": { "port": { "data": "8080" }, "icon": { "data": { "base64": "AAEC" } } } }
+ *   "znode": {
+ *     "data": "x",
+ *     "children": { "port": { "data": "8080" }, "icon": { "data": { "base64": "AAEC" } } }
+ *   }
  * }
  * ```
  *
- * Data is text if it is UTF-8, else base64. A znode without `data` has null data. A znode without `acl` is open to everybody.
- * A container has `"container": true`, and a TTL znode has `ttlMs`.
+ * Data is text if it is UTF-8, else base64. A znode without `data` has null data. A znode without `acl` is
+ * open to everybody. A container has `"container": true`, and a TTL znode has `ttlMs`.
  *
  * `sequence` is the number of the next sequential child. It is written where it is higher than the number of
  * children, unless there are children and none is sequential: a deleted setting should leave no trace in the
@@ -97,7 +100,11 @@ function isOpen(acl: readonly Acl[]): boolean {
   return acl.length === 1 && acl[0].scheme === "world" && acl[0].perms === Perms.all;
 }
 
-/** Reads what {@link subtreeToJson} wrote. @returns Parents before their children. @throws {UsageError} Says what is wrong, and where. */
+/**
+ * Reads what {@link subtreeToJson} wrote.
+ * @returns Parents before their children.
+ * @throws {UsageError} Says what is wrong, and where.
+ */
 export function subtreeFromJson(text: string): ZnodeContent[] {
   try {
     return znodesOf(checked(fileSchema, parseJson(text), []).znode);

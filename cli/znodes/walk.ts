@@ -1,8 +1,9 @@
 /**
  * Walks a subtree with many requests in flight, so that 10^5 znodes do not take 10^5 round trips.
  *
- * The consumer gets the znodes depth first. The walk reads ahead in that same order, but only so far: its memory does not grow with
- * the tree, apart from the names of the children on the way down. It is not a snapshot. Znodes that are deleted meanwhile are skipped.
+ * The consumer gets the znodes depth first. The walk reads ahead in that same order, but only so far: its
+ * memory does not grow with the tree, apart from the names of the children on the way down. It is not a
+ * snapshot. Znodes that are deleted meanwhile are skipped.
  */
 import { NoAuthError, NoNodeError, type Stat, type WatchListener, type ZooKeeper } from "../../mod.ts";
 import { childPath } from "../../src/protocol/path.ts";
@@ -15,8 +16,8 @@ import { kindOf } from "./znode_kind.ts";
 export const walkRequestsMax = 256;
 
 /**
- * New requests are sent only when this number or fewer are in flight: many then share one packet. One new request per
- * reply would cost client and server a system call each.
+ * New requests are sent only when this number or fewer are in flight: many then share one packet. One new
+ * request per reply would cost client and server a system call each.
  */
 const walkRequestsLow = walkRequestsMax / 2;
 
@@ -39,7 +40,10 @@ export interface WalkOptions {
   readonly watch?: WatchListener;
   /** Called with the number of znodes found so far. */
   readonly onFound?: (count: number) => void;
-  /** Called for each znode below the root whose children this session may not list. Without it the walk fails there. */
+  /**
+   * Called for each znode below the root whose children this session may not list. Without it the walk fails
+   * there.
+   */
   readonly onForbidden?: (path: string) => void;
 }
 
@@ -47,14 +51,18 @@ export interface Visited {
   readonly path: string;
   /** 0 for the root. */
   readonly depth: number;
-  /** Null if the znode could not be read, or did not have to be. With `readsData` it has to, except at the last level. */
+  /**
+   * Null if the znode could not be read, or did not have to be. With `readsData` it has to, except at the
+   * last level.
+   */
   readonly stat: Stat | null;
   /** Null if the walk does not go on below it. */
   readonly children: ChildList | null;
 }
 
 /**
- * @returns Batches of znodes. Each znode comes before the subtrees of its children, and those are sorted by name.
+ * @returns Batches of znodes. Each znode comes before the subtrees of its children, and those are sorted by
+ *   name.
  * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CommandError} Interrupted.
  */
 export async function* walk(
@@ -128,7 +136,8 @@ function childVisit(parent: Visit, siblings: ChildList, place: number): Visit | 
 }
 
 /**
- * One count can save a request for each child. Only Zoon's servers are asked: some others end the connection at this request.
+ * One count can save a request for each child. Only Zoon's servers are asked: some others end the connection
+ * at this request.
  *
  * @returns The number of znodes below a znode; null if it is not known.
  */
@@ -141,7 +150,10 @@ class ReadAhead {
   readonly #client: ZooKeeper;
   readonly #options: WalkOptions;
   readonly #stats: StatBatches | null;
-  /** First of the znodes that are not known yet, in the consumer's order. If the consumer waits, it waits for this one. */
+  /**
+   * First of the znodes that are not known yet, in the consumer's order. If the consumer waits, it waits for
+   * this one.
+   */
   #first: Visit | null;
   #awaited: { readonly visit: Visit; readonly wake: () => void } | null = null;
   #inFlight = 0;
@@ -199,7 +211,10 @@ class ReadAhead {
     return next;
   }
 
-  /** True if there is no need to list a znode's children. The root is listed to see if it exists, and any znode to set a watch. */
+  /**
+   * True if there is no need to list a znode's children. The root is listed to see if it exists, and any
+   * znode to set a watch.
+   */
   #endsAt({ origin, stat, depth }: Visit): boolean {
     const { watch, depth: depthMax = Infinity } = this.#options;
     if (origin === null) return false;

@@ -1,6 +1,6 @@
 /**
- * A Stat shows whether a znode is ephemeral, but hides containers and TTL znodes. Zoon's servers tell the kind of `/a` as the data of
- * `/zookeeper/kind/a`. Apache's have no way to tell it.
+ * A Stat shows whether a znode is ephemeral, but hides containers and TTL znodes. Zoon's servers tell the
+ * kind of `/a` as the data of `/zookeeper/kind/a`. Apache's have no way to tell it.
  */
 import { NoNodeError, UnimplementedError, type ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
@@ -11,7 +11,10 @@ import { sendRaw } from "./keeper_server.ts";
 /** The kinds of znodes that do not end with a session. */
 export type LastingKind = "persistent" | "container" | { readonly ttlMs: number };
 
-/** @returns The kind of a znode that is not ephemeral; null if the server does not tell it. @throws {ZkError} */
+/**
+ * @returns The kind of a znode that is not ephemeral; null if the server does not tell it.
+ * @throws {ZkError}
+ */
 export async function kindOf(client: ZooKeeper, path: string): Promise<LastingKind | null> {
   try {
     const reply = await sendRaw(client, OpCode.getData, (body) => {

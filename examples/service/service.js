@@ -13,8 +13,8 @@ const schema = z.object({
  * Makes reports until `signal` aborts. Of all programs that call this, one works at a time.
  *
  * @param {string} servers Such as "zk1:2181,zk2:2181,zk3:2181".
- * @param {(config: z.infer<typeof schema>, signal: AbortSignal) => Promise<void>} makeReport Its signal aborts if the lock is lost:
- *   stop then, as another program may begin.
+ * @param {(config: z.infer<typeof schema>, signal: AbortSignal) => Promise<void>} makeReport Its signal
+ *   aborts if the lock is lost: stop then, as another program may begin.
  * @param {AbortSignal} signal
  */
 export async function runService(servers, makeReport, signal) {
@@ -27,7 +27,8 @@ export async function runService(servers, makeReport, signal) {
         const mutex = new Mutex(sessions.client, "/report/lock");
         await mutex.run((lock) => makeReport(config.value, lock.signal), { signal });
       } catch (error) {
-        // Without a server, or after the session has expired, try again. Other errors are faults of this program.
+        // Without a server, or after the session has expired, try again. Other errors are faults of this
+        // program.
         if (!(error instanceof ZkError || error instanceof LockLostError)) throw error;
         console.warn(error.message);
       }

@@ -1,7 +1,9 @@
-# A drop-in for the images "zookeeper", bitnami/zookeeper and confluentinc/cp-zookeeper: the same variables, volumes and ports.
+# A drop-in for the images "zookeeper", bitnami/zookeeper and confluentinc/cp-zookeeper: the same variables,
+# volumes and ports.
 # Build from the repository:  docker build -f packaging/container/Dockerfile -t zoon .
 
-# The executable is compiled here, so that it is for Linux and for this processor, on whichever system Docker runs.
+# The executable is compiled here, so that it is for Linux and for this processor, on whichever system Docker
+# runs.
 FROM node:24-bookworm-slim AS build
 WORKDIR /zoon
 COPY . .

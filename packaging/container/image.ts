@@ -1,6 +1,7 @@
 /**
- * Makes the container image without a container engine, for `docker load`, `podman load` and `skopeo copy`. Its settings are those of
- * the Dockerfile beside this file. Its root file system has the program, Debian's C library, and what probe scripts in wide use call.
+ * Makes the container image without a container engine, for `docker load`, `podman load` and `skopeo copy`.
+ * Its settings are those of the Dockerfile beside this file. Its root file system has the program, Debian's C
+ * library, and what probe scripts in wide use call.
  */
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -86,7 +87,10 @@ export async function buildImage(
   }
 }
 
-/** Unpacks Debian's packages for any architecture. Needs no root, since it keeps lists of its own and runs no scripts. */
+/**
+ * Unpacks Debian's packages for any architecture. Needs no root, since it keeps lists of its own and runs no
+ * scripts.
+ */
 function installPackages(architecture: string, scratch: string, tree: string): void {
   const apt = join(scratch, "apt");
   for (const directory of ["lists/partial", "archives/partial"]) {
@@ -144,7 +148,10 @@ function installProgram(executable: string, notices: string, tree: string): void
   }
 }
 
-/** Packs the layer and its settings, as `docker save` does: the layout of OCI, and manifest.json for older engines. */
+/**
+ * Packs the layer and its settings, as `docker save` does: the layout of OCI, and manifest.json for older
+ * engines.
+ */
 function writeArchive(
   scratch: string,
   layer: string,
@@ -202,7 +209,10 @@ function writeArchive(
   renameSync(`${file}.part`, file);
 }
 
-/** @returns The settings that a Dockerfile gives its image. @throws {Error} It has an instruction with another form. */
+/**
+ * @returns The settings that a Dockerfile gives its image.
+ * @throws {Error} It has an instruction with another form.
+ */
 export function settingsOf(dockerfile: string): Record<string, unknown> {
   const environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"];
   const settings: Record<string, unknown> = { Env: environment };

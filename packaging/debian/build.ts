@@ -83,7 +83,10 @@ export async function buildDebianPackage(
   }
 }
 
-/** The script that `zoon completion` prints. The executable may be for another machine, so the sources run here. */
+/**
+ * The script that `zoon completion` prints. The executable may be for another machine, so the sources run
+ * here.
+ */
 function completionFor(shell: string): string {
   const { status, stdout, stderr } = spawnSync(process.execPath, [mainFile, "completion", shell], {
     encoding: "utf8",

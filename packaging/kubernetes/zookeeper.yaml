@@ -80,7 +80,8 @@ spec:
                 server.0=zookeeper-0.zookeeper-servers:2888:3888;2181
                 server.1=zookeeper-1.zookeeper-servers:2888:3888;2181
                 server.2=zookeeper-2.zookeeper-servers:2888:3888;2181
-            # For a while after a pod's start, DNS may still have its old address, on which the server could not listen.
+            # For a while after a pod's start, DNS may still have its old address, on which the server could
+            # not listen.
             - name: ZOO_CFG_quorumListenOnAllIPs
               value: "true"
             - name: ZOO_CFG_EXTRA

@@ -1,5 +1,5 @@
-# Alerts for Prometheus. Load them by rule_files in prometheus.yml; the name of each scrape job must contain "zookeeper".
-# They work for Apache's servers, too, unless they need a metric that begins with zoon_.
+# Alerts for Prometheus. Load them by rule_files in prometheus.yml; the name of each scrape job must contain
+# "zookeeper". They work for Apache's servers, too, unless they need a metric that begins with zoon_.
 groups:
   - name: zookeeper
     rules:
@@ -11,8 +11,9 @@ groups:
           summary: "{{ $labels.instance }} does not answer"
           description: "Look at its log. The others serve as long as more than half of the voters run."
 
-      # Servers with the same labels in "by" are one ensemble. Only a leader has synced_followers. A standalone server of Apache has
-      # znodes and no quorum_size. So has a read-only one, but that has looked for a leader.
+      # Servers with the same labels in "by" are one ensemble. Only a leader has synced_followers. A
+      # standalone server of Apache has znodes and no quorum_size. So has a read-only one, but that has looked
+      # for a leader.
       - alert: ZooKeeperNoLeader
         expr: >-
           count by (job, ensemble, cluster, namespace, service) (up{job=~".*zookeeper.*"})
@@ -51,7 +52,8 @@ groups:
           summary: "{{ $labels.instance }} cannot write to its disk"
           description: "Make room on the disk of dataDir and dataLogDir. The server goes on by itself."
 
-      # A sickness may last only from one scrape to the next, so each of these three stays on for five minutes.
+      # A sickness may last only from one scrape to the next, so each of these three stays on for five
+      # minutes.
       - alert: ZooKeeperDiskHangs
         expr: max_over_time(zoon_sick{cause="disk"}[5m]) == 1
         labels: { severity: critical }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /**
- * Builds lib/, the whole content of the npm package: the modules that programs import as JavaScript with type declarations, and the
- * `zoon` command in one file.
+ * Builds lib/, the whole content of the npm package: the modules that programs import as JavaScript with type
+ * declarations, and the `zoon` command in one file.
  */
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -20,7 +20,10 @@ function run(command: string, args: readonly string[]): void {
   }
 }
 
-/** Deletes declarations that no entry point needs. The others then import each other as `.js`, which every tool understands. */
+/**
+ * Deletes declarations that no entry point needs. The others then import each other as `.js`, which every
+ * tool understands.
+ */
 function keepReachableTypes(entryPoints: readonly string[]): void {
   const reachable = new Set<string>();
   const visit = (file: string) => {

@@ -1,6 +1,7 @@
 /**
- * Builds the package when Zoon is installed by a git URL. npm runs this before it packs its clone, and Bun in the installed
- * package, which is the whole repository then. After an install in the repository it does nothing.
+ * Builds the package when Zoon is installed by a git URL. npm runs this before it packs its clone, and Bun in
+ * the installed package, which is the whole repository then. After an install in the repository it does
+ * nothing.
  */
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";

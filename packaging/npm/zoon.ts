@@ -20,7 +20,8 @@ zoonCommand((message) => console.error(message)).then(([executable, ...words]) =
   const signals = ["SIGTERM", "SIGHUP", "SIGINT"] as const;
   for (const signal of signals) {
     process.on(signal, () => {
-      // Ctrl-C on a terminal reaches the child by itself, and a second signal would end it without a clean stop.
+      // Ctrl-C on a terminal reaches the child by itself, and a second signal would end it without a clean
+      // stop.
       if (signal !== "SIGINT" || !process.stdin.isTTY) child.kill(signal);
     });
   }

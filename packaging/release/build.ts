@@ -63,7 +63,10 @@ function run(command: string, args: readonly string[], cwd = root): string {
   return stdout;
 }
 
-/** Packs the program with licence, notices, readme, sample configuration and manual page. @returns The archive. */
+/**
+ * Packs the program with licence, notices, readme, sample configuration and manual page.
+ * @returns The archive.
+ */
 export async function archive(platform: string, executable: string, directory: string): Promise<string> {
   const isWindows = platform.endsWith(".exe");
   const name = `zoon-${manifest.version}-${platform.replace(".exe", "")}`;
@@ -122,7 +125,8 @@ export async function buildRelease(
 }
 
 /**
- * Packs the npm package without its scripts, which only a clone needs: npm would ask everybody who installs it to approve them.
+ * Packs the npm package without its scripts, which only a clone needs: npm would ask everybody who installs
+ * it to approve them.
  *
  * @returns The name of the file.
  */

@@ -8,7 +8,9 @@ export class FourLetterSettings {
   readonly actions: AdminActions;
   /** What `srvr` adds on a server with TLS; see `words/tls_lines.ts`. */
   readonly tlsLines: string;
-  /** The mask that `stmk` sets and `gtmk` returns. It has no effect; 306 is Apache's initial value (ZooTrace). */
+  /**
+   * The mask that `stmk` sets and `gtmk` returns. It has no effect; 306 is Apache's initial value (ZooTrace).
+   */
   traceMask = 306n;
 
   constructor(enabled: ReadonlySet<string>, actions: AdminActions, tlsLines = "") {
@@ -34,8 +36,8 @@ export interface AdminCommand {
   /** The four-letter word; it is a name of the HTTP command, too. */
   readonly word?: string;
   /**
-   * Answers the word, in pieces if the reply lists connections, watches or ephemerals. The server's state may change
-   * between two pieces.
+   * Answers the word, in pieces if the reply lists connections, watches or ephemerals. The server's state may
+   * change between two pieces.
    *
    * @param rest Bytes after the word.
    */

@@ -10,8 +10,8 @@ import { serverStats, srvr, stat } from "./words/stat.ts";
 import { byPath, watches, watchesByPath, watchSummary, wchc, wchs } from "./words/watches.ts";
 
 /**
- * All four-letter words (Apache's FourLetterCommands) and HTTP commands (Commands.java). To add one, write its functions in
- * words/ and a row here.
+ * All four-letter words (Apache's FourLetterCommands) and HTTP commands (Commands.java). To add one, write
+ * its functions in words/ and a row here.
  */
 export const adminCommands = [
   { word: "conf", text: conf, name: "configuration", aliases: ["config"], fields: configuration },

@@ -26,8 +26,8 @@ function codeOf(word: string): number {
 }
 
 /**
- * Recognises a four-letter word at the start of a connection, where other clients send the length of a frame. Read as a length,
- * every word is above 1.6 GB, so no valid frame is taken for a word.
+ * Recognises a four-letter word at the start of a connection, where other clients send the length of a frame.
+ * Read as a length, every word is above 1.6 GB, so no valid frame is taken for a word.
  *
  * @param firstFourBytes The first bytes of the connection, as a big-endian int32.
  */
@@ -62,8 +62,8 @@ export function answerFourLetter(...parts: Parameters<typeof fourLetterReply>): 
  * Answers a four-letter word; the connection is closed after it.
  *
  * @param extraBytes Bytes after the word in the same read. Only `stmk` uses them.
- * @returns The reply as a string, or in pieces if it lists connections, watches or ephemerals. The server's state may
- *   change between two pieces.
+ * @returns The reply as a string, or in pieces if it lists connections, watches or ephemerals. The server's
+ *   state may change between two pieces.
  * @see Apache's NIOServerCnxn.checkFourLetterWord, CommandExecutor
  */
 export function fourLetterReply(

@@ -15,8 +15,8 @@ export interface KeyedFigures {
 }
 
 /**
- * @returns The gauges of a server, in a fixed order. Some exist only on a leader, and dashboards find the leader by them
- *   (ZooKeeperServer.registerMetrics).
+ * @returns The gauges of a server, in a fixed order. Some exist only on a leader, and dashboards find the
+ *   leader by them (ZooKeeperServer.registerMetrics).
  */
 export function gaugesOf(view: StatusView): Gauge[] {
   const { metrics } = view;

@@ -81,7 +81,10 @@ export interface EnsembleStatus {
   readonly member?: { readonly membership: Membership; readonly leaderId: ServerId | undefined };
   /** Only while leading. */
   readonly leader?: LeaderStatus;
-  /** Connections of other servers that were refused since the start, by cause; undefined without TLS and logins. */
+  /**
+   * Connections of other servers that were refused since the start, by cause; undefined without TLS and
+   * logins.
+   */
   readonly refusedPeers?: ReadonlyMap<string, number>;
   /** Undefined unless a leader's data has replaced that of this server since the start. */
   readonly healed?: HealedStatus;
@@ -177,9 +180,15 @@ export interface ProcessStatus {
   residentBytes(): number;
 }
 
-/** The status of a server at one moment, for four-letter words and HTTP commands. What takes long to read is a function. */
+/**
+ * The status of a server at one moment, for four-letter words and HTTP commands. What takes long to read is a
+ * function.
+ */
 export interface StatusView {
-  /** False while the server serves no clients: during start, stop and elections. The reply to most words is then a message. */
+  /**
+   * False while the server serves no clients: during start, stop and elections. The reply to most words is
+   * then a message.
+   */
   readonly serving: boolean;
   readonly mode: ServerMode;
   readonly metrics: ServerMetrics;

@@ -2,12 +2,14 @@ import { version } from "../../package.json" with { type: "json" };
 
 export const zoonVersion: string = version;
 
-/** The version of Apache ZooKeeper that this server is compatible with. Some clients enable features by it. */
+/**
+ * The version of Apache ZooKeeper that this server is compatible with. Some clients enable features by it.
+ */
 export const zookeeperVersion = "3.9.5";
 
 /**
- * The version in four-letter words, in the format of Version.getFullVersion: number, dash, revision, comma, build
- * date. Clients such as kazoo read the digits before the first dash.
+ * The version in four-letter words, in the format of Version.getFullVersion: number, dash, revision, comma,
+ * build date. Clients such as kazoo read the digits before the first dash.
  *
  * @param builtAt Build date, such as `2026-11-21 01:17 UTC`.
  */

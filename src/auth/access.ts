@@ -5,15 +5,16 @@ import type { AuthProvider } from "./auth_provider.ts";
 const noCredential = new Uint8Array();
 
 /**
- * Decides what a client may do, by its ids and the ACLs of znodes. Also checks new ACLs before they are stored.
- * (ZooKeeperServer.checkACL, PrepRequestProcessor.fixupACL)
+ * Decides what a client may do, by its ids and the ACLs of znodes. Also checks new ACLs before they are
+ * stored. (ZooKeeperServer.checkACL, PrepRequestProcessor.fixupACL)
  */
 export class Access {
   readonly #providers = new Map<string, AuthProvider>();
   readonly #skipAcl: boolean;
   /**
-   * Cache for ACLs with more than {@link shortListMax} entries: results by the permissions and the client's ids. A search through
-   * 20,000 entries takes some 10 ms, and one request may read thousands of znodes with the same ACL.
+   * Cache for ACLs with more than {@link shortListMax} entries: results by the permissions and the client's
+   * ids. A search through 20,000 entries takes some 10 ms, and one request may read thousands of znodes with
+   * the same ACL.
    */
   readonly #results = new WeakMap<readonly Acl[], Map<string, boolean>>();
 
@@ -23,7 +24,10 @@ export class Access {
     this.#skipAcl = skipAcl;
   }
 
-  /** @returns The ids of a new connection: the client's address, and the subject of its certificate if it has one. */
+  /**
+   * @returns The ids of a new connection: the client's address, and the subject of its certificate if it has
+   *   one.
+   */
   firstIds(remoteAddress: string, certificate: Uint8Array | undefined): readonly AuthId[] {
     const address = { scheme: "ip", id: remoteAddress };
     if (certificate === undefined) return [address];
@@ -80,7 +84,8 @@ export class Access {
    *
    * @returns The ACL to store, or the error for the client:
    *   - INVALIDACL
-   *   - MARSHALLINGERROR if the list is too long for a txn and, as in Apache, for a `world` entry without an id
+   *   - MARSHALLINGERROR if the list is too long for a txn and, as in Apache, for a `world` entry without an
+   *     id
    */
   storable(acl: readonly Acl[] | null, ids: readonly AuthId[]): readonly Acl[] | ErrorCode {
     if (acl === null || acl.length === 0) return ErrorCode.invalidACL;
@@ -122,8 +127,8 @@ const shortListMax = 64;
 const resultsMax = 1000;
 
 /**
- * More entries do not fit in a txn. Each `auth` entry becomes one entry for each id, so without a limit they could fill the
- * memory.
+ * More entries do not fit in a txn. Each `auth` entry becomes one entry for each id, so without a limit they
+ * could fill the memory.
  */
 const storedMax = 200_000;
 

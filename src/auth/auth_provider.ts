@@ -1,6 +1,9 @@
 import type { AuthId } from "../protocol/acl.ts";
 
-/** An authentication scheme: it gives ids to clients, and matches them with the ids in ACLs (AuthenticationProvider). */
+/**
+ * An authentication scheme: it gives ids to clients, and matches them with the ids in ACLs
+ * (AuthenticationProvider).
+ */
 export abstract class AuthProvider {
   abstract readonly scheme: string;
   /** True if a new ACL entry of scheme `auth` stands for the client's ids of this scheme. */

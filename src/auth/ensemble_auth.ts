@@ -10,9 +10,9 @@ export interface EnsembleAuthCounts {
 }
 
 /**
- * Scheme `ensemble`: no login, but a check that a client has reached the right ensemble (EnsembleAuthenticationProvider). The
- * client sends the ensemble's name. If it is wrong, the server disconnects without a reply, and the client tries its next
- * server.
+ * Scheme `ensemble`: no login, but a check that a client has reached the right ensemble
+ * (EnsembleAuthenticationProvider). The client sends the ensemble's name. If it is wrong, the server
+ * disconnects without a reply, and the client tries its next server.
  */
 export class EnsembleAuth extends AuthProvider {
   readonly scheme = "ensemble";

@@ -4,8 +4,8 @@ import { subjectOf } from "../tls/certificate.ts";
 import { AuthProvider } from "./auth_provider.ts";
 
 /**
- * Scheme `x509`: ids are the subjects of client certificates, as Java writes them (X509AuthenticationProvider). TLS has already
- * checked the certificate.
+ * Scheme `x509`: ids are the subjects of client certificates, as Java writes them
+ * (X509AuthenticationProvider). TLS has already checked the certificate.
  */
 export class X509Auth extends AuthProvider {
   readonly scheme = "x509";

@@ -12,9 +12,10 @@ const decayEveryMs = 10;
 /**
  * A bound on the bytes in flight that follows what the receiver takes.
  *
- * A fixed bound is too small for a fast link, and lets seconds of data queue up before a slow one. So the bound is what was
- * acknowledged lately within `queuedMs + latency`. While acks come sooner, it grows by half with each round trip. It settles
- * where the last byte waits for that time, and shrinks again while nothing is sent.
+ * A fixed bound is too small for a fast link, and lets seconds of data queue up before a slow one. So the
+ * bound is what was acknowledged lately within `queuedMs + latency`. While acks come sooner, it grows by half
+ * with each round trip. It settles where the last byte waits for that time, and shrinks again while nothing
+ * is sent.
  */
 export class AckWindow {
   #inFlight = 0;

@@ -11,6 +11,8 @@ export interface Clock {
   monotonicMs(): number;
   /** Calls `fire` once, not before `delayMs` have passed. */
   setTimer(delayMs: number, fire: () => void): Timer;
-  /** Calls `run` once, at the end of this event-loop turn: after all input that is ready now has been handled. */
+  /**
+   * Calls `run` once, at the end of this event-loop turn: after all input that is ready now has been handled.
+   */
   endOfTurn(run: () => void): void;
 }

@@ -1,4 +1,6 @@
-/** The errors that Zoon tells apart, by errno's names. Those that an operator can correct have an explanation. */
+/**
+ * The errors that Zoon tells apart, by errno's names. Those that an operator can correct have an explanation.
+ */
 const reasons = {
   ENOENT: "there is no such file or directory",
   EACCES: "permission denied",
@@ -83,7 +85,8 @@ export function unlessDiskError<T>(calls: () => T, code?: DiskErrorCode): T | un
 export type OpenMode = "read" | "write" | "create" | "exclusive";
 
 /**
- * An open file. A write returns when the bytes are in the operating system's cache. Only an fsync makes them durable.
+ * An open file. A write returns when the bytes are in the operating system's cache. Only an fsync makes them
+ * durable.
  */
 export interface DiskFile extends Disposable {
   readonly path: string;
@@ -98,7 +101,10 @@ export interface DiskFile extends Disposable {
   writeAt(source: Uint8Array, position: number): void;
   /** Sets the length of the file. A longer one ends in zeros. */
   truncate(bytes: number): void;
-  /** Makes content and length durable; blocks. @throws {DiskError} Then the content of the file is unknown. */
+  /**
+   * Makes content and length durable; blocks.
+   * @throws {DiskError} Then the content of the file is unknown.
+   */
   fsync(): void;
   /** The same without blocking. `done` is called later, exactly once. */
   fsyncLater(done: (error: DiskError | null) => void): void;

@@ -8,7 +8,9 @@ export function hostAndPort(host: string, port: number): string {
   return `${bracketed(host)}:${port}`;
 }
 
-/** @returns The eight numbers of an IPv6 address, which may be shortened by `::`; undefined for other text. */
+/**
+ * @returns The eight numbers of an IPv6 address, which may be shortened by `::`; undefined for other text.
+ */
 export function ipv6Groups(address: string): number[] | undefined {
   const [head, tail, ...more] = address.split("::").map((half) => half === "" ? [] : half.split(":"));
   const missing = 8 - head.length - (tail?.length ?? 0);

@@ -11,8 +11,8 @@ interface Message {
 }
 
 /**
- * For warnings that clients or other servers can cause as often as they like. Each message is logged at most once a second. The
- * next line has a field `omitted` with the number of those that were left out.
+ * For warnings that clients or other servers can cause as often as they like. Each message is logged at most
+ * once a second. The next line has a field `omitted` with the number of those that were left out.
  *
  * Put varying values into the fields, not into the message: all messages stay in memory.
  */

@@ -1,16 +1,29 @@
-/** Limits, and what happens when each is exceeded. Those with `jute.…` are defaults of settings; the others are fixed. */
+/**
+ * Limits, and what happens when each is exceeded. Those with `jute.…` are defaults of settings; the others
+ * are fixed.
+ */
 export const limits = {
-  /** Bytes of a client's frame (`jute.maxbuffer`). A larger one closes the connection (BinaryInputArchive). */
+  /**
+   * Bytes of a client's frame (`jute.maxbuffer`). A larger one closes the connection (BinaryInputArchive).
+   */
   frameBytesMax: 0xfffff,
-  /** A string or buffer in a record may be longer than a frame by this many bytes (`jute.maxbuffer.extrasize`). */
+  /**
+   * A string or buffer in a record may be longer than a frame by this many bytes
+   * (`jute.maxbuffer.extrasize`).
+   */
   fieldBytesExtra: 0xfffff,
   /** Elements of a decoded vector. More do not fit in a frame, and are refused before memory is allocated. */
   vectorCountMax: 0x200000,
   /** Bytes of a reply to a read. A longer one is replaced by MARSHALLINGERROR. Clients accept far less. */
   replyBytesMax: 64 * 1024 * 1024,
-  /** Bytes of a multiRead from ClickHouse, which may exceed `jute.maxbuffer`. A longer one gets BADARGUMENTS. */
+  /**
+   * Bytes of a multiRead from ClickHouse, which may exceed `jute.maxbuffer`. A longer one gets BADARGUMENTS.
+   */
   longReadBytesMax: 64 * 1024 * 1024,
-  /** Bytes of such requests and their replies, of all clients together. A read that needs more gets BADARGUMENTS. */
+  /**
+   * Bytes of such requests and their replies, of all clients together. A read that needs more gets
+   * BADARGUMENTS.
+   */
   allLongReadsBytesMax: 1024 * 1024 * 1024,
   /** Bytes of a reply that Apache's clients accept, unless their `jute.maxbuffer` is larger. */
   apacheReplyBytesMax: 0xfffff,
@@ -29,35 +42,47 @@ export const limits = {
   /** Reads of a connection that wait for an earlier write. With more, the server does not read from it. */
   connectionReadsPendingMax: 64,
   /**
-   * In one event-loop turn the server reads at most `turnRequestsFactor * globalOutstandingLimit` requests, as it sends no reply
-   * before the turn ends.
+   * In one event-loop turn the server reads at most `turnRequestsFactor * globalOutstandingLimit` requests,
+   * as it sends no reply before the turn ends.
    */
   turnRequestsFactor: 16,
   /** Proposals that are not committed yet. `globalOutstandingLimit` slows clients earlier. */
   proposalsOutstandingMax: 100_000,
   /**
-   * Parts of a txn in which removeRecursive deletes znodes. With more it is refused: while a txn is prepared and applied, other
-   * clients wait. These take up to 90 ms on a server that has just started, and a fifth of that later.
+   * Parts of a txn in which removeRecursive deletes znodes. With more it is refused: while a txn is prepared
+   * and applied, other clients wait. These take up to 90 ms on a server that has just started, and a fifth of
+   * that later.
    */
   removedZnodesMax: 1_000,
   /** Znodes of a tree. With more, writes that make it grow are refused: the store holds 2^26. */
   znodesMax: 66_000_000,
-  /** Bytes of applied txns that wait for a member's own disk. With more, it lets its clients go until the disk has them. */
+  /**
+   * Bytes of applied txns that wait for a member's own disk. With more, it lets its clients go until the disk
+   * has them.
+   */
   logWaitingBytesMax: 128 * 1024 * 1024,
   /** Bytes that wait for a slow learner or leader. With more, the connection is closed. */
   learnerOutboundBytesMax: 256 * 1024 * 1024,
   /** Bytes of a packet from a learner that is not up to date yet. A larger one closes the connection. */
   learnerGreetingBytesMax: 4096,
-  /** Bytes of missing txns that are sent to a learner. One that lacks more gets a snapshot, which needs less memory. */
+  /**
+   * Bytes of missing txns that are sent to a learner. One that lacks more gets a snapshot, which needs less
+   * memory.
+   */
   learnerDiffBytesMax: 64 * 1024 * 1024,
-  /** Bytes that wait for all learners that are not members. With more, the one with the most is disconnected. */
+  /**
+   * Bytes that wait for all learners that are not members. With more, the one with the most is disconnected.
+   */
   nonMemberOutboundBytesMax: 64 * 1024 * 1024,
   /**
-   * Bytes of undecided requests from learners that are not members, plus 512 for each request. With more, the server does
-   * not read from them until half of that is decided.
+   * Bytes of undecided requests from learners that are not members, plus 512 for each request. With more, the
+   * server does not read from them until half of that is decided.
    */
   nonMemberRequestBytesMax: 4 * 1024 * 1024,
-  /** Session lookups that wait until the leader has confirmed its quorum. A learner that sends more is disconnected. */
+  /**
+   * Session lookups that wait until the leader has confirmed its quorum. A learner that sends more is
+   * disconnected.
+   */
   unconfirmedAnswersMax: 65_536,
   /** Learners that have not introduced themselves. With more, the oldest is disconnected. */
   learnerGreetingsMax: 256,
@@ -65,10 +90,16 @@ export const limits = {
   nonMemberLearnersMax: 256,
   /** Learners that are not members and are synchronized at once. Others wait. */
   nonMemberSyncsMax: 2,
-  /** Bytes and number of a client's ids. Further ids are refused. A packet between servers with more closes the connection. */
+  /**
+   * Bytes and number of a client's ids. Further ids are refused. A packet between servers with more closes
+   * the connection.
+   */
   authIdBytesMax: 0xfffff,
   authIdsMax: 4096,
-  /** Bytes of committed txns that stay in memory for learners that lack them. Older txns are read from the disk. */
+  /**
+   * Bytes of committed txns that stay in memory for learners that lack them. Older txns are read from the
+   * disk.
+   */
   committedLogBytesMax: 32 * 1024 * 1024,
   /** Bytes of a notification between servers. A larger one closes the connection (QuorumCnxManager). */
   electionMessageBytesMax: 512 * 1024,
@@ -78,7 +109,10 @@ export const limits = {
   electionPeersMax: 1024,
   /** Connections on the election port without a handshake yet. With more, the oldest is closed. */
   electionGreetingsMax: 256,
-  /** Connections of servers that have not logged in yet (`quorum.auth.enableSasl`). With more, the oldest is closed. */
+  /**
+   * Connections of servers that have not logged in yet (`quorum.auth.enableSasl`). With more, the oldest is
+   * closed.
+   */
   peerLoginsMax: 256,
   /** Learners that connect before this server knows that it is the leader. See {@linkcode QuorumPort}. */
   earlyLearnersMax: 64,

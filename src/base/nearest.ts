@@ -1,4 +1,7 @@
-/** Finds a suggestion for a mistyped word. @returns The most similar candidate; null if none is similar enough. */
+/**
+ * Finds a suggestion for a mistyped word.
+ * @returns The most similar candidate; null if none is similar enough.
+ */
 export function nearest(word: string, candidates: Iterable<string>): string | null {
   const lower = word.toLowerCase();
   let best: string | null = null;
@@ -22,7 +25,10 @@ function firstWithPrefix(lower: string, candidates: Iterable<string>): string | 
   return null;
 }
 
-/** @returns Number of insertions, deletions, replacements and swaps of neighbours that turn one word into the other. */
+/**
+ * @returns Number of insertions, deletions, replacements and swaps of neighbours that turn one word into the
+ *   other.
+ */
 function editDistance(from: string, to: string): number {
   let before: number[] = [];
   let row = Array.from({ length: to.length + 1 }, (_, at) => at);

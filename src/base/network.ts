@@ -23,8 +23,8 @@ export interface Socket {
 /** Events of a socket. `onClose` is the last one. */
 export interface SocketEvents {
   /**
-   * True while another process prepares the reply to the last request. If the other side then ends its half of the connection, this
-   * half stays open for the reply.
+   * True while another process prepares the reply to the last request. If the other side then ends its half
+   * of the connection, this half stays open for the reply.
    */
   readonly answersLater?: boolean;
   /** The receiver may keep `bytes`. */
@@ -76,8 +76,8 @@ export class ListenError extends Error {
 }
 
 /**
- * How a process opens a port that all processes of a server share. The operating system spreads clients over them. The first
- * process checks that no other server uses the port.
+ * How a process opens a port that all processes of a server share. The operating system spreads clients over
+ * them. The first process checks that no other server uses the port.
  */
 export type PortSharing = "first" | "joins";
 
@@ -89,8 +89,8 @@ export interface Network {
   /** Absent if no port uses TLS. */
   readonly handshakes?: HandshakeCounts;
   /**
-   * True if this process has used up nearly all its file descriptors. The server must then close connections: without
-   * descriptors the runtime would try to accept them again and again at full speed.
+   * True if this process has used up nearly all its file descriptors. The server must then close connections:
+   * without descriptors the runtime would try to accept them again and again at full speed.
    */
   readonly isFull?: boolean;
   /**
@@ -98,7 +98,8 @@ export interface Network {
    * @param port 0 picks a free one.
    * @param accept Called for each connection. Returns the receiver of its events.
    * @param sharing Absent if no other process of this server listens there.
-   * @param tls Absent for a port without TLS. `accept` is called once the client's certificate has been checked.
+   * @param tls Absent for a port without TLS. `accept` is called once the client's certificate has been
+   *   checked.
    * @throws {ListenError} If the port is busy or forbidden.
    */
   listen(
@@ -108,7 +109,9 @@ export interface Network {
     sharing?: PortSharing,
     tls?: TlsUse,
   ): Promise<Listener>;
-  /** @returns The numeric addresses of a name, or the address itself; none for a name that cannot be resolved. */
+  /**
+   * @returns The numeric addresses of a name, or the address itself; none for a name that cannot be resolved.
+   */
   resolve?(host: string): Promise<readonly string[]>;
   /** Connects, and resolves the name anew each time. @throws {Error} If there is no connection in time. */
   dial(

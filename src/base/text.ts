@@ -1,6 +1,6 @@
 /**
- * Reads text as people save it, from a file or an environment variable: in any encoding of {@link decodeText}, with the line ends
- * of any system.
+ * Reads text as people save it, from a file or an environment variable: in any encoding of
+ * {@link decodeText}, with the line ends of any system.
  *
  * @returns The text without a byte-order mark, and with "\n" at the end of each line.
  */
@@ -21,7 +21,8 @@ export function commaList(text: string): string[] {
 }
 
 /**
- * Decodes a text file in any usual encoding: UTF-8 or UTF-16, with or without a byte-order mark, else ISO-8859-1.
+ * Decodes a text file in any usual encoding: UTF-8 or UTF-16, with or without a byte-order mark, else
+ * ISO-8859-1.
  */
 export function decodeText(bytes: Uint8Array): string {
   const plain = plainBytes(bytes);
@@ -33,8 +34,8 @@ export function decodeText(bytes: Uint8Array): string {
 }
 
 /**
- * Converts a text file so that ASCII characters can be found in its bytes: removes the byte-order mark, which Notepad adds, and
- * turns UTF-16, which `>` in PowerShell writes, into UTF-8.
+ * Converts a text file so that ASCII characters can be found in its bytes: removes the byte-order mark, which
+ * Notepad adds, and turns UTF-16, which `>` in PowerShell writes, into UTF-8.
  */
 export function plainBytes(bytes: Uint8Array): Uint8Array {
   if (bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf) return bytes.subarray(3);

@@ -1,4 +1,7 @@
-/** One step of a server, for the simulator, which checks the steps of all servers. `peer` is the id of the other server. */
+/**
+ * One step of a server, for the simulator, which checks the steps of all servers. `peer` is the id of the
+ * other server.
+ */
 export type TraceEvent =
   /** The server's state in elections, and the leader if one is elected. */
   | {
@@ -29,13 +32,16 @@ export type TraceEvent =
   | { readonly kind: "durable"; readonly zxid: number }
   /** A proposal is committed: a leader has the acks of a quorum, or a learner was told. */
   | { readonly kind: "commit"; readonly zxid: number }
-  /** A txn was applied. `entry` holds its bytes, valid during the call only; `digest` is the tree's digest after it. */
+  /**
+   * A txn was applied. `entry` holds its bytes, valid during the call only; `digest` is the tree's digest
+   * after it.
+   */
   | { readonly kind: "apply"; readonly zxid: number; readonly entry: Uint8Array; readonly digest: bigint }
   /** The log was truncated after this zxid, as the leader ordered by TRUNC. */
   | { readonly kind: "truncate"; readonly zxid: number }
   /**
-   * The tree is at this zxid: loaded from disk or from a leader's snapshot, or brought to the end of the log after a
-   * leadership. Its last txns may be uncommitted.
+   * The tree is at this zxid: loaded from disk or from a leader's snapshot, or brought to the end of the log
+   * after a leadership. Its last txns may be uncommitted.
    */
   | {
     readonly kind: "load";
@@ -45,9 +51,15 @@ export type TraceEvent =
     /** Number of open sessions, if the files were read. The digest does not cover them. */
     readonly sessions?: number;
   }
-  /** The server is read-only, as there is no leader. Until its next state it serves reads from its tree, at this zxid. */
+  /**
+   * The server is read-only, as there is no leader. Until its next state it serves reads from its tree, at
+   * this zxid.
+   */
   | { readonly kind: "readOnly"; readonly zxid: number }
-  /** The role has ended, and this session's connection is held. `heardMs`: when the leader was last heard, monotonic. */
+  /**
+   * The role has ended, and this session's connection is held. `heardMs`: when the leader was last heard,
+   * monotonic.
+   */
   | { readonly kind: "hold"; readonly session: bigint; readonly timeoutMs: number; readonly heardMs: number }
   /** That connection is served again, or the server has given up waiting. */
   | { readonly kind: "holdEnd"; readonly session: bigint; readonly isKept: boolean }
@@ -58,13 +70,16 @@ export type TraceEvent =
     readonly packet: string;
     readonly zxid: number;
   }
-  /** A learner introduced itself on connection `link` to this server, its leader, with the newest epoch it has accepted. */
+  /**
+   * A learner introduced itself on connection `link` to this server, its leader, with the newest epoch it has
+   * accepted.
+   */
   | { readonly kind: "learnerInfo"; readonly peer: number; readonly link: number; readonly epoch: number }
   /** That connection ended. */
   | { readonly kind: "learnerLeft"; readonly peer: number; readonly link: number }
   /**
-   * ACKEPOCH, sent or received: the learner's newest zxid and its current epoch. With epoch -1 the ack does not count, as the
-   * learner had accepted the leader's epoch before.
+   * ACKEPOCH, sent or received: the learner's newest zxid and its current epoch. With epoch -1 the ack does
+   * not count, as the learner had accepted the leader's epoch before.
    */
   | { readonly kind: "ackEpoch"; readonly peer: number; readonly zxid: number; readonly epoch: number }
   /** A new membership is in force. */

@@ -1,16 +1,19 @@
 import { type Random, randomBelow } from "../base/random.ts";
 
 /**
- * Chooses which address of a host name to try next (StaticHostProvider). One name may stand for many servers: a headless service
- * of Kubernetes, `tasks.<service>` of Docker Swarm. It is resolved again for each attempt, so the addresses may change between
- * calls.
+ * Chooses which address of a host name to try next (StaticHostProvider). One name may stand for many servers:
+ * a headless service of Kubernetes, `tasks.<service>` of Docker Swarm. It is resolved again for each attempt,
+ * so the addresses may change between calls.
  */
 export class AddressChoice {
   /** Addresses tried in the present round, by host name. A round ends when all were tried. */
   readonly #tried = new Map<string, readonly string[]>();
   readonly #preferred = new Map<string, string>();
 
-  /** @returns One of the addresses that this round has not tried, at random. After the last one a new round begins. */
+  /**
+   * @returns One of the addresses that this round has not tried, at random. After the last one a new round
+   *   begins.
+   */
   next(host: string, addresses: readonly string[], random: Random): string {
     const preferred = this.#preferred.get(host);
     this.#preferred.delete(host);

@@ -1,13 +1,17 @@
 /**
- * Finds arguments that the types forbid, for programs in plain JavaScript. Without this they would fail with a message about bytes,
- * or do something else than the program says, such as creating a persistent znode for `{ ephemeral: true }`.
+ * Finds arguments that the types forbid, for programs in plain JavaScript. Without this they would fail with
+ * a message about bytes, or do something else than the program says, such as creating a persistent znode for
+ * `{ ephemeral: true }`.
  *
  * Each function returns what is wrong and what to write instead, or null.
  */
 import { nearest } from "../base/nearest.ts";
 import { pathProblem } from "../protocol/path.ts";
 
-/** The names of an interface's options. Any other option is refused if it is a known mistake, else ignored with a warning. */
+/**
+ * The names of an interface's options. Any other option is refused if it is a known mistake, else ignored
+ * with a warning.
+ */
 export interface OptionNames {
   readonly known: readonly string[];
   /** Options in the same object that the calling method reads itself. */

@@ -47,7 +47,10 @@ import type { Transaction, WatchStream, ZooKeeper } from "./zookeeper.ts";
 
 const configPath = "/zookeeper/config";
 
-/** Children in one reply, if they are listed in parts. With names of up to 1,300 bytes they stay below the limit of 64 MB. */
+/**
+ * Children in one reply, if they are listed in parts. With names of up to 1,300 bytes they stay below the
+ * limit of 64 MB.
+ */
 const childrenPerPart = 50_000;
 
 const withWatch = (writer: JuteWriter) => writer.bool(true);

@@ -15,8 +15,8 @@ import { type WatchKind, watchKinds, type WatchRegistry } from "./watch_registry
 const persistentKinds: readonly WatchKind[] = ["persistent", "recursive"];
 
 /**
- * The session of a client: connects, tells its state, and takes requests for it. Begins to connect when it is created. The operations
- * are in {@linkcode Client}.
+ * The session of a client: connects, tells its state, and takes requests for it. Begins to connect when it is
+ * created. The operations are in {@linkcode Client}.
  */
 export class ClientSession {
   readonly chroot: string;

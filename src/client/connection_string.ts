@@ -20,8 +20,8 @@ export interface ConnectionTarget {
 const defaultPort = 2181;
 
 /**
- * Reads `h1:2181,h2,[::1]:2183/chroot`: servers separated by commas, whose default port is 2181, and an optional path that is put
- * before all paths.
+ * Reads `h1:2181,h2,[::1]:2183/chroot`: servers separated by commas, whose default port is 2181, and an
+ * optional path that is put before all paths.
  *
  * @throws {BadArgumentsError} Names what is wrong and where.
  * @see Apache's ConnectStringParser, NetUtils
@@ -49,7 +49,10 @@ export function parseConnectionString(text: string): ConnectionTarget {
   return { servers, chroot: path === "/" ? "" : path };
 }
 
-/** Refuses `h1/app,h2/app` and `h1/app,h2:2181`. ZooKeeper would take all behind the first slash for the chroot, which never exists. */
+/**
+ * Refuses `h1/app,h2/app` and `h1/app,h2:2181`. ZooKeeper would take all behind the first slash for the
+ * chroot, which never exists.
+ */
 function refuseRepeatedChroot(text: string): void {
   const parts = text.split(",").map((part) => part.trim());
   const [, chroot] = /^[^/]+(\/.*)$/.exec(parts[0]) ?? [];
@@ -108,7 +111,9 @@ export function formatServer({ host, port }: ServerAddress): string {
   return hostAndPort(host, port);
 }
 
-/** @returns The same items in random order, so that many clients spread over the servers (Fisher and Yates). */
+/**
+ * @returns The same items in random order, so that many clients spread over the servers (Fisher and Yates).
+ */
 export function shuffled<T>(items: readonly T[], random: Random): T[] {
   const result = items.slice();
   for (let last = result.length - 1; last > 0; last--) {

@@ -1,11 +1,12 @@
 import { Deque } from "../base/deque.ts";
 
 /**
- * Tells when the newest answered request was sent. The server had the session at that time or later, so the session lives at
- * least for its timeout from then on.
+ * Tells when the newest answered request was sent. The server had the session at that time or later, so the
+ * session lives at least for its timeout from then on.
  *
- * Of the requests in flight only one is timed. The next one is chosen when that one is answered: a time for each request would
- * cost more and tell little more. Counts begin anew with each connection: `answered <= taken <= submitted`.
+ * Of the requests in flight only one is timed. The next one is chosen when that one is answered: a time for
+ * each request would cost more and tell little more. Counts begin anew with each connection:
+ * `answered <= taken <= submitted`.
  */
 export class ContactTimes {
   #submitted = 0;

@@ -18,7 +18,10 @@ import type { CreateMode, CreateOptions, DataInput } from "./types.ts";
 const noOptions: CreateOptions = {};
 const createModes = ["persistent", "ephemeral", "container"] satisfies CreateMode[];
 
-/** What is wrong with the arguments of a call: the reason of a BadArgumentsError, or another error. Null if nothing is. */
+/**
+ * What is wrong with the arguments of a call: the reason of a BadArgumentsError, or another error. Null if
+ * nothing is.
+ */
 export type Problem = string | ZkError | null;
 
 export function argumentError(op: string, path: string | null, problem: Problem): ZkError | null {
@@ -43,7 +46,8 @@ export function createProblem(path: string, data: DataInput, options: CreateOpti
   // The server appends digits, so that "/a/" is fine here.
   const problem = pathProblem(sequential ? `${path}1` : path);
   if (problem !== null) return problem;
-  // JavaScript has no types to catch a misspelt mode, and a persistent znode in place of an ephemeral one would stay.
+  // JavaScript has no types to catch a misspelt mode, and a persistent znode in place of an ephemeral one
+  // would stay.
   if (!createModes.includes(mode)) return `a mode is ${createModes.join(", ")}, not ${JSON.stringify(mode)}`;
   if (ttlMs !== undefined) {
     if (mode !== "persistent") return `only persistent znodes take a time to live, not ${mode} ones`;

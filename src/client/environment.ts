@@ -9,7 +9,8 @@ import type { ZooKeeper } from "./zookeeper.ts";
 /** How a client reaches servers. */
 export interface ClientNetwork {
   /**
-   * Connects to an address. With `tls` it also checks the server's certificate, which must be for `tls.serverName`.
+   * Connects to an address. With `tls` it also checks the server's certificate, which must be for
+   * `tls.serverName`.
    *
    * @param signal Gives up dialling, so that a server that does not answer cannot keep the program alive.
    */
@@ -22,8 +23,8 @@ export interface ClientNetwork {
     signal?: AbortSignal,
   ): Promise<Socket>;
   /**
-   * Looks up all addresses of a host name, at each call; a numeric address is returned as it is. If this is missing, `dial` gets
-   * the names.
+   * Looks up all addresses of a host name, at each call; a numeric address is returned as it is. If this is
+   * missing, `dial` gets the names.
    *
    * @throws {Error} The name has no address, or no name server answers.
    */
@@ -42,8 +43,8 @@ export interface ClientEnvironment {
 }
 
 /**
- * Key under which a client keeps its environment. It is the same for all copies of this package in the process, so recipes of one
- * copy work with clients of another.
+ * Key under which a client keeps its environment. It is the same for all copies of this package in the
+ * process, so recipes of one copy work with clients of another.
  */
 export const environmentKey: unique symbol = Symbol.for("zoon.clientEnvironment");
 
@@ -53,14 +54,17 @@ export const closingKey: unique symbol = Symbol.for("zoon.clientClosing");
 /** Key under which a client keeps the time of {@linkcode openedMs}. */
 export const openedKey: unique symbol = Symbol.for("zoon.clientOpened");
 
-/** When the client asked for its session on the present connection, in monotonic ms; -Infinity if there was none. */
+/**
+ * When the client asked for its session on the present connection, in monotonic ms; -Infinity if there was
+ * none.
+ */
 export function openedMs(zk: ZooKeeper): number {
   return (zk as { readonly [openedKey]?: number })[openedKey] ?? -Infinity;
 }
 
 /**
- * Calls `listener` when `close()` is called, before the request is sent: from then on others may get the locks that the session
- * holds. The client's state changes to `closed` later, when the server has answered.
+ * Calls `listener` when `close()` is called, before the request is sent: from then on others may get the
+ * locks that the session holds. The client's state changes to `closed` later, when the server has answered.
  *
  * @returns Removes the listener.
  */

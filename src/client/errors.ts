@@ -19,7 +19,8 @@ export interface ZkErrorDetails {
 }
 
 /**
- * A request that a server refused, or that got no reply. Branch on the class or on `code`, never on the message.
+ * A request that a server refused, or that got no reply. Branch on the class or on `code`, never on the
+ * message.
  */
 export class ZkError extends Error {
   override name = "ZkError";
@@ -137,8 +138,8 @@ export class SaslRequiredError extends ZkError {
 }
 
 /**
- * The server refuses the write (-1): its disk is full, the tree has reached `maxTreeBytes`, or the parent has no
- * sequence numbers left. It serves reads, and writes again as soon as there is room.
+ * The server refuses the write (-1): its disk is full, the tree has reached `maxTreeBytes`, or the parent has
+ * no sequence numbers left. It serves reads, and writes again as soon as there is room.
  */
 export class SystemError extends ZkError {
   override name = "SystemError";
@@ -159,7 +160,10 @@ export class RuntimeInconsistencyError extends ZkError {
   override name = "RuntimeInconsistencyError";
 }
 
-/** The session has expired: its ephemeral znodes and watches are deleted, and this client cannot be used any more (-112). */
+/**
+ * The session has expired: its ephemeral znodes and watches are deleted, and this client cannot be used any
+ * more (-112).
+ */
 export class SessionExpiredError extends ZkError {
   override name = "SessionExpiredError";
 }
@@ -178,7 +182,8 @@ export class WatchOverflowError extends ZkError {
 export class ConnectionLossError extends ZkError {
   override name = "ConnectionLossError";
   /**
-   * True if a write may have been done. False if the request was not sent, or only reads: then it can be repeated safely.
+   * True if a write may have been done. False if the request was not sent, or only reads: then it can be
+   * repeated safely.
    */
   readonly mayHaveHappened: boolean;
 
@@ -188,7 +193,9 @@ export class ConnectionLossError extends ZkError {
   }
 }
 
-/** One operation of a multi failed, so none was done. `code` and `path` are those of the operation at fault. */
+/**
+ * One operation of a multi failed, so none was done. `code` and `path` are those of the operation at fault.
+ */
 export class MultiError extends ZkError {
   override name = "MultiError";
   /** Index of the operation that failed. */

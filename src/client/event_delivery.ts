@@ -18,8 +18,8 @@ const settled = Promise.resolve();
 /**
  * Calls the program's listeners: for watch events, changes of state and failed attempts.
  *
- * A listener never runs while a frame is read. It runs as a promise job, as the code after an `await` of a reply does, so a
- * program sees replies and events in the order in which the server sent them.
+ * A listener never runs while a frame is read. It runs as a promise job, as the code after an `await` of a
+ * reply does, so a program sees replies and events in the order in which the server sent them.
  */
 export class EventDelivery {
   readonly watches = new WatchRegistry();
@@ -51,7 +51,10 @@ export class EventDelivery {
     this.deliver(listeners, { type: name, path: withoutChroot(this.#chroot, serverPath), state, zxid });
   }
 
-  /** Forgets watches, whose listeners get a last event. @param listener Only its watches; undefined for all. */
+  /**
+   * Forgets watches, whose listeners get a last event.
+   * @param listener Only its watches; undefined for all.
+   */
   removeWatches(
     path: string,
     type: WatcherType,

@@ -1,9 +1,10 @@
 /**
  * Detects a frozen or unreachable server early, so that the session can move to another one.
  *
- * Problem: such a server closes no connection. ZooKeeper's rule leaves it after two thirds of the session timeout,
- * and by then the holder of a lock has had to give up. But silence alone is no reason to leave sooner. A server
- * answers in order, so a ping waits behind a slow write, and leaving would fail that write for nothing.
+ * Problem: such a server closes no connection. ZooKeeper's rule leaves it after two thirds of the session
+ * timeout, and by then the holder of a lock has had to give up. But silence alone is no reason to leave
+ * sooner. A server answers in order, so a ping waits behind a slow write, and leaving would fail that write
+ * for nothing.
  *
  * Idea: ask on other connections, and keep the session's own one until the answers are in.
  *
@@ -30,8 +31,8 @@ export interface FreezeHost {
 }
 
 /**
- * The silence after which a frozen server is left, in ms. An eighth of the session timeout leaves the holder of
- * a lock time to confirm its session elsewhere.
+ * The silence after which a frozen server is left, in ms. An eighth of the session timeout leaves the holder
+ * of a lock time to confirm its session elsewhere.
  */
 const silence = { share: 1 / 8, min: 750, max: 2_500 };
 /** The part of that silence which each server has for its answer. */

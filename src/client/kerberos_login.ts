@@ -5,7 +5,10 @@ import type { SaslMechanism } from "./types.ts";
 import { isFunction } from "./arguments.ts";
 import { badArguments } from "./errors.ts";
 
-/** One side of a Kerberos exchange, as `initializeClient()` of the npm package `kerberos` makes it. All texts are base64. */
+/**
+ * One side of a Kerberos exchange, as `initializeClient()` of the npm package `kerberos` makes it. All texts
+ * are base64.
+ */
 export interface KerberosClient {
   /** Both sides have proved who they are. */
   readonly contextComplete: boolean;
@@ -16,7 +19,8 @@ export interface KerberosClient {
 }
 
 /**
- * Makes a login by Kerberos for the option `sasl`. This client has no dependencies, so the program supplies the Kerberos library.
+ * Makes a login by Kerberos for the option `sasl`. This client has no dependencies, so the program supplies
+ * the Kerberos library.
  *
  * @example
  * ```ts

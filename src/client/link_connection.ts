@@ -34,9 +34,9 @@ export interface ConnectionOwner {
 }
 
 /**
- * One connection to a server. It cuts the received bytes into frames and gives each to the part that waits for it: first the
- * ConnectResponse, then the replies to a login if there is one, then the replies to requests. Once it is dropped, it tells the
- * session machine nothing more.
+ * One connection to a server. It cuts the received bytes into frames and gives each to the part that waits
+ * for it: first the ConnectResponse, then the replies to a login if there is one, then the replies to
+ * requests. Once it is dropped, it tells the session machine nothing more.
  */
 export class LinkConnection implements SocketEvents, LoginOwner {
   readonly #attempt: Attempt;
@@ -128,7 +128,10 @@ export class LinkConnection implements SocketEvents, LoginOwner {
     if (!this.#dropped) this.#owner.machine.onAuthFailed(`${formatServer(this.#attempt.server)} ${reason}`);
   }
 
-  /** Ends a client that never had a session: it may lack a Kerberos ticket. Others go on trying, since the KDC may be back soon. */
+  /**
+   * Ends a client that never had a session: it may lack a Kerberos ticket. Others go on trying, since the KDC
+   * may be back soon.
+   */
   onNoToken(reason: string): void {
     // Effects must not re-enter the machine, and this may be called within its effect `logIn`.
     this.#owner.environment.clock.endOfTurn(() => {

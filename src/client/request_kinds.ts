@@ -181,11 +181,15 @@ function text(reader: JuteReader): string {
 
 const textDecoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Longest list that {@link namesBefore} reads, in bytes. Each name may keep the text of the whole list in memory. */
+/**
+ * Longest list that {@link namesBefore} reads, in bytes. Each name may keep the text of the whole list in
+ * memory.
+ */
 const namesBytesMax = 16_384;
 
 /**
- * Reads a short list of names several times faster than name by name: it decodes all of it as one text, and cuts that.
+ * Reads a short list of names several times faster than name by name: it decodes all of it as one text, and
+ * cuts that.
  *
  * @param rest Number of bytes after the list.
  * @returns Null for a list that is too long or has other characters than ASCII. Nothing was read then.
@@ -211,7 +215,10 @@ function texts(reader: JuteReader): string[] {
   return reader.vector(reader.remaining > namesBytesMax ? compactText : text) ?? [];
 }
 
-/** `reader.string()` joins a short text from its characters, and that takes some 30 bytes for each of them until the text is used. */
+/**
+ * `reader.string()` joins a short text from its characters, and that takes some 30 bytes for each of them
+ * until the text is used.
+ */
 function compactText(reader: JuteReader): string {
   const length = Math.max(0, reader.fieldLength());
   const start = reader.position;

@@ -1,10 +1,13 @@
 /**
- * The client's requests and their replies, without I/O: `take` gives the bytes to send, `onFrame` takes what the server sent.
+ * The client's requests and their replies, without I/O: `take` gives the bytes to send, `onFrame` takes what
+ * the server sent.
  *
- * A server answers in the order of the requests, so each reply belongs to the oldest request in flight. Requests that are made
- * while disconnected wait. On a new connection the credentials go first, then the watches, then the requests that waited.
+ * A server answers in the order of the requests, so each reply belongs to the oldest request in flight.
+ * Requests that are made while disconnected wait. On a new connection the credentials go first, then the
+ * watches, then the requests that waited.
  *
- * Bounds: `requestsMax` requests without a reply, and `limits.clientWaitingBytesMax` bytes that the network has not taken.
+ * Bounds: `requestsMax` requests without a reply, and `limits.clientWaitingBytesMax` bytes that the network
+ * has not taken.
  */
 import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
@@ -65,7 +68,10 @@ export class RequestPipe {
   /** Requests that were made while disconnected, oldest first. */
   readonly #waiting = new Deque<Waiting>();
   #waitingBytes = 0;
-  /** Credentials without a reply, oldest first. Their replies may overtake those of requests (ZooKeeperServer.processPacket). */
+  /**
+   * Credentials without a reply, oldest first. Their replies may overtake those of requests
+   * (ZooKeeperServer.processPacket).
+   */
   readonly #auths = new Deque<Credential>(4);
   #connected = false;
   readonly #contacts = new ContactTimes();
@@ -162,7 +168,10 @@ export class RequestPipe {
     this.#out.int(OpCode.ping);
   }
 
-  /** A server serves the session: sends the credentials, sets all watches again, then sends the requests that waited. */
+  /**
+   * A server serves the session: sends the credentials, sets all watches again, then sends the requests that
+   * waited.
+   */
   connect(credentials: readonly Credential[]): void {
     this.#connected = true;
     for (const credential of credentials) this.authenticate(credential);
@@ -238,8 +247,8 @@ export class RequestPipe {
   }
 
   /**
-   * The connection is lost. Requests in flight fail, even those that were not sent yet: otherwise one could be done although an
-   * earlier one was not. Requests that wait for a connection go on waiting.
+   * The connection is lost. Requests in flight fail, even those that were not sent yet: otherwise one could
+   * be done although an earlier one was not. Requests that wait for a connection go on waiting.
    */
   disconnect(reason: string): void {
     this.#forgetConnection();

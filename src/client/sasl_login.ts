@@ -1,6 +1,7 @@
 /**
- * Logs a connection in by SASL, without I/O (ZooKeeperSaslClient). After the ConnectResponse the client sends tokens in requests
- * with opcode 102, and each reply has the server's next token. Other requests follow when the login is complete.
+ * Logs a connection in by SASL, without I/O (ZooKeeperSaslClient). After the ConnectResponse the client sends
+ * tokens in requests with opcode 102, and each reply has the server's next token. Other requests follow when
+ * the login is complete.
  */
 import { JuteError, JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";

@@ -6,7 +6,10 @@ export interface Question {
   readonly yes: RegExp;
 }
 
-/** Every server answers `srvr`, whatever its `4lw.commands.whitelist` says. `isro` is allowed in read-only mode. */
+/**
+ * Every server answers `srvr`, whatever its `4lw.commands.whitelist` says. `isro` is allowed in read-only
+ * mode.
+ */
 export const questions = {
   takesWrites: { word: "isro", yes: /^rw/ },
   servesClients: { word: "srvr", yes: /^Mode: (?:leader|follower|observer|standalone)/m },

@@ -4,7 +4,10 @@ import { formatServer, type ServerAddress } from "./connection_string.ts";
 /** First wait between rounds over all servers, in ms; grows by half each time. */
 const roundDelayMs = 10;
 const roundDelayMsMax = 1_000;
-/** Greatest random delay before a reconnect, in ms: clients that lost a server at the same time do not all connect at once. */
+/**
+ * Greatest random delay before a reconnect, in ms: clients that lost a server at the same time do not all
+ * connect at once.
+ */
 const scatterMs = 10;
 /** Most servers that an error names. */
 const failuresMax = 20;
@@ -24,11 +27,12 @@ export function nameOf({ server, address }: Candidate): string {
 }
 
 /**
- * The servers of a connection string, tried in turn: which is next, how long to wait before it, and why the others failed
- * (StaticHostProvider).
+ * The servers of a connection string, tried in turn: which is next, how long to wait before it, and why the
+ * others failed (StaticHostProvider).
  *
- * Java's client waits up to a second before each attempt after the first. An ensemble elects a leader in less time, so here all
- * servers are tried without a wait. The waits between such rounds begin small and grow while no server serves the session.
+ * Java's client waits up to a second before each attempt after the first. An ensemble elects a leader in less
+ * time, so here all servers are tried without a wait. The waits between such rounds begin small and grow
+ * while no server serves the session.
  */
 export class ServerRotation {
   readonly #servers: readonly ServerAddress[];

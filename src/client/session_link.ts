@@ -1,7 +1,7 @@
 /**
- * The client's I/O. The session machine decides what to do (dial, ping, leave a silent server), the request pipe encodes requests
- * and decodes replies; both know neither sockets nor timers. The link has the connection and the timer, does what the machine
- * says, and tells it what happened.
+ * The client's I/O. The session machine decides what to do (dial, ping, leave a silent server), the request
+ * pipe encodes requests and decodes replies; both know neither sockets nor timers. The link has the
+ * connection and the timer, does what the machine says, and tells it what happened.
  */
 import type { Timer } from "../base/clock.ts";
 import { limits } from "../base/limits.ts";
@@ -118,7 +118,10 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     this.requestAdded();
   }
 
-  /** The pipe has more bytes to send. They are sent at the end of the event-loop turn, so that many requests share a packet. */
+  /**
+   * The pipe has more bytes to send. They are sent at the end of the event-loop turn, so that many requests
+   * share a packet.
+   */
   requestAdded(): void {
     if (this.#connection === null || !this.machine.established) {
       // The oldest waiting request is the first whose time may run out.
@@ -215,7 +218,8 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   /**
    * Resolves a server's name and dials one of its addresses.
    *
-   * @param onResolved Is told the address and how many there are. Returns how long dialling may take in ms, or null to give up.
+   * @param onResolved Is told the address and how many there are. Returns how long dialling may take in ms,
+   *   or null to give up.
    */
   async #reach(
     { host, port }: ServerAddress,
@@ -341,7 +345,10 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
     this.#timer = this.environment.clock.setTimer(delayMs, this.#onTimer);
   }
 
-  /** If the process was suspended, replies wait in the socket. They are read first, so that the server does not look silent. */
+  /**
+   * If the process was suspended, replies wait in the socket. They are read first, so that the server does
+   * not look silent.
+   */
   readonly #onTimer = (): void => {
     this.#timer = null;
     this.environment.clock.endOfTurn(this.#onTime);

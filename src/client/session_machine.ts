@@ -1,6 +1,7 @@
 /**
- * A client's session over many connections, without I/O: when to connect, when to ping, when to leave a silent server, and when the
- * session has ended (ClientCnxn, ClientCnxnSocketNIO, HostConnectionManager). ServerRotation says which server is next.
+ * A client's session over many connections, without I/O: when to connect, when to ping, when to leave a
+ * silent server, and when the session has ended (ClientCnxn, ClientCnxnSocketNIO, HostConnectionManager).
+ * ServerRotation says which server is next.
  *
  * Time since the last inbound byte, with T the negotiated session timeout:
  *
@@ -12,9 +13,10 @@
  *
  * A server that is shown to be frozen is left sooner: see `freeze_check.ts`.
  *
- * A machine that is off does not refuse connections; it is just silent. So attempts overlap: if one is slow, the next server is tried
- * as well, and the first that answers wins. An existing session is offered to only one server at a time, because the later request
- * would take it away from the earlier one. For such a session only the dialling overlaps.
+ * A machine that is off does not refuse connections; it is just silent. So attempts overlap: if one is slow,
+ * the next server is tried as well, and the first that answers wins. An existing session is offered to only
+ * one server at a time, because the later request would take it away from the earlier one. For such a session
+ * only the dialling overlaps.
  */
 import type { Random } from "../base/random.ts";
 import type { ConnectRequest, ConnectResponse } from "../protocol/connect.ts";
@@ -38,7 +40,10 @@ export interface SessionConfig {
   readonly random: Random;
   /** True if each connection has to log in before it serves. */
   readonly logsIn?: boolean;
-  /** The next server is tried as well if an attempt takes longer than this, in ms. Default: attempts never overlap. */
+  /**
+   * The next server is tried as well if an attempt takes longer than this, in ms. Default: attempts never
+   * overlap.
+   */
   readonly overlapAfterMs?: number;
 }
 
@@ -52,7 +57,10 @@ export interface Attempt extends Candidate {
 
 /** What a session machine asks of its host. A call must not call the machine back before it returns. */
 export interface SessionEffects {
-  /** Opens a connection. Answered by `onDialed` or `onConnectionClosed`; if the host is a name, `onResolved` comes before. */
+  /**
+   * Opens a connection. Answered by `onDialed` or `onConnectionClosed`; if the host is a name, `onResolved`
+   * comes before.
+   */
   dial(server: ServerAddress, timeoutMs: number, attempt: Attempt): void;
   /** Drops the connection of an attempt, or stops dialling. The host must report nothing more about it. */
   hangUp(attempt: Attempt): void;
@@ -82,7 +90,10 @@ const pingIntervalMsMax = 10_000;
 const closeTimeoutMs = 5_000;
 /** A server that drops the connection sooner, in ms, counts as one that failed. */
 const shortLifeMs = 1_000;
-/** First and longest wait between two searches for a read-write server, in ms. It doubles each time (ClientCnxn). */
+/**
+ * First and longest wait between two searches for a read-write server, in ms. It doubles each time
+ * (ClientCnxn).
+ */
 const probeDelayMs = 100;
 const probeDelayMsMax = 60_000;
 
@@ -110,7 +121,10 @@ export class SessionMachine {
   #sessionId: SessionId;
   #password: Uint8Array;
   #timeoutMs: number;
-  /** True if a read-write server knows the session. One of a read-only server is unknown to others, and not offered to them. */
+  /**
+   * True if a read-write server knows the session. One of a read-only server is unknown to others, and not
+   * offered to them.
+   */
   #seenReadWrite: boolean;
   #readOnly = false;
   readonly #servers: ServerRotation;
@@ -122,7 +136,10 @@ export class SessionMachine {
   #sentAtMs = 0;
   #heardAtMs = 0;
   #openedAtMs = -Infinity;
-  /** When the newest answered request was sent. Replies of read-only servers do not count: they do not keep the session alive. */
+  /**
+   * When the newest answered request was sent. Replies of read-only servers do not count: they do not keep
+   * the session alive.
+   */
   #contactSentAtMs = -Infinity;
   #establishedAtMs = 0;
   #probeAtMs = Infinity;
@@ -165,7 +182,10 @@ export class SessionMachine {
     return over ? -Infinity : this.#contactSentAtMs + this.#timeoutMs;
   }
 
-  /** How long a request may wait for a connection, in ms: as long as the session lives, or one timeout if there is none yet. */
+  /**
+   * How long a request may wait for a connection, in ms: as long as the session lives, or one timeout if
+   * there is none yet.
+   */
   get connectionWaitMsMax(): number {
     return this.#seenReadWrite ? Infinity : this.#timeoutMs;
   }
@@ -235,7 +255,10 @@ export class SessionMachine {
     }
   }
 
-  /** Call this when the time of the next step has come: to connect, send a ping, drop a silent connection or expire the session. */
+  /**
+   * Call this when the time of the next step has come: to connect, send a ping, drop a silent connection or
+   * expire the session.
+   */
   onTime(nowMs: number): void {
     if (this.#phase === "searching") this.#onTimeSearching(nowMs);
     else if (this.#phase === "established") this.#onTimeEstablished(nowMs);
@@ -311,7 +334,10 @@ export class SessionMachine {
     this.#effects.established(this.#readOnly, attempt);
   }
 
-  /** Dialling failed, the connection ended, or the host dropped it because the server broke the protocol. Not called after `hangUp`. */
+  /**
+   * Dialling failed, the connection ended, or the host dropped it because the server broke the protocol. Not
+   * called after `hangUp`.
+   */
   onConnectionClosed(reason: string, nowMs: number, attempt: Attempt): void {
     if (!this.#attempts.includes(attempt)) return;
     if (this.#phase === "searching") return this.#attemptFailed(attempt, cutOff[attempt.step](reason), nowMs);

@@ -10,7 +10,8 @@ import type { Zxid } from "../protocol/zxid.ts";
  * - `connecting`: no session yet.
  * - `connected`, `connectedReadOnly`: the session is served.
  * - `disconnected`: the session may live on. The client looks for a server, and new requests wait.
- * - `expired`, `authFailed`, `closed`: the session has ended, and its ephemeral znodes are deleted. Connect anew.
+ * - `expired`, `authFailed`, `closed`: the session has ended, and its ephemeral znodes are deleted. Connect
+ *   anew.
  */
 export type ClientState =
   | "connecting"
@@ -58,32 +59,40 @@ export interface FailedAttempt {
 
 /** Options of `connect()` and `openClient()`. */
 export interface ClientOptions {
-  /** Requested session timeout in ms. The server may grant another one, within its own limits. Default: 30000. */
+  /**
+   * Requested session timeout in ms. The server may grant another one, within its own limits. Default: 30000.
+   */
   readonly sessionTimeoutMs?: number | undefined;
   /**
-   * How long `connect()` waits for the first session, in ms. One of several servers gets half of it at most. Default: the session
-   * timeout.
+   * How long `connect()` waits for the first session, in ms. One of several servers gets half of it at most.
+   * Default: the session timeout.
    */
   readonly connectTimeoutMs?: number | undefined;
   /**
-   * Called for each server that did not serve the session, before the first connection and after a lost one. Without it,
-   * `connect()` prints a warning if it has waited for 3 s.
+   * Called for each server that did not serve the session, before the first connection and after a lost one.
+   * Without it, `connect()` prints a warning if it has waited for 3 s.
    */
   readonly onAttemptFailed?: ((attempt: FailedAttempt) => void) | undefined;
   /** Sent on each connection of the session, before any request. */
   readonly auth?: readonly Credentials[] | undefined;
   /**
-   * Logs in by SASL, on each connection, before any request. If a server refuses the login, the client ends with an
-   * `AuthFailedError`.
+   * Logs in by SASL, on each connection, before any request. If a server refuses the login, the client ends
+   * with an `AuthFailedError`.
    */
   readonly sasl?: SaslOptions | SaslMechanism | undefined;
-  /** Connects by TLS, to a server's secure port. `{}` is enough if the runtime trusts the servers' certificates. */
+  /**
+   * Connects by TLS, to a server's secure port. `{}` is enough if the runtime trusts the servers'
+   * certificates.
+   */
   readonly tls?: TlsOptions | undefined;
   /** Accepts a read-only server while there is no other. */
   readonly readOnlyAllowed?: boolean | undefined;
   /** Continues this session instead of opening a new one. */
   readonly session?: SessionHandle | undefined;
-  /** Largest accepted reply in bytes. Default: 64 MiB. (The server's `jute.maxbuffer` limits requests, not replies.) */
+  /**
+   * Largest accepted reply in bytes. Default: 64 MiB. (The server's `jute.maxbuffer` limits requests, not
+   * replies.)
+   */
   readonly replyBytesMax?: number | undefined;
   /** Largest request in bytes: the server's `jute.maxbuffer`. Default: 1048575. */
   readonly requestBytesMax?: number | undefined;
@@ -92,8 +101,8 @@ export interface ClientOptions {
 }
 
 /**
- * A user with a password (SASL DIGEST-MD5). The password itself is not sent, and the server has to prove that it knows it. A weak
- * password can be guessed from a recorded login, so use TLS as well.
+ * A user with a password (SASL DIGEST-MD5). The password itself is not sent, and the server has to prove that
+ * it knows it. A weak password can be guessed from a recorded login, so use TLS as well.
  */
 export interface SaslOptions {
   /** As in `user_NAME="…"` of the servers' JAAS file. */
@@ -102,7 +111,8 @@ export interface SaslOptions {
 }
 
 /**
- * Begins a login at the server with this host name. Called for each connection. `kerberosLogin()` makes one for Kerberos.
+ * Begins a login at the server with this host name. Called for each connection. `kerberosLogin()` makes one
+ * for Kerberos.
  */
 export type SaslMechanism = (host: string) => LoginExchange | Promise<LoginExchange>;
 
@@ -129,7 +139,9 @@ export interface CreateOptions {
   readonly mode?: CreateMode | undefined;
   /** Appends the parent's counter, ten digits. Not for containers. */
   readonly sequential?: boolean | undefined;
-  /** The server deletes the znode after this many ms without a change, if it has no children. Persistent only. */
+  /**
+   * The server deletes the znode after this many ms without a change, if it has no children. Persistent only.
+   */
   readonly ttlMs?: number | undefined;
   /** Default: `openAcl`, which permits everything to everybody. */
   readonly acl?: readonly Acl[] | undefined;
@@ -207,8 +219,9 @@ export type WatchEventType =
  * `None` is about the session, not about a znode:
  *
  * - With state `expired`, `authFailed` or `closed` it is the last event. No watch of this client fires again.
- * - With `connected` or `connectedReadOnly` it follows a reconnect, and only persistent watches get it. They have missed all
- *   changes in between, so read the znodes again. A one-shot watch needs no such event: the server sends the one it missed.
+ * - With `connected` or `connectedReadOnly` it follows a reconnect, and only persistent watches get it. They
+ *   have missed all changes in between, so read the znodes again. A one-shot watch needs no such event: the
+ *   server sends the one it missed.
  */
 export interface WatchEvent {
   readonly type: WatchEventType;

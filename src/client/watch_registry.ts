@@ -1,6 +1,7 @@
 /**
- * The client's watches: which listeners get an event of which path on the server (ZKWatchManager). Watches in the lists `data`,
- * `exist` and `child` are removed when they fire; those in `persistent` and `recursive` stay.
+ * The client's watches: which listeners get an event of which path on the server (ZKWatchManager). Watches in
+ * the lists `data`, `exist` and `child` are removed when they fire; those in `persistent` and `recursive`
+ * stay.
  */
 import { EventType } from "../protocol/watch_event.ts";
 import { parentPath } from "../protocol/path.ts";
@@ -109,7 +110,10 @@ export class WatchRegistry {
     });
   }
 
-  /** @returns True if other listeners need a watch of this type on the server, or may need it once a request is answered. */
+  /**
+   * @returns True if other listeners need a watch of this type on the server, or may need it once a request
+   *   is answered.
+   */
   hasOthers(path: string, type: WatcherType, listener: WatchListener): boolean {
     if (this.#awaited.has(path)) return true;
     return kindsOfType[type].some((kind) => {

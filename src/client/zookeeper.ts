@@ -29,12 +29,15 @@ import type {
 /**
  * A session with a ZooKeeper ensemble.
  *
- * The server executes requests in the order in which they were made. Those made in one turn of the event loop are sent together.
+ * The server executes requests in the order in which they were made. Those made in one turn of the event loop
+ * are sent together.
  *
- * If the connection breaks, requests in flight fail with `ConnectionLossError`; the client never repeats them. New requests wait
- * for the next connection, as long as the session may live (before the first session: one session timeout).
+ * If the connection breaks, requests in flight fail with `ConnectionLossError`; the client never repeats
+ * them. New requests wait for the next connection, as long as the session may live (before the first session:
+ * one session timeout).
  *
- * Methods reject with a subclass of `ZkError`, such as `BadVersionError`. An omitted `version`, or -1, matches any version.
+ * Methods reject with a subclass of `ZkError`, such as `BadVersionError`. An omitted `version`, or -1,
+ * matches any version.
  *
  * Watches survive reconnects. A program sees events and replies in the order in which the server sent them.
  */
@@ -47,14 +50,16 @@ export interface ZooKeeper extends AsyncDisposable {
   /** The granted timeout in ms; before the first session the requested one. */
   readonly sessionTimeoutMs: number;
   /**
-   * The session cannot expire before this time, even if no server can be reached. In ms of the client's monotonic clock
-   * (`performance.now()`); -Infinity without a session.
+   * The session cannot expire before this time, even if no server can be reached. In ms of the client's
+   * monotonic clock (`performance.now()`); -Infinity without a session.
    *
-   * It is the time at which the newest answered request was sent, plus the session timeout. Replies to requests and to pings
-   * move it on, so read it again before you stop work. Clocks run unevenly: stop a twentieth of the session timeout earlier.
+   * It is the time at which the newest answered request was sent, plus the session timeout. Replies to
+   * requests and to pings move it on, so read it again before you stop work. Clocks run unevenly: stop a
+   * twentieth of the session timeout earlier.
    *
-   * One case is not covered: a follower that has lost its leader sends replies for up to `syncLimit` ticks (default: 10 s), and
-   * the leader may end the session meanwhile. The locks of `zoon/recipes` have a shorter lease that covers this, too.
+   * One case is not covered: a follower that has lost its leader sends replies for up to `syncLimit` ticks
+   * (default: 10 s), and the leader may end the session meanwhile. The locks of `zoon/recipes` have a shorter
+   * lease that covers this, too.
    */
   readonly leaseEndMs: number;
   /** The newest zxid in any reply. */
@@ -75,8 +80,8 @@ export interface ZooKeeper extends AsyncDisposable {
    */
   connected(timeoutMs?: number): Promise<void>;
   /**
-   * Ends the session. Earlier requests are answered first, then the server deletes the session's ephemerals. If no server can
-   * be reached, the session expires. Never rejects.
+   * Ends the session. Earlier requests are answered first, then the server deletes the session's ephemerals.
+   * If no server can be reached, the session expires. Never rejects.
    */
   close(): Promise<void>;
 
@@ -114,7 +119,9 @@ export interface ZooKeeper extends AsyncDisposable {
   setAcl(path: string, acl: readonly Acl[], version?: number): Promise<Stat>;
   /** Lists a znode's children. @throws {NoNodeError} No watch is set then. */
   getChildren(path: string, options?: WatchOption): Promise<NodeChildren>;
-  /** Waits until this session's server has applied all that was committed when the leader got this request. */
+  /**
+   * Waits until this session's server has applied all that was committed when the leader got this request.
+   */
   sync(path?: string): Promise<void>;
   /** Lists this session's ephemeral znodes whose paths begin with `prefix`. The chroot is not applied. */
   getEphemerals(prefix?: string): Promise<string[]>;
@@ -125,12 +132,17 @@ export interface ZooKeeper extends AsyncDisposable {
   /**
    * Adds an id to this session. The client sends it again at each reconnect.
    *
-   * @throws {AuthFailedError} The server refused it. The session has ended then, as with every ZooKeeper client.
+   * @throws {AuthFailedError} The server refused it. The session has ended then, as with every ZooKeeper
+   *   client.
    */
   addAuth(scheme: string, auth: string | Uint8Array): Promise<void>;
   /** Reads the ensemble's members, as text. The chroot is not applied. */
   getConfig(options?: WatchOption): Promise<NodeContent>;
-  /** Changes the ensemble's members. @throws {ReconfigDisabledError} @throws {UnimplementedError} On a standalone server. */
+  /**
+   * Changes the ensemble's members.
+   * @throws {ReconfigDisabledError}
+   * @throws {UnimplementedError} On a standalone server.
+   */
   reconfig(request: ReconfigRequest): Promise<NodeContent>;
 
   /** Begins a transaction: all of its operations are done, or none. */
@@ -149,7 +161,11 @@ export interface ZooKeeper extends AsyncDisposable {
   /** Removes watches; their listeners get a last `…WatchRemoved` event. @throws {NoWatcherError} */
   removeWatches(path: string, type?: WatcherType, options?: RemoveWatchesOptions): Promise<void>;
 
-  /** Sends a request that this client does not know. @param body All bytes after the header. @throws {ZkError} */
+  /**
+   * Sends a request that this client does not know.
+   * @param body All bytes after the header.
+   * @throws {ZkError}
+   */
   rawRequest(opCode: number, body: Uint8Array): Promise<RawReply>;
 }
 
@@ -179,8 +195,9 @@ export interface Transaction {
 }
 
 /**
- * Events of one persistent watch. The stream ends when `return` is called (a loop's `break` does that) or the client is closed.
- * It throws `SessionExpiredError` when the session expires, and `WatchOverflowError` when 65,536 events wait to be read.
+ * Events of one persistent watch. The stream ends when `return` is called (a loop's `break` does that) or the
+ * client is closed. It throws `SessionExpiredError` when the session expires, and `WatchOverflowError` when
+ * 65,536 events wait to be read.
  */
 export interface WatchStream extends AsyncIterableIterator<WatchEvent>, AsyncDisposable {
   /** The path given to `watch()`. */

@@ -31,7 +31,10 @@ export function buildAuth(parts: ConfigParts, sasl: SaslConfig | undefined, tls:
     digestAlgorithm,
     /** Undefined if clients cannot log in by SASL. */
     sasl,
-    /** Clients need an id of one of these schemes; undefined needs none. The older key wins (AuthenticationHelper). */
+    /**
+     * Clients need an id of one of these schemes; undefined needs none. The older key wins
+     * (AuthenticationHelper).
+     */
     enforcedSchemes: values.sessionRequireClientSASLAuth === true ? ["sasl"] : enforced,
     /** Names by which clients may address this ensemble; undefined does not check. */
     ensembleNames: values.ensembleAuthName,

@@ -1,7 +1,10 @@
 import * as z from "zod/mini";
 import type { ValueType } from "./values.ts";
 
-/** A rule that turns Kerberos principals into short names (KerberosName). `DEFAULT` takes the name of principals of the own realm. */
+/**
+ * A rule that turns Kerberos principals into short names (KerberosName). `DEFAULT` takes the name of
+ * principals of the own realm.
+ */
 export type PrincipalRule = "DEFAULT" | {
   /** It is for principals with so many parts before the realm: 1 for `ada`, 2 for `zookeeper/zk1`. */
   readonly parts: number;

@@ -4,8 +4,8 @@ import { ownMember } from "./ensemble_config.ts";
 
 /**
  * @param kind The port without TLS, or the one with it.
- * @returns Address and port for clients: from the server's `server.N` line, or else from the keys. If both are set, they must agree
- *   (QuorumPeerConfig.setupClientPort).
+ * @returns Address and port for clients: from the server's `server.N` line, or else from the keys. If both
+ *   are set, they must agree (QuorumPeerConfig.setupClientPort).
  */
 export function clientAddress(
   parts: ConfigParts,

@@ -26,7 +26,9 @@ export function isSecret(key: string): boolean {
   return /passw(?!ordPath)|secret|superdigest/i.test(key);
 }
 
-/** @returns A value as it may be printed: `***` for a secret, or if the value contains another key with one. */
+/**
+ * @returns A value as it may be printed: `***` for a secret, or if the value contains another key with one.
+ */
 export function shownValue(key: string, value: string): string {
   return value !== "" && (isSecret(key) || /(?:passw\w*|superdigest) *[=:]/i.test(value)) ? "***" : value;
 }

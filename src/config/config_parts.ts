@@ -48,7 +48,10 @@ export function refuse(parts: ConfigParts, key: KnownKey, rule: string): undefin
   parts.problems.push({ ...entryOf(parts, key), rule });
 }
 
-/** @returns The problem of a missing key. It says how to set the key, or names a line in which it is probably misspelt. */
+/**
+ * @returns The problem of a missing key. It says how to set the key, or names a line in which it is probably
+ *   misspelt.
+ */
 export function missing({ file, misspelt }: ConfigParts, key: KnownKey, example: string): ConfigProblem {
   const line = misspelt.get(key);
   const remedy = line === undefined

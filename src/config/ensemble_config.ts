@@ -70,15 +70,16 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
     /** The newest membership that is known to be committed. */
     membership,
     /**
-     * A newer membership that was proposed before the server stopped, from `<zoo.cfg>.dynamic.next`; undefined if there is none.
-     * Until the server knows whether it was committed, quorums of both are needed.
+     * A newer membership that was proposed before the server stopped, from `<zoo.cfg>.dynamic.next`;
+     * undefined if there is none. Until the server knows whether it was committed, quorums of both are
+     * needed.
      */
     lastSeen: newerLastSeen(parts, membership),
     /** Dynamic file that holds the membership. */
     dynamicFile: values.dynamicConfigFile,
     /**
-     * Absolute path of the zoo.cfg beside which a changed membership is written. Undefined if flags list the servers: then changes
-     * are in memory only.
+     * Absolute path of the zoo.cfg beside which a changed membership is written. Undefined if flags list the
+     * servers: then changes are in memory only.
      */
     keptBeside: parts.keptBeside,
     /** The membership can be changed by `reconfig`, and is written to dynamic files. */
@@ -94,8 +95,8 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
     initLimitTicks: initLimit,
     syncLimitTicks: syncLimit,
     /**
-     * Ticks in which a learner tries to reach its leader. The default is short, so that a leader that has failed since its election
-     * is given up soon. Apache's is `initLimit`.
+     * Ticks in which a learner tries to reach its leader. The default is short, so that a leader that has
+     * failed since its election is given up soon. Apache's is `initLimit`.
      */
     connectLimitTicks: values.connectToLearnerMasterLimit || Math.min(initLimit, syncLimit),
     /** Listen on every address for other servers. */
@@ -119,16 +120,16 @@ function memberSettings(parts: ConfigParts, membership: Membership, tickMs: numb
     /** Wait of a learner before it dials its leader again. */
     leaderRedialMs: values.leaderConnectDelayDuringRetryMs ?? 100,
     /**
-     * A leader without followers steps down if a voter still looks for a leader after this time. Infinity waits for `initLimit`,
-     * which is Apache's default.
+     * A leader without followers steps down if a voter still looks for a leader after this time. Infinity
+     * waits for `initLimit`, which is Apache's default.
      */
     epochWaitMs: epochWaitMs === -1 ? Infinity : epochWaitMs,
     /** Shortest and longest interval of notifications in an election. */
     notificationMsMin: values["fastleader.minNotificationInterval"] ?? 200,
     notificationMsMax: values["fastleader.maxNotificationInterval"] ?? 60_000,
     /**
-     * The last counter of an epoch's zxids. A leader that has used it steps down, since the next one does not fit into 32 bits
-     * (ZOOKEEPER-1277). No key sets it.
+     * The last counter of an epoch's zxids. A leader that has used it steps down, since the next one does not
+     * fit into 32 bits (ZOOKEEPER-1277). No key sets it.
      */
     zxidCounterMax: defaults.zxidCounterMax,
     /** Attempts to open the election port; 0 is no limit. */
@@ -151,8 +152,8 @@ function newerLastSeen({ lastSeen, values }: ConfigParts, membership: Membership
 }
 
 /**
- * @returns This server, as the server list describes it. A server that is being added may be in the proposed membership only; the
- *   quorum that commits the change may need it.
+ * @returns This server, as the server list describes it. A server that is being added may be in the proposed
+ *   membership only; the quorum that commits the change may need it.
  */
 export function ownMember(parts: ConfigParts, membership: Membership): EnsembleMember | undefined {
   const lists = (server: EnsembleMember) => server.id === parts.serverId;

@@ -13,8 +13,8 @@ export interface HttpPort {
 }
 
 /**
- * Builds the settings of the HTTP ports. Apache's AdminServer is on by default. Here a port is opened only if a key asks for
- * it, since port 8080 is often in use.
+ * Builds the settings of the HTTP ports. Apache's AdminServer is on by default. Here a port is opened only if
+ * a key asks for it, since port 8080 is often in use.
  */
 export function buildHttp(parts: ConfigParts) {
   const { values } = parts;

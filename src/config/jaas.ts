@@ -8,7 +8,8 @@
  * };
  * ```
  *
- * The parser accepts the same files as Java's, and says where and why it refuses one (sun.security.provider.ConfigFile).
+ * The parser accepts the same files as Java's, and says where and why it refuses one
+ * (sun.security.provider.ConfigFile).
  */
 import { LineError } from "../base/text.ts";
 
@@ -42,7 +43,10 @@ export function kerberosOf(modules: readonly LoginModule[]): KerberosSection | u
   return { principal: options.get("principal"), keyTab: keyTab?.replace(/^file:/i, "") };
 }
 
-/** The user that a section logs in as, or the reason why there is none, to follow the section's name in a message. */
+/**
+ * The user that a section logs in as, or the reason why there is none, to follow the section's name in a
+ * message.
+ */
 export type JaasUser =
   | { readonly username: string; readonly password: string }
   | { readonly problem: string };

@@ -14,7 +14,10 @@ export function keyError(parts: ConfigParts, key: KnownKey, rule: string): Confi
   return new ConfigError([{ ...entryOf(parts, key), rule }]);
 }
 
-/** @returns The sections of the JAAS file; undefined if no key names one. @throws {ConfigError} It is missing or cannot be parsed. */
+/**
+ * @returns The sections of the JAAS file; undefined if no key names one.
+ * @throws {ConfigError} It is missing or cannot be parsed.
+ */
 export function readJaasFile(parts: ConfigParts): JaasConfig | undefined {
   const file = parts.values[jaasKey];
   if (file === undefined) return undefined;
@@ -38,8 +41,8 @@ export function noSection(parts: ConfigParts, key: KnownKey, section: string): C
 }
 
 /**
- * Refuses logins with passwords if `fips-mode=true` is set: they use DIGEST-MD5, which FIPS 140 does not allow. Without the key
- * they are allowed, although Apache's default is true.
+ * Refuses logins with passwords if `fips-mode=true` is set: they use DIGEST-MD5, which FIPS 140 does not
+ * allow. Without the key they are allowed, although Apache's default is true.
  *
  * @throws {ConfigError}
  */

@@ -5,7 +5,10 @@ import type { ConfigEntry } from "./entries.ts";
 import { isJavaOnly, prometheusProvider } from "./keys.ts";
 import { type Gap, ShellScript } from "./shell_script.ts";
 
-/** Environment variables with flags for Java. Java reads them itself, or the start scripts of Apache and Kafka pass them on. */
+/**
+ * Environment variables with flags for Java. Java reads them itself, or the start scripts of Apache and Kafka
+ * pass them on.
+ */
 const flagVariables = [
   "JAVA_TOOL_OPTIONS",
   "JDK_JAVA_OPTIONS",
@@ -19,7 +22,10 @@ const flagVariables = [
 ] as const;
 /** Java reads this one last. */
 const lastVariable = "_JAVA_OPTIONS";
-/** Variables in scripts, with flags for the server. Debian's service has a name of its own; its zkServer.sh has Apache's. */
+/**
+ * Variables in scripts, with flags for the server. Debian's service has a name of its own; its zkServer.sh
+ * has Apache's.
+ */
 const apacheVariables: ReadonlySet<string> = new Set(["SERVER_JVMFLAGS", "JVMFLAGS"]);
 const debianVariables: ReadonlySet<string> = new Set(["JAVA_OPTS", ...apacheVariables]);
 /** Shell scripts beside zoo.cfg that Apache's start script runs first. */
@@ -41,8 +47,8 @@ export interface JavaFlags {
 }
 
 /**
- * Collects the settings that Apache's servers get as `-Dzookeeper.X=Y`: from the environment, then from the scripts beside zoo.cfg
- * that Apache's and Debian's start scripts run.
+ * Collects the settings that Apache's servers get as `-Dzookeeper.X=Y`: from the environment, then from the
+ * scripts beside zoo.cfg that Apache's and Debian's start scripts run.
  *
  * @param file Path of the zoo.cfg; undefined without one.
  * @throws {ConfigError} If a script cannot be read.

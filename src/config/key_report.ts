@@ -9,7 +9,10 @@ import { familyOf, type KnownKey, knownKeyOf, knownKeys, type KnownValues } from
 
 /** What is wrong or remarkable about the keys of a configuration, apart from their values. */
 export interface KeyReport {
-  /** Keys that ask for protection which Zoon does not have, and misspelt keys without which the server would be unprotected. */
+  /**
+   * Keys that ask for protection which Zoon does not have, and misspelt keys without which the server would
+   * be unprotected.
+   */
   readonly problems: readonly ConfigProblem[];
   readonly notices: readonly ConfigNotice[];
   /** Entries with an unknown key, by the key that was probably meant. */
@@ -122,7 +125,10 @@ function losesProtection(meant: string, value: string): boolean {
   return !success || row.demands(data);
 }
 
-/** @returns The key that an unknown one resembles in its letters or, as `logDataDir` does, in its words; or whose end it is. */
+/**
+ * @returns The key that an unknown one resembles in its letters or, as `logDataDir` does, in its words; or
+ *   whose end it is.
+ */
 function meantBy(name: string): string | undefined {
   const key = name.replace(/^zookeeper\./i, "");
   const [, kind, id] = /^(server|group|weight)[-_. ]*([0-9]+)$/i.exec(key) ?? [];

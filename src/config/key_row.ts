@@ -8,14 +8,21 @@ export interface Refusal {
   readonly instead: string;
 }
 
-/** A key of Apache's: what its value may be, and whether it works here. A plain {@link ValueType} is a key that works. */
+/**
+ * A key of Apache's: what its value may be, and whether it works here. A plain {@link ValueType} is a key
+ * that works.
+ */
 export interface KeyRow<T> extends ValueType<T> {
-  /** For a key that has no effect here: true if a value asks for something, so that a warning must name the key. */
+  /**
+   * For a key that has no effect here: true if a value asks for something, so that a warning must name the
+   * key.
+   */
   isMissed?(value: T): boolean;
   /** For a key that asks for protection which Zoon does not have: the server refuses to start. */
   readonly refusal?: Refusal;
   /**
-   * For a key that protects the server: true if a value asks for that. If such a key is misspelt, the server refuses to start.
+   * For a key that protects the server: true if a value asks for that. If such a key is misspelt, the server
+   * refuses to start.
    */
   demands?(value: T): boolean;
   /** Apache reads the key from `-D` flags only, not from zoo.cfg. */

@@ -34,11 +34,11 @@ const metricsProviders: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * All keys of Apache's with a fixed name. This table decides how a value is read, whether the key works, gives a warning or
- * stops the start, and which key is suggested for a misspelt one.
+ * All keys of Apache's with a fixed name. This table decides how a value is read, whether the key works,
+ * gives a warning or stops the start, and which key is suggested for a misspelt one.
  *
- * If a value makes no sense, the server refuses to start. Apache does that only for the keys above the line `----`; for those
- * below it silently takes the default (QuorumPeerConfig.parseProperties).
+ * If a value makes no sense, the server refuses to start. Apache does that only for the keys above the line
+ * `----`; for those below it silently takes the default (QuorumPeerConfig.parseProperties).
  */
 export const knownKeys = {
   dataDir: path("a directory"),
@@ -231,8 +231,8 @@ export const knownKeys = {
 } as const;
 
 /**
- * Keys of Apache's without a fixed name, by their beginning. Their values are not checked. True for keys that have no effect
- * here, which gives a warning; false for keys of Apache's clients, which a server ignores.
+ * Keys of Apache's without a fixed name, by their beginning. Their values are not checked. True for keys that
+ * have no effect here, which gives a warning; false for keys of Apache's clients, which a server ignores.
  */
 const families: Readonly<Record<string, boolean>> = {
   "IPAuthenticationProvider.": true,
@@ -280,7 +280,9 @@ const propertyPrefix = "zookeeper.";
 /** Keys that have another name as a property. */
 const otherNames: Readonly<Record<string, KnownKey>> = { "observer.syncEnabled": "syncEnabled" };
 
-/** @returns The known key with this name, with or without `zookeeper.` before it; undefined if there is none. */
+/**
+ * @returns The known key with this name, with or without `zookeeper.` before it; undefined if there is none.
+ */
 export function knownKeyOf(key: string): KnownKey | undefined {
   const bare = withoutPrefix(key);
   if (Object.hasOwn(otherNames, bare)) return otherNames[bare];
@@ -293,7 +295,8 @@ export function isJavaOnly(key: string): boolean {
 }
 
 /**
- * @returns "unused" if keys that begin like this have no effect here, "clients" if they are for clients; undefined for others.
+ * @returns "unused" if keys that begin like this have no effect here, "clients" if they are for clients;
+ *   undefined for others.
  */
 export function familyOf(key: string): "unused" | "clients" | undefined {
   const bare = withoutPrefix(key);

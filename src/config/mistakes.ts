@@ -1,15 +1,21 @@
 import type { ConfigEntry } from "./entries.ts";
 
-/** A word that a shell or a template would replace. Nothing does that in zoo.cfg. With a backslash before it, it is intended. */
+/**
+ * A word that a shell or a template would replace. Nothing does that in zoo.cfg. With a backslash before it,
+ * it is intended.
+ */
 const placeholder = /(?<!\\)(?:\$\{[^}]*\}|\$\(.*\)|\$[A-Za-z_]\w*|\{\{.*\}\}|%[A-Za-z_]\w*%)/;
 /** Part of a name, such as that of a nested Java class (`a.B$C`) or of an account of Windows. */
 const dollarInName = /(?<=\w)\$(?=\w)/g;
-/** A backslash before a letter, which a properties file drops. `\u0041` is a letter by its number, and allowed. */
+/**
+ * A backslash before a letter, which a properties file drops. `\u0041` is a letter by its number, and
+ * allowed.
+ */
 const lostBackslash = /(?<!\\)(?:\\\\)*\\(?!u[0-9a-fA-F]{4})[A-Za-z0-9_]/;
 
 /**
- * Finds text that Apache would take as a part of the value although it is a mistake: a comment after the value, quotes, a
- * placeholder. In the path of a data directory it would lead to a new and empty one.
+ * Finds text that Apache would take as a part of the value although it is a mistake: a comment after the
+ * value, quotes, a placeholder. In the path of a data directory it would lead to a new and empty one.
  *
  * @param isWindows True on Windows; undefined if the system is unknown.
  * @returns What is wrong, for a message in which it follows key and value; undefined if nothing is.

@@ -7,7 +7,10 @@ import type { KnownKey } from "./keys.ts";
 
 /** A server that logs in to others by Kerberos. */
 export interface PeerPrincipal extends KerberosSection {
-  /** Principal of the other servers; `_HOST` stands for the host of each (`quorum.auth.kerberos.servicePrincipal`). */
+  /**
+   * Principal of the other servers; `_HOST` stands for the host of each
+   * (`quorum.auth.kerberos.servicePrincipal`).
+   */
   readonly target: string;
 }
 

@@ -13,7 +13,10 @@ export interface KerberosConfig {
   readonly removesHost: boolean;
   /** `ada@REALM` is the user `ada`, if it is this server's realm (`kerberos.removeRealmFromPrincipal`). */
   readonly removesRealm: boolean;
-  /** Names for principals, also those of other realms: the first rule that fits counts (`security.auth_to_local`). */
+  /**
+   * Names for principals, also those of other realms: the first rule that fits counts
+   * (`security.auth_to_local`).
+   */
   readonly rules: readonly PrincipalRule[];
 }
 
@@ -39,7 +42,8 @@ export function isSuperUserKey(key: string): boolean {
 /**
  * Reads who may log in by SASL (ZooKeeperSaslServer, SaslServerCallbackHandler).
  *
- * @returns undefined if no JAAS file is configured, or if it has no section for clients and nothing demands one.
+ * @returns undefined if no JAAS file is configured, or if it has no section for clients and nothing demands
+ *   one.
  * @throws {ConfigError} If the file is missing or cannot be parsed, or lacks what another key demands.
  */
 export function readSasl(parts: ConfigParts): SaslConfig | undefined {

@@ -1,6 +1,6 @@
 /**
- * The configuration of a server. Each setting stands once, in the function that builds it: its meaning, its key of zoo.cfg, and its
- * default. The defaults are those of Apache 3.9, unless a comment says otherwise.
+ * The configuration of a server. Each setting stands once, in the function that builds it: its meaning, its
+ * key of zoo.cfg, and its default. The defaults are those of Apache 3.9, unless a comment says otherwise.
  */
 import { plainAmongProtected, plainPortWarning } from "../quorum/membership.ts";
 import { buildAuth } from "./auth_config.ts";
@@ -28,7 +28,10 @@ export type ClientLimitsConfig = Readonly<ReturnType<typeof buildLimits>>;
 export type TreeConfig = Readonly<ReturnType<typeof buildTree>>;
 export type ContainerConfig = TreeConfig["containers"];
 
-/** Message of the notice if there is no port for clients. A voter needs none, but a standalone server is useless without one. */
+/**
+ * Message of the notice if there is no port for clients. A voter needs none, but a standalone server is
+ * useless without one.
+ */
 export const noClients = "No client can connect to this server";
 
 /**
@@ -77,7 +80,10 @@ export function buildServerConfig(parts: ConfigParts) {
     configFile: parts.file,
     /** From `myid` or `--id`. Only an ensemble needs one. */
     serverId: parts.serverId,
-    /** The client port (`clientPort`, `clientPortAddress`, or the server's own line). Undefined if there is none. */
+    /**
+     * The client port (`clientPort`, `clientPortAddress`, or the server's own line). Undefined if there is
+     * none.
+     */
     client,
     /** Undefined speaks no TLS. */
     tls,
@@ -91,7 +97,10 @@ export function buildServerConfig(parts: ConfigParts) {
     storage,
     /** How many writes share an fsync. */
     groupCommit: {
-      /** How long a txn may wait for others to share its fsync. With 0 the fsync starts as soon as no other txn waits. */
+      /**
+       * How long a txn may wait for others to share its fsync. With 0 the fsync starts as soon as no other
+       * txn waits.
+       */
       flushDelayMs: values.flushDelay ?? 0,
       /** This many txns start an fsync at once. */
       batchTxnsMax: values.maxBatchSize ?? 1000,
@@ -164,8 +173,9 @@ function buildLimits({ values, whereOf }: ConfigParts) {
     /** Bytes of a txn, and of a field in a record. */
     fieldBytesMax,
     /**
-     * The same limit of Apache's servers in the ensemble, which do not tell it. They ignore `jute.maxbuffer` in zoo.cfg, so here it
-     * counts only as a Java flag (`-Djute.maxbuffer` in SERVER_JVMFLAGS or java.env), which they get, too.
+     * The same limit of Apache's servers in the ensemble, which do not tell it. They ignore `jute.maxbuffer`
+     * in zoo.cfg, so here it counts only as a Java flag (`-Djute.maxbuffer` in SERVER_JVMFLAGS or java.env),
+     * which they get, too.
      */
     apacheFieldBytesMax: whereOf.get("jute.maxbuffer")?.isJavaFlag ? fieldBytesMax : 2 * defaultFrameBytes,
     /** Connections from one address; 0 is no limit. */
@@ -173,8 +183,8 @@ function buildLimits({ values, whereOf }: ConfigParts) {
     /** All connections; 0 is no limit. */
     connectionsMax: Math.max(0, values.maxCnxns ?? 0),
     /**
-     * Pending requests of this server. With more, it stops reading from clients. Apache divides the limit by the number of voters
-     * less one. Zoon does not, so that more writes share an fsync.
+     * Pending requests of this server. With more, it stops reading from clients. Apache divides the limit by
+     * the number of voters less one. Zoon does not, so that more writes share an fsync.
      */
     outstandingRequestsMax: values.globalOutstandingLimit ?? 1000,
     /** Bytes from which a request counts as large; undefined is never. */
@@ -189,14 +199,20 @@ function buildLimits({ values, whereOf }: ConfigParts) {
 function buildTree(parts: ConfigParts, isEnsemble: boolean) {
   const { values } = parts;
   return {
-    /** TTL znodes expire. Unlike in Apache this is the default, but not in an ensemble, whose members must agree and may be Apache's. */
+    /**
+     * TTL znodes expire. Unlike in Apache this is the default, but not in an ensemble, whose members must
+     * agree and may be Apache's.
+     */
     extendedTypes: values.extendedTypesEnabled ?? !isEnsemble,
     ttlCreation: ttlCreationOf(parts, isEnsemble),
     /** Read TTLs as 3.5.3 wrote them. */
     emulate353Ttl: values.emulate353TTLNodes ?? false,
     /** Refuse writes that exceed a hard quota. */
     enforceQuota: values.enforceQuota ?? false,
-    /** The leader lets the tree grow to this many bytes; 0 is no limit. Undefined follows the memory of the machine. */
+    /**
+     * The leader lets the tree grow to this many bytes; 0 is no limit. Undefined follows the memory of the
+     * machine.
+     */
     bytesMax: values.maxTreeBytes,
     /** Compute the tree's digest, and compare it with the txns'. */
     digest: values["digest.enabled"] ?? true,
@@ -215,8 +231,9 @@ function buildTree(parts: ConfigParts, isEnsemble: boolean) {
 
 /**
  * Whether clients may create TTL znodes. Apache deletes them when it opens the data, unless its zoo.cfg has
- * `extendedTypesEnabled=true`. So if a zoo.cfg does not set the key, clients can create them only if the database has some
- * already. Without a zoo.cfg they always can, since Apache cannot be started on that data by accident.
+ * `extendedTypesEnabled=true`. So if a zoo.cfg does not set the key, clients can create them only if the
+ * database has some already. Without a zoo.cfg they always can, since Apache cannot be started on that data
+ * by accident.
  */
 export type TtlCreation = "configured" | "without zoo.cfg" | "where some exist" | "never";
 

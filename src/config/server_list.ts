@@ -14,7 +14,10 @@ export function readServerList(
   return read.membership;
 }
 
-/** Finds servers with the same address. That happens if a line is copied and not changed, and then a server is missing. */
+/**
+ * Finds servers with the same address. That happens if a line is copied and not changed, and then a server is
+ * missing.
+ */
 function sharedAddresses({ servers }: Membership, lines: readonly ConfigEntry[]): ConfigProblem[] {
   const problems: ConfigProblem[] = [];
   const owners = new Map<string, ConfigEntry>();

@@ -1,9 +1,9 @@
 /**
- * Reads the variables that a shell script sets, without running it: `java.env` and the like, from which Apache's start scripts
- * take the flags for Java.
+ * Reads the variables that a shell script sets, without running it: `java.env` and the like, from which
+ * Apache's start scripts take the flags for Java.
  *
- * It knows assignments, quotes, `$NAME`, `${NAME:-word}` and included files. It takes every assignment as done, also those behind an
- * `if`. What only a shell can tell stays in the value as a {@link Gap}.
+ * It knows assignments, quotes, `$NAME`, `${NAME:-word}` and included files. It takes every assignment as
+ * done, also those behind an `if`. What only a shell can tell stays in the value as a {@link Gap}.
  */
 
 /** A part of a value that is unknown here, such as `$(hostname)` or a variable without a value. */
@@ -44,7 +44,10 @@ const closing: ReadonlySet<string> = new Set(["fi", "esac", "done"]);
 /** Collects the assignments of scripts that run one after the other. */
 export class ShellScript {
   readonly assignments: Assignment[] = [];
-  /** Scripts that are included and cannot be read: their path is unknown here, or there is no such file. `where` is the line. */
+  /**
+   * Scripts that are included and cannot be read: their path is unknown here, or there is no such file.
+   * `where` is the line.
+   */
   readonly unread: { readonly gap: Gap; readonly where: string }[] = [];
   readonly #world: ShellWorld;
   readonly #values = new Map<string, string>();
@@ -114,7 +117,10 @@ export class ShellScript {
     return this.#values.get(name) ?? this.#world.variable(name);
   }
 
-  /** Reads the word at `at`, with its quotes removed and its variables replaced. @param hidden A variable that counts as empty. */
+  /**
+   * Reads the word at `at`, with its quotes removed and its variables replaced.
+   * @param hidden A variable that counts as empty.
+   */
   #word(text: string, at: number, hidden?: string): { readonly value: string; readonly end: number } {
     let value = "";
     let quote = "";

@@ -46,7 +46,10 @@ export function buildStorage(parts: ConfigParts) {
     serializeLastProcessedZxid: values["serializeLastProcessedZxid.enabled"] ?? true,
     /** Committed txns in memory for learners that lag. */
     committedTxnsKept: raised(parts, "commitLogCount", values.commitLogCount ?? 500, 500),
-    /** A learner that lags gets txns from the log instead of a snapshot, if they have at most this share of its size. Below 0 never. */
+    /**
+     * A learner that lags gets txns from the log instead of a snapshot, if they have at most this share of
+     * its size. Below 0 never.
+     */
     snapshotSizeFactor: values.snapshotSizeFactor ?? 0.33,
     /** Removal of old files; undefined removes none. */
     purge: buildPurge(parts),
@@ -60,7 +63,9 @@ function raised(parts: ConfigParts, key: KnownKey, value: number, minimum: numbe
   return minimum;
 }
 
-/** True for a relative path. One that begins with `./` is intended, and does not count (VerifyingFileFactory). */
+/**
+ * True for a relative path. One that begins with `./` is intended, and does not count (VerifyingFileFactory).
+ */
 function isRelative(path: string): boolean {
   return !/^(?:\/|\.\/|\.\\|[A-Za-z]:[\\/])/.test(path);
 }
@@ -71,7 +76,10 @@ export interface PurgeConfig {
   readonly keepSnapshots: number;
   /** Set if `autopurge.purgeInterval` asks for purges, and not only its default. */
   readonly isConfigured?: true;
-  /** Files are also kept that are needed to restore any state of the last `keepMs` (`autopurge.snapRetainDays`). */
+  /**
+   * Files are also kept that are needed to restore any state of the last `keepMs`
+   * (`autopurge.snapRetainDays`).
+   */
   readonly keepMs?: number;
   /** Time between two purges, ms (`autopurge.purgeInterval`). */
   readonly everyMs: number;

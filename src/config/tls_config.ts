@@ -15,7 +15,10 @@ export interface StoreFile {
 /** Beginning of the keys for TLS: for clients, between servers, and for metrics. */
 export type TlsPrefix = "ssl." | "ssl.quorum." | "metricsProvider.ssl.";
 
-/** What a server presents and demands in a TLS handshake. Names in parentheses are the keys of zoo.cfg, without their prefix. */
+/**
+ * What a server presents and demands in a TLS handshake. Names in parentheses are the keys of zoo.cfg,
+ * without their prefix.
+ */
 export interface TlsSettings {
   readonly prefix: TlsPrefix;
   /** This server's key and certificate (`keyStore.*`). */
@@ -38,7 +41,9 @@ export interface TlsConfig extends TlsSettings {
   readonly port: ClientAddress | undefined;
   /** The ordinary client port also takes connections by TLS (`client.portUnification`). */
   readonly onClientPort: boolean;
-  /** A client's certificate must be for the address that the client has (`ssl.clientHostnameVerification`). */
+  /**
+   * A client's certificate must be for the address that the client has (`ssl.clientHostnameVerification`).
+   */
   readonly checksClientHosts: boolean;
 }
 
@@ -48,7 +53,10 @@ export interface QuorumTlsConfig extends TlsSettings {
   readonly dials: boolean;
   /** Other servers may also connect without TLS (`portUnification`). */
   readonly takesPlain: boolean;
-  /** Servers that this one connects to must have their host in their certificate (`ssl.quorum.hostnameVerification`). */
+  /**
+   * Servers that this one connects to must have their host in their certificate
+   * (`ssl.quorum.hostnameVerification`).
+   */
   readonly checksNames: boolean;
   /** The same for servers that connect to this one (`ssl.quorum.clientHostnameVerification`). */
   readonly checksCallers: boolean;
@@ -106,7 +114,8 @@ export function buildQuorumTls(parts: ConfigParts): QuorumTlsConfig | undefined 
   const report = (rule: string) => refuse(parts, dials ? "sslQuorum" : "portUnification", rule);
   const settings = settingsOf(values, "ssl.quorum.", report);
   if (settings === undefined) return undefined;
-  // Servers that connect to this one may need no certificate. Those that it connects to always have one, which it must check.
+  // Servers that connect to this one may need no certificate. Those that it connects to always have one,
+  // which it must check.
   if (settings.trustStore === undefined) {
     return report(
       "would trust no other server: add ssl.quorum.trustStore.location=FILE with the authority that signs the servers' " +

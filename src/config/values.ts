@@ -2,7 +2,8 @@ import * as z from "zod/mini";
 import { commaList } from "../base/text.ts";
 
 /**
- * What the value of a key may be. The schema is built when a value is checked, since a start needs only a few schemas.
+ * What the value of a key may be. The schema is built when a value is checked, since a start needs only a few
+ * schemas.
  */
 export interface ValueType<T> {
   schema(): z.ZodMiniType<T, string>;
@@ -30,7 +31,10 @@ export interface WholeOptions {
   readonly unit?: string;
 }
 
-/** Most `zookeeper.*` properties are read by Java's Integer.decode, which also takes hexadecimal and octal numbers. */
+/**
+ * Most `zookeeper.*` properties are read by Java's Integer.decode, which also takes hexadecimal and octal
+ * numbers.
+ */
 const decimalPattern = /^[+-]?[0-9]+$/;
 const decodePattern = /^[+-]?(?:0[xX][0-9a-fA-F]+|#[0-9a-fA-F]+|[0-9]+)$/;
 
@@ -39,7 +43,9 @@ export function whole(options: WholeOptions = {}): ValueType<number> {
   return wholeNumber(options, decimalPattern, Number);
 }
 
-/** A whole number in decimal, hexadecimal (`0x10`, `#10`) or octal (`010`), as Integer.getInteger reads it. */
+/**
+ * A whole number in decimal, hexadecimal (`0x10`, `#10`) or octal (`010`), as Integer.getInteger reads it.
+ */
 export function decoded(options: WholeOptions = {}): ValueType<number> {
   return wholeNumber(options, decodePattern, decode);
 }
@@ -77,8 +83,8 @@ export const flag: ValueType<boolean> = {
 };
 
 /**
- * A switch that reacts to one word only. With other words Apache uses the default, and many published configurations have
- * `true` in such places, so they are accepted. Their result is undefined.
+ * A switch that reacts to one word only. With other words Apache uses the default, and many published
+ * configurations have `true` in such places, so they are accepted. Their result is undefined.
  */
 export function word(only: "yes" | "no", meaning: boolean): ValueType<boolean | undefined> {
   return {
@@ -164,7 +170,10 @@ export const size: ValueType<number> = {
 
 const unitMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** A time in ms, written as a number of hours or with a unit (`30m`). 0 and below mean never. (QuorumPeerConfig, Time) */
+/**
+ * A time in ms, written as a number of hours or with a unit (`30m`). 0 and below mean never.
+ * (QuorumPeerConfig, Time)
+ */
 export const hours: ValueType<number> = {
   schema: () =>
     matching(/^[+-]?[0-9]{1,9}(?:ms|[smhd])?$/i, (value) => {

@@ -1,7 +1,7 @@
 /**
- * Reads zoo.cfg and flags, and makes a checked {@link ServerConfig} of them (QuorumPeerConfig). It refuses all that Apache
- * refuses, and also invalid values for which Apache silently takes the default. Messages name file, line, key, value and the
- * remedy.
+ * Reads zoo.cfg and flags, and makes a checked {@link ServerConfig} of them (QuorumPeerConfig). It refuses
+ * all that Apache refuses, and also invalid values for which Apache silently takes the default. Messages name
+ * file, line, key, value and the remedy.
  */
 import { latin1 } from "../base/text.ts";
 import { nextConfigPath, versionOfDynamicConfigPath } from "../quorum/config_files.ts";
@@ -44,7 +44,10 @@ export interface LoadedConfig {
   readonly notices: readonly ConfigNotice[];
 }
 
-/** The configuration without a zoo.cfg: a standalone server for clients on this machine, with its data in this directory. */
+/**
+ * The configuration without a zoo.cfg: a standalone server for clients on this machine, with its data in this
+ * directory.
+ */
 const entriesWithoutFile: readonly ConfigEntry[] = [
   { key: "dataDir", value: "./zoon-data", where: "default" },
   { key: "clientPort", value: "2181", where: "default" },
@@ -133,7 +136,8 @@ function isInUse(path: string, sources: ConfigSources): boolean {
 }
 
 /**
- * Java reads a zoo.cfg in UTF-8 as ISO-8859-1, so that Apache keeps the data of `/m\u00fcll` in `/m\u00c3\u00bcll`.
+ * Java reads a zoo.cfg in UTF-8 as ISO-8859-1, so that Apache keeps the data of `/m\u00fcll` in
+ * `/m\u00c3\u00bcll`.
  *
  * @returns The directory that has the data.
  */
@@ -162,7 +166,10 @@ function readDynamicFile(
   return { entries, version: versionOfDynamicConfigPath(path) };
 }
 
-/** @returns The zoo.cfg beside which a changed membership is written; undefined if flags list the servers and would win. */
+/**
+ * @returns The zoo.cfg beside which a changed membership is written; undefined if flags list the servers and
+ *   would win.
+ */
 function keptBeside(entries: readonly ConfigEntry[], { file, absolute }: ConfigSources): string | undefined {
   if (file === undefined) return undefined;
   for (const { key, override } of entries) {
@@ -172,10 +179,11 @@ function keptBeside(entries: readonly ConfigEntry[], { file, absolute }: ConfigS
 }
 
 /**
- * Reads `<zoo.cfg>.dynamic.next`. It holds a membership that was proposed, and perhaps committed, when the server stopped
- * (QuorumPeerConfig.parse).
+ * Reads `<zoo.cfg>.dynamic.next`. It holds a membership that was proposed, and perhaps committed, when the
+ * server stopped (QuorumPeerConfig.parse).
  *
- * @throws {ConfigError} It cannot be parsed. To ignore it could break a reconfiguration that this server has acknowledged.
+ * @throws {ConfigError} It cannot be parsed. To ignore it could break a reconfiguration that this server has
+ *   acknowledged.
  */
 function readLastSeen(sources: ConfigSources): Membership | undefined {
   if (sources.file === undefined) return undefined;
@@ -193,7 +201,8 @@ function readLastSeen(sources: ConfigSources): Membership | undefined {
 /**
  * Reads `myid` in the data directory. Spaces and empty lines around the id are allowed.
  *
- * @param isNeeded False for a standalone server. Debian's package `zookeeper` puts a file with an instruction there.
+ * @param isNeeded False for a standalone server. Debian's package `zookeeper` puts a file with an instruction
+ *   there.
  * @returns undefined if there is no id.
  */
 function readMyId(

@@ -13,9 +13,9 @@ export interface CommitTrackerEffects {
 /**
  * Decides which proposals of a leader are committed (Leader.propose, Leader.processAck).
  *
- * Zxids are consecutive and every server acks in their order, so an ack covers all proposals before it. The tracker
- * therefore keeps one zxid for each voter and nothing for a proposal. A standalone server is a leader whose only voter is
- * itself: its own ack comes once its disk has fsynced.
+ * Zxids are consecutive and every server acks in their order, so an ack covers all proposals before it. The
+ * tracker therefore keeps one zxid for each voter and nothing for a proposal. A standalone server is a leader
+ * whose only voter is itself: its own ack comes once its disk has fsynced.
  */
 export class CommitTracker {
   #tally: Tally;
@@ -26,8 +26,8 @@ export class CommitTracker {
   #lastCommitted: Zxid;
 
   /**
-   * @param start Committed already; the first proposal gets the next zxid. The newest zxid of the log when standalone,
-   *   counter 0 of its epoch for an elected leader.
+   * @param start Committed already; the first proposal gets the next zxid. The newest zxid of the log when
+   *   standalone, counter 0 of its epoch for an elected leader.
    */
   constructor(quorum: Quorum, start: Zxid) {
     this.#tally = new Tally(quorum, start);
@@ -62,8 +62,8 @@ export class CommitTracker {
   /**
    * Proposals up to `zxid` are durable on server `from`, which may be this one.
    *
-   * Acks of committed proposals commit nothing, but {@link ackedBy} has to know them. They come from slow disks, this server's
-   * included, from observers that log, and with counter 0 as the answer to UPTODATE.
+   * Acks of committed proposals commit nothing, but {@link ackedBy} has to know them. They come from slow
+   * disks, this server's included, from observers that log, and with counter 0 as the answer to UPTODATE.
    */
   onAck(from: ServerId, zxid: Zxid, effects: CommitTrackerEffects): void {
     if (zxid <= this.#lastCommitted) {
@@ -82,8 +82,9 @@ export class CommitTracker {
   }
 
   /**
-   * Server `from` was synchronized anew and has nothing after `zxid` any more: it cut off what was not committed, and will
-   * get it again. Its old acks must not count, or a txn could be committed that only this server has.
+   * Server `from` was synchronized anew and has nothing after `zxid` any more: it cut off what was not
+   * committed, and will get it again. Its old acks must not count, or a txn could be committed that only this
+   * server has.
    */
   onResynced(from: ServerId, zxid: Zxid): void {
     this.#tally.forget(from, zxid);
@@ -91,8 +92,8 @@ export class CommitTracker {
   }
 
   /**
-   * The proposal with this zxid is a reconfiguration. It and those that follow need the old quorum and the new one
-   * (QuorumPeer's last seen configuration).
+   * The proposal with this zxid is a reconfiguration. It and those that follow need the old quorum and the
+   * new one (QuorumPeer's last seen configuration).
    */
   onReconfigProposed(zxid: Zxid, quorum: Quorum): void {
     assert(this.#next === null, "one change of the membership at a time");
@@ -127,8 +128,9 @@ export class CommitTracker {
   }
 
   /**
-   * The log refused `firstZxid` and all proposals after it, for example because the disk is full. Their zxids are used
-   * again. Only for standalone servers: a leader has sent the proposals to its followers, so it has to step down.
+   * The log refused `firstZxid` and all proposals after it, for example because the disk is full. Their zxids
+   * are used again. Only for standalone servers: a leader has sent the proposals to its followers, so it has
+   * to step down.
    */
   onRefused(firstZxid: Zxid): void {
     assert(firstZxid > this.#lastCommitted, "what is committed cannot be refused");

@@ -10,10 +10,11 @@ export interface LoggedEntry {
 }
 
 /**
- * The newest committed txns in memory, for learners that lack only a few (ZKDatabase.committedLog). A learner that lacks
- * more gets them from disk.
+ * The newest committed txns in memory, for learners that lack only a few (ZKDatabase.committedLog). A learner
+ * that lacks more gets them from disk.
  *
- * Nobody may change an entry's bytes while it is newer than {@link base}. Limits: `countMax` entries and `bytesMax` bytes.
+ * Nobody may change an entry's bytes while it is newer than {@link base}. Limits: `countMax` entries and
+ * `bytesMax` bytes.
  */
 export class CommittedLog {
   readonly #countMax: number;
@@ -24,7 +25,9 @@ export class CommittedLog {
   /** Zxid of the last appended entry; -1 for none. */
   #newest: Zxid = -1;
 
-  /** @param countMax Entries kept at least (`commitLogCount`), while they take no more than `bytesMax` bytes. */
+  /**
+   * @param countMax Entries kept at least (`commitLogCount`), while they take no more than `bytesMax` bytes.
+   */
   constructor(countMax: number, bytesMax: number) {
     this.#countMax = countMax;
     this.#bytesMax = bytesMax;

@@ -33,9 +33,10 @@ const observerWaitMs = 1000;
  *
  * Messages, the order of votes and the conditions of a result are Apache's
  * (FastLeaderElection.lookForLeader). Two things differ, to make failover fast:
- * - Apache always waits 200 ms once a quorum agrees. This election waits only for voters that can still say something, and so
- *   not at all once all have voted or are unreachable ({@link VoterLinks}).
- * - A vote is forgotten when the connection that brought it breaks. The server sends it again over the next one.
+ * - Apache always waits 200 ms once a quorum agrees. This election waits only for voters that can still say
+ *   something, and so not at all once all have voted or are unreachable ({@link VoterLinks}).
+ * - A vote is forgotten when the connection that brought it breaks. The server sends it again over the next
+ *   one.
  *
  * It counts every vote that it is given. Which votes those are, and whether this server is a candidate, is
  * decided in `standing.ts`.

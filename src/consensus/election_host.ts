@@ -34,7 +34,8 @@ export interface ElectionEffects {
   /**
    * While this server is LOOKING, `from` sent another configuration than the committed one; unchecked text.
    *
-   * @returns True if it is newer and {@link Election.setMembership} will follow. The vote that came with it is ignored.
+   * @returns True if it is newer and {@link Election.setMembership} will follow. The vote that came with it
+   *   is ignored.
    */
   configSeen(from: ServerId, text: string): boolean;
   /** While this server leads, a voter looks for a leader and proposes `vote`. */

@@ -2,12 +2,15 @@ import { epochMax } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 
 /**
- * One leadership raises the epoch by this much at most. Epochs never go down again, and nobody can prove which one it has
- * accepted. A voter that is further ahead can follow after some more elections.
+ * One leadership raises the epoch by this much at most. Epochs never go down again, and nobody can prove
+ * which one it has accepted. A voter that is further ahead can follow after some more elections.
  */
 const epochJumpMax = 256;
 
-/** Finds the epoch of a new leadership: above all that a quorum of voters has accepted (Leader.getEpochToPropose). */
+/**
+ * Finds the epoch of a new leadership: above all that a quorum of voters has accepted
+ * (Leader.getEpochToPropose).
+ */
 export class EpochChoice {
   /** Voters whose accepted epoch is below {@link epoch}. */
   readonly voters = new Set<ServerId>();
@@ -54,8 +57,8 @@ export class EpochChoice {
   }
 
   /**
-   * @returns The epoch that this server should accept before it steps down, so that its next leadership begins above `epoch`, or
-   *   as near to it as is allowed; undefined if it has done so.
+   * @returns The epoch that this server should accept before it steps down, so that its next leadership
+   *   begins above `epoch`, or as near to it as is allowed; undefined if it has done so.
    */
   toAcceptFor(epoch: number): number | undefined {
     const next = Math.min(epoch, this.#accepted + epochJumpMax);

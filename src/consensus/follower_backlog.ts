@@ -10,9 +10,9 @@ export const doublingMs = 100;
 /**
  * The bytes of proposals that one follower has not acked, and whether bulk writes have to wait for it.
  *
- * A quorum commits without its slowest follower. But pings and commits queue up behind the proposals on that follower's link,
- * so its clients would wait and their sessions expire. Hence bulk writes wait for a follower that is slow, and not for one
- * that has stopped:
+ * A quorum commits without its slowest follower. But pings and commits queue up behind the proposals on that
+ * follower's link, so its clients would wait and their sessions expire. Hence bulk writes wait for a follower
+ * that is slow, and not for one that has stopped:
  *
  * - A follower that makes progress may lack one {@link AckWindow}.
  * - While it makes none, more and more bytes are excused.

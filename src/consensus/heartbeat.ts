@@ -1,14 +1,16 @@
 /**
  * Lets servers give up a peer that has fallen silent long before `syncLimit`.
  *
- * Problem: with a fixed short limit, a leader that is merely busy is deposed. If the work comes with the leadership, as the end of a session
- * with 100,000 ephemerals does, so is each of its successors.
+ * Problem: with a fixed short limit, a leader that is merely busy is deposed. If the work comes with the
+ * leadership, as the end of a session with 100,000 ephemerals does, so is each of its successors.
  *
- * Idea: each server says itself how long it will be silent at most. A leader and its learners send each other a BEAT five times within
- * that limit, and each BEAT carries the promise.
+ * Idea: each server says itself how long it will be silent at most. A leader and its learners send each other
+ * a BEAT five times within that limit, and each BEAT carries the promise.
  *
- * - Before work that is known to be long, a server withdraws its promise. Then `syncLimit` holds until its next BEAT.
- * - After other long work it promises less for a while. Only CPU time counts as work: a process that was frozen is as quick as before.
+ * - Before work that is known to be long, a server withdraws its promise. Then `syncLimit` holds until its
+ *   next BEAT.
+ * - After other long work it promises less for a while. Only CPU time counts as work: a process that was
+ *   frozen is as quick as before.
  */
 
 const beatsPerLimit = 5;
@@ -47,7 +49,9 @@ export class Heartbeat {
     return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
   }
 
-  /** @param isServing False during an election or a synchronization. That work says nothing about a leader's. */
+  /**
+   * @param isServing False during an election or a synchronization. That work says nothing about a leader's.
+   */
   beat(nowMs: number, cpuMs: number, isServing: boolean): void {
     const everyMs = this.#limitMs / beatsPerLimit;
     const workMs = Math.min(nowMs - this.dueMs, cpuMs - this.#cpuMs - everyMs);
@@ -63,7 +67,10 @@ export class Heartbeat {
     this.dueMs = nowMs + everyMs;
   }
 
-  /** Work of about this time follows, or is being done. @returns True if the promise has to be withdrawn now. */
+  /**
+   * Work of about this time follows, or is being done.
+   * @returns True if the promise has to be withdrawn now.
+   */
   announce(workMs: number): boolean {
     const before = this.#announcedMs;
     this.#announcedMs += workMs;

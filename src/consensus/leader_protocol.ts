@@ -14,15 +14,18 @@ import { QuorumCheck } from "./quorum_check.ts";
 export type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
 
 /**
- * A leadership from the election to its end: it finds the new epoch, synchronizes the learners, and checks that a quorum
- * still follows (Leader.lead, LearnerHandler.run). Proposals and their acks are the CommitTracker's part.
+ * A leadership from the election to its end: it finds the new epoch, synchronizes the learners, and checks
+ * that a quorum still follows (Leader.lead, LearnerHandler.run). Proposals and their acks are the
+ * CommitTracker's part.
  *
- * 1. W1: a quorum has told its accepted epochs. The new epoch is above them all, and durable here before any learner hears
- *    of it.
- * 2. W2: a quorum has accepted the new epoch, and none of them has newer data than this leader. The epoch is current now.
+ * 1. W1: a quorum has told its accepted epochs. The new epoch is above them all, and durable here before any
+ *    learner hears of it.
+ * 2. W2: a quorum has accepted the new epoch, and none of them has newer data than this leader. The epoch is
+ *    current now.
  * 3. W3: a quorum has this leader's whole history on disk. Only now may it serve.
  *
- * The leader counts in each quorum from the start. Each step has to end within initLimit, or the leader steps down.
+ * The leader counts in each quorum from the start. Each step has to end within initLimit, or the leader steps
+ * down.
  */
 export class LeaderProtocol {
   /** Asks whether a quorum still follows, and reports that by {@link LeaderProtocolEffects.confirmed}. */
@@ -177,9 +180,10 @@ export class LeaderProtocol {
   }
 
   /**
-   * A follower may have accepted a later epoch, from a leader that never served. Then it may not follow this one, and another
-   * election gives this leader a later epoch. (Apache's leader leaves the follower out.) But a follower that could win the
-   * election stays out here, too: an ensemble that lost its data must not lose what it has written since.
+   * A follower may have accepted a later epoch, from a leader that never served. Then it may not follow this
+   * one, and another election gives this leader a later epoch. (Apache's leader leaves the follower out.) But
+   * a follower that could win the election stays out here, too: an ensemble that lost its data must not lose
+   * what it has written since.
    */
   #mustStepDownFor(learner: LearnerProgress, info: LearnerIntroduction, nowMs: number): boolean {
     if (!this.#votes(learner) || info.acceptedEpoch <= this.epoch) return false;
@@ -198,7 +202,9 @@ export class LeaderProtocol {
     }
   }
 
-  /** ACKEPOCH. `currentEpoch` is -1 if the learner had accepted the epoch before; such an ack does not count. */
+  /**
+   * ACKEPOCH. `currentEpoch` is -1 if the learner had accepted the epoch before; such an ack does not count.
+   */
   onAckEpoch(learner: LearnerProgress, zxid: Zxid, currentEpoch: number, nowMs: number): void {
     if (this.#isOver) return;
     if (learner.phase !== "ackEpoch") return this.#drop(learner, "it acked an epoch out of turn");
@@ -226,8 +232,8 @@ export class LeaderProtocol {
   }
 
   /**
-   * A learner has newer data. If it can lead, it must: another election finds it at once. Otherwise an election would end
-   * with this leader again, and nothing committed is lost, because a quorum has that.
+   * A learner has newer data. If it can lead, it must: another election finds it at once. Otherwise an
+   * election would end with this leader again, and nothing committed is lost, because a quorum has that.
    */
   #onAhead(learner: LearnerProgress, currentEpoch: number): void {
     this.#drop(learner, "its data is newer than the leader's");
@@ -263,8 +269,8 @@ export class LeaderProtocol {
   }
 
   /**
-   * This process, its disk or its machine stood still for `ms`. What learners sent meanwhile waits in the sockets, so that
-   * time does not count as their silence.
+   * This process, its disk or its machine stood still for `ms`. What learners sent meanwhile waits in the
+   * sockets, so that time does not count as their silence.
    */
   onStandstill(ms: number): void {
     for (const learner of this.#learners.all()) learner.forgive(ms);
@@ -274,9 +280,9 @@ export class LeaderProtocol {
   /**
    * Ends what took too long, sends pings, and checks that a quorum still follows.
    *
-   * @param ownZxid The newest proposal that is on this server's own disk, or committed. A follower is not late with its ack of a
-   *   newer one. Nor does the time count in which this zxid stands still: servers may share a disk, and one stall stops them
-   *   all. Apache's leader disconnects its followers then.
+   * @param ownZxid The newest proposal that is on this server's own disk, or committed. A follower is not
+   *   late with its ack of a newer one. Nor does the time count in which this zxid stands still: servers may
+   *   share a disk, and one stall stops them all. Apache's leader disconnects its followers then.
    */
   onTimer(nowMs: number, ownZxid: Zxid): void {
     if (this.#isOver) return;

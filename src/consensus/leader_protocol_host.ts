@@ -9,7 +9,10 @@ export interface LeaderProtocolOptions {
   readonly currentEpoch: number;
   /** Newest zxid in the log. All txns up to it are durable and applied. */
   readonly lastZxid: Zxid;
-  /** Of the committed configuration, and of the last seen one when that is newer: each step needs a quorum of each. */
+  /**
+   * Of the committed configuration, and of the last seen one when that is newer: each step needs a quorum of
+   * each.
+   */
   readonly quorums: readonly Quorum[];
   readonly tickMs: number;
   readonly initLimitTicks: number;
@@ -17,7 +20,10 @@ export interface LeaderProtocolOptions {
   /** Version of the committed configuration. A learner with a newer one is refused. */
   readonly configVersion: Zxid;
   readonly nowMs: number;
-  /** Limit of simultaneous snapshots to learners without a vote; others wait (`leader.maxConcurrentSnapSyncs`). */
+  /**
+   * Limit of simultaneous snapshots to learners without a vote; others wait
+   * (`leader.maxConcurrentSnapSyncs`).
+   */
   readonly concurrentSnapshotSyncsMax: number;
   /** The same limit for learners that are sent only the txns they lack (`leader.maxConcurrentDiffSyncs`). */
   readonly concurrentDiffSyncsMax: number;
@@ -54,7 +60,9 @@ export interface LeaderProtocolEffects {
   /** A quorum has the leader's history: it may serve. Called before any {@link sendUpToDate}. */
   establish(epoch: number): void;
   sendUpToDate(learner: LearnerProgress): void;
-  /** Sends PING. A learner that gets none for syncLimit leaves, so those that wait for UPTODATE get it, too. */
+  /**
+   * Sends PING. A learner that gets none for syncLimit leaves, so those that wait for UPTODATE get it, too.
+   */
   ping(learner: LearnerProgress): void;
   /** A quorum still followed when this round of `QuorumCheck` started. */
   confirmed(round: number): void;

@@ -6,9 +6,10 @@ import type { LeaderProtocolOptions } from "./leader_protocol_host.ts";
 /**
  * The connections of a leader's learners, and which of them may be synchronized now.
  *
- * Nobody can prove who it is, so a connection that claims a server's id takes nothing from the one that server has: it
- * waits until that is dead. Voters are synchronized at once, because the leader needs them. Other learners wait for each
- * other, members before non-members, because a snapshot costs the leader far more than it costs anybody to ask for one.
+ * Nobody can prove who it is, so a connection that claims a server's id takes nothing from the one that
+ * server has: it waits until that is dead. Voters are synchronized at once, because the leader needs them.
+ * Other learners wait for each other, members before non-members, because a snapshot costs the leader far
+ * more than it costs anybody to ask for one.
  */
 export class LearnerConnections {
   readonly #options: LeaderProtocolOptions;
@@ -56,7 +57,10 @@ export class LearnerConnections {
     return nonMembers.length >= limits.nonMemberLearnersMax;
   }
 
-  /** True if it is up to date and was heard within a tick, or as it has promised. It gets a PING every half tick. */
+  /**
+   * True if it is up to date and was heard within a tick, or as it has promised. It gets a PING every half
+   * tick.
+   */
   isAlive(learner: LearnerProgress, nowMs: number): boolean {
     return learner.phase === "broadcast" &&
       nowMs - learner.heardMs <= Math.min(this.#options.tickMs, learner.promisedMs);
@@ -67,7 +71,10 @@ export class LearnerConnections {
     return this.of(id).some((learner) => learner.phase === "synced" || this.isAlive(learner, nowMs));
   }
 
-  /** @returns True if the learner may be synchronized now. For a non-member, the next one then has to wait half a tick. */
+  /**
+   * @returns True if the learner may be synchronized now. For a non-member, the next one then has to wait
+   *   half a tick.
+   */
   takeTurn(learner: LearnerProgress, nowMs: number): boolean {
     if (this.#votes(learner)) return true;
     const others = this.all().filter((one) => one.phase === "syncing" && !this.#votes(one));

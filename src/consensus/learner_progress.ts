@@ -50,7 +50,10 @@ export class LearnerProgress {
   #pingsAnswered = 0;
   /** The answer to this PING, or a later one, proves that it still follows. */
   #decisivePing = 1;
-  /** It owes acks for the proposals from `#awaited` to `#newest` (SyncLimitCheck); for none if `#awaited` is 0. */
+  /**
+   * It owes acks for the proposals from `#awaited` to `#newest` (SyncLimitCheck); for none if `#awaited`
+   * is 0.
+   */
   #awaited: Zxid = 0;
   #newest: Zxid = 0;
   /** When it last made progress, or began to owe an ack. */
@@ -139,7 +142,10 @@ export class LearnerProgress {
     else if (this.#newest > ownZxid) this.#progressMs = Math.min(this.#progressMs + unchangedMs, nowMs);
   }
 
-  /** The leader did not read for `ms`, or the learner needs that time for its disk: it is not the learner's silence. */
+  /**
+   * The leader did not read for `ms`, or the learner needs that time for its disk: it is not the learner's
+   * silence.
+   */
   forgive(ms: number): void {
     this.heardMs += ms;
     this.deadlineMs += ms;

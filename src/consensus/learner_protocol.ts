@@ -15,11 +15,15 @@ export interface LearnerProtocolOptions {
   readonly currentEpoch: number;
   /** Newest zxid in the log. All txns up to it are applied. */
   readonly lastZxid: Zxid;
-  /** Asks for a snapshot by claiming to have no data, for example because the disk could not cut its log back as a leader ordered. */
+  /**
+   * Asks for a snapshot by claiming to have no data, for example because the disk could not cut its log back
+   * as a leader ordered.
+   */
   readonly wantsSnapshot: boolean;
   /**
-   * True if this server's vote said that the leader has all that it acknowledged. Otherwise the ack of a server that claims to have no
-   * data does not count: in truth its data could be newer than the leader's. Default: `!wantsSnapshot`.
+   * True if this server's vote said that the leader has all that it acknowledged. Otherwise the ack of a
+   * server that claims to have no data does not count: in truth its data could be newer than the leader's.
+   * Default: `!wantsSnapshot`.
    */
   readonly hasVouched?: boolean;
   /** The leader must have what this data knows to be committed. Default: any leader will do. */
@@ -30,9 +34,14 @@ export interface LearnerProtocolOptions {
 export type LeaveCause =
   /** The leader sent what the protocol forbids. */
   | "violation"
-  /** Only a snapshot can bring this server up to date. The leader cannot know that: it does not see this disk. */
+  /**
+   * Only a snapshot can bring this server up to date. The leader cannot know that: it does not see this disk.
+   */
   | "needs snapshot"
-  /** This server has accepted an epoch that never began. The leader steps down once a vote shows that it has all data of this server. */
+  /**
+   * This server has accepted an epoch that never began. The leader steps down once a vote shows that it has
+   * all data of this server.
+   */
   | "later epoch"
   /** The leader lacks a txn that this server knows was committed. */
   | "other history";
@@ -40,8 +49,8 @@ export type LeaveCause =
 /**
  * What a learner asks of its host. Calls never call the protocol back.
  *
- * The host writes epochs and txns in the order of the calls, and need not wait for the disk. It sends an ack that
- * can count only when all before it is durable.
+ * The host writes epochs and txns in the order of the calls, and need not wait for the disk. It sends an ack
+ * that can count only when all before it is durable.
  */
 export interface LearnerProtocolEffects {
   /** Sends FOLLOWERINFO or OBSERVERINFO. */
@@ -49,11 +58,17 @@ export interface LearnerProtocolEffects {
   /** Writes the accepted epoch. @throws {DiskError} */
   acceptEpoch(epoch: number): void;
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void;
-  /** Cuts off the log after `zxid` and loads the tree again. @returns False if the disk does not have that state. */
+  /**
+   * Cuts off the log after `zxid` and loads the tree again.
+   * @returns False if the disk does not have that state.
+   */
   truncate(zxid: Zxid): boolean;
   /** Empties the tree: the leader sends all txns from the first one on. */
   startEmpty(): void;
-  /** The leader's tree follows on the connection. The host calls {@link LearnerProtocol.onSnapshot} when it is complete. */
+  /**
+   * The leader's tree follows on the connection. The host calls {@link LearnerProtocol.onSnapshot} when it is
+   * complete.
+   */
   receiveSnapshot(zxid: Zxid): void;
   /** Replaces the data on disk by the received tree and the txns after it, durably. @throws {DiskError} */
   persistSnapshot(): void;
@@ -77,8 +92,8 @@ export interface LearnerProtocolEffects {
   /**
    * A reconfiguration is committed. The {@link onCommit} or {@link onInform} of its txn follows.
    *
-   * @param entry The txn, if the host has not seen it yet, as for observers and during synchronization. Valid during the
-   *   call.
+   * @param entry The txn, if the host has not seen it yet, as for observers and during synchronization. Valid
+   *   during the call.
    */
   onActivate(zxid: Zxid, designatedLeader: number, entry: LoggedEntry | null): void;
   /** PING. The answer names the sessions that were active. */
@@ -106,8 +121,8 @@ const leaderIdBytes = 8;
  * A follower or observer and its leader: discovery, synchronization, broadcast (Learner.syncWithLeader,
  * Follower.processPacket, Observer.processPacket).
  *
- * No acknowledged write is lost because of this order: the leader's history is durable, then the current epoch, then
- * NEWLEADER is acked, and only then proposals (ZOOKEEPER-3911, -4643, -4646, -4685, -4785).
+ * No acknowledged write is lost because of this order: the leader's history is durable, then the current
+ * epoch, then NEWLEADER is acked, and only then proposals (ZOOKEEPER-3911, -4643, -4646, -4685, -4785).
  */
 export class LearnerProtocol {
   readonly #options: LearnerProtocolOptions;
@@ -122,7 +137,9 @@ export class LearnerProtocol {
   /** Proposals up to here may repeat: the received tree already contains some of the txns that follow it. */
   #repeatsUpTo: Zxid = -1;
   #lastProposed: Zxid;
-  /** Proposals of the synchronization that are not logged yet. The first `#committed` of them are committed. */
+  /**
+   * Proposals of the synchronization that are not logged yet. The first `#committed` of them are committed.
+   */
   #proposed: LoggedEntry[] = [];
   #committed = 0;
   /** In broadcast: zxids of uncommitted proposals, oldest first. */
@@ -164,7 +181,10 @@ export class LearnerProtocol {
     return this.#phase === "broadcast" ? "broadcast" : "synchronization";
   }
 
-  /** The tree contains txns that are not on disk. If the connection ends now, it has to be loaded from disk again. */
+  /**
+   * The tree contains txns that are not on disk. If the connection ends now, it has to be loaded from disk
+   * again.
+   */
   get isTreeAhead(): boolean {
     return this.#isUnlogged;
   }
@@ -208,8 +228,9 @@ export class LearnerProtocol {
     if (answer === "lacks") return this.#stayOut();
     this.#replaces = answer === "replaces";
     const wantsSnapshot = this.wantsSnapshot;
-    // An observer's accepted epoch counts nowhere, so it accepts one only when it begins. An older accepted epoch, from
-    // Apache's server, is ignored: if that epoch never began, the observer could follow nobody until there is a later one.
+    // An observer's accepted epoch counts nowhere, so it accepts one only when it begins. An older accepted
+    // epoch, from Apache's server, is ignored: if that epoch never began, the observer could follow nobody
+    // until there is a later one.
     const oldest = !isObserver ? this.#acceptedEpoch : this.#replaces ? 0 : currentEpoch;
     if (epoch < oldest) {
       if (epoch < currentEpoch && !wantsSnapshot) return this.#leave(olderThanData(epoch, currentEpoch));
@@ -355,7 +376,8 @@ export class LearnerProtocol {
         new TextDecoder().decode(packet.bytes.subarray(packet.dataStart, packet.dataEnd)),
       );
     }
-    // The epoch must be accepted on disk before the log has txns of it, or the next start would refuse the log.
+    // The epoch must be accepted on disk before the log has txns of it, or the next start would refuse the
+    // log.
     if (this.#epoch > this.#acceptedEpoch) this.#acceptEpoch();
     if (this.#isUnlogged) {
       this.#effects.persistSnapshot();

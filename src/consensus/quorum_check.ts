@@ -13,9 +13,9 @@ export interface QuorumCheckHost {
 /**
  * Finds out whether a quorum still follows, since a leader can be the last to hear that there is another one.
  *
- * Each round sends a PING to every follower. An answer to a PING of this round proves that the follower had not left when
- * the round started: it does not answer once it follows another leader. One round runs at a time; all who ask meanwhile
- * share the next one.
+ * Each round sends a PING to every follower. An answer to a PING of this round proves that the follower had
+ * not left when the round started: it does not answer once it follows another leader. One round runs at a
+ * time; all who ask meanwhile share the next one.
  */
 export class QuorumCheck {
   readonly #host: QuorumCheckHost;

@@ -19,8 +19,8 @@ export interface HistoryReader {
   /** @returns The next entry, valid until the next call; null at the end or after an error. */
   next(): LoggedEntry | null;
   /**
-   * Zxid before the last entry of {@link next}: of another entry, or of the snapshot that fills a hole in the log. -1 if
-   * unknown.
+   * Zxid before the last entry of {@link next}: of another entry, or of the snapshot that fills a hole in the
+   * log. -1 if unknown.
    */
   readonly before: Zxid;
   /** Reading failed. */
@@ -43,12 +43,14 @@ export interface SyncState {
 }
 
 /**
- * Chooses how to synchronize a learner, and writes the txns that it lacks into `queue`, each as PROPOSAL and COMMIT. For
- * SNAP nothing is written (LearnerHandler.syncFollower, queueCommittedProposals).
+ * Chooses how to synchronize a learner, and writes the txns that it lacks into `queue`, each as PROPOSAL and
+ * COMMIT. For SNAP nothing is written (LearnerHandler.syncFollower, queueCommittedProposals).
  *
- * - A learner with txns that this server never had cuts its log back to the newest txn that both have. That txn is known if
- *   this server has one of the learner's newest epoch, or nothing newer than the learner. Otherwise it gets a snapshot.
- * - Counter 0 marks the start of an epoch and is no txn. A learner there has nothing to cut, and none is cut back to there.
+ * - A learner with txns that this server never had cuts its log back to the newest txn that both have. That
+ *   txn is known if this server has one of the learner's newest epoch, or nothing newer than the learner.
+ *   Otherwise it gets a snapshot.
+ * - Counter 0 marks the start of an epoch and is no txn. A learner there has nothing to cut, and none is cut
+ *   back to there.
  * - A log has a hole where its server was sent a snapshot. Txns from before a hole are not sent.
  */
 export function planSync(state: SyncState, queue: JuteWriter): SyncPlan {

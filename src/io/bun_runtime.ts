@@ -6,7 +6,8 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 
 /**
- * Finds Bun in this version, or a later one with the same major number. The first of these that fits is taken:
+ * Finds Bun in this version, or a later one with the same major number. The first of these that fits is
+ * taken:
  *
  * 1. the Bun that runs this program
  * 2. the npm package `bun`, installed for this package or in the working directory
@@ -50,7 +51,9 @@ function installedBun(directories: readonly string[]): string | undefined {
   return undefined;
 }
 
-/** Installs into a temporary directory and renames it, so that other programs never see half an installation. */
+/**
+ * Installs into a temporary directory and renames it, so that other programs never see half an installation.
+ */
 async function fetchBun(home: string, version: string): Promise<void> {
   const partial = `${home}.${process.pid}.part`;
   mkdirSync(partial, { recursive: true });
@@ -74,8 +77,9 @@ async function fetchBun(home: string, version: string): Promise<void> {
 }
 
 /**
- * @returns The command that starts npm without a shell, which would cut a path such as `C:\Program Files` at its blank. It prefers the npm
- *   that started this program. On Windows `npm` is a script for the shell, with npm's own files beside it.
+ * @returns The command that starts npm without a shell, which would cut a path such as `C:\Program Files` at
+ *   its blank. It prefers the npm that started this program. On Windows `npm` is a script for the shell, with
+ *   npm's own files beside it.
  */
 export function npmCommand(): readonly string[] {
   const beside = (process.platform === "win32" ? process.env.PATH ?? "" : "").split(";").filter(Boolean)

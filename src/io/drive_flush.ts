@@ -1,6 +1,7 @@
 /**
- * On macOS an fsync only hands data to the drive, whose cache loses them with the power. `fcntl(F_FULLFSYNC)` empties that cache. The
- * runtime does not offer it, and it takes milliseconds, so a thread of its own calls the C library.
+ * On macOS an fsync only hands data to the drive, whose cache loses them with the power. `fcntl(F_FULLFSYNC)`
+ * empties that cache. The runtime does not offer it, and it takes milliseconds, so a thread of its own calls
+ * the C library.
  */
 import { constants } from "node:os";
 import { callName, loadCall } from "./libc.ts";
@@ -8,7 +9,10 @@ import { callName, loadCall } from "./libc.ts";
 /** The command of macOS. */
 export const fullFsync = 51;
 
-/** Network file systems and some drives do not know the command. For them the fsync before it is all that can be done. */
+/**
+ * Network file systems and some drives do not know the command. For them the fsync before it is all that can
+ * be done.
+ */
 const unsupported: readonly number[] = [
   constants.errno.ENOTSUP,
   constants.errno.EINVAL,

@@ -154,7 +154,10 @@ function acquire({ principal, keyTab, cache = principal }: Identity, usage: numb
   return credential;
 }
 
-/** Frees the contexts of unfinished logins. `gss_delete_sec_context` does nothing to one that is freed already. */
+/**
+ * Frees the contexts of unfinished logins. `gss_delete_sec_context` does nothing to one that is freed
+ * already.
+ */
 const forgotten = new FinalizationRegistry<Memory>((context) => {
   if (context[0] !== 0n) gss.gss_delete_sec_context(cell(), context, 0n);
 });
@@ -286,7 +289,8 @@ export function kerberosAcceptor(identity: Identity): () => GssContext {
 }
 
 /**
- * Makes the client's side of a new login. It may block this thread while the library asks the Kerberos server (KDC).
+ * Makes the client's side of a new login. It may block this thread while the library asks the Kerberos server
+ * (KDC).
  *
  * @param target Principal of the server.
  * @param section The client's principal. Without one: the user who ran `kinit`.

@@ -1,8 +1,8 @@
 /**
  * Logins to other servers by Kerberos.
  *
- * The system's library blocks the calling thread while it asks the Kerberos server (KDC) for a ticket, for seconds if that is
- * slow or down. A server must not block its event loop for that. So:
+ * The system's library blocks the calling thread while it asks the Kerberos server (KDC) for a ticket, for
+ * seconds if that is slow or down. A server must not block its event loop for that. So:
  *
  * 1. A second thread asks for the ticket.
  * 2. The library keeps the ticket in memory, for all threads of the process.
@@ -28,7 +28,10 @@ const answerSchema = z.union([
   z.object({ problem: z.string() }),
 ]);
 
-/** The library renews a ticket after half of its lifetime, and would block. The second thread renews it this much earlier. */
+/**
+ * The library renews a ticket after half of its lifetime, and would block. The second thread renews it this
+ * much earlier.
+ */
 const marginSeconds = 5;
 
 /** Tickets, by the JSON of their order. */
@@ -68,7 +71,10 @@ export function getTicket(order: string): z.infer<typeof answerSchema> {
   }
 }
 
-/** One cache for each target. Its tickets were got at the same time, so none of them expires before the target's. */
+/**
+ * One cache for each target. Its tickets were got at the same time, so none of them expires before the
+ * target's.
+ */
 function cacheOf(target: string, principal: string | undefined): string {
   return `${principal} ${target}`;
 }

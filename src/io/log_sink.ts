@@ -42,7 +42,10 @@ export function createLogger(
   };
 }
 
-/** A line in the format of Apache's Slf4jAuditLogger, with tabs between the fields, for tools that read its audit log. */
+/**
+ * A line in the format of Apache's Slf4jAuditLogger, with tabs between the fields, for tools that read its
+ * audit log.
+ */
 function auditLine(
   format: LogFormat,
   wallMs: number,
@@ -99,7 +102,9 @@ function fieldText(value: string | number | bigint | boolean | null): string {
   return bareText.test(value) ? value : JSON.stringify(value);
 }
 
-/** Escapes control characters, which paths and clients' texts may contain, so that an event stays one line. */
+/**
+ * Escapes control characters, which paths and clients' texts may contain, so that an event stays one line.
+ */
 function oneLine(text: string): string {
   return text.replace(/[\x00-\x1f\x7f]/g, (char) => JSON.stringify(char).slice(1, -1));
 }
@@ -128,8 +133,9 @@ export function fileWriter(descriptor: number): FileWriter {
 }
 
 /**
- * Writes lines to a file descriptor in order, and never blocks the event loop. If the reader of a pipe stops, log lines are
- * lost, but clients are served. (The runtime's own streams block on a full pipe, or lose the waiting lines at exit.)
+ * Writes lines to a file descriptor in order, and never blocks the event loop. If the reader of a pipe stops,
+ * log lines are lost, but clients are served. (The runtime's own streams block on a full pipe, or lose the
+ * waiting lines at exit.)
  */
 export class LineWriter {
   readonly #file: FileWriter;
@@ -239,8 +245,8 @@ export function openStderrLog(level: LogLevel, format: LogFormat): StderrLog {
 }
 
 /**
- * True for a terminal, and for /dev/null, where colours do no harm. The exact way, `process.stderr.isTTY`, loads the runtime's
- * stream library, which takes some 15 ms of a server's start.
+ * True for a terminal, and for /dev/null, where colours do no harm. The exact way, `process.stderr.isTTY`,
+ * loads the runtime's stream library, which takes some 15 ms of a server's start.
  */
 function isTerminal(descriptor: number): boolean {
   try {

@@ -17,7 +17,10 @@ import { systemHasher } from "./system_hasher.ts";
 import { systemRandom } from "./system_random.ts";
 import type { TlsIdentity } from "./tls/tls_identity.ts";
 
-/** The parts of this machine that the main process and the workers use alike. @param identity For TLS on the client ports. */
+/**
+ * The parts of this machine that the main process and the workers use alike.
+ * @param identity For TLS on the client ports.
+ */
 export function machine(
   config: ServerConfig,
   logger: Logger,

@@ -84,9 +84,9 @@ export const nodeDisk: Disk = {
 const removed: number[] = [];
 
 /**
- * Removes a file without blocking for its size. Freeing a file's blocks takes 0.3 ms for each MB on ext4, and happens when the
- * file has neither a name nor an open descriptor. So this function opens the file and removes its name, and a thread closes it.
- * One file at a time, so that the other threads stay free.
+ * Removes a file without blocking for its size. Freeing a file's blocks takes 0.3 ms for each MB on ext4, and
+ * happens when the file has neither a name nor an open descriptor. So this function opens the file and
+ * removes its name, and a thread closes it. One file at a time, so that the other threads stay free.
  */
 function removeFile(path: string): void {
   let descriptor: number | null = null;

@@ -68,7 +68,10 @@ function homeDirectory(): string {
   }
 }
 
-/** Looks up the user's id in /etc/passwd, as Java does. The runtime would read $USER, which services often do not have. */
+/**
+ * Looks up the user's id in /etc/passwd, as Java does. The runtime would read $USER, which services often do
+ * not have.
+ */
 export function userName(): string {
   const id = process.getuid?.();
   if (id === undefined) return userInfo().username;

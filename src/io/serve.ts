@@ -13,7 +13,8 @@ const expiryCheckMs = 3_600_000;
  * Starts a server with this machine's disk, network and clock.
  *
  * @param workers Default: this process only.
- * @param stopAsked Ends a start that still waits, for example for a name in DNS. Then `serve` throws the signal's reason.
+ * @param stopAsked Ends a start that still waits, for example for a name in DNS. Then `serve` throws the
+ *   signal's reason.
  * @param takesFaults True in a local ensemble: orders on stdin then cut the server off, or slow its disk.
  * @throws {ConfigError} If a file for TLS cannot be used.
  * @throws What {@link startServer} throws.

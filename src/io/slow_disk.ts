@@ -1,8 +1,10 @@
 /**
- * Makes a disk's fsyncs slow, for `zoon ensemble slow` and `zoon/testing`. Other servers never load this file.
+ * Makes a disk's fsyncs slow, for `zoon ensemble slow` and `zoon/testing`. Other servers never load this
+ * file.
  *
- * Each fsync is carried out, and then takes the delay on top. One that blocks the event loop blocks it for the
- * delay, too. Reads and writes stay fast, as they do with a real disk: they go to the operating system's cache.
+ * Each fsync is carried out, and then takes the delay on top. One that blocks the event loop blocks it for
+ * the delay, too. Reads and writes stay fast, as they do with a real disk: they go to the operating system's
+ * cache.
  */
 import type { Disk, DiskError, DiskFile } from "../base/disk.ts";
 

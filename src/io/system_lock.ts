@@ -1,6 +1,6 @@
 /**
- * Locks a directory by the operating system, which ends the lock with the process, however that ends. The lock also holds against other
- * containers on the same machine.
+ * Locks a directory by the operating system, which ends the lock with the process, however that ends. The
+ * lock also holds against other containers on the same machine.
  */
 import { closeSync, openSync, readdirSync, statSync } from "node:fs";
 import { constants } from "node:os";
@@ -8,10 +8,16 @@ import { join, toNamespacedPath } from "node:path";
 import type { SystemLock } from "../storage/data_lock.ts";
 import { callName, type DescriptorCall, loadCall } from "./libc.ts";
 
-/** On Windows a directory cannot be locked. This file in it is held open, and the system deletes it afterwards. */
+/**
+ * On Windows a directory cannot be locked. This file in it is held open, and the system deletes it
+ * afterwards.
+ */
 export const windowsLockName = ".zoon.held";
 
-/** A killed process keeps its lock until its last thread has ended, and systemd-tmpfiles locks directories for a moment. */
+/**
+ * A killed process keeps its lock until its last thread has ended, and systemd-tmpfiles locks directories for
+ * a moment.
+ */
 const waitMs = 200;
 const retryMs = 20;
 

@@ -1,7 +1,8 @@
 /**
  * How programs on Node, Deno and Bun start Zoon's servers.
  *
- * The npm package has the `zoon` command as JavaScript for Bun, with bytecode beside it. So Bun need not compile it at each start.
+ * The npm package has the `zoon` command as JavaScript for Bun, with bytecode beside it. So Bun need not
+ * compile it at each start.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";

@@ -1,7 +1,8 @@
 /**
  * Up to this many bytes {@link copyWords} is faster than `Uint8Array.set` with a subarray.
  *
- * In Bun 1.4.5: 68 bytes take 16 ns instead of 44, 180 bytes 37 instead of 48, but 400 bytes 75 instead of 46.
+ * In Bun 1.4.5: 68 bytes take 16 ns instead of 44, 180 bytes 37 instead of 48, but 400 bytes 75 instead
+ * of 46.
  */
 export const wordCopyMax = 224;
 
@@ -33,7 +34,8 @@ export function copyLong(source: DataView, start: number, target: DataView, at: 
 }
 
 /**
- * True if `count` bytes at `one[start]` and at `other[at]` are equal. Compares from the end, where paths differ.
+ * True if `count` bytes at `one[start]` and at `other[at]` are equal. Compares from the end, where paths
+ * differ.
  */
 export function isSameRun(one: DataView, start: number, other: DataView, at: number, count: number): boolean {
   let left = count;
@@ -46,7 +48,10 @@ export function isSameRun(one: DataView, start: number, other: DataView, at: num
 
 const nothing = new Uint8Array(0);
 
-/** Remembers the DataView of the last buffer. Successive calls usually need the same one, and creating a view is slow. */
+/**
+ * Remembers the DataView of the last buffer. Successive calls usually need the same one, and creating a view
+ * is slow.
+ */
 export class LastView {
   #bytes: Uint8Array = nothing;
   #view: DataView = new DataView(nothing.buffer);

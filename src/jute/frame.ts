@@ -10,7 +10,10 @@ export interface FrameHandler {
   onFrame(bytes: Uint8Array, start: number, end: number): boolean;
   /** A frame's length is negative or too large. The rest of the stream cannot be read. */
   onBadLength(length: number): void;
-  /** Is asked first if a frame is too large. @returns The receiver of its bytes; null if the length is bad. */
+  /**
+   * Is asked first if a frame is too large.
+   * @returns The receiver of its bytes; null if the length is bad.
+   */
   onLongFrame?(length: number): LongFrame | null;
 }
 
@@ -28,14 +31,18 @@ const intakeBytes = 64 * 1024;
 /**
  * A buffer for received chunks, shared by all connections.
  *
- * To read numbers from a chunk takes a DataView. A new one for each chunk takes 0.2 µs, as long as all other work on a small
- * request. To copy the chunk into a buffer that has a view already takes a tenth of that (Bun 1.4.5).
+ * To read numbers from a chunk takes a DataView. A new one for each chunk takes 0.2 µs, as long as all other
+ * work on a small request. To copy the chunk into a buffer that has a view already takes a tenth of that (Bun
+ * 1.4.5).
  */
 export class ChunkIntake {
   readonly #bytes = new Uint8Array(intakeBytes);
   #isTaken = false;
 
-  /** @returns A copy of the chunk, to {@link give} back; or the chunk itself if it is too large or the buffer is in use. */
+  /**
+   * @returns A copy of the chunk, to {@link give} back; or the chunk itself if it is too large or the buffer
+   *   is in use.
+   */
   take(chunk: Uint8Array): Uint8Array {
     if (this.#isTaken || chunk.length > intakeBytes) return chunk;
     this.#isTaken = true;
@@ -50,7 +57,8 @@ export class ChunkIntake {
 }
 
 /**
- * Splits a stream into frames of `int32 length + payload`. It stores only incomplete frames, and what arrives during a pause.
+ * Splits a stream into frames of `int32 length + payload`. It stores only incomplete frames, and what arrives
+ * during a pause.
  */
 export class FrameSplitter {
   readonly #frameBytesMax: number;
@@ -78,7 +86,9 @@ export class FrameSplitter {
     return this.#held.length;
   }
 
-  /** Takes the next bytes, and gives the handler each frame that they complete. A handler must not call it. */
+  /**
+   * Takes the next bytes, and gives the handler each frame that they complete. A handler must not call it.
+   */
   push(chunk: Uint8Array, handler: FrameHandler): void {
     if (this.#broken) return;
     if (!this.#stopped && this.#held.length === 0) {
@@ -97,7 +107,10 @@ export class FrameSplitter {
     this.#stopped = true;
   }
 
-  /** Continues with the frames that arrived during the pause. If a handler calls it, they follow when the handler has returned. */
+  /**
+   * Continues with the frames that arrived during the pause. If a handler calls it, they follow when the
+   * handler has returned.
+   */
   resume(handler: FrameHandler): void {
     this.#stopped = false;
     if (this.#splitting) return;

@@ -21,8 +21,8 @@ export class HeldBytes {
     const more = chunk.length - from;
     const held = this.end - this.start;
     if (this.end + more > this.bytes.length) {
-      // Move the bytes to the front only if they fill at most half of the buffer, else double it. So each byte is copied twice at
-      // most.
+      // Move the bytes to the front only if they fill at most half of the buffer, else double it. So each
+      // byte is copied twice at most.
       const fits = held + more <= this.bytes.length && this.start >= held;
       const target = fits ? this.bytes : new Uint8Array(nextSize(2 * held + more));
       target.set(this.bytes.subarray(this.start, this.end));

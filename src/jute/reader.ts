@@ -74,8 +74,8 @@ export class JuteReader {
   }
 
   /**
-   * Reads a 64-bit value as a number, for zxids and times. It is exact up to 2^53. Larger ones are rounded, and still
-   * compare correctly with exact ones.
+   * Reads a 64-bit value as a number, for zxids and times. It is exact up to 2^53. Larger ones are rounded,
+   * and still compare correctly with exact ones.
    */
   longNumber(): number {
     this.#need(8);
@@ -146,7 +146,10 @@ export class JuteReader {
   }
 }
 
-/** Decodes UTF-8. For a few ASCII characters a loop is faster than the runtime's decoder; for 25 it takes three times as long. */
+/**
+ * Decodes UTF-8. For a few ASCII characters a loop is faster than the runtime's decoder; for 25 it takes
+ * three times as long.
+ */
 export function decodeText(bytes: Uint8Array, start: number, length: number): string {
   if (length <= 6) {
     let text = "";

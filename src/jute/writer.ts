@@ -7,7 +7,8 @@ const textEncoder = new TextEncoder();
 const lastSource = new LastView();
 
 /**
- * Writes jute values, big-endian, into a buffer that grows (BinaryOutputArchive). Call {@link reset} to reuse the buffer.
+ * Writes jute values, big-endian, into a buffer that grows (BinaryOutputArchive). Call {@link reset} to reuse
+ * the buffer.
  */
 export class JuteWriter {
   /** The buffer, valid up to {@link length}. A write may replace it by a larger one. */

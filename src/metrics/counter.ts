@@ -1,4 +1,6 @@
-/** What all metrics have in common. A share is what one has recorded, as plain data that can be sent as JSON. */
+/**
+ * What all metrics have in common. A share is what one has recorded, as plain data that can be sent as JSON.
+ */
 export interface Metric<Share = unknown> {
   share(): Share;
   /** Adds what was recorded elsewhere. */

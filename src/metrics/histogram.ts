@@ -1,6 +1,6 @@
 /**
- * Sums and quantiles of recorded values, in any unit. Recording is fast and allocates nothing. The results are computed when
- * they are read, which is rare.
+ * Sums and quantiles of recorded values, in any unit. Recording is fast and allocates nothing. The results
+ * are computed when they are read, which is rare.
  */
 
 /** The content of a {@link Summary} or {@link Histogram}, which processes send each other as JSON. */
@@ -56,7 +56,10 @@ export class Summary {
     return this.count === 0 ? 0 : Math.floor(this.#least);
   }
 
-  /** Greatest value, rounded up to a whole number, so that the mean never exceeds it; 0 before the first value. */
+  /**
+   * Greatest value, rounded up to a whole number, so that the mean never exceeds it; 0 before the first
+   * value.
+   */
   get maximum(): number {
     return this.count === 0 ? 0 : Math.ceil(this.#greatest);
   }
@@ -69,7 +72,10 @@ export class Summary {
   }
 }
 
-/** Below this, each whole number has its own bucket. Above it, each power of two has 32 buckets, so that a bucket is 3 % wide. */
+/**
+ * Below this, each whole number has its own bucket. Above it, each power of two has 32 buckets, so that a
+ * bucket is 3 % wide.
+ */
 const exactEnd = 64;
 const bucketsPerDoubling = 32;
 const valueMax = 0x7fffffff;
@@ -77,12 +83,16 @@ const bucketCount = exactEnd + 25 * bucketsPerDoubling;
 
 /**
  * A {@link Summary} with quantiles. They are rounded to whole numbers below 64, and up to 3 % too high above.
- * They cover all values, or only the recent ones if {@link age} is called. Count, sum, least and greatest always cover all.
+ * They cover all values, or only the recent ones if {@link age} is called. Count, sum, least and greatest
+ * always cover all.
  */
 export class Histogram extends Summary {
   readonly #buckets: Float64Array = new Float64Array(bucketCount);
   #sumOfSquares = 0;
-  /** For each recent call of {@link age}, oldest first: what was recorded before it, as in {@link SummaryShare.buckets}. */
+  /**
+   * For each recent call of {@link age}, oldest first: what was recorded before it, as in
+   * {@link SummaryShare.buckets}.
+   */
   #periods: (readonly number[])[] = [];
 
   override record(value: number): void {

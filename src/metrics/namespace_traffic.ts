@@ -17,7 +17,10 @@ function noTraffic(): NamespaceTraffic {
   return { reads: new Summary(), writes: new Summary() };
 }
 
-/** Traffic by namespace. A namespace has a number, from 1 on, so that a tree can remember the namespace of each znode. */
+/**
+ * Traffic by namespace. A namespace has a number, from 1 on, so that a tree can remember the namespace of
+ * each znode.
+ */
 export class TreeTraffic {
   readonly #byNumber: NamespaceTraffic[] = [noTraffic()];
   readonly #numbers = new Map<string, number>();

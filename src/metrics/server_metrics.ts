@@ -29,7 +29,8 @@ export class ServerMetrics {
   /** Requests, pings and four-letter words of clients (`packets_received`). */
   readonly packetsReceived: Counter = this.#shared(new Counter());
   /**
-   * Replies, watch events and replies to four-letter words (`packets_sent`). (Apache counts the latter once for every 8 KiB.)
+   * Replies, watch events and replies to four-letter words (`packets_sent`). (Apache counts the latter once
+   * for every 8 KiB.)
    */
   readonly packetsSent: Counter = this.#shared(new Counter());
   /** Time from a request's arrival to its reply, for all kinds, in ms (`avg_latency`, …). */
@@ -143,13 +144,18 @@ export class ServerMetrics {
   /** The same for restores. */
   readonly restoreErrors: Counter = this.#counter("restore_error_count");
   readonly restoresRateLimited: Counter = this.#counter("restore_rate_limited_count");
-  /** Requests refused by a quota, by the first part of the path (`<ns>_quota_exceeded_error_per_namespace`). */
+  /**
+   * Requests refused by a quota, by the first part of the path (`<ns>_quota_exceeded_error_per_namespace`).
+   */
   readonly quotaExceeded: KeyedCounter = new KeyedCounter();
 
   /** Bytes read and written by namespace (`<ns>_read_per_namespace`, `<ns>_write_per_namespace`). */
   readonly traffic: TreeTraffic = new TreeTraffic();
 
-  /** Elections in the last five minutes. A hand-over counts, too: it needs no vote, but interrupts the service. */
+  /**
+   * Elections in the last five minutes. A hand-over counts, too: it needs no vote, but interrupts the
+   * service.
+   */
   get recentElections(): number {
     return Math.max(this.electionTime.recentCount, this.unavailableTime.recentCount);
   }

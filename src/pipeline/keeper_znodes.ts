@@ -38,11 +38,12 @@ const textEncoder = new TextEncoder();
 const folder = textEncoder.encode("/keeper/");
 
 /**
- * Znodes by which ClickHouse finds out what its server can do. Each server makes them up, and no tree has them. If they were stored, an
- * Apache server of the same ensemble would show them, too, and could not do what they promise.
+ * Znodes by which ClickHouse finds out what its server can do. Each server makes them up, and no tree has
+ * them. If they were stored, an Apache server of the same ensemble would show them, too, and could not do
+ * what they promise.
  *
- * A tree may have real znodes at these paths, copied from ClickHouse Keeper or created by a program. Clients see those, except
- * ClickHouse when it connects.
+ * A tree may have real znodes at these paths, copied from ClickHouse Keeper or created by a program. Clients
+ * see those, except ClickHouse when it connects.
  */
 export class KeeperZnodes {
   readonly #parts: KeeperZnodesParts;
@@ -57,7 +58,8 @@ export class KeeperZnodes {
   }
 
   /**
-   * @param isStored The tree has a znode at this path. Only those that ClickHouse reads when it connects are made up then.
+   * @param isStored The tree has a znode at this path. Only those that ClickHouse reads when it connects are
+   *   made up then.
    * @returns The znode's data; null if this server makes none up.
    */
   dataAt(bytes: Uint8Array, start: number, length: number, isStored: boolean): Uint8Array | null {
@@ -74,7 +76,9 @@ export class KeeperZnodes {
   }
 }
 
-/** True if no client may create a znode at this path. One that is stored already can be changed and deleted. */
+/**
+ * True if no client may create a znode at this path. One that is stored already can be changed and deleted.
+ */
 export function isReserved({ bytes, start, length }: PathBytes): boolean {
   const name = pathBelowKeeper(bytes, start, length);
   return name !== null && keeperPaths.has(name);

@@ -25,7 +25,8 @@ export interface ReadContext {
   /** The client is a ClickHouse server, which knows multiRead as ClickHouse Keeper answers it. */
   readonly isClickHouse: boolean;
   /**
-   * Reports work that the size of the reply does not show. The connection then pauses earlier, and other clients are served.
+   * Reports work that the size of the reply does not show. The connection then pauses earlier, and other
+   * clients are served.
    *
    * @param bytes Size of a reply that takes as long.
    */

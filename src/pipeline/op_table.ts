@@ -24,8 +24,8 @@ import { addWatch, checkWatches, removeWatches } from "./ops/watches.ts";
 import { whoAmI } from "./ops/who_am_i.ts";
 
 /**
- * Every operation that a client may send, except ping, auth and sasl, which connections answer themselves. `check` is allowed
- * only in a multi, and `deleteContainer` is sent only by the server itself.
+ * Every operation that a client may send, except ping, auth and sasl, which connections answer themselves.
+ * `check` is allowed only in a multi, and `deleteContainer` is sent only by the server itself.
  */
 const ops: readonly Op[] = [
   addWatch,

@@ -22,8 +22,8 @@ const sparePathMax = 1024;
 /**
  * Changes of txns that are prepared and not applied yet.
  *
- * A leader checks a request before earlier txns are committed and in the tree. So it needs the tree as these txns will leave
- * it: this class has the changed znodes, and reads all others from the tree.
+ * A leader checks a request before earlier txns are committed and in the tree. So it needs the tree as these
+ * txns will leave it: this class has the changed znodes, and reads all others from the tree.
  *
  * Size: two or three znodes for each txn in flight (limits.proposalsOutstandingMax).
  */
@@ -33,8 +33,8 @@ export class PendingChanges {
   #buckets: (PendingZnode | null)[] = emptyBuckets(bucketsAtFirst);
   #size = 0;
   /**
-   * Every pending znode once, with the zxid of a txn that changed it. When that txn is applied, the znode is removed. If a
-   * later txn has changed it, too, it moves to the end instead.
+   * Every pending znode once, with the zxid of a txn that changed it. When that txn is applied, the znode is
+   * removed. If a later txn has changed it, too, it moves to the end instead.
    */
   readonly #queue = new Deque<PendingZnode>(bucketsAtFirst);
   readonly #queuedZxids = new Deque<Zxid>(bucketsAtFirst);
@@ -200,7 +200,9 @@ export class PendingChanges {
     return paths;
   }
 
-  /** @returns At least the number of ephemerals that `session` will own once everything pending is applied. */
+  /**
+   * @returns At least the number of ephemerals that `session` will own once everything pending is applied.
+   */
   ephemeralCountOf(session: SessionId): number {
     return this.#tree.ephemerals.of(session).size + (this.#createdBy.get(session)?.size ?? 0);
   }

@@ -18,7 +18,8 @@ const pathRoomBytes = 100;
 /**
  * A znode as it will be when all txns prepared so far are applied (ChangeRecord in PrepRequestProcessor).
  *
- * Stat and path are stored as bytes, which requests and the tree's digest use, too. Objects are reused for other znodes.
+ * Stat and path are stored as bytes, which requests and the tree's digest use, too. Objects are reused for
+ * other znodes.
  */
 export class PendingZnode {
   exists = true;
@@ -31,11 +32,15 @@ export class PendingZnode {
   /** True if the znode counts in the tree's digest. {@link digest} is its present contribution. */
   isDigested = true;
   digest = 0;
-  /** True if it is in the hash table of {@link PendingChanges}. `next` is the next znode in the same bucket. */
+  /**
+   * True if it is in the hash table of {@link PendingChanges}. `next` is the next znode in the same bucket.
+   */
   isPending = false;
   hash = 0;
   next: PendingZnode | null = null;
-  /** True if a pending txn creates it for a session, and {@link PendingChanges} lists it under that session. */
+  /**
+   * True if a pending txn creates it for a session, and {@link PendingChanges} lists it under that session.
+   */
   hasPendingOwner = false;
   /** The znode in the tree from which this one was read. Valid while the present txn is prepared. */
   ref: ZnodeRef = noZnode;

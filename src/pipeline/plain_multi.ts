@@ -29,11 +29,12 @@ export interface Failure {
 }
 
 /**
- * A write of ClickHouse Keeper (protocol/keeper_requests.ts), translated for a leader that knows only ZooKeeper's requests.
+ * A write of ClickHouse Keeper (protocol/keeper_requests.ts), translated for a leader that knows only
+ * ZooKeeper's requests.
  *
- * The tree of this server tells what there is to do: a removeRecursive becomes a delete for each znode. Where there is nothing to
- * do, the plain multi checks that this is still so when the leader gets it. ZooKeeper cannot check that a znode is absent: so it is
- * created and deleted again, which lets watches fire.
+ * The tree of this server tells what there is to do: a removeRecursive becomes a delete for each znode. Where
+ * there is nothing to do, the plain multi checks that this is still so when the leader gets it. ZooKeeper
+ * cannot check that a znode is absent: so it is created and deleted again, which lets watches fire.
  */
 export class PlainMulti {
   /** The body of the plain multi. */
@@ -162,8 +163,8 @@ export class PlainMulti {
   }
 
   /**
-   * Writes parts that fail if the znode at the preparation's path has changed, or was created. A part that the client has no permission
-   * for would fail always, and is left out.
+   * Writes parts that fail if the znode at the preparation's path has changed, or was created. A part that
+   * the client has no permission for would fail always, and is left out.
    *
    * @returns Their number.
    */

@@ -32,8 +32,8 @@ export interface WriteOp {
   readonly code: number;
   readonly reply: WriteReply;
   /**
-   * Checks the request against the tree as all earlier txns will leave it, and writes the body of the txn. The order of the
-   * checks is Apache's: it decides which error a client gets.
+   * Checks the request against the tree as all earlier txns will leave it, and writes the body of the txn.
+   * The order of the checks is Apache's: it decides which error a client gets.
    *
    * @returns 0 or an error. After an error, an error txn replaces what was written.
    * @throws {JuteError} If the body cannot be decoded. No txn is made then.
@@ -63,7 +63,10 @@ export interface PreparationSettings {
   readonly enforceQuota: boolean;
   /** closeSession txns list the ephemerals they remove (`closeSessionTxn.enabled`). */
   readonly closeSessionTxn: boolean;
-  /** How long a container may wait for its first child, in ms; 0 is no limit (`znode.container.maxNeverUsedIntervalMs`). */
+  /**
+   * How long a container may wait for its first child, in ms; 0 is no limit
+   * (`znode.container.maxNeverUsedIntervalMs`).
+   */
   readonly containerNeverUsedMs: number;
   /** Bytes of the largest entry that logs and learners take (`jute.maxbuffer` and its extra size). */
   readonly entryBytesMax: number;
@@ -84,7 +87,10 @@ export interface ReconfigContext extends ReconfigState {
 /** The sender of a write. */
 export interface WriteOrigin {
   readonly sessionId: SessionId;
-  /** The session, if this server knows it. It has the halves of its id, which are faster to write than a bigint. */
+  /**
+   * The session, if this server knows it. It has the halves of its id, which are faster to write than a
+   * bigint.
+   */
   readonly session?: Session | null;
   readonly authIds: readonly AuthId[];
 }
@@ -128,7 +134,10 @@ export class Preparation {
   zxid: Zxid;
   timeMs = 0;
 
-  /** Largest txn in bytes. It is lower than in {@link settings} while a learner with a lower limit is connected. */
+  /**
+   * Largest txn in bytes. It is lower than in {@link settings} while a learner with a lower limit is
+   * connected.
+   */
   entryBytesMax: number;
   /** The last txn: header, body and digest. */
   readonly entry: TxnCopies = new TxnCopies();
@@ -147,8 +156,8 @@ export class Preparation {
    * Turns a client's request into the next txn.
    *
    * @returns 0, or the request's error. Then the txn is an error txn.
-   * @throws {JuteError} If the body cannot be decoded, or the txn would be too large. Then there is no txn, and the zxid is
-   *   free again.
+   * @throws {JuteError} If the body cannot be decoded, or the txn would be too large. Then there is no txn,
+   *   and the zxid is free again.
    */
   prepare(op: WriteOp, origin: WriteOrigin, cxid: number, body: JuteReader, timeMs: number): number {
     this.#begin(origin.sessionId, origin.session ?? null, cxid, op.code, timeMs);
@@ -179,10 +188,11 @@ export class Preparation {
   }
 
   /**
-   * Checks that the txn is not too large. An op must call it after it has written its txn, and before it changes {@link pending}.
+   * Checks that the txn is not too large. An op must call it after it has written its txn, and before it
+   * changes {@link pending}.
    *
-   * A txn can be larger than its request, for example by its ACL or a sequence number. If it exceeds the limit of the learners,
-   * or of this server's own next start, no server could apply it or any later txn.
+   * A txn can be larger than its request, for example by its ACL or a sequence number. If it exceeds the
+   * limit of the learners, or of this server's own next start, no server could apply it or any later txn.
    *
    * @throws {JuteError}
    */
@@ -191,7 +201,8 @@ export class Preparation {
   }
 
   /**
-   * Writes a part of a multi txn, or several, for a request that may also stand alone. Then its txn is a multi with only these parts.
+   * Writes a part of a multi txn, or several, for a request that may also stand alone. Then its txn is a
+   * multi with only these parts.
    *
    * @param type Of the last part.
    * @param write Writes the bodies, with `parts.nextPart` between two of them. Returns 0 or an error.
@@ -212,8 +223,8 @@ export class Preparation {
   }
 
   /**
-   * Writes a txn that changes nothing, for a request that has nothing to do: a `check`, which servers do not look at when they
-   * apply it.
+   * Writes a txn that changes nothing, for a request that has nothing to do: a `check`, which servers do not
+   * look at when they apply it.
    *
    * @param version 0, or `createdVersion`.
    */
@@ -233,7 +244,11 @@ export class Preparation {
     return acl === openAcl ? 0 : this.tree.acls.growthBy(txn.bytes, start, txn.length);
   }
 
-  /** True if a hard quota forbids this growth at {@link path}. @param znodes Number of new znodes. @param bytes Additional data. */
+  /**
+   * True if a hard quota forbids this growth at {@link path}.
+   * @param znodes Number of new znodes.
+   * @param bytes Additional data.
+   */
   exceedsQuota(znodes: number, bytes: number): boolean {
     if (!this.settings.enforceQuota) return false;
     const { text } = this.path;
@@ -260,7 +275,8 @@ export class Preparation {
   /**
    * Refuses a write that does not fit into the tree.
    *
-   * @returns The error for the client. It is that of a full disk: older clients fail on a code that they do not know.
+   * @returns The error for the client. It is that of a full disk: older clients fail on a code that they do
+   *   not know.
    */
   refuseGrowth(): number {
     this.settings.onTreeFull(this.path.text);
@@ -290,7 +306,10 @@ export class Preparation {
     this.#end();
   }
 
-  /** Forgets all txns after `zxid`, as the disk refused them. No other server knows them, so their zxids are used again. */
+  /**
+   * Forgets all txns after `zxid`, as the disk refused them. No other server knows them, so their zxids are
+   * used again.
+   */
   forgetAfter(zxid: Zxid): void {
     this.pending.clear();
     this.treeLimit.onApplied(Infinity);

@@ -11,8 +11,8 @@ interface Removed {
 }
 
 /**
- * Subtrees that pending txns delete as a whole. Their znodes are still in the tree. One entry stands for all of them, as a removal may
- * have thousands.
+ * Subtrees that pending txns delete as a whole. Their znodes are still in the tree. One entry stands for all
+ * of them, as a removal may have thousands.
  */
 export class RemovedSubtrees {
   /** In the order of their txns. */

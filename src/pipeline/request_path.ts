@@ -9,8 +9,8 @@ const dot = 0x2e;
 const textEncoder = new TextEncoder();
 
 /**
- * The path in a request. It stays as bytes, usually those of the request itself, as turning each path into a string would take
- * longer than all checks. One object is reused for all requests.
+ * The path in a request. It stays as bytes, usually those of the request itself, as turning each path into a
+ * string would take longer than all checks. One object is reused for all requests.
  */
 export class RequestPath {
   /** The path is `bytes[start, start + length)`. */
@@ -91,7 +91,10 @@ export class RequestPath {
     writer.rawRun(this.bytes, this.view, this.start, this.length);
   }
 
-  /** Quick check: true for a valid path of printable ASCII without names that begin with a dot. Most paths are so. */
+  /**
+   * Quick check: true for a valid path of printable ASCII without names that begin with a dot. Most paths are
+   * so.
+   */
   #isPlain(): boolean {
     const { bytes, start, length } = this;
     if (length < 2 || bytes[start] !== slash) return false;

@@ -14,8 +14,8 @@ import { limits } from "../base/limits.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
 /**
- * The room that a write may use. There are two reserves, so that a client which leaks one kind of znode does not
- * take the room of the other.
+ * The room that a write may use. There are two reserves, so that a client which leaks one kind of znode does
+ * not take the room of the other.
  *
  * - "limit": up to the limit.
  * - "parents": 5 % more, for znodes without data, such as the parent of a lock, and for ACLs, by which an

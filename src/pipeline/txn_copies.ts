@@ -9,10 +9,11 @@ const bufferBytes = 128 * 1024;
 const fullCountMax = 16;
 
 /**
- * Copies txns into large shared buffers. A copy is valid until its txn is applied and has left the {@link CommittedLog}.
+ * Copies txns into large shared buffers. A copy is valid until its txn is applied and has left the
+ * {@link CommittedLog}.
  *
- * Txns in the same buffer share one DataView, as a new one takes 0.2 µs. And buffers are used again, as the page faults of new ones take
- * a twentieth of the time for a write.
+ * Txns in the same buffer share one DataView, as a new one takes 0.2 µs. And buffers are used again, as the
+ * page faults of new ones take a twentieth of the time for a write.
  */
 export class TxnCopies {
   #buffer: JuteWriter = new JuteWriter(0);
@@ -35,7 +36,10 @@ export class TxnCopies {
     this.end = this.#buffer.length;
   }
 
-  /** All txns up to `zxid` are applied. @param kept Still needs some of them. A standalone server has none. */
+  /**
+   * All txns up to `zxid` are applied.
+   * @param kept Still needs some of them. A standalone server has none.
+   */
   onApplied(zxid: Zxid, kept: CommittedLog | undefined): void {
     this.#unusedUpTo = Math.min(zxid, kept?.base ?? zxid);
   }

@@ -1,8 +1,9 @@
 import type { JuteWriter } from "../jute/writer.ts";
 
 /**
- * Writes the parts of a multi txn: their count, then for each one its type, the length of its body, and the body. Some requests
- * have no txn type of their own; protocol/txn_types.ts says how a multi tells what to reply to them.
+ * Writes the parts of a multi txn: their count, then for each one its type, the length of its body, and the
+ * body. Some requests have no txn type of their own; protocol/txn_types.ts says how a multi tells what to
+ * reply to them.
  */
 export class TxnParts {
   readonly #txn: JuteWriter;

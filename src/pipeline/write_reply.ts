@@ -6,7 +6,10 @@ import { noZnode, type ZnodeRef, type ZnodeStore } from "../tree/znode_store.ts"
 import { writeMultiEnd, writeMultiError, writeMultiHeader } from "../protocol/multi_header.ts";
 import type { WriteReply } from "./op.ts";
 
-/** Writes the reply to a write. It does so while the txn is applied, so that the Stat does not have later changes. */
+/**
+ * Writes the reply to a write. It does so while the txn is applied, so that the Stat does not have later
+ * changes.
+ */
 export class WriteReplyBuilder implements TxnResults {
   readonly body: JuteWriter = new JuteWriter(256);
   /** Error in the reply's header. 0 for a failed multi, which has the error in its results. */
@@ -39,7 +42,10 @@ export class WriteReplyBuilder implements TxnResults {
     if (this.#reply === "results") writeMultiEnd(this.body);
   }
 
-  /** Writes the result of one part of a multi. createContainer and createTTL reply like create2 (FinalRequestProcessor). */
+  /**
+   * Writes the result of one part of a multi. createContainer and createTTL reply like create2
+   * (FinalRequestProcessor).
+   */
   #addResult(type: number, error: number, ref: ZnodeRef): void {
     const body = this.body;
     if (error !== ErrorCode.ok || type === OpCode.error) return writeMultiError(body, error);

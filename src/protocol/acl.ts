@@ -26,7 +26,10 @@ export const readAcl: readonly Acl[] = [{ perms: Perms.read, scheme: "world", id
 /** `user:` and the base64 of MD5, SHA-1, SHA-256, SHA-384 or SHA-512. */
 const digestId = /^[^:]*:(?:[\w+/]{22}==|[\w+/]{27}=|[\w+/]{43}=|[\w+/]{64}|[\w+/]{86}==)$/;
 
-/** @returns Why no client can have the id of an ACL entry; undefined if one may have it. Never repeats the id, as it may be a password. */
+/**
+ * @returns Why no client can have the id of an ACL entry; undefined if one may have it. Never repeats the id,
+ *   as it may be a password.
+ */
 export function impossibleId({ scheme, id }: AuthId): string | undefined {
   if (scheme === "digest" && !digestId.test(id ?? "")) {
     return "an id of scheme digest is the user and the hash of the password, which `zoon shell digest user:password` prints";

@@ -17,8 +17,8 @@ export interface ConnectRequest {
 }
 
 /**
- * Protocol versions with which ClickHouse asks for another form of frames, and its setting for each. ClickHouse Keeper knows them. All
- * other clients send version 0.
+ * Protocol versions with which ClickHouse asks for another form of frames, and its setting for each.
+ * ClickHouse Keeper knows them. All other clients send version 0.
  */
 const otherFrames: ReadonlyMap<number, string> = new Map([
   [10, "use_compression"],
@@ -29,7 +29,8 @@ const otherFrames: ReadonlyMap<number, string> = new Map([
 /**
  * Must be called before {@link decodeConnectRequest}, since versions 11 and 12 put bytes between its fields.
  *
- * @returns The setting of ClickHouse that asks for other frames than ZooKeeper's; undefined if the client does not.
+ * @returns The setting of ClickHouse that asks for other frames than ZooKeeper's; undefined if the client
+ *   does not.
  */
 export function otherFramesSetting(reader: JuteReader): string | undefined {
   return reader.remaining < 4 ? undefined : otherFrames.get(reader.dataView.getInt32(reader.position));
@@ -94,7 +95,10 @@ export function invalidSessionResponse(readOnly: boolean | null): ConnectRespons
   return { timeoutMs: 0, sessionId: noSession, password: new Uint8Array(16), readOnly };
 }
 
-/** @returns A copy, as the received bytes are reused. (`slice()` of a Node Buffer would be a view.) Null becomes 16 zero bytes. */
+/**
+ * @returns A copy, as the received bytes are reused. (`slice()` of a Node Buffer would be a view.) Null
+ *   becomes 16 zero bytes.
+ */
 function decodePassword(reader: JuteReader): Uint8Array {
   const bytes = reader.buffer();
   return bytes === null ? new Uint8Array(16) : new Uint8Array(bytes);

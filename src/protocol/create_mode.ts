@@ -40,7 +40,10 @@ export function ttlOwner(ttlMs: number): bigint {
 /** The kind of a znode, as its ephemeralOwner tells it (EphemeralType.get). */
 export type OwnerKind = "persistent" | "ephemeral" | "container" | "ttl";
 
-/** Zoon's servers answer a getData of `/zookeeper/kind/a` with the kind of `/a`. A Stat hides containers and TTLs. */
+/**
+ * Zoon's servers answer a getData of `/zookeeper/kind/a` with the kind of `/a`. A Stat hides containers and
+ * TTLs.
+ */
 export const kindFolder = "/zookeeper/kind";
 
 /** How to read the ephemeralOwner of stored znodes. */
@@ -65,7 +68,10 @@ export function ttlMsOf(owner: bigint, rules: OwnerRules): number {
   return Number(rules.emulate353Ttl ? owner & 0x7fffffffffffffffn : owner & 0xffffffffffn);
 }
 
-/** True if an ephemeralOwner has the form of a TTL. It is one only with {@link OwnerRules.extendedTypes}, else a session id. */
+/**
+ * True if an ephemeralOwner has the form of a TTL. It is one only with {@link OwnerRules.extendedTypes}, else
+ * a session id.
+ */
 export function looksLikeTtl(owner: bigint): boolean {
   return ((owner >> 56n) & 0xffn) === 0xffn && ((owner >> 40n) & 0xffffn) === 0n;
 }

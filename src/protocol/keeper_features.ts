@@ -4,13 +4,19 @@ import { type KeeperFeature, keeperFeatureNames } from "../base/keeper_feature_n
 export interface KeeperAbilities {
   /** Clients may create TTL znodes. */
   readonly createsTtl: boolean;
-  /** False if the leader does not know the writes of ClickHouse Keeper. All but checkStat can be translated for it. */
+  /**
+   * False if the leader does not know the writes of ClickHouse Keeper. All but checkStat can be translated
+   * for it.
+   */
   readonly takesKeeperWrites: boolean;
   /** Features that `keeper.disabledFeatures` turns off. */
   readonly disabled?: readonly KeeperFeature[];
 }
 
-/** Features that not every server has. ClickHouse uses only those that its server shows, and does without the others. */
+/**
+ * Features that not every server has. ClickHouse uses only those that its server shows, and does without the
+ * others.
+ */
 const conditions: Partial<Record<KeeperFeature, (server: KeeperAbilities) => boolean>> = {
   check_stat: (server) => server.takesKeeperWrites,
   create_ttl: (server) => server.createsTtl,
@@ -34,7 +40,10 @@ export function keeperApiVersion(features: readonly (readonly [name: string, isO
   return !isOn("filtered_list") ? 0 : isOn("multi_read") ? 2 : 1;
 }
 
-/** @returns The data of /keeper/feature_flags: a bit for each feature, the highest bit of the first byte first. */
+/**
+ * @returns The data of /keeper/feature_flags: a bit for each feature, the highest bit of the first byte
+ *   first.
+ */
 export function encodeKeeperFeatures(server: KeeperAbilities): Uint8Array {
   const bytes = new Uint8Array(Math.ceil(keeperFeatureNames.length / 8));
   for (const [index, name] of keeperFeatureNames.entries()) {
@@ -50,8 +59,8 @@ export function decodeKeeperFeatures(bytes: Uint8Array): Set<string> {
 }
 
 /**
- * What ClickHouse reads when it connects. Each server makes up these znodes, so that no client can create them. (Real ones may have
- * come from ClickHouse Keeper, with a copy of its tree.)
+ * What ClickHouse reads when it connects. Each server makes up these znodes, so that no client can create
+ * them. (Real ones may have come from ClickHouse Keeper, with a copy of its tree.)
  */
 export const keeperPaths: ReadonlySet<string> = new Set([
   "/keeper/feature_flags",

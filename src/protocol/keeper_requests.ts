@@ -4,14 +4,15 @@ import type { JuteWriter } from "../jute/writer.ts";
 /*
  * Requests that ClickHouse Keeper has beyond ZooKeeper's, and their replies:
  *
- *   500 filteredList          path string, watch bool, kind 1                          children [string], Stat
- *   501 checkNotExists        path string, version 4                                   -
- *   502 createIfNotExists     as create                                                path string
- *   503 removeRecursive       path string, limit 4                                     -
- *   504 checkStat             path string, version 4, Stat                             -
- *   505 tryRemove             as delete: path string, version 4                        -
- *   506 listWithStatAndData   path string, watch bool, kind 1, stats bool, data bool   children [string], Stat, [Stat], [buffer]
- *   507 getChildrenRecursive  path string, limit 4                                     paths [string]
+ *   500 filteredList          path string, watch bool, kind 1   children [string], Stat
+ *   501 checkNotExists        path string, version 4            -
+ *   502 createIfNotExists     as create                         path string
+ *   503 removeRecursive       path string, limit 4              -
+ *   504 checkStat             path string, version 4, Stat      -
+ *   505 tryRemove             as delete: path string, version 4 -
+ *   506 listWithStatAndData   path string, watch bool, kind 1,  children [string], Stat, [Stat], [buffer]
+ *                             stats bool, data bool
+ *   507 getChildrenRecursive  path string, limit 4              paths [string]
  *
  * ClickHouse sends those whose feature flag the server shows.
  */

@@ -1,4 +1,7 @@
-/** The header of 9 bytes before each part of a multi or multiRead, in requests and replies: type, "done", error (MultiHeader). */
+/**
+ * The header of 9 bytes before each part of a multi or multiRead, in requests and replies: type, "done",
+ * error (MultiHeader).
+ */
 import type { JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 

@@ -14,7 +14,8 @@
  *
  * Zoon's servers add this, and others ignore it:
  *
- *    int64   sender  what a server without usable data knows of it, see {@link SenderData}; -3 from all others
+ *    int64   sender  what a server without usable data knows of it, see {@link SenderData};
+ *                    -3 from all others
  *    int32   count   of the fingerprints that follow, see {@link EpochFingerprint}
  *    int32   epoch, int32 fingerprint: `count` times
  *    ...     the sender's data, see data_summary.ts. Earlier releases send and read only the fingerprints
@@ -25,7 +26,8 @@
  *
  * The handshake, from the side that dialled. The other side sends none:
  *
- *     0  int64  protocol       -65536: one address; -65535: several, joined by "|"; >= 0: the sid, and nothing follows
+ *     0  int64  protocol       -65536: one address; -65535: several, joined by "|";
+ *                              >= 0: the sid, and nothing follows
  *     8  int64  sid            id of the dialling server; 2^63 - 1 for an observer without one
  *    16  int32  addressLength  1 to 2048
  *    20  ...    address        "host:port" of the dialling side's election port
@@ -51,14 +53,14 @@ export const notificationVersion = 2;
 export const longMin = -0x8000000000000000;
 
 /**
- * Election rounds start again from 0 at this number. Without the limit, one forged notification with the largest number would
- * leave no number for the next round. No ensemble gets near it by itself.
+ * Election rounds start again from 0 at this number. Without the limit, one forged notification with the
+ * largest number would leave no number for the next round. No ensemble gets near it by itself.
  */
 export const roundLimit = 2 ** 52;
 
 /**
- * What a server without usable data knows of the data that it had. On the wire it is one number: the zxid, -1 if that is unknown, or
- * -2 for a server that may be new.
+ * What a server without usable data knows of the data that it had. On the wire it is one number: the zxid, -1
+ * if that is unknown, or -2 for a server that may be new.
  */
 export interface SenderData {
   /** The newest zxid that it can have acknowledged; null if that is unknown. */
@@ -153,8 +155,8 @@ function senderDataOf(number: number): SenderData | undefined {
 /**
  * Reads a notification without its length.
  *
- * @returns Null if it must be ignored: it is cut off, or its state, configuration length or round is impossible. Round -1
- *   is valid: the leader was designated by a reconfiguration.
+ * @returns Null if it must be ignored: it is cut off, or its state, configuration length or round is
+ *   impossible. Round -1 is valid: the leader was designated by a reconfiguration.
  */
 export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.length): Notification | null {
   const length = end - start;
@@ -190,7 +192,10 @@ export function decodeNotification(bytes: Uint8Array, start = 0, end = bytes.len
   };
 }
 
-/** Writes an int64. Reading rounds the largest ones up to 2^63, which does not fit: they become 2^63 - 1 again. */
+/**
+ * Writes an int64. Reading rounds the largest ones up to 2^63, which does not fit: they become 2^63 - 1
+ * again.
+ */
 function writeLong(value: number): void {
   if (value >= 0x8000000000000000) writer.long(0x7fffffffffffffffn);
   else writer.longNumber(value);
@@ -233,8 +238,8 @@ export const handshakeBytesMax = 20 + addressBytesMax;
 /**
  * Writes the handshake. Send it in one write: Java's servers read the address with a single read.
  *
- * @param addresses This server's election addresses, at least one. Servers before 3.6 do not understand more than one
- *   (ZOOKEEPER-3720).
+ * @param addresses This server's election addresses, at least one. Servers before 3.6 do not understand more
+ *   than one (ZOOKEEPER-3720).
  */
 export function encodeHandshake(sid: number, addresses: readonly ElectionAddress[]): Uint8Array {
   const text = utf8.encode(addresses.map(({ host, port }) => hostAndPort(host, port)).join("|"));

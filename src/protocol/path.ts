@@ -47,8 +47,8 @@ export function childPath(parent: string, name: string): string {
 
 /**
  * @param counter The parent's counter of creations.
- * @returns The end of a sequential znode's name: the counter, padded with zeros to ten characters including a minus sign
- *   (Java's `%010d`).
+ * @returns The end of a sequential znode's name: the counter, padded with zeros to ten characters including a
+ *   minus sign (Java's `%010d`).
  */
 export function sequenceSuffix(counter: number): string {
   return counter >= 0 ? String(counter).padStart(10, "0") : `-${String(-counter).padStart(9, "0")}`;

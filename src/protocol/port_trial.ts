@@ -1,6 +1,7 @@
 /**
- * The first bytes by which Zoon's commands try whether a port lets them in, and how to know the answer. None of them changes anything on a
- * server, Zoon's or Apache's: the sender is no member, and leaves after the first answer.
+ * The first bytes by which Zoon's commands try whether a port lets them in, and how to know the answer. None
+ * of them changes anything on a server, Zoon's or Apache's: the sender is no member, and leaves after the
+ * first answer.
  */
 import { JuteWriter } from "../jute/writer.ts";
 import { encodeHandshake, encodeNotification } from "./notification.ts";
@@ -8,8 +9,8 @@ import { learnerProtocolVersion, PacketType, writePacket } from "./quorum_packet
 import { decodeQuorumAuth, encodeQuorumAuth, QuorumAuthStatus } from "./sasl/quorum_auth_packet.ts";
 
 /**
- * Each trial has this name in its first bytes; with TLS it is the server's name. If Zoon's server refuses a trial for want of TLS or of
- * a certificate, it neither logs nor counts that.
+ * Each trial has this name in its first bytes; with TLS it is the server's name. If Zoon's server refuses a
+ * trial for want of TLS or of a certificate, it neither logs nor counts that.
  */
 export const trialName = "trial.zoon.invalid";
 
@@ -64,7 +65,10 @@ export const portTrials = {
   },
 } as const satisfies Record<string, PortTrial>;
 
-/** A server that demands a password of other servers ends the trial above. It answers the start of a login on its election port. */
+/**
+ * A server that demands a password of other servers ends the trial above. It answers the start of a login on
+ * its election port.
+ */
 export const loginTrial: PortTrial = {
   request: () => Uint8Array.of(...handshake(), ...login()),
   isAnswer: isLoginAnswer,

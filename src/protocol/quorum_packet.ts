@@ -9,7 +9,8 @@ import { WorkerPacketType } from "./worker_packet.ts";
 import type { Zxid } from "./zxid.ts";
 
 /*
- * A packet on the quorum port, from leader to learner or back (QuorumPacket). Packets have no length in front:
+ * A packet on the quorum port, from leader to learner or back (QuorumPacket). Packets have no length in
+ * front:
  *
  *   0        type      4   PacketType
  *   4        zxid      8
@@ -41,12 +42,15 @@ export const PacketType = {
   leaderInfo: 17,
   ackEpoch: 18,
   informAndActivate: 19,
-  // Only Zoon has the following, and sends them only to a server that knows them. They have a number in place of the zxid.
+  // Only Zoon has the following, and sends them only to a server that knows them. They have a number in place
+  // of the zxid.
   /** 1: a follower lacks too much, so bulk writes wait. 0: they go on. */
   backlog: 900,
   /** The longest silence that the sender promises, ms: see consensus/heartbeat.ts. */
   beat: 901,
-  /** From the leader: the server that leads next. From a follower: its own id, as it asks for the leadership. */
+  /**
+   * From the leader: the server that leads next. From a follower: its own id, as it asks for the leadership.
+   */
   handOver: 902,
   /**
    * A renewal of leases: see serving/session_leases.ts. From a learner: active sessions, as in PING. From the
@@ -100,7 +104,8 @@ export class QuorumPacket {
   }
 
   /**
-   * @returns A reader of the data, valid until the next call. Its methods throw {@link JuteError} if the data is too short.
+   * @returns A reader of the data, valid until the next call. Its methods throw {@link JuteError} if the data
+   *   is too short.
    */
   data(): JuteReader {
     const reader = this.#reader;
@@ -175,8 +180,8 @@ export class PacketSplitter {
   #stopped = false;
 
   /**
-   * @param dataBytesMax Largest size of a packet's data. The default is above the limit for clients' requests, as a proposal
-   *   adds a header and a digest (BinaryInputArchive.checkLength).
+   * @param dataBytesMax Largest size of a packet's data. The default is above the limit for clients'
+   *   requests, as a proposal adds a header and a digest (BinaryInputArchive.checkLength).
    */
   constructor(dataBytesMax: number = limits.frameBytesMax + limits.fieldBytesExtra) {
     this.#dataBytesMax = dataBytesMax;
@@ -230,7 +235,10 @@ export class PacketSplitter {
     return end;
   }
 
-  /** @returns The end of the packet at `at`; -1 if it is incomplete. @throws {JuteError} If it is malformed. */
+  /**
+   * @returns The end of the packet at `at`; -1 if it is incomplete.
+   * @throws {JuteError} If it is malformed.
+   */
   #endOf(bytes: Uint8Array, at: number, end: number): number {
     if (end - at < headBytes) return -1;
     let next = at + headBytes + checkedLength(int32At(bytes, at + 12), this.#dataBytesMax);
@@ -346,7 +354,9 @@ export function isLearnerInfo({ type }: QuorumPacket): boolean {
   return type === PacketType.followerInfo || type === PacketType.observerInfo;
 }
 
-/** Decodes the data of FOLLOWERINFO or OBSERVERINFO. Fields may be missing at the end, as in Apache's Leader. */
+/**
+ * Decodes the data of FOLLOWERINFO or OBSERVERINFO. Fields may be missing at the end, as in Apache's Leader.
+ */
 export function decodeLearnerInfo(packet: QuorumPacket): LearnerInfo {
   const { dataLength } = packet;
   const reader = packet.data();
@@ -359,18 +369,27 @@ export function decodeLearnerInfo(packet: QuorumPacket): LearnerInfo {
 }
 
 /**
- * The zxid of a REQUEST whose session is global. Apache's learners always send -1, and its leaders ignore the field. Without it, a leader
- * cannot tell a closed session from one that is local to the learner.
+ * The zxid of a REQUEST whose session is global. Apache's learners always send -1, and its leaders ignore the
+ * field. Without it, a leader cannot tell a closed session from one that is local to the learner.
  */
 export const ofGlobalSession: Zxid = 0;
 
-/** What a leader tells of itself in LEADERINFO, after the protocol version. Apache's leaders tell nothing more. */
+/**
+ * What a leader tells of itself in LEADERINFO, after the protocol version. Apache's leaders tell nothing
+ * more.
+ */
 export interface LeaderInfo {
   /** Largest txn or request that it reads, in bytes. */
   readonly fieldBytesMax: number;
-  /** It takes the writes of ClickHouse Keeper (protocol/keeper_requests.ts) from its learners. Older releases of Zoon do not. */
+  /**
+   * It takes the writes of ClickHouse Keeper (protocol/keeper_requests.ts) from its learners. Older releases
+   * of Zoon do not.
+   */
   readonly takesKeeperWrites: boolean;
-  /** Clients need not notice its end: it marks each move of a session (session_move.ts), and knows HANDOVER. False in older releases. */
+  /**
+   * Clients need not notice its end: it marks each move of a session (session_move.ts), and knows HANDOVER.
+   * False in older releases.
+   */
   readonly isSeamless?: boolean;
   /** It knows RENEW and SICK, and beats from its first packet on. False before release 0.3. */
   readonly renews?: boolean;

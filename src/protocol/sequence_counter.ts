@@ -1,10 +1,10 @@
 /**
- * The sequence counter of a znode (its stored cversion) counts the children that were ever created. A sequential
- * child gets the counter's value as its number.
+ * The sequence counter of a znode (its stored cversion) counts the children that were ever created. A
+ * sequential child gets the counter's value as its number.
  *
- * The counter has 31 bits. At its end it stays where it is, and the leader refuses sequential children: no number
- * is given twice, and none is smaller than an earlier one. Data of ZooKeeper 3.4 may have a counter that has
- * wrapped to a negative value. It has ended, too.
+ * The counter has 31 bits. At its end it stays where it is, and the leader refuses sequential children: no
+ * number is given twice, and none is smaller than an earlier one. Data of ZooKeeper 3.4 may have a counter
+ * that has wrapped to a negative value. It has ended, too.
  */
 
 /** The value at which a counter stays. No child gets it as its number. */

@@ -5,9 +5,11 @@ export type SessionId = bigint;
 export const noSession: SessionId = 0n;
 
 /**
- * @param serverId Its low byte becomes the id's top byte, so that no two servers assign the same id. Standalone uses 1.
+ * @param serverId Its low byte becomes the id's top byte, so that no two servers assign the same id.
+ *   Standalone uses 1.
  * @param nowMs Time in ms since 1970.
- * @returns The first session id of a server. Each further id is one higher. (SessionTrackerImpl.initializeNextSessionId)
+ * @returns The first session id of a server. Each further id is one higher.
+ *   (SessionTrackerImpl.initializeNextSessionId)
  */
 export function firstSessionId(serverId: number, nowMs: number): SessionId {
   const shifted = BigInt.asUintN(64, BigInt.asIntN(64, BigInt(Math.floor(nowMs)) << 24n)) >> 8n;
@@ -22,8 +24,8 @@ const multiplier = 0x5deece66dn;
 const mask48 = (1n << 48n) - 1n;
 
 /**
- * The password of a session. Every server computes it from the id, so none stores it. It is no secret: it only prevents that a
- * client with a wrong id takes over another's session.
+ * The password of a session. Every server computes it from the id, so none stores it. It is no secret: it
+ * only prevents that a client with a wrong id takes over another's session.
  *
  * @returns 16 bytes: java.util.Random seeded with the id xor 0xB3415C00 (ZooKeeperServer.generatePasswd).
  */

@@ -161,8 +161,9 @@ function encodeParts(writer: JuteWriter, txns: readonly TxnBody[]): void {
 }
 
 /**
- * True if a closeSession txn has no list of paths, as from older servers and with `closeSessionTxn.enabled=false`. Then nothing
- * or a digest follows. A list is not mistaken for a digest: one of the same first number and length has two empty paths.
+ * True if a closeSession txn has no list of paths, as from older servers and with
+ * `closeSessionTxn.enabled=false`. Then nothing or a digest follows. A list is not mistaken for a digest: one
+ * of the same first number and length has two empty paths.
  */
 export function hasNoPaths(reader: JuteReader): boolean {
   if (reader.remaining < 4) return true;

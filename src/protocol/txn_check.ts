@@ -7,8 +7,8 @@ import { type FieldKind, typeOfTxn } from "./txn_types.ts";
 const reader = new JuteReader();
 
 /**
- * Checks that the txn entry `bytes[start, end)` can be decoded. A malformed entry must not get into the log: the server could
- * not start from it again.
+ * Checks that the txn entry `bytes[start, end)` can be decoded. A malformed entry must not get into the log:
+ * the server could not start from it again.
  *
  * @returns What is wrong; null for a good entry.
  */

@@ -60,7 +60,10 @@ export function checkPath(bytes: Uint8Array, start: number, length: number): voi
   }
 }
 
-/** @returns The offset of the last slash in a path. It is the length of the parent's path; 0 for a child of the root. */
+/**
+ * @returns The offset of the last slash in a path. It is the length of the parent's path; 0 for a child of
+ *   the root.
+ */
 export function lastSlash(bytes: Uint8Array, start: number, length: number): number {
   let at = start + length - 1;
   while (bytes[at] !== slash) at--;

@@ -1,6 +1,6 @@
 /**
- * The table of txn types. Reading, writing, checking, `zoon txn-log` and `zoon history` follow from it; tree/txn_applier.ts
- * says what a txn does to the tree.
+ * The table of txn types. Reading, writing, checking, `zoon txn-log` and `zoon history` follow from it;
+ * tree/txn_applier.ts says what a txn does to the tree.
  */
 import type { Acl } from "./acl.ts";
 import { OpCode } from "./op_code.ts";
@@ -34,7 +34,8 @@ export interface TxnType {
 }
 
 const create = {
-  // parentCVersion: the parent's counter of creations after the txn. Versions before 3.4 left it out (CreateTxnV0): it grows by one.
+  // parentCVersion: the parent's counter of creations after the txn. Versions before 3.4 left it out
+  // (CreateTxnV0): it grows by one.
   fields: [["path", "path"], ["data", "data"], ["acl", "acl"], ["ephemeral", "bool"], [
     "parentCVersion",
     "newerInt",
@@ -50,15 +51,19 @@ const setData = {
 } as const;
 
 /*
- * A client gets one result for each part of a multi that it sent. Requests of ClickHouse Keeper (keeper_requests.ts) have no txn types
- * of their own, and one may need several parts of the txn, or none. So a multi txn can have two kinds of parts that no client can
- * ask for. Apache's servers apply them as well; only the server of the client has to know what they say about its reply:
+ * A client gets one result for each part of a multi that it sent. Requests of ClickHouse Keeper
+ * (keeper_requests.ts) have no txn types of their own, and one may need several parts of the txn, or none. So
+ * a multi txn can have two kinds of parts that no client can ask for. Apache's servers apply them as well;
+ * only the server of the client has to know what they say about its reply:
  *
  *   deleteContainer   deletes a descendant of a znode that is deleted by a later part: no result
  *   check             changes nothing, whatever it names. With {@link createdVersion}: the result of a create
  */
 
-/** The version in a `check` that stands for a create, because the znode was there already. No other `check` has it. */
+/**
+ * The version in a `check` that stands for a create, because the znode was there already. No other `check`
+ * has it.
+ */
 export const createdVersion = -1;
 
 const txnTypes = {
@@ -92,7 +97,10 @@ const txnTypes = {
 
 type TxnTypes = typeof txnTypes;
 
-/** The body of a txn, decoded: its type, one of {@link OpCode}, and its fields. The server itself applies txns from their bytes. */
+/**
+ * The body of a txn, decoded: its type, one of {@link OpCode}, and its fields. The server itself applies txns
+ * from their bytes.
+ */
 export type TxnBody = {
   readonly [T in keyof TxnTypes]:
     & { readonly type: T }

@@ -4,17 +4,23 @@ import type { SessionId } from "./session_id.ts";
 import type { Zxid } from "./zxid.ts";
 
 /*
- * Packets between the processes of one server (`--workers`), besides those of the quorum protocol. Their data, by type:
+ * Packets between the processes of one server (`--workers`), besides those of the quorum protocol. Their
+ * data, by type:
  *
- *   SERVE     host string, port 4                          main to worker: serve clients at this address; port -1: by TLS only
- *   CONFIG    text string, version 8, mtime 8              main to worker: data of /zookeeper/config, which has no txn
- *   TAKEN     session 8                                    main to worker: the client has moved to another process
- *   REFUSED   session 8, cxid 4, error 4                   main to worker: the request failed, there is no txn
- *   HOLD      silent ms 4                                  main to worker: hold the clients through an election, and connect again
- *   ASK       number 4, bytes                              either way: a query
- *   ANSWER    number 4, last 1, bytes                      either way: a part of the answer
+ *   SERVE     host string, port 4               main to worker: serve clients at this address;
+ *                                               port -1: by TLS only
+ *   CONFIG    text string, version 8, mtime 8   main to worker: data of /zookeeper/config,
+ *                                               which has no txn
+ *   TAKEN     session 8                         main to worker: the client has moved to another
+ *                                               process
+ *   REFUSED   session 8, cxid 4, error 4        main to worker: the request failed, there is no txn
+ *   HOLD      silent ms 4                       main to worker: hold the clients through an election,
+ *                                               and connect again
+ *   ASK       number 4, bytes                   either way: a query
+ *   ANSWER    number 4, last 1, bytes           either way: a part of the answer
  *
- * Queries serve the four-letter words: a worker asks main for the whole reply, and main asks each worker for its part of it.
+ * Queries serve the four-letter words: a worker asks main for the whole reply, and main asks each worker for
+ * its part of it.
  */
 
 /** Port of a SERVE packet if the server has no port for clients without TLS. */

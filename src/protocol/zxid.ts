@@ -3,8 +3,8 @@ import { assert } from "../base/assert.ts";
 /**
  * A transaction id: epoch in the high 32 bits, counter in the low 32.
  *
- * A JavaScript number holds it exactly if `epoch < 2^21`, and Zoon makes no larger one. A received zxid may be any int64: larger
- * ones are rounded, and still compare correctly with exact ones. (ZxidUtils)
+ * A JavaScript number holds it exactly if `epoch < 2^21`, and Zoon makes no larger one. A received zxid may
+ * be any int64: larger ones are rounded, and still compare correctly with exact ones. (ZxidUtils)
  */
 export type Zxid = number;
 
@@ -28,7 +28,9 @@ export function counterOf(zxid: Zxid): number {
   return zxid - Math.floor(zxid / epochUnit) * epochUnit;
 }
 
-/** @returns The zxid in lower-case hexadecimal without padding, as in file names. -1 becomes ffffffffffffffff. */
+/**
+ * @returns The zxid in lower-case hexadecimal without padding, as in file names. -1 becomes ffffffffffffffff.
+ */
 export function zxidToHex(zxid: Zxid): string {
   return zxid >= 0 ? zxid.toString(16) : BigInt.asUintN(64, BigInt(zxid)).toString(16);
 }

@@ -1,9 +1,9 @@
 /**
- * Names of the files beside zoo.cfg that hold a membership that can change. (QuorumPeer.makeDynamicConfigFilename,
- * QuorumPeerConfig.nextDynamicConfigFileSuffix, backupOldConfig)
+ * Names of the files beside zoo.cfg that hold a membership that can change.
+ * (QuorumPeer.makeDynamicConfigFilename, QuorumPeerConfig.nextDynamicConfigFileSuffix, backupOldConfig)
  *
- * - `<zoo.cfg>.dynamic.<version>`: a committed membership. Its version is in the name, hexadecimal. `dynamicConfigFile` in
- *   zoo.cfg names the current one.
+ * - `<zoo.cfg>.dynamic.<version>`: a committed membership. Its version is in the name, hexadecimal.
+ *   `dynamicConfigFile` in zoo.cfg names the current one.
  * - `<zoo.cfg>.dynamic.next`: a proposed membership with its version, until it is committed.
  * - `<zoo.cfg>.bak`: zoo.cfg from before the first reconfiguration, with its server list.
  */

@@ -2,8 +2,8 @@ import { assert } from "../base/assert.ts";
 import type { Quorum, ServerId } from "./quorum.ts";
 
 /**
- * The quorum of an ensemble with groups: more than half of the groups agree. A group agrees if voters with more than half of
- * its weight do. Groups and servers of weight 0 do not count. (QuorumHierarchical)
+ * The quorum of an ensemble with groups: more than half of the groups agree. A group agrees if voters with
+ * more than half of its weight do. Groups and servers of weight 0 do not count. (QuorumHierarchical)
  */
 export class Hierarchical implements Quorum {
   readonly voters: readonly ServerId[];
@@ -16,7 +16,8 @@ export class Hierarchical implements Quorum {
 
   /**
    * @param voters At least one, in any order. Each must be in a group.
-   * @param groups Group of each server. As in Apache, an observer with a weight counts in the total weight of its group.
+   * @param groups Group of each server. As in Apache, an observer with a weight counts in the total weight of
+   *   its group.
    * @param weights Weight of each server (default: 1); whole numbers from 0.
    */
   constructor(

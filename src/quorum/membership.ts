@@ -25,13 +25,16 @@ export interface EnsembleMember {
   readonly observer: boolean;
   /** The part after `;`. Undefined if the address is set by `clientPort` instead. */
   readonly client: ClientAddress | undefined;
-  /** The part after a second `;`, as from Apache 3.10 on. Missing if the address is set by `secureClientPort` instead. */
+  /**
+   * The part after a second `;`, as from Apache 3.10 on. Missing if the address is set by `secureClientPort`
+   * instead.
+   */
   readonly secureClient?: ClientAddress;
 }
 
 /**
- * The members of an ensemble and their votes: the lines server.N, group.N and weight.N of zoo.cfg, of a dynamic configuration
- * file, or of a text from another server.
+ * The members of an ensemble and their votes: the lines server.N, group.N and weight.N of zoo.cfg, of a
+ * dynamic configuration file, or of a text from another server.
  */
 export interface Membership {
   /** In the order of their ids. */
@@ -69,7 +72,8 @@ export function weightOf(membership: Membership, id: ServerId): number {
 }
 
 /**
- * @returns The rule for a quorum: a majority of the voters or, with groups, of the groups. (QuorumPeerConfig.createQuorumVerifier)
+ * @returns The rule for a quorum: a majority of the voters or, with groups, of the groups.
+ *   (QuorumPeerConfig.createQuorumVerifier)
  */
 export function quorumOf(membership: Membership): Quorum {
   const voters = votersOf(membership).map((server) => server.id);
@@ -85,8 +89,8 @@ export function sameQuorumAddresses(left: EnsembleMember, right: EnsembleMember)
 }
 
 /**
- * True if two lines may mean the same addresses with different spelling, such as `localhost` and `127.0.0.1`: the ports are the
- * same, and one of the hosts is a name, which has to be looked up.
+ * True if two lines may mean the same addresses with different spelling, such as `localhost` and `127.0.0.1`:
+ * the ports are the same, and one of the hosts is a name, which has to be looked up.
  */
 export function mayBeSameQuorumAddresses(left: EnsembleMember, right: EnsembleMember): boolean {
   const ports = ({ addresses }: EnsembleMember) =>
@@ -95,14 +99,16 @@ export function mayBeSameQuorumAddresses(left: EnsembleMember, right: EnsembleMe
   return ports(left) === ports(right) && [...left.addresses, ...right.addresses].some(isLookedUp);
 }
 
-/** True for an address that means all addresses of a machine, such as 0.0.0.0. Others cannot connect to it. */
+/**
+ * True for an address that means all addresses of a machine, such as 0.0.0.0. Others cannot connect to it.
+ */
 export function isWildcard(host: string): boolean {
   return host === "" || /^0+(\.0+){0,3}$/.test(host) || /^[0:]+$/.test(host);
 }
 
 /**
- * @returns The host in a form that can be compared: lower case, and IPv6 addresses with all zeros, as Java writes them.
- *   Configuration files may have the short form.
+ * @returns The host in a form that can be compared: lower case, and IPv6 addresses with all zeros, as Java
+ *   writes them. Configuration files may have the short form.
  */
 export function comparableHost(host: string): string {
   const lower = host.toLowerCase();
@@ -114,15 +120,18 @@ export function comparableHost(host: string): string {
 }
 
 /**
- * @returns The membership as text, for notifications, NEWLEADER packets and the data of /zookeeper/config: a line for each
- *   server, group and weight, then `version=<hexadecimal>` without a newline. The order of servers, groups and weights has no
- *   meaning. (QuorumMaj.toString, QuorumHierarchical.toString)
+ * @returns The membership as text, for notifications, NEWLEADER packets and the data of /zookeeper/config: a
+ *   line for each server, group and weight, then `version=<hexadecimal>` without a newline. The order of
+ *   servers, groups and weights has no meaning. (QuorumMaj.toString, QuorumHierarchical.toString)
  */
 export function membershipText(membership: Membership): string {
   return [...membershipLines(membership), `version=${membership.version.toString(16)}`].join("\n");
 }
 
-/** @returns The lines of {@link membershipText} without the version: the content of a dynamic configuration file. */
+/**
+ * @returns The lines of {@link membershipText} without the version: the content of a dynamic configuration
+ *   file.
+ */
 export function membershipLines(membership: Membership): string[] {
   const lines = membership.servers.map((server) => `server.${server.id}=${serverText(server)}`);
   if (membership.groups === undefined) return lines;
@@ -147,7 +156,10 @@ function ascending(numbers: Iterable<number>): number[] {
   return [...numbers].sort((left, right) => left - right);
 }
 
-/** @returns The value of a `server.N` line: addresses in the order of their hosts, role, and the addresses for clients. */
+/**
+ * @returns The value of a `server.N` line: addresses in the order of their hosts, role, and the addresses for
+ *   clients.
+ */
 export function serverText(server: EnsembleMember): string {
   const addresses = server.addresses
     .toSorted((left, right) => left.host < right.host ? -1 : left.host > right.host ? 1 : 0)
@@ -160,7 +172,8 @@ export function serverText(server: EnsembleMember): string {
 }
 
 /**
- * Finds lines that open a port without TLS in an ensemble whose clients use TLS. One such port is enough to read and change all data.
+ * Finds lines that open a port without TLS in an ensemble whose clients use TLS. One such port is enough to
+ * read and change all data.
  *
  * @returns The members with such a port. None if all have one: then it is intended.
  */

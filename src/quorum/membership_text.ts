@@ -9,11 +9,12 @@ export class MembershipTextError extends Error {
 }
 
 /**
- * Reads a membership from another server's text, from `zoo.cfg.dynamic.next`, or from a client's reconfiguration. It
- * accepts the order and spelling that Apache's java.util.Properties accepts, and several addresses for a server.
+ * Reads a membership from another server's text, from `zoo.cfg.dynamic.next`, or from a client's
+ * reconfiguration. It accepts the order and spelling that Apache's java.util.Properties accepts, and several
+ * addresses for a server.
  *
- * @throws {MembershipTextError} In the same cases as Apache: for other keys, a version that is not hexadecimal, invalid or repeated
- *   servers, groups or weights, and if there is no voter.
+ * @throws {MembershipTextError} In the same cases as Apache: for other keys, a version that is not
+ *   hexadecimal, invalid or repeated servers, groups or weights, and if there is no voter.
  * @see Apache's QuorumPeer.configFromString, QuorumPeerConfig.parseDynamicConfig
  */
 export function parseMembershipText(text: string): Membership {

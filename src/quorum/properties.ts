@@ -12,9 +12,9 @@ export interface Property {
 }
 
 /**
- * Reads the content of a Java properties file, the syntax of zoo.cfg: `#` and `!` comments, `=`, `:` or blanks after
- * the key, a backslash at the end of a line to continue it, `\t \n \r \f \uXXXX` escapes. Keys and values are
- * trimmed and of equal keys the last wins, as QuorumPeerConfig does.
+ * Reads the content of a Java properties file, the syntax of zoo.cfg: `#` and `!` comments, `=`, `:` or
+ * blanks after the key, a backslash at the end of a line to continue it, `\t \n \r \f \uXXXX` escapes. Keys
+ * and values are trimmed and of equal keys the last wins, as QuorumPeerConfig does.
  *
  * @throws {LineError} On a `\u` without four hexadecimal digits.
  * @see java.util.Properties.load
@@ -39,8 +39,8 @@ export function parseProperties(content: string): Map<string, Property> {
 /**
  * Takes keys out of a properties file and leaves everything else as it is, comments and order too.
  *
- * @returns The content without the lines of those keys, continued ones whole. Something may be appended to it: it
- *   does not end within a line.
+ * @returns The content without the lines of those keys, continued ones whole. Something may be appended to
+ *   it: it does not end within a line.
  */
 export function withoutKeys(content: string, isUnwanted: (key: string) => boolean): string {
   const naturalLines = content.match(/[^\r\n]*(?:\r\n|\n|\r|$)/g)!.filter((line) => line !== "");
@@ -55,8 +55,8 @@ export function withoutKeys(content: string, isUnwanted: (key: string) => boolea
 }
 
 /**
- * @returns A value as it must be written to be read back: ASCII only, and a backslash before backslashes and before what
- *   a reader would take for a comment, a quotation or a variable.
+ * @returns A value as it must be written to be read back: ASCII only, and a backslash before backslashes and
+ *   before what a reader would take for a comment, a quotation or a variable.
  */
 export function escapeValue(value: string): string {
   return value.replace(/[\\#"'$%~{]/g, "\\$&").replace(
@@ -102,7 +102,10 @@ function isContinued(line: string): boolean {
   return backslashes % 2 === 1;
 }
 
-/** @returns The key, which ends at the first `=`, `:` or blank that is not escaped; and the value before escapes are replaced. */
+/**
+ * @returns The key, which ends at the first `=`, `:` or blank that is not escaped; and the value before
+ *   escapes are replaced.
+ */
 function splitLine(text: string, line: number): { key: string; raw: string } {
   let end = 0;
   while (end < text.length && !"=: \t\f".includes(text[end])) end += text[end] === "\\" ? 2 : 1;

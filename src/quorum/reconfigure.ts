@@ -33,8 +33,8 @@ export interface ReconfigState {
   /** Servers may have several addresses (`multiAddress.enabled`). */
   readonly multiAddress: boolean;
   /**
-   * True if a server acks proposals now: this leader, and each follower that is up to date, member or not. Observers do
-   * not.
+   * True if a server acks proposals now: this leader, and each follower that is up to date, member or not.
+   * Observers do not.
    */
   isSynced(id: ServerId): boolean;
 }
@@ -51,8 +51,8 @@ export function isRefusal(result: Membership | ReconfigRefusal): result is Recon
 }
 
 /**
- * Computes the membership that a client asks for, with Apache's checks in Apache's order. Where Apache fails with an
- * unexpected exception and answers MARSHALLINGERROR, the answer here is "bad arguments".
+ * Computes the membership that a client asks for, with Apache's checks in Apache's order. Where Apache fails
+ * with an unexpected exception and answers MARSHALLINGERROR, the answer here is "bad arguments".
  *
  * @param version Version of the new membership: the zxid of its txn.
  * @see Apache's PrepRequestProcessor.pRequest2Txn, case reconfig; Leader.isQuorumSynced
@@ -150,7 +150,10 @@ function hasClientPort({ client, secureClient }: EnsembleMember): boolean {
   return client !== undefined || secureClient !== undefined;
 }
 
-/** Host and port of each address, to find servers with the same one. Addresses that every machine has do not count. */
+/**
+ * Host and port of each address, to find servers with the same one. Addresses that every machine has do not
+ * count.
+ */
 function addressesOf(server: EnsembleMember): string[] {
   const all: ClientAddress[] = server.addresses.flatMap(({ host, quorumPort, electionPort }) => [
     { host, port: quorumPort },

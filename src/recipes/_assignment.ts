@@ -1,6 +1,6 @@
 /**
- * Assigns items to members. Each member computes this from the same lists, and all get the same result. Shares differ by one
- * item at most, and few items move when a member comes or goes.
+ * Assigns items to members. Each member computes this from the same lists, and all get the same result.
+ * Shares differ by one item at most, and few items move when a member comes or goes.
  */
 
 /** @returns The items of each member. */
@@ -11,8 +11,8 @@ export function assign(members: readonly string[], items: readonly string[]): Ma
   /** Members that may have one item more than the others. */
   let extraCount = items.length % shares.size;
   for (const item of [...items].sort()) {
-    // An item prefers the member with the highest score. Scores do not depend on the other members, so most items stay where
-    // they are.
+    // An item prefers the member with the highest score. Scores do not depend on the other members, so most
+    // items stay where they are.
     const free = [...shares].filter(([, share]) =>
       share.length < least || (share.length === least && extraCount > 0)
     );

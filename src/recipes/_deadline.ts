@@ -37,8 +37,8 @@ export function restOf(clock: Clock, options: WaitOptions): () => WaitOptions {
 const abortCallbacks = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**
- * Calls `callback` when `signal` aborts. All callbacks of a signal share one listener, since Node takes more than ten listeners for
- * a memory leak and prints a warning.
+ * Calls `callback` when `signal` aborts. All callbacks of a signal share one listener, since Node takes more
+ * than ten listeners for a memory leak and prints a warning.
  *
  * @returns Removes the callback.
  */
@@ -55,8 +55,9 @@ export function onAbort(signal: AbortSignal | undefined, callback: () => void): 
 }
 
 /**
- * Ends all steps of a call together: when its time is up, or when the caller's signal aborts. A request cannot be cancelled, so a
- * step continues in the background after the deadline. The code that started it must handle its result.
+ * Ends all steps of a call together: when its time is up, or when the caller's signal aborts. A request
+ * cannot be cancelled, so a step continues in the background after the deadline. The code that started it
+ * must handle its result.
  */
 export class Deadline implements Disposable {
   protected readonly op: string;
@@ -67,7 +68,10 @@ export class Deadline implements Disposable {
   readonly #waiters = new Set<(reason: unknown) => void>();
   #over: { readonly reason: unknown } | null = null;
 
-  /** @param op With `path`, names the call in errors. @throws {BadArgumentsError} An option has a wrong name or type. */
+  /**
+   * @param op With `path`, names the call in errors.
+   * @throws {BadArgumentsError} An option has a wrong name or type.
+   */
   constructor(clock: Clock, options: WaitOptions, op: string, path: string) {
     checkWait(options);
     this.op = op;

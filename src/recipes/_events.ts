@@ -1,4 +1,7 @@
-/** Tells programs and tracing tools what lasting recipes go through, such as a lost session and the return after it. */
+/**
+ * Tells programs and tracing tools what lasting recipes go through, such as a lost session and the return
+ * after it.
+ */
 
 /** Something that happened to a recipe, or to a session of `Sessions`. */
 export interface RecipeEvent {
@@ -6,9 +9,12 @@ export interface RecipeEvent {
   /** The recipe's znode; null for a session. */
   readonly path: string | null;
   /**
-   * - `ready`: a server serves the session, the cache or the configuration is up to date, the member has joined, the candidate leads.
-   * - `interrupted`: the connection is lost, and the session may live on. Caches and configurations keep their last values.
-   * - `lost`: the session has expired; or the membership or leadership has ended for another reason, which `reason` tells.
+   * - `ready`: a server serves the session, the cache or the configuration is up to date, the member has
+   *   joined, the candidate leads.
+   * - `interrupted`: the connection is lost, and the session may live on. Caches and configurations keep
+   *   their last values.
+   * - `lost`: the session has expired; or the membership or leadership has ended for another reason, which
+   *   `reason` tells.
    * - `refused`: the schema refuses the new configuration. The last good one stays.
    */
   readonly type: "ready" | "interrupted" | "lost" | "refused";
@@ -27,7 +33,10 @@ type Listener = (event: RecipeEvent) => void;
 const listenersOf = new WeakMap<object, Set<Listener>>();
 let channel: EventChannel | null = null;
 
-/** Sets the channel that gets all events. Programs need not call it: `zoon/recipes` sets the channel `zoon:recipes` when it loads. */
+/**
+ * Sets the channel that gets all events. Programs need not call it: `zoon/recipes` sets the channel
+ * `zoon:recipes` when it loads.
+ */
 export function provideEventChannel(given: EventChannel): void {
   channel = given;
 }

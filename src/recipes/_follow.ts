@@ -2,7 +2,10 @@ import { onAbort } from "./_deadline.ts";
 import { Cache } from "./cache.ts";
 import type { SessionSource } from "./sessions.ts";
 
-/** Yields what `look` returns for a subtree: now, and again after each change, as soon as all changes are read. */
+/**
+ * Yields what `look` returns for a subtree: now, and again after each change, as soon as all changes are
+ * read.
+ */
 export async function* follow<T>(
   source: SessionSource,
   path: string,

@@ -8,7 +8,9 @@ import { type LeaseUser, restShare } from "./_session_lease.ts";
 import { LockLostError, type LossReason, NotHeldError } from "./errors.ts";
 import type { HoldOptions, Lock } from "./lock.ts";
 
-/** A lock that is held by one znode. It ends when the znode is deleted, or when the session may have expired. */
+/**
+ * A lock that is held by one znode. It ends when the znode is deleted, or when the session may have expired.
+ */
 export class Holding implements Lock, LeaseUser {
   readonly graceMs: number;
   readonly strict: boolean;
@@ -81,7 +83,10 @@ export class Holding implements Lock, LeaseUser {
     this.#controller?.abort(this.#error());
   }
 
-  /** @returns Why the lock is no longer held; null if it is. Made only when it is asked for, since most locks are just released. */
+  /**
+   * @returns Why the lock is no longer held; null if it is. Made only when it is asked for, since most locks
+   *   are just released.
+   */
   #error(): ZkError | null {
     if (this.#why === null) return null;
     return this.#why === "released"
@@ -98,7 +103,10 @@ export function checkHoldOptions({ zk }: RecipeSession, path: string, { graceMs 
   throw badArguments("lock", path, reason);
 }
 
-/** A transaction under a lock. It first checks that the lock's znode exists, so it writes nothing if the lock was lost. */
+/**
+ * A transaction under a lock. It first checks that the lock's znode exists, so it writes nothing if the lock
+ * was lost.
+ */
 export class GuardedTransaction implements Transaction {
   readonly #transaction: Transaction;
   readonly #guards: readonly string[];

@@ -9,8 +9,8 @@ interface Inbox<K, T> {
 }
 
 /**
- * All who read one stream of values. Each of them has an inbox. Values with the same key are merged there, so a slow reader does not
- * fill the memory.
+ * All who read one stream of values. Each of them has an inbox. Values with the same key are merged there, so
+ * a slow reader does not fill the memory.
  */
 export class Readers<K, T> {
   readonly #merge: (older: T, newer: T) => T | null;

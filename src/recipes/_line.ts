@@ -1,13 +1,15 @@
 /**
- * The line of clients that wait for a lock. Locks of Zoon, Curator, kazoo and go-zookeeper on one path wait for each other.
+ * The line of clients that wait for a lock. Locks of Zoon, Curator, kazoo and go-zookeeper on one path wait
+ * for each other.
  *
- * Each participant creates a sequential znode below the lock's path. Its number, which the parent's counter gives, is the place
- * in the line. The text before the number differs between the libraries, and tells whether the participant shares the lock with
- * others.
+ * Each participant creates a sequential znode below the lock's path. Its number, which the parent's counter
+ * gives, is the place in the line. The text before the number differs between the libraries, and tells
+ * whether the participant shares the lock with others.
  *
  * - A free lock costs one round trip: the client creates its znode and lists the others at the same time.
- * - A handover costs one, too: the delete of the holder, of which the next participant is told. To know that it is the next, it
- *   watches the last but one before it. When that one goes, it lists the line again, while the last one still holds the lock.
+ * - A handover costs one, too: the delete of the holder, of which the next participant is told. To know that
+ *   it is the next, it watches the last but one before it. When that one goes, it lists the line again, while
+ *   the last one still holds the lock.
  */
 import { ConnectionLossError } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
@@ -28,8 +30,8 @@ export interface Place {
 }
 
 /**
- * How the znodes of a lock are named. Curator and go-zookeeper wait for znodes of layout `curator`, kazoo for those of `kazoo`.
- * Zoon waits for all of them, with either layout.
+ * How the znodes of a lock are named. Curator and go-zookeeper wait for znodes of layout `curator`, kazoo for
+ * those of `kazoo`. Zoon waits for all of them, with either layout.
  */
 export type Layout = "curator" | "kazoo";
 
@@ -69,7 +71,10 @@ export function placeOf(name: string): Place | null {
   return { name, number: Number(match[2]), claim: isShared ? "shared" : "exclusive" };
 }
 
-/** @returns The digits at the end of a write lock's name; null for other names. Mutexes of kazoo have the same names. */
+/**
+ * @returns The digits at the end of a write lock's name; null for other names. Mutexes of kazoo have the same
+ *   names.
+ */
 export function writerNumber(name: string): string | null {
   return /(?:__WRIT__|__lock__)(\d{10}|-\d{9,10})$/.exec(name)?.[1] ?? null;
 }
@@ -123,8 +128,8 @@ export function isFree(names: readonly string[], claim: Claim): boolean {
 }
 
 /**
- * Compares by number. Negative numbers come last: Apache gives them after 2147483647. When a write lock becomes
- * a read lock, both have the same number for a moment; the write lock is first.
+ * Compares by number. Negative numbers come last: Apache gives them after 2147483647. When a write lock
+ * becomes a read lock, both have the same number for a moment; the write lock is first.
  */
 function compare(one: Place, other: Place): number {
   const distance = (one.number >>> 0) - (other.number >>> 0);
@@ -175,8 +180,8 @@ export interface Line {
 }
 
 /**
- * Takes the lock. With `waits: false` only if it is free: then this looks first, since the znodes of clients that only try would make
- * others believe that the lock is taken.
+ * Takes the lock. With `waits: false` only if it is free: then this looks first, since the znodes of clients
+ * that only try would make others believe that the lock is taken.
  *
  * @returns The znode that holds the lock; null if it is not free, and the caller does not wait.
  * @throws {ZkError} @throws The reason of the deadline.
@@ -238,8 +243,8 @@ async function untilFirst(
         const isDeleted = await untilChanged(await (last?.watching ?? watch(name)));
         last = null;
         if (node.isGone) return false;
-        // List again after a write lock, which may have become a read lock, and after a lost connection, which may have hidden
-        // events.
+        // List again after a write lock, which may have become a read lock, and after a lost connection,
+        // which may have hidden events.
         if (isDeleted && writerNumber(name) === null && lease.lossCount === lossCount) return true;
       }
       names = await deadline.race(session.children(parent));

@@ -16,7 +16,10 @@ export interface Watched<T> extends Disposable {
   readonly value: T;
   /** Waits for the watch's event. @throws The reason of the deadline. */
   next(): Promise<WatchEvent>;
-  /** The client's `lastZxid` when the event came; 0 until then. A txn with a higher zxid was answered after the event. */
+  /**
+   * The client's `lastZxid` when the event came; 0 until then. A txn with a higher zxid was answered after
+   * the event.
+   */
   readonly lastZxidAtEvent: Zxid;
 }
 
@@ -82,7 +85,11 @@ export function watchChildren(
   return readWatched(session, deadline, { path, type: "children", read });
 }
 
-/** Waits until a znode is changed or deleted. @param watched Null if it is missing. @returns True if it is deleted for certain. */
+/**
+ * Waits until a znode is changed or deleted.
+ * @param watched Null if it is missing.
+ * @returns True if it is deleted for certain.
+ */
 export async function untilChanged(watched: Watched<unknown> | null): Promise<boolean> {
   using watch = watched;
   return watch === null || (await watch.next()).type === "NodeDeleted";

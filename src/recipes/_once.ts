@@ -7,8 +7,9 @@ import type { RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 
 /**
- * Commits a transaction exactly once, even if a reply is lost. The transaction also creates an ephemeral znode, a marker: if that
- * exists at the next attempt, the transaction was done before. The marker is deleted in the background.
+ * Commits a transaction exactly once, even if a reply is lost. The transaction also creates an ephemeral
+ * znode, a marker: if that exists at the next attempt, the transaction was done before. The marker is deleted
+ * in the background.
  *
  * @param parent Where the marker is created. If it is missing, it is created as a container.
  * @param fill Adds the operations. Called for each attempt.

@@ -1,9 +1,10 @@
 /**
  * An ephemeral znode that belongs to one call of a recipe, such as a place in a lock's line.
  *
- * If the reply to its create is lost, the znode may exist or not. A second one would block the line. So the name contains a
- * UUID: the client looks for it after another write, and creates the znode again only if it is missing. Each attempt has an object
- * and a UUID of its own, so late replies to an earlier attempt cannot disturb it.
+ * If the reply to its create is lost, the znode may exist or not. A second one would block the line. So the
+ * name contains a UUID: the client looks for it after another write, and creates the znode again only if it
+ * is missing. Each attempt has an object and a UUID of its own, so late replies to an earlier attempt cannot
+ * disturb it.
  */
 import type { Timer } from "../base/clock.ts";
 import { ConnectionLossError, errorOf, NoNodeError } from "../client/errors.ts";
@@ -83,7 +84,8 @@ export class OwnNode implements EndingNode, Disposable {
   }
 
   /**
-   * Creates the znode, and its parents if they are missing. Lists the parent's children at the same time, to save a round trip.
+   * Creates the znode, and its parents if they are missing. Lists the parent's children at the same time, to
+   * save a round trip.
    *
    * @returns Names of the parent's children.
    * @throws {NodeExistsError} Somebody else has a znode of this name.
@@ -96,10 +98,11 @@ export class OwnNode implements EndingNode, Disposable {
   }
 
   /**
-   * Calls `onGone` when somebody else deletes the znode, or at once if that has happened. A later call replaces `onGone`.
+   * Calls `onGone` when somebody else deletes the znode, or at once if that has happened. A later call
+   * replaces `onGone`.
    *
-   * Most locks are held for a shorter time than the watch would need. So the server is asked for it after {@linkcode watchDelayMs}, or when
-   * {@linkcode watchNow} is called.
+   * Most locks are held for a shorter time than the watch would need. So the server is asked for it after
+   * {@linkcode watchDelayMs}, or when {@linkcode watchNow} is called.
    */
   watch(onGone: () => void): void {
     this.#onGone = onGone;
@@ -133,8 +136,8 @@ export class OwnNode implements EndingNode, Disposable {
   }
 
   /**
-   * Deletes the znode, and tries again as long as the session lives. Never rejects. Resolves when the znode is deleted, or when
-   * the server refuses.
+   * Deletes the znode, and tries again as long as the session lives. Never rejects. Resolves when the znode
+   * is deleted, or when the server refuses.
    */
   remove(): Promise<void> {
     this.unwatch();
@@ -189,8 +192,8 @@ export class OwnNode implements EndingNode, Disposable {
   }
 
   /**
-   * When the parent's counter has ended, Apache gives 2147483647 and negative numbers again and again. They order
-   * nothing, so this fails as it does on a server of Zoon.
+   * When the parent's counter has ended, Apache gives 2147483647 and negative numbers again and again. They
+   * order nothing, so this fails as it does on a server of Zoon.
    */
   #checkNumber(): void {
     const number = Number(this.name.slice(this.#stem.length));
@@ -202,7 +205,8 @@ export class OwnNode implements EndingNode, Disposable {
   /** Looks for the znode after the reply to its create was lost. */
   async #find(): Promise<void> {
     const { zk } = this.#session;
-    // A write comes after all that was proposed before it. After a mere `sync`, the lost create could still be committed.
+    // A write comes after all that was proposed before it. After a mere `sync`, the lost create could still
+    // be committed.
     await this.#session.insist(() => this.#session.lease.confirm());
     const names = await this.#session.children(this.#parent);
     const name = names.find((one) => this.#isNumbered ? one.startsWith(this.#stem) : one === this.#stem);

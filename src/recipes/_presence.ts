@@ -18,10 +18,11 @@ export interface PresenceOptions {
 }
 
 /**
- * An ephemeral znode with a fixed name, which shows that its client is present. It is created again if another client deletes it, and
- * in the next session if there is one.
+ * An ephemeral znode with a fixed name, which shows that its client is present. It is created again if
+ * another client deletes it, and in the next session if there is one.
  *
- * A new client takes the name over by replacing the znode. So a restarted program need not wait until its old session expires.
+ * A new client takes the name over by replacing the znode. So a restarted program need not wait until its old
+ * session expires.
  */
 export class Presence {
   readonly path: string;
@@ -121,7 +122,10 @@ export class Presence {
     }
   }
 
-  /** The znode was deleted, perhaps by a new client that takes the name over. Creates it again if no other appears. */
+  /**
+   * The znode was deleted, perhaps by a new client that takes the name over. Creates it again if no other
+   * appears.
+   */
   async #restore(session: RecipeSession): Promise<void> {
     const replaced = "another client has taken the name";
     try {

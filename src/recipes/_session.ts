@@ -23,7 +23,10 @@ const sessions = new WeakMap<ZooKeeper, RecipeSession>();
 export interface EndingNode {
   /** True if it held a lock: nobody was before it in the line. */
   readonly hadTurn: boolean;
-  /** Calls `callback` when this client begins to delete the znode, or hears that somebody else did; until the result is disposed of. */
+  /**
+   * Calls `callback` when this client begins to delete the znode, or hears that somebody else did; until the
+   * result is disposed of.
+   */
   onOver(callback: () => void): Disposable;
 }
 
@@ -77,8 +80,8 @@ export class RecipeSession {
   }
 
   /**
-   * Repeats a request that may be done twice until an answer comes. There is no pause between attempts: while no server
-   * is connected, requests wait in the client.
+   * Repeats a request that may be done twice until an answer comes. There is no pause between attempts: while
+   * no server is connected, requests wait in the client.
    *
    * @throws {ZkError} The answer is an error, or the session has ended.
    */
@@ -94,8 +97,8 @@ export class RecipeSession {
   }
 
   /**
-   * Deletes a znode, and tries again as long as the session lives. Never rejects. If the server refuses, it prints a warning and
-   * resolves.
+   * Deletes a znode, and tries again as long as the session lives. Never rejects. If the server refuses, it
+   * prints a warning and resolves.
    */
   async remove(path: string): Promise<void> {
     try {
@@ -119,12 +122,14 @@ export class RecipeSession {
   }
 
   /**
-   * Like {@linkcode children}, but after a `sync`: a server that lags behind its leader would give an old list.
+   * Like {@linkcode children}, but after a `sync`: a server that lags behind its leader would give an old
+   * list.
    *
    * @returns Names of a znode's children; none if it is missing.
    */
   freshChildren(path: string): Promise<string[]> {
-    // Both must go over one connection, since the next server may lag behind. If it breaks, both are repeated.
+    // Both must go over one connection, since the next server may lag behind. If it breaks, both are
+    // repeated.
     return this.insist(() => Promise.all([this.zk.sync(path), this.#list(path)]).then(([, names]) => names));
   }
 
@@ -151,8 +156,8 @@ export class RecipeSession {
   }
 
   /**
-   * Creates a path and its missing parents, as containers. Servers delete empty containers, so a later create may find its parent
-   * missing again.
+   * Creates a path and its missing parents, as containers. Servers delete empty containers, so a later create
+   * may find its parent missing again.
    */
   async makeContainers(path: string, acl: readonly Acl[] | undefined): Promise<void> {
     while (await this.create(path, null, { mode: "container", acl }) === "again");

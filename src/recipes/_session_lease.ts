@@ -1,18 +1,20 @@
 /**
- * Knows how long a session lives for certain, so that a lock's holder stops before another client can get the lock.
+ * Knows how long a session lives for certain, so that a lock's holder stops before another client can get the
+ * lock.
  *
- * The leader expires a session if it has not heard of it for the session timeout T. A reply to a ping does not prove that it
- * has: a follower that has lost its leader answers pings for up to `syncLimit` ticks. The reply to a *write* proves that the
- * server reaches a leader with a quorum. Even then the leader may not have heard of the last contacts, as a server reports them
- * every half tick (T/4 at most, since a session timeout is at least two ticks). So an answered write proves that the leader has
- * heard of the client
+ * The leader expires a session if it has not heard of it for the session timeout T. A reply to a ping does
+ * not prove that it has: a follower that has lost its leader answers pings for up to `syncLimit` ticks. The
+ * reply to a *write* proves that the server reaches a leader with a quorum. Even then the leader may not have
+ * heard of the last contacts, as a server reports them every half tick (T/4 at most, since a session timeout
+ * is at least two ticks). So an answered write proves that the leader has heard of the client
  *
  * - when the connection was opened, since the server then asks the leader whether the session lives;
- * - at each contact on this connection that was T/4 or more before the write. There is one at least every T/3, known here or not.
+ * - at each contact on this connection that was T/4 or more before the write. There is one at least every
+ *   T/3, known here or not.
  *
- * The session lives for T after the last of these times, less a twentieth, as clocks run unevenly. While a recipe waits for a lock
- * or holds one, the client sends an empty transaction every {@linkcode confirmShare} T. What is then left of the lease is longer than
- * an election, so a failover costs nobody a lock.
+ * The session lives for T after the last of these times, less a twentieth, as clocks run unevenly. While a
+ * recipe waits for a lock or holds one, the client sends an empty transaction every {@linkcode confirmShare}
+ * T. What is then left of the lease is longer than an election, so a failover costs nobody a lock.
  */
 import type { Clock, Timer } from "../base/clock.ts";
 import { onClosing, openedMs } from "../client/environment.ts";
@@ -22,7 +24,10 @@ import type { ZooKeeper } from "../client/zookeeper.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { LossReason } from "./errors.ts";
 
-/** How long a session lives for certain after an answered write if no other contact is known, as a share of its timeout. */
+/**
+ * How long a session lives for certain after an answered write if no other contact is known, as a share of
+ * its timeout.
+ */
 const leaseShare = 0.4;
 /** How long it lives after a contact that the leader has heard of. */
 const knownShare = 0.95;
@@ -35,7 +40,10 @@ export const restShare = 1 / 5;
 
 /** A recipe that relies on the session. */
 export interface LeaseUser {
-  /** How long before the end of the lease to call `onLeaseEnd`, in ms. With Infinity it is called only when the session ends. */
+  /**
+   * How long before the end of the lease to call `onLeaseEnd`, in ms. With Infinity it is called only when
+   * the session ends.
+   */
   readonly graceMs: number;
   /** True to call `onLeaseEnd` at every lost connection. */
   readonly strict: boolean;
@@ -50,7 +58,10 @@ export class SessionLease {
   readonly #users = new Set<LeaseUser>();
   /** When the newest answered write was sent. */
   #confirmedMs = -Infinity;
-  /** When earlier answered writes were sent on this connection, oldest first. The leader may not have heard of them. */
+  /**
+   * When earlier answered writes were sent on this connection, oldest first. The leader may not have heard of
+   * them.
+   */
   readonly #contactsMs: number[] = [];
   /** The newest contact that the leader has heard of. */
   #knownMs = -Infinity;
@@ -146,7 +157,11 @@ export class SessionLease {
     }
   }
 
-  /** Sends an empty transaction. @returns A zxid that is no older than the call. @throws {ZkError} No answer came. */
+  /**
+   * Sends an empty transaction.
+   * @returns A zxid that is no older than the call.
+   * @throws {ZkError} No answer came.
+   */
   confirm(): Promise<Zxid> {
     this.#confirming ??= this.#confirm().finally(() => this.#confirming = null);
     return this.#confirming;

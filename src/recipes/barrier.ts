@@ -5,7 +5,8 @@ import { untilGone } from "./_next_event.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 
 /**
- * Clients wait at a barrier until somebody removes it. Compatible with Curator's `DistributedBarrier` and kazoo's `Barrier`.
+ * Clients wait at a barrier until somebody removes it. Compatible with Curator's `DistributedBarrier` and
+ * kazoo's `Barrier`.
  *
  * @example
  * ```ts
@@ -20,7 +21,11 @@ export class Barrier extends Recipe {
     super("barrier", { source: zk, path, options });
   }
 
-  /** Creates the barrier. It stays until {@linkcode remove} is called. @returns False if it existed. @throws {WaitTimeoutError} */
+  /**
+   * Creates the barrier. It stays until {@linkcode remove} is called.
+   * @returns False if it existed.
+   * @throws {WaitTimeoutError}
+   */
   set(options: WaitOptions = {}): Promise<boolean> {
     return this.within("barrier", options, async (session, deadline) => {
       for (;;) {
@@ -31,7 +36,10 @@ export class Barrier extends Recipe {
     });
   }
 
-  /** Removes the barrier, so that all who wait go on. Does nothing if there is none. @throws {WaitTimeoutError} */
+  /**
+   * Removes the barrier, so that all who wait go on. Does nothing if there is none.
+   * @throws {WaitTimeoutError}
+   */
   remove(options: WaitOptions = {}): Promise<void> {
     return this.within("barrier", options, async (session) => {
       await session.insist(() => this.source.delete(this.path)).catch(ifMissing);

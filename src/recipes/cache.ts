@@ -1,10 +1,11 @@
 /**
- * How a cache stays up to date: it has one persistent recursive watch on the subtree. An event only says that a znode has
- * changed, so the cache reads that znode. Events and replies come in the order in which the server sent them, so a reply is
- * never older than what is cached.
+ * How a cache stays up to date: it has one persistent recursive watch on the subtree. An event only says that
+ * a znode has changed, so the cache reads that znode. Events and replies come in the order in which the
+ * server sent them, so a reply is never older than what is cached.
  *
- * Persistent watches do not report changes during a lost connection. So the cache reads the whole subtree again each time a server
- * serves the session. A znode that was deleted and created in between has another czxid.
+ * Persistent watches do not report changes during a lost connection. So the cache reads the whole subtree
+ * again each time a server serves the session. A znode that was deleted and created in between has another
+ * czxid.
  */
 import {
   clientClosedCode,
@@ -25,7 +26,10 @@ import { isLostReply } from "./_session_lease.ts";
 import { hasNext, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe } from "./_arguments.ts";
 
-/** A change of a {@linkcode Cache}. Changes of one znode that come faster than they are read are reported as one. */
+/**
+ * A change of a {@linkcode Cache}. Changes of one znode that come faster than they are read are reported as
+ * one.
+ */
 export interface CacheChange {
   readonly type: "created" | "changed" | "deleted";
   readonly path: string;
@@ -60,7 +64,10 @@ export class Cache implements AsyncDisposable {
   readonly #toRead = new Map<string, boolean>();
   readonly #reading = new Set<string>();
   #waiters: { resolve(): void; reject(error: unknown): void }[] = [];
-  /** True from the moment when a server serves the session and the subtree is being read again, until the connection is lost. */
+  /**
+   * True from the moment when a server serves the session and the subtree is being read again, until the
+   * connection is lost.
+   */
   #isFollowing = false;
   /** True if the server has the watch, or gets it again at each reconnect. */
   #isWatching = false;
@@ -105,7 +112,10 @@ export class Cache implements AsyncDisposable {
     return this.#revision;
   }
 
-  /** @returns The znode at this full path; undefined if it is missing. Its `stat` is as of the last change of its data. */
+  /**
+   * @returns The znode at this full path; undefined if it is missing. Its `stat` is as of the last change of
+   *   its data.
+   */
   get(path: string): NodeContent | undefined {
     return this.#nodes.get(path);
   }
@@ -144,7 +154,10 @@ export class Cache implements AsyncDisposable {
     return withDeadline(this.#session.clock, options, "cache", this.path, () => isCurrent);
   }
 
-  /** Yields changes from now on. Ends when the cache is closed. @throws {SessionExpiredError} The session has ended. */
+  /**
+   * Yields changes from now on. Ends when the cache is closed.
+   * @throws {SessionExpiredError} The session has ended.
+   */
   changes(options: SignalOption = {}): AsyncGenerator<CacheChange, void, void> {
     return this.#readers.read(options);
   }
@@ -197,7 +210,10 @@ export class Cache implements AsyncDisposable {
     this.#toRead.clear();
   }
 
-  /** Sets the watch, if the server does not have it, and reads the subtree. In this order, so that no change is missed in between. */
+  /**
+   * Sets the watch, if the server does not have it, and reads the subtree. In this order, so that no change
+   * is missed in between.
+   */
   #readAll(): void {
     const { zk } = this.#session;
     this.#isFollowing = true;

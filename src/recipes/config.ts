@@ -37,8 +37,8 @@ export interface ConfigOptions {
 }
 
 /**
- * Configuration in one znode, checked by a schema and read again whenever it changes. If the schema refuses a change, `problem`
- * says why and `value` stays as it was.
+ * Configuration in one znode, checked by a schema and read again whenever it changes. If the schema refuses a
+ * change, `problem` says why and `value` stays as it was.
  *
  * @example
  * ```ts
@@ -63,7 +63,8 @@ export class Config<T> implements AsyncDisposable {
 
   /**
    * @param source A client; or `Sessions`, so that the configuration outlives its session.
-   * @throws {InvalidDataError} The schema refuses what is there, or refuses `undefined` if the znode is missing.
+   * @throws {InvalidDataError} The schema refuses what is there, or refuses `undefined` if the znode is
+   *   missing.
    * @throws {WaitTimeoutError}
    */
   static async open<T>(
@@ -109,7 +110,10 @@ export class Config<T> implements AsyncDisposable {
     return this.#problem;
   }
 
-  /** Yields each new value from now on. A slow reader gets only the last one. @throws {ZkError} The session has ended. */
+  /**
+   * Yields each new value from now on. A slow reader gets only the last one.
+   * @throws {ZkError} The session has ended.
+   */
   changes(options: SignalOption = {}): AsyncGenerator<T, void, void> {
     return this.#readers.read(options);
   }

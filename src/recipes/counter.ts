@@ -9,8 +9,8 @@ import { type OptionChecks, refuse } from "./_arguments.ts";
 import { aclProblem, isNumber, isOneOf } from "../client/arguments.ts";
 
 /**
- * How a counter's number is stored: `text` as kazoo's `Counter` does (`42`), `int32` as Curator's `SharedCount` and
- * `DistributedAtomicInteger`, `int64` as its `DistributedAtomicLong`.
+ * How a counter's number is stored: `text` as kazoo's `Counter` does (`42`), `int32` as Curator's
+ * `SharedCount` and `DistributedAtomicInteger`, `int64` as its `DistributedAtomicLong`.
  */
 export type CounterFormat = "text" | "int32" | "int64";
 
@@ -28,8 +28,8 @@ const counterOptions: OptionChecks = {
 const backoffMsMax = 200;
 
 /**
- * A whole number that many clients add to. Each addition counts exactly once, even if the connection breaks during it. A
- * missing znode counts as 0.
+ * A whole number that many clients add to. Each addition counts exactly once, even if the connection breaks
+ * during it. A missing znode counts as 0.
  *
  * @example
  * ```ts

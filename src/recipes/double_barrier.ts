@@ -12,15 +12,18 @@ import { refuse } from "./_arguments.ts";
 
 /** One round of a {@linkcode DoubleBarrier}, which this member has entered. */
 export interface Round extends AsyncDisposable {
-  /** Leaves, and waits until all members have left. @throws {WaitTimeoutError} Others have not left in time. */
+  /**
+   * Leaves, and waits until all members have left.
+   * @throws {WaitTimeoutError} Others have not left in time.
+   */
   leave(options?: WaitOptions): Promise<void>;
 }
 
 const readyName = "ready";
 
 /**
- * Lets members begin together, as soon as there are enough of them, and end together. Compatible with Curator's
- * `DistributedDoubleBarrier` and kazoo's `DoubleBarrier`.
+ * Lets members begin together, as soon as there are enough of them, and end together. Compatible with
+ * Curator's `DistributedDoubleBarrier` and kazoo's `DoubleBarrier`.
  *
  * @example
  * ```ts
@@ -39,7 +42,10 @@ export class DoubleBarrier extends Recipe {
     this.memberCount = memberCount;
   }
 
-  /** Enters, and waits until all members have. @throws {WaitTimeoutError} Some did not come in time. This member has left. */
+  /**
+   * Enters, and waits until all members have.
+   * @throws {WaitTimeoutError} Some did not come in time. This member has left.
+   */
   async enter(options: WaitOptions = {}): Promise<Round> {
     const session = RecipeSession.of(this.source);
     using deadline = new Deadline(session.clock, options, "double barrier", this.path);
@@ -58,8 +64,8 @@ export class DoubleBarrier extends Recipe {
   }
 
   /**
-   * Waits until the members of the last round have left and deleted their `ready`. Otherwise a new member would find it, and enter
-   * without waiting for others.
+   * Waits until the members of the last round have left and deleted their `ready`. Otherwise a new member
+   * would find it, and enter without waiting for others.
    */
   async #untilLastRoundIsOver(session: RecipeSession, deadline: Deadline): Promise<void> {
     for (;;) {
@@ -72,8 +78,9 @@ export class DoubleBarrier extends Recipe {
   }
 
   /**
-   * Creates this member's znode and waits for `ready`. The watch on `ready` is set before that znode is created. Otherwise this
-   * member could miss the round: the last one to come may create `ready`, leave, and delete `ready` again.
+   * Creates this member's znode and waits for `ready`. The watch on `ready` is set before that znode is
+   * created. Otherwise this member could miss the round: the last one to come may create `ready`, leave, and
+   * delete `ready` again.
    *
    * @returns True if the round that began counts this member.
    */
@@ -94,7 +101,10 @@ export class DoubleBarrier extends Recipe {
   }
 }
 
-/** Leaves as Curator and kazoo do: the member with the lowest name waits for the highest, and all others wait for the lowest. */
+/**
+ * Leaves as Curator and kazoo do: the member with the lowest name waits for the highest, and all others wait
+ * for the lowest.
+ */
 class MemberRound implements Round {
   readonly #session: RecipeSession;
   readonly #path: string;

@@ -5,12 +5,13 @@ import { refuse } from "./_arguments.ts";
 import { isFunction } from "../client/arguments.ts";
 
 /**
- * Calls `work` with a session, and calls it again with a new one whenever the session has expired. An expired session has lost
- * its locks, memberships and watches, so `work` has to set them up again. If no server answers, this keeps trying.
+ * Calls `work` with a session, and calls it again with a new one whenever the session has expired. An expired
+ * session has lost its locks, memberships and watches, so `work` has to set them up again. If no server
+ * answers, this keeps trying.
  *
  * @param connect Opens a session, such as `() => connect("h1:2181,h2:2181")`.
- * @param work Its `signal` aborts when the session has expired, and when `options.signal` aborts. The next session begins when
- *   `work` has ended.
+ * @param work Its `signal` aborts when the session has expired, and when `options.signal` aborts. The next
+ *   session begins when `work` has ended.
  * @returns The result of `work`, if its session was alive at the end.
  * @throws The error of `work`, if its session was alive at the end. @throws The reason of `options.signal`.
  * @example
@@ -53,7 +54,10 @@ export async function eachSession<T>(
   }
 }
 
-/** Tries until there is a session. Each attempt takes up to `connectTimeoutMs`, so there is no pause between them. */
+/**
+ * Tries until there is a session. Each attempt takes up to `connectTimeoutMs`, so there is no pause between
+ * them.
+ */
 async function connected(
   connect: () => Promise<ZooKeeper>,
   signal: AbortSignal | undefined,

@@ -19,11 +19,15 @@ import { aclProblem, isFlag, isFunction, isNumber, isOneOf, isText } from "../cl
 export interface ElectionOptions extends HoldOptions {
   /** Name of this candidate, which others see. Default: "". */
   readonly id?: string | undefined;
-  /** ACL of the candidate's znode and of missing parents. Default: `openAcl`, which permits everything to everybody. */
+  /**
+   * ACL of the candidate's znode and of missing parents. Default: `openAcl`, which permits everything to
+   * everybody.
+   */
   readonly acl?: readonly Acl[] | undefined;
   /**
-   * Which other library's candidates wait for this one: those of Curator's `LeaderSelector` (`selector`, the default), of its
-   * `LeaderLatch` (`latch`), or of kazoo's `Election` (`kazoo`). Zoon itself waits for all of them.
+   * Which other library's candidates wait for this one: those of Curator's `LeaderSelector` (`selector`, the
+   * default), of its `LeaderLatch` (`latch`), or of kazoo's `Election` (`kazoo`). Zoon itself waits for all
+   * of them.
    */
   readonly layout?: "selector" | "latch" | "kazoo" | undefined;
 }
@@ -64,7 +68,10 @@ export class Election {
   readonly #options: LockOptions;
   readonly #role: "latch" | "lock";
 
-  /** @param source A client; or `Sessions`, so that the candidate campaigns again after its session has expired. */
+  /**
+   * @param source A client; or `Sessions`, so that the candidate campaigns again after its session has
+   *   expired.
+   */
   constructor(source: SessionSource, path: string, options: ElectionOptions = {}) {
     checkRecipe("elect", { source, path, options, isLasting: true }, electionOptions);
     const { id = "", layout = "selector", ...rest } = options;
@@ -98,8 +105,9 @@ export class Election {
   /**
    * Waits to be elected, and calls `lead`. When `lead` ends, leadership is released.
    *
-   * `term.signal` aborts when leadership is lost, and when `signal` aborts. `lead` must end then; after a loss it is called
-   * again at the next election. If `lead` obeys this signal everywhere, two calls never overlap on any machine.
+   * `term.signal` aborts when leadership is lost, and when `signal` aborts. `lead` must end then; after a
+   * loss it is called again at the next election. If `lead` obeys this signal everywhere, two calls never
+   * overlap on any machine.
    *
    * @returns The result of `lead`, if it was still the leader at the end.
    * @throws The error of `lead`, if it was still the leader at the end.

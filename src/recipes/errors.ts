@@ -53,7 +53,10 @@ export class LockTimeoutError extends WaitTimeoutError {
  */
 export type LossReason = "disconnected" | "expired" | "closed" | "deleted";
 
-/** A lock, leadership or queue item was lost before it was released. This is the reason of its `signal` (local code -10003). */
+/**
+ * A lock, leadership or queue item was lost before it was released. This is the reason of its `signal` (local
+ * code -10003).
+ */
 export class LockLostError extends RecipeError {
   override name = "LockLostError";
   readonly why: LossReason;

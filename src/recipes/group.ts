@@ -28,8 +28,8 @@ export interface Membership extends AsyncDisposable {
 }
 
 /**
- * A list of the clients that are present. A member stays in the group as long as its session lives. Compatible with Curator's
- * `GroupMember`.
+ * A list of the clients that are present. A member stays in the group as long as its session lives.
+ * Compatible with Curator's `GroupMember`.
  *
  * @example
  * ```ts

@@ -8,13 +8,16 @@ import { SelfDeadlockError } from "./errors.ts";
 import { checkRecipe, type OptionChecks, refuse } from "./_arguments.ts";
 import { aclProblem, dataProblem, isFlag, isFunction, isNumber, isOneOf } from "../client/arguments.ts";
 
-/** A lock that this client holds. It can be lost, so check `signal` or `held` before work that only its holder may do. */
+/**
+ * A lock that this client holds. It can be lost, so check `signal` or `held` before work that only its holder
+ * may do.
+ */
 export interface Lock extends AsyncDisposable {
   /** The lock's own znode. */
   readonly path: string;
   /**
-   * Fencing token, a zxid. Each later holder has a higher one, so a store that remembers the highest token can refuse writes of
-   * earlier holders.
+   * Fencing token, a zxid. Each later holder has a higher one, so a store that remembers the highest token
+   * can refuse writes of earlier holders.
    */
   readonly token: Zxid;
   /** True if it is certain that nobody else has the lock now. Reads the clock at each call. */
@@ -22,13 +25,13 @@ export interface Lock extends AsyncDisposable {
   /** Aborts when the lock ends: before anybody else can get it, or when it is released. */
   readonly signal: AbortSignal;
   /**
-   * Begins a transaction that takes effect only if the lock is still held. Otherwise `commit()` throws a `NotHeldError` and
-   * nothing is written.
+   * Begins a transaction that takes effect only if the lock is still held. Otherwise `commit()` throws a
+   * `NotHeldError` and nothing is written.
    */
   multi(): Transaction;
   /**
-   * Releases the lock. Never rejects, and may be called again. There is no need to wait for it: the server executes later
-   * requests of this client after it.
+   * Releases the lock. Never rejects, and may be called again. There is no need to wait for it: the server
+   * executes later requests of this client after it.
    */
   release(): Promise<void>;
 }
@@ -36,11 +39,13 @@ export interface Lock extends AsyncDisposable {
 /** Options for holding a lock. */
 export interface HoldOptions {
   /**
-   * Aborts `signal` this many ms before the lock may pass to somebody else. At most a fifth of the session timeout. Default: 0.
+   * Aborts `signal` this many ms before the lock may pass to somebody else. At most a fifth of the session
+   * timeout. Default: 0.
    */
   readonly graceMs?: number | undefined;
   /**
-   * Gives the lock up as soon as the connection is lost, as Curator recommends. Default: false, since the session may live on.
+   * Gives the lock up as soon as the connection is lost, as Curator recommends. Default: false, since the
+   * session may live on.
    */
   readonly strict?: boolean | undefined;
 }
@@ -49,13 +54,19 @@ export interface HoldOptions {
 export interface LockOptions extends HoldOptions {
   /** Data of the lock's znode, to tell others who holds it. Default: none. */
   readonly data?: DataInput | undefined;
-  /** ACL of the lock's znode and of missing parents. Default: `openAcl`, which permits everything to everybody. */
+  /**
+   * ACL of the lock's znode and of missing parents. Default: `openAcl`, which permits everything to
+   * everybody.
+   */
   readonly acl?: readonly Acl[] | undefined;
-  /** Which other libraries wait for this lock: Curator and go-zookeeper (`curator`, the default), or kazoo (`kazoo`). */
+  /**
+   * Which other libraries wait for this lock: Curator and go-zookeeper (`curator`, the default), or kazoo
+   * (`kazoo`).
+   */
   readonly layout?: Layout | undefined;
   /**
-   * Lets calls within `run()` of the same lock share it. Default: false, and they fail with a `SelfDeadlockError`, since they
-   * would wait for themselves.
+   * Lets calls within `run()` of the same lock share it. Default: false, and they fail with a
+   * `SelfDeadlockError`, since they would wait for themselves.
    */
   readonly reentrant?: boolean | undefined;
 }
@@ -202,8 +213,9 @@ export async function untilDone<T>(
 /*
  * Finds calls that would wait for a lock that their caller holds.
  *
- * JavaScript has no threads that could own a lock. The async context takes their place, and only the runtime can follow it.
- * `recipes.ts` passes it in, since `src/recipes/` imports nothing of the runtime. Without it nested calls are not found.
+ * JavaScript has no threads that could own a lock. The async context takes their place, and only the runtime
+ * can follow it. `recipes.ts` passes it in, since `src/recipes/` imports nothing of the runtime. Without it
+ * nested calls are not found.
  */
 
 /** What `AsyncLocalStorage` of `node:async_hooks` offers. */
@@ -229,7 +241,10 @@ interface OpenScopes {
 
 let context: AsyncContext<unknown> | null = null;
 
-/** Lets locks detect that a caller holds them already. Programs need not call it: `zoon/recipes` does when it loads. */
+/**
+ * Lets locks detect that a caller holds them already. Programs need not call it: `zoon/recipes` does when it
+ * loads.
+ */
 export function provideAsyncContext(storage: AsyncContext<unknown>): void {
   context = storage;
 }

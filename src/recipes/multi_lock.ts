@@ -11,8 +11,8 @@ import { refuse } from "./_arguments.ts";
 import { isList } from "../client/arguments.ts";
 
 /**
- * The mutexes of several paths as one lock: it holds all or none. It takes them in the order of their paths, so that two such
- * locks cannot block each other.
+ * The mutexes of several paths as one lock: it holds all or none. It takes them in the order of their paths,
+ * so that two such locks cannot block each other.
  *
  * @example
  * ```ts
@@ -70,8 +70,9 @@ class LockSet implements Lock {
   readonly #zk: ZooKeeper;
   readonly #locks: readonly Lock[];
   /**
-   * The zxid of a txn after all locks were taken. The locks' own tokens will not do: they tell when each znode joined its line,
-   * not when it got the lock, so an earlier holder of several locks could have a higher one.
+   * The zxid of a txn after all locks were taken. The locks' own tokens will not do: they tell when each
+   * znode joined its line, not when it got the lock, so an earlier holder of several locks could have a
+   * higher one.
    */
   readonly token: Zxid;
   readonly signal: AbortSignal;

@@ -30,8 +30,8 @@ export class LineLock extends Lockable {
 }
 
 /**
- * A lock with one holder at a time. Clients get it in the order in which they asked. Compatible with Curator's
- * `InterProcessMutex` and go-zookeeper's `Lock`, and with kazoo's `Lock` if `layout` is `kazoo`.
+ * A lock with one holder at a time. Clients get it in the order in which they asked. Compatible with
+ * Curator's `InterProcessMutex` and go-zookeeper's `Lock`, and with kazoo's `Lock` if `layout` is `kazoo`.
  *
  * @example
  * ```ts

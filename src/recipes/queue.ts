@@ -52,9 +52,9 @@ const putOptionNames = {
 const entryName = /^entry-(\d{3})-(-?\d+)$/;
 
 /**
- * A small queue. Items with low priority numbers come first. Each item is processed at least once: it returns to the queue if
- * its consumer did not finish it. Keep a queue below a few thousand items, since ZooKeeper has them all in memory and lists
- * them in one reply. Compatible with kazoo's `LockingQueue`.
+ * A small queue. Items with low priority numbers come first. Each item is processed at least once: it returns
+ * to the queue if its consumer did not finish it. Keep a queue below a few thousand items, since ZooKeeper
+ * has them all in memory and lists them in one reply. Compatible with kazoo's `LockingQueue`.
  *
  * @example
  * ```ts
@@ -71,7 +71,10 @@ export class Queue extends Recipe {
     super("queue", { source: zk, path, options });
   }
 
-  /** Adds an item, exactly once even if the connection breaks. @param options `priority` is 0 (first) to 999. Default: 100. */
+  /**
+   * Adds an item, exactly once even if the connection breaks.
+   * @param options `priority` is 0 (first) to 999. Default: 100.
+   */
   async put(
     data: DataInput,
     options: WaitOptions & { readonly priority?: number | undefined } = {},
@@ -124,8 +127,8 @@ export class Queue extends Recipe {
   }
 
   /**
-   * Yields one item after another, until `signal` aborts. An item that is not `done()` before the next one returns to the
-   * queue.
+   * Yields one item after another, until `signal` aborts. An item that is not `done()` before the next one
+   * returns to the queue.
    */
   async *items(
     options: SignalOption = {},

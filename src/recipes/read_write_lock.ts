@@ -13,8 +13,8 @@ import { refuse } from "./_arguments.ts";
 import { isText } from "../client/arguments.ts";
 
 /**
- * A lock for many readers or one writer. Clients get it in the order in which they asked, so new readers wait behind a waiting
- * writer. Compatible with Curator's `InterProcessReadWriteLock`.
+ * A lock for many readers or one writer. Clients get it in the order in which they asked, so new readers wait
+ * behind a waiting writer. Compatible with Curator's `InterProcessReadWriteLock`.
  *
  * @example
  * ```ts
@@ -40,8 +40,8 @@ export class ReadWriteLock {
   }
 
   /**
-   * Turns a write lock into a read lock. No other writer gets the lock in between. Readers that are next in line then get it,
-   * too.
+   * Turns a write lock into a read lock. No other writer gets the lock in between. Readers that are next in
+   * line then get it, too.
    *
    * @param writeLock From `write.acquire()`. It is released, unless this fails.
    * @returns The read lock, with the same fencing token.
@@ -69,8 +69,8 @@ export class ReadWriteLock {
     const names = await deadline.race(reader.create());
     if (!names.includes(writer)) throw lost();
     await deadline.race(session.lease.ensure());
-    // It keeps the write lock's token. That of the new znode could be higher than those of clients that wait already, and each
-    // later holder must have a higher one.
+    // It keeps the write lock's token. That of the new znode could be higher than those of clients that wait
+    // already, and each later holder must have a higher one.
     const readLock = new Holding(session, reader.keep(), this.#options, writeLock.token);
     void writeLock.release();
     return readLock;

@@ -14,8 +14,9 @@ import { type Lock, Lockable, type LockOptions, type Scope, scopesAround } from 
 const leaseLabel: NodeLabel = { prefix: "_c_", suffix: "-lease-", hyphens: true };
 
 /**
- * A lock with up to `holdersMax` holders. Clients get it in the order in which they asked. All must use the same `holdersMax`.
- * Compatible with Curator's `InterProcessSemaphoreV2`, and with its `InterProcessSemaphoreMutex` if `holdersMax` is 1.
+ * A lock with up to `holdersMax` holders. Clients get it in the order in which they asked. All must use the
+ * same `holdersMax`. Compatible with Curator's `InterProcessSemaphoreV2`, and with its
+ * `InterProcessSemaphoreMutex` if `holdersMax` is 1.
  *
  * @example
  * ```ts
@@ -57,7 +58,10 @@ export class Semaphore extends Lockable {
     }
   }
 
-  /** Each call takes a place of its own. A nested call would wait for itself only if the calls around it have all places. */
+  /**
+   * Each call takes a place of its own. A nested call would wait for itself only if the calls around it have
+   * all places.
+   */
   protected override joinOuter(): Lock | null {
     const scopes: Scope[] = scopesAround(this.zk, this.path);
     if (scopes.length < this.holdersMax) return null;

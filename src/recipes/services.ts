@@ -29,7 +29,10 @@ export interface RegisteredService extends AsyncDisposable {
   unregister(): Promise<void>;
 }
 
-/** How {@linkcode Service.pick} chooses: one after another, at random, or the same one as long as it is registered. */
+/**
+ * How {@linkcode Service.pick} chooses: one after another, at random, or the same one as long as it is
+ * registered.
+ */
 export type PickStrategy = "roundRobin" | "random" | "sticky";
 
 /** The other fields of a {@linkcode ServiceInstance}. */

@@ -5,8 +5,8 @@ import { listen, type RecipeEvent, tell } from "./_events.ts";
 import { RecipeSession } from "./_session.ts";
 
 /**
- * One session after another: when one has expired, the next is opened. `Cache`, `Config`, `Group`, `Services` and `Election` take
- * this object in place of a client, and then go on in the next session.
+ * One session after another: when one has expired, the next is opened. `Cache`, `Config`, `Group`, `Services`
+ * and `Election` take this object in place of a client, and then go on in the next session.
  *
  * @example
  * ```ts
@@ -81,7 +81,9 @@ const eventTypes: Readonly<Partial<Record<ClientState, RecipeEvent["type"]>>> = 
   authFailed: "lost",
 };
 
-/** A client, for a recipe that ends with its session; or `Sessions`, for one that goes on in the next session. */
+/**
+ * A client, for a recipe that ends with its session; or `Sessions`, for one that goes on in the next session.
+ */
 export type SessionSource = ZooKeeper | Sessions;
 
 /** @returns The present session. */
@@ -95,7 +97,8 @@ export function hasNext(source: SessionSource, { zk }: RecipeSession): boolean {
 }
 
 /**
- * Calls `work` with the present session, and again with the next one each time it fails because its session has expired.
+ * Calls `work` with the present session, and again with the next one each time it fails because its session
+ * has expired.
  *
  * @throws The error of `work`, if there is no other session.
  */

@@ -13,8 +13,8 @@ export interface UniqueIdsOptions extends CounterOptions {
 }
 
 /**
- * Unique whole numbers, from 1 on. No two calls of any client get the same one. They grow within one program, but not across
- * programs.
+ * Unique whole numbers, from 1 on. No two calls of any client get the same one. They grow within one program,
+ * but not across programs.
  *
  * @example
  * ```ts

@@ -17,8 +17,8 @@ export interface WorkSplitOptions extends SignalOption {
 }
 
 /**
- * Splits a list of items evenly among the members of a group. One member at a time works on an item. When members come or go, few
- * items move. All members must pass the same list.
+ * Splits a list of items evenly among the members of a group. One member at a time works on an item. When
+ * members come or go, few items move. All members must pass the same list.
  *
  * @example
  * ```ts
@@ -38,10 +38,13 @@ export class WorkSplit extends Recipe {
   }
 
   /**
-   * Takes part until `signal` aborts. Calls `work` for each item of this member, while it holds the item's lock. When the item
-   * moves to another member, `lock.signal` aborts; the other member begins when `work` has ended.
+   * Takes part until `signal` aborts. Calls `work` for each item of this member, while it holds the item's
+   * lock. When the item moves to another member, `lock.signal` aborts; the other member begins when `work`
+   * has ended.
    *
-   * @throws The error of `work`, if it still had its item. @throws The reason of `signal`. @throws {ZkError} The session has
+   * @throws The error of `work`, if it still had its item.
+   * @throws The reason of `signal`.
+   * @throws {ZkError} The session has
    *   ended.
    */
   async run(

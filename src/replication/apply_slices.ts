@@ -1,12 +1,15 @@
 import type { ClientHub } from "../serving/client_hub.ts";
 
-/** Work done between two looks at the clock: bytes of txns, {@link txnWork} for each, and that again for each watch event. */
+/**
+ * Work done between two looks at the clock: bytes of txns, {@link txnWork} for each, and that again for each
+ * watch event.
+ */
 const workPerClockRead = 64 * 1024;
 const txnWork = 256;
 
 /**
- * Divides the applying of many committed txns over event-loop turns. Else 2,000 sessions that end together would keep
- * everybody's reads waiting until all their ephemerals are deleted.
+ * Divides the applying of many committed txns over event-loop turns. Else 2,000 sessions that end together
+ * would keep everybody's reads waiting until all their ephemerals are deleted.
  */
 export class ApplySlices {
   /** The other txns are applied from {@link resume} on. */
@@ -26,7 +29,10 @@ export class ApplySlices {
     this.#beganMs ??= this.#host.turn.nowMs;
   }
 
-  /** An event-loop turn ends. @returns True if the next slice begins. Replies that are ready do not wait for it. */
+  /**
+   * An event-loop turn ends.
+   * @returns True if the next slice begins. Replies that are ready do not wait for it.
+   */
   resume(): boolean {
     this.#beganMs = null;
     if (!this.isPaused) return false;

@@ -12,7 +12,10 @@ interface Packet {
   readonly token: Uint8Array;
 }
 
-/** Bytes that may arrive while a token is made. Behind the last one the other side may go on with a notification. */
+/**
+ * Bytes that may arrive while a token is made. Behind the last one the other side may go on with a
+ * notification.
+ */
 const earlyBytesMax = 2 * limits.electionMessageBytesMax;
 
 /** How a login ended. One of these is called, once. */
@@ -141,7 +144,10 @@ export interface IncomingLoginEnd extends LoginEnd {
   tolerated(reason: string): void;
 }
 
-/** A server that logs in sends its first packet at once. If nothing has arrived after this time, ms, it does not log in. */
+/**
+ * A server that logs in sends its first packet at once. If nothing has arrived after this time, ms, it does
+ * not log in.
+ */
 const silenceMs = 250;
 
 /** What the side that accepted the connection answers to a token. */

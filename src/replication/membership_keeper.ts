@@ -23,9 +23,9 @@ import { DynamicConfig } from "../storage/dynamic_config.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
 
 /**
- * The members of the ensemble, as one server knows them: the committed membership, and a newer one that was proposed. The
- * newer one may be committed elsewhere already, so commits and elections need a quorum of both (QuorumPeer's quorumVerifier and
- * lastSeenQuorumVerifier).
+ * The members of the ensemble, as one server knows them: the committed membership, and a newer one that was
+ * proposed. The newer one may be committed elsewhere already, so commits and elections need a quorum of both
+ * (QuorumPeer's quorumVerifier and lastSeenQuorumVerifier).
  *
  * Without `reconfigEnabled` both are always the server list of zoo.cfg.
  */
@@ -41,11 +41,14 @@ export class MembershipKeeper {
   /** The last seen membership is on disk, so the next start knows it. */
   #isLastSeenKept = true;
   /**
-   * The membership in the data, while it is unknown if data and zoo.cfg belong to the same ensemble. Null once that is
-   * known, or if the data has none.
+   * The membership in the data, while it is unknown if data and zoo.cfg belong to the same ensemble. Null
+   * once that is known, or if the data has none.
    */
   #remembered: Membership | null = null;
-  /** This server's last entry as a member, or its first one to come. It keeps these addresses while it is not a member. */
+  /**
+   * This server's last entry as a member, or its first one to come. It keeps these addresses while it is not
+   * a member.
+   */
   #ownLast: EnsembleMember | undefined;
 
   /** @param zooCfg Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
@@ -93,7 +96,10 @@ export class MembershipKeeper {
     return this.#lastSeen !== this.#committed;
   }
 
-  /** Of the committed membership, and of the last seen one during a reconfiguration. A leader needs a quorum of each. */
+  /**
+   * Of the committed membership, and of the last seen one during a reconfiguration. A leader needs a quorum
+   * of each.
+   */
   get quorums(): Quorum[] {
     const committed = quorumOf(this.#committed);
     return this.isChanging ? [committed, quorumOf(this.#lastSeen)] : [committed];
@@ -142,9 +148,9 @@ export class MembershipKeeper {
   /**
    * Takes the newest membership from the data. The files may not have it yet.
    *
-   * It counts at once, unless an operator wrote the servers into zoo.cfg. Then the data may be from another ensemble, whose
-   * servers cannot be reached. In that case it counts only once another server sends an older membership: that server has
-   * not heard of the newer one, so its quorum may be too small.
+   * It counts at once, unless an operator wrote the servers into zoo.cfg. Then the data may be from another
+   * ensemble, whose servers cannot be reached. In that case it counts only once another server sends an older
+   * membership: that server has not heard of the newer one, so its quorum may be too small.
    *
    * @throws {DiskError} It counts all the same, until the next start.
    */
@@ -155,11 +161,12 @@ export class MembershipKeeper {
   }
 
   /**
-   * The membership for `/zookeeper/config` in the tree. It is never older than the one in the data, so that the next
-   * snapshot has it too.
+   * The membership for `/zookeeper/config` in the tree. It is never older than the one in the data, so that
+   * the next snapshot has it too.
    *
-   * @param isServing While clients can read the tree, it must not show a membership that may never be committed. A server
-   *   that cannot write a proposed one to its files stops serving, and then the tree contains the txns of its log.
+   * @param isServing While clients can read the tree, it must not show a membership that may never be
+   *   committed. A server that cannot write a proposed one to its files stops serving, and then the tree
+   *   contains the txns of its log.
    */
   shown(isServing: boolean): Membership {
     return this.#remembered ?? (isServing || this.#isLastSeenKept ? this.#committed : this.#lastSeen);
@@ -181,8 +188,8 @@ export class MembershipKeeper {
   }
 
   /**
-   * Takes the leader's membership as the last seen one, durably. A proposed one that the leader does not know was never
-   * committed, and is forgotten together with its txn. (QuorumPeer.setLastSeenQuorumVerifier)
+   * Takes the leader's membership as the last seen one, durably. A proposed one that the leader does not know
+   * was never committed, and is forgotten together with its txn. (QuorumPeer.setLastSeenQuorumVerifier)
    *
    * @throws {DiskError} It counts until the next start, so NEWLEADER must not be acked.
    */
@@ -201,7 +208,8 @@ export class MembershipKeeper {
    * A membership is committed. From now on only this one counts.
    *
    * @returns True if it is new.
-   * @throws {DiskError} It counts all the same. At worst the next start finds the old one, and this one as proposed.
+   * @throws {DiskError} It counts all the same. At worst the next start finds the old one, and this one as
+   *   proposed.
    */
   commit(membership: Membership): boolean {
     if (!this.isChangeable || membership.version <= this.#committed.version) return false;
@@ -225,8 +233,8 @@ export class MembershipKeeper {
   }
 
   /**
-   * Reads another server's text. Where this server's own line has no address that others can connect to, it takes over
-   * the one by which the other server knows it.
+   * Reads another server's text. Where this server's own line has no address that others can connect to, it
+   * takes over the one by which the other server knows it.
    *
    * @returns Null, with a log line, when the text is no membership.
    */
@@ -242,7 +250,9 @@ export class MembershipKeeper {
     }
   }
 
-  /** @returns The membership of a reconfiguration's txn; null for every other txn, and if it cannot be read. */
+  /**
+   * @returns The membership of a reconfiguration's txn; null for every other txn, and if it cannot be read.
+   */
   proposedBy({ bytes, start, end }: LoggedEntry, from: ServerId): Membership | null {
     if (txnTypeOf(bytes, start) !== OpCode.reconfig) return null;
     const reader = new JuteReader(bytes, start + txnHeaderBytes, end);

@@ -2,7 +2,10 @@ import { concatBytes } from "../base/bytes.ts";
 import type { Clock, Timer } from "../base/clock.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 
-/** Holds a new connection between servers during its handshake or its login, and then passes everything on to its owner. */
+/**
+ * Holds a new connection between servers during its handshake or its login, and then passes everything on to
+ * its owner.
+ */
 export abstract class Opening implements SocketEvents {
   protected readonly socket: Socket;
   /** What has arrived and is not used yet. */

@@ -48,9 +48,9 @@ export interface PeerLoginOptions {
 }
 
 /**
- * The network between servers that log in to each other by SASL: a connection is handed over once its login is over. On the
- * quorum port the login comes first. On the election port the handshake precedes it, so that port calls {@link accept}
- * itself.
+ * The network between servers that log in to each other by SASL: a connection is handed over once its login
+ * is over. On the quorum port the login comes first. On the election port the handshake precedes it, so that
+ * port calls {@link accept} itself.
  *
  * Limit: limits.peerLoginsMax. Above it, the oldest connection that has not logged in is closed.
  */
@@ -186,7 +186,10 @@ export class PeerLogins implements Network {
     return new DigestServer(hasher, random, quorumRealm, this.#options.sasl.passwords);
   }
 
-  /** Everybody has a ticket in a realm. A server is who has a member's host in its principal (SaslQuorumServerCallbackHandler). */
+  /**
+   * Everybody has a ticket in a realm. A server is who has a member's host in its principal
+   * (SaslQuorumServerCallbackHandler).
+   */
   #judgeTicket(context: GssContext): LoginJudge {
     const server = new GssapiServer(context);
     return {

@@ -26,6 +26,9 @@ export interface PeerParts extends RoleParts {
   readonly tickMs: number;
   readonly initLimitTicks: number;
   readonly syncLimitTicks: number;
-  /** A leader makes txns of requests with it, once it is established. A learner tries out writes that its leader does not know. */
+  /**
+   * A leader makes txns of requests with it, once it is established. A learner tries out writes that its
+   * leader does not know.
+   */
   makePreparation(lastZxid: Zxid): Preparation;
 }

@@ -42,7 +42,10 @@ export interface QuorumLinkOwner {
   onLinkClosed(reason: string): void;
 }
 
-/** Hears of the progress of {@link QuorumLink.sendTree} and {@link QuorumLink.sendPackets}, at the end of an event-loop turn. */
+/**
+ * Hears of the progress of {@link QuorumLink.sendTree} and {@link QuorumLink.sendPackets}, at the end of an
+ * event-loop turn.
+ */
 export interface TreeSending {
   /** The network took the last piece, and the next one was written. */
   onPiece(): void;
@@ -58,18 +61,19 @@ interface Pieces {
 }
 
 /**
- * Size of the write buffer that a connection keeps; a larger one is freed after use. The proposals of one event-loop turn
- * should fit, even with 1500 clients that write 100 bytes each.
+ * Size of the write buffer that a connection keeps; a larger one is freed after use. The proposals of one
+ * event-loop turn should fit, even with 1500 clients that write 100 bytes each.
  */
 const outBytesKept = 512 * 1024;
 /** Bytes of a piece, one in each event-loop turn. Other work is done in between. */
 const pieceBytes = 256 * 1024;
 
 /**
- * A connection between leader and learner, for either side. It splits the input into packets, and writes once per event-loop
- * turn.
+ * A connection between leader and learner, for either side. It splits the input into packets, and writes once
+ * per event-loop turn.
  *
- * While a tree or many txns are sent, packets wait behind it. Above limits.learnerOutboundBytesMax the connection is closed.
+ * While a tree or many txns are sent, packets wait behind it. Above limits.learnerOutboundBytesMax the
+ * connection is closed.
  */
 export class QuorumLink implements SocketEvents, PacketHandler {
   readonly socket: Socket;
@@ -205,7 +209,10 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     this.#markDirty();
   }
 
-  /** Sends a packet without data before the end of the event-loop turn, unless a tree or many txns are being sent. */
+  /**
+   * Sends a packet without data before the end of the event-loop turn, unless a tree or many txns are being
+   * sent.
+   */
   sendNow(type: PacketType, zxid: Zxid): void {
     this.send(type, zxid, null);
     if (this.#transfer === null) this.flush();
@@ -253,7 +260,10 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     }, sending);
   }
 
-  /** Sends packets that are encoded already. Many are sent in pieces, so that `onPiece` shows that a slow link works. */
+  /**
+   * Sends packets that are encoded already. Many are sent in pieces, so that `onPiece` shows that a slow link
+   * works.
+   */
   sendPackets(packets: Uint8Array, onPiece: () => void): void {
     if (packets.length <= pieceBytes) return this.write((out) => out.raw(packets));
     let at = 0;

@@ -4,7 +4,10 @@ import { X509Auth } from "../auth/x509_auth.ts";
 import type { ServerCore } from "./server_core.ts";
 import { shedClients } from "./shed_clients.ts";
 
-/** Gives the HTTP commands access to a server. @param restore Absent if the server cannot replace its data while it runs. */
+/**
+ * Gives the HTTP commands access to a server.
+ * @param restore Absent if the server cannot replace its data while it runs.
+ */
 export function adminPartsOf(core: ServerCore, restore?: RestoreAccess["restore"]): AdminServiceParts {
   const { hub, config: { http, auth }, world, database: { snapshots }, metrics, access } = core;
   const common = {

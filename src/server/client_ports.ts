@@ -14,9 +14,15 @@ export interface ClientPortsParts {
   readonly workers: ServerWorkers | undefined;
 }
 
-/** The ports for clients: an ordinary port (`clientPort`), one that requires TLS (`secureClientPort`), or both. */
+/**
+ * The ports for clients: an ordinary port (`clientPort`), one that requires TLS (`secureClientPort`), or
+ * both.
+ */
 export class ClientPorts {
-  /** Address of the ordinary port; without one, of the port that requires TLS. Undefined before {@link listen}. */
+  /**
+   * Address of the ordinary port; without one, of the port that requires TLS. Undefined before
+   * {@link listen}.
+   */
   address: string | undefined;
   /** Number of that port. The system chose it if 0 was asked for. */
   port: number | undefined;
@@ -29,7 +35,8 @@ export class ClientPorts {
   }
 
   /**
-   * Opens the ports. If the ordinary port is already open, it is replaced by one at the new address. Its connections stay.
+   * Opens the ports. If the ordinary port is already open, it is replaced by one at the new address. Its
+   * connections stay.
    *
    * @param client Address of the ordinary port; undefined for none.
    * @throws {ListenError} The old port is then still open, unless the new one has the same number.

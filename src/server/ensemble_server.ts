@@ -16,8 +16,9 @@ const mirrorSessionByte = 0;
 const mirrorIdsMax = 2 ** 31;
 
 /**
- * The start and the end of a member of an ensemble (QuorumPeer), or of a mirror: a server that is no member, and keeps a live copy of the
- * data (`zoon mirror`). What they do in between is in {@link MemberPhases} and {@link MirrorPhases}.
+ * The start and the end of a member of an ensemble (QuorumPeer), or of a mirror: a server that is no member,
+ * and keeps a live copy of the data (`zoon mirror`). What they do in between is in {@link MemberPhases} and
+ * {@link MirrorPhases}.
  */
 export class EnsembleServer implements RunningServer {
   readonly #serving = Promise.withResolvers<ServerMode>();

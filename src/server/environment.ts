@@ -27,7 +27,8 @@ export interface ServerWorkers extends HubWorkers {
   /**
    * Lets them listen for clients, too.
    *
-   * @param client The ordinary port; undefined if there is only one with TLS. @throws {ListenError} They could not connect to this process.
+   * @param client The ordinary port; undefined if there is only one with TLS.
+   * @throws {ListenError} They could not connect to this process.
    */
   serveAt(client: ClientAddress | undefined): Promise<void>;
 }

@@ -1,5 +1,6 @@
 /**
- * A leader gives its leadership to a follower: for `ydld` and `rqld`, for `preferredLeaders`, and if it is sick.
+ * A leader gives its leadership to a follower: for `ydld` and `rqld`, for `preferredLeaders`, and if it is
+ * sick.
  *
  * 1. It picks a follower that keeps up, and tries that one's quorum port.
  * 2. It proposes nothing more. Writes stay pending at their servers, which send them to the next leader.
@@ -24,7 +25,9 @@ import type { ReconfigurationHost } from "./reconfiguration.ts";
 const stopWaitMsMax = 200;
 const dialMsMax = 1000;
 const stepMsMax = 750;
-/** Longest wait for the other learners to leave, ms. One that has not heard finds the new leader by asking. */
+/**
+ * Longest wait for the other learners to leave, ms. One that has not heard finds the new leader by asking.
+ */
 const othersMsMax = 50;
 
 /**
@@ -76,8 +79,8 @@ export class HandOver {
   }
 
   /**
-   * Gives way to a healthy follower if this leader is sick, or to a preferred one. A preferred leader does only
-   * the first, whatever the other servers' `zoo.cfg` says.
+   * Gives way to a healthy follower if this leader is sick, or to a preferred one. A preferred leader does
+   * only the first, whatever the other servers' `zoo.cfg` says.
    *
    * @param sickness Why this server should not lead; undefined if it is healthy.
    */
@@ -100,7 +103,11 @@ export class HandOver {
     this.#begin(followers, preferred.id, "preferredLeaders names it");
   }
 
-  /** An operator's order. @param to Default: the best follower. @returns Why it is not possible; null if it has begun. */
+  /**
+   * An operator's order.
+   * @param to Default: the best follower.
+   * @returns Why it is not possible; null if it has begun.
+   */
   order(to: ServerId | undefined, reason: string): string | null {
     const followers = this.#followers;
     if (followers === null) return "this server is not the leader";
@@ -136,7 +143,9 @@ export class HandOver {
     );
   }
 
-  /** Steps 2 to 5. Learners close their connections themselves: a reset from here could overtake the packet. */
+  /**
+   * Steps 2 to 5. Learners close their connections themselves: a reset from here could overtake the packet.
+   */
   #drain(followers: LeaderFollowers, id: ServerId): void {
     const { host } = this.#parts;
     const resume = followers.pause();
@@ -167,7 +176,9 @@ export class HandOver {
     this.#failed.set(id, { atMs, settleMs: Math.min(settleMsMax, 2 * beforeMs) });
   }
 
-  /** The server is about to stop. Calls `done` when the writes that it has proposed as leader are answered. */
+  /**
+   * The server is about to stop. Calls `done` when the writes that it has proposed as leader are answered.
+   */
   finishWrites(done: () => void): void {
     const followers = this.#followers;
     if (followers === null) return done();

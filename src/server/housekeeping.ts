@@ -12,7 +12,9 @@ export interface Chore {
   run(nowMs: number, lateMs: number): void;
 }
 
-/** @returns The chore that makes quantiles cover the last four to five minutes, so that they show the present. */
+/**
+ * @returns The chore that makes quantiles cover the last four to five minutes, so that they show the present.
+ */
 export function agingChore({ summaries, histograms }: ServerMetrics): Chore {
   const all = [...summaries, ...histograms].map(([, histogram]) => histogram);
   return { everyMs: 60_000, run: () => all.forEach((histogram) => histogram.age(4)) };

@@ -43,7 +43,10 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   readonly #availability: Availability;
   readonly #waiting: Waiting;
   readonly #sick: SickMember;
-  /** Why the last role ended before clients were served; null if they were. The same again is logged at the level `debug`. */
+  /**
+   * Why the last role ended before clients were served; null if they were. The same again is logged at the
+   * level `debug`.
+   */
   #lastFailure: string | null = null;
   /** When {@link timer} is due, monotonic ms. */
   #timerMs = Infinity;
@@ -252,8 +255,8 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   /**
-   * True if a reconfiguration makes this server the leader, or may do so. The other servers may learn that first and connect
-   * early.
+   * True if a reconfiguration makes this server the leader, or may do so. The other servers may learn that
+   * first and connect early.
    */
   get #mayBeDesignated(): boolean {
     const { designated } = this;

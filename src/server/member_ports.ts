@@ -36,7 +36,10 @@ export class MemberPorts {
     await quorum.listen(hosts.map(({ host, quorumPort }) => ({ host, port: quorumPort })));
   }
 
-  /** Opens the ports of a changed membership. The client port moves only if the membership has a new address for it. */
+  /**
+   * Opens the ports of a changed membership. The client port moves only if the membership has a new address
+   * for it.
+   */
   onMembershipChanged(): void {
     const { core } = this.#parts;
     void this.#move().catch((error: Error) =>

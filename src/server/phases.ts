@@ -37,7 +37,10 @@ export interface Participation<Peer> {
   role?: LeaderRole | LearnerRole;
   /** True from its end until the log has written everything and all of it is applied. */
   isEnding?: boolean;
-  /** The disk has refused txns that other servers may have. Their fate is unknown here, so no client can be held. */
+  /**
+   * The disk has refused txns that other servers may have. Their fate is unknown here, so no client can be
+   * held.
+   */
   hasLostTxns?: boolean;
 }
 
@@ -51,7 +54,8 @@ export interface Participation<Peer> {
  * 1. {@link scheduleEnd} waits for the end of the event-loop turn.
  * 2. {@link leave} closes the connections.
  * 3. The log writes everything, and all of it is applied. So the tree has exactly the txns on the disk
- *    (ZOOKEEPER-2845, -4712). A member whose disk is sick does not wait, and has no vote until the log has caught up.
+ *    (ZOOKEEPER-2845, -4712). A member whose disk is sick does not wait, and has no vote until the log has
+ *    caught up.
  * 4. {@link onEnded} goes on to the next leader.
  */
 export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer | FollowerPeer>
@@ -137,7 +141,10 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
     this.onLogProgress();
   }
 
-  /** A role that is ending may have waited for this. The log is in the middle of a call, so it goes on after it. */
+  /**
+   * A role that is ending may have waited for this. The log is in the middle of a call, so it goes on after
+   * it.
+   */
   onLogProgress(): void {
     const { participation, core: { database, world } } = this;
     if (participation?.isEnding || database.hasLostTxns) world.clock.endOfTurn(() => this.#maybeFinish());
@@ -160,11 +167,11 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   }
 
   /**
-   * The data here differs from the leader's, although all txns are the same. Clients must not see it, so this server
-   * connects to its leader again and takes a snapshot.
+   * The data here differs from the leader's, although all txns are the same. Clients must not see it, so this
+   * server connects to its leader again and takes a snapshot.
    *
-   * @returns False if it keeps its data: without a leader there is no better one, and if the last snapshot did not help,
-   *   another one will not either.
+   * @returns False if it keeps its data: without a leader there is no better one, and if the last snapshot
+   *   did not help, another one will not either.
    */
   replaceData(): boolean {
     const peer = this.participation?.peer;

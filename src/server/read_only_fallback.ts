@@ -2,10 +2,15 @@ import type { Timer } from "../base/clock.ts";
 import { ReadOnlyRole } from "../serving/read_only_role.ts";
 import type { ServerCore } from "./server_core.ts";
 
-/** The server becomes read-only if an election takes longer than this and than one tick, ms (QuorumPeer.run). */
+/**
+ * The server becomes read-only if an election takes longer than this and than one tick, ms (QuorumPeer.run).
+ */
 const readOnlyAfterMs = 2000;
 
-/** Serves reads if the server finds no leader for a while, for example in a network partition (`readonlymode.enabled`). */
+/**
+ * Serves reads if the server finds no leader for a while, for example in a network partition
+ * (`readonlymode.enabled`).
+ */
 export class ReadOnlyFallback {
   readonly #core: ServerCore;
   #timer: Timer | null = null;

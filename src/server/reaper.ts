@@ -13,8 +13,8 @@ export interface ReaperHost {
 }
 
 /**
- * Deletes empty containers and expired TTL znodes, at a limited rate (ContainerManager). Each deletion is a txn of its own. It
- * fails if the znode is no longer due by then: see {@link deleteContainer}.
+ * Deletes empty containers and expired TTL znodes, at a limited rate (ContainerManager). Each deletion is a
+ * txn of its own. It fails if the znode is no longer due by then: see {@link deleteContainer}.
  */
 export class Reaper {
   readonly #tree: DataTree;

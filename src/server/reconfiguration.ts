@@ -54,8 +54,9 @@ export interface ReconfigurationParts {
 }
 
 /**
- * Applies changes of the membership. They come from the loaded data, from other servers as text, or from a txn. They go to the files
- * beside zoo.cfg, to `/zookeeper/config` in the tree, and to the host. The server gives up its role in these cases:
+ * Applies changes of the membership. They come from the loaded data, from other servers as text, or from a
+ * txn. They go to the files beside zoo.cfg, to `/zookeeper/config` in the tree, and to the host. The server
+ * gives up its role in these cases:
  *
  * - A leader has no vote any more, or its quorum port has moved. It designates the next leader.
  * - A follower or observer gets another leader, or gets or loses its vote.
@@ -94,7 +95,10 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     hub.workers?.setConfig({ text, version, timeMs });
   }
 
-  /** Another server sent its configuration during an election. @returns True if it is newer, and was taken over. */
+  /**
+   * Another server sent its configuration during an election.
+   * @returns True if it is newer, and was taken over.
+   */
   takeNewer(from: ServerId, text: string): boolean {
     if (!this.#members.isChangeable) return false;
     const membership = this.#members.read(text, from);
@@ -111,7 +115,10 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   // As leader.
 
-  /** Gives the membership from zoo.cfg a version. The first leader of an ensemble that can be reconfigured does so. */
+  /**
+   * Gives the membership from zoo.cfg a version. The first leader of an ensemble that can be reconfigured
+   * does so.
+   */
   setFirstVersion(epoch: number): void {
     if (!this.#members.isChangeable || this.#members.lastSeen.version !== 0) return;
     this.#members.propose({ ...this.#members.committed, version: makeZxid(epoch, 0) });
@@ -138,8 +145,10 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   /**
    * The configuration for learners:
    *
-   * - before the broadcast phase, the last proposed one, as it is committed when this leadership is established
-   * - later the committed one, as a learner commits it at once. (Apache's leader always sends the last proposed one.)
+   * - before the broadcast phase, the last proposed one, as it is committed when this leadership is
+   *   established
+   * - later the committed one, as a learner commits it at once. (Apache's leader always sends the last
+   *   proposed one.)
    */
   configText(): string {
     return membershipText(this.#host.isServing ? this.#members.committed : this.#members.lastSeen);
@@ -175,7 +184,10 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     return this.#parts.self;
   }
 
-  /** Gives up the leadership if the new host has another address. It may only be spelled differently, such as `localhost`. */
+  /**
+   * Gives up the leadership if the new host has another address. It may only be spelled differently, such as
+   * `localhost`.
+   */
   async #stepDownIfMoved(before: EnsembleMember, own: EnsembleMember): Promise<void> {
     const resolved = async ({ addresses }: EnsembleMember) =>
       (await Promise.all(addresses.map(({ host }) => this.#parts.network.resolve?.(host) ?? [host]))).flat();
@@ -226,7 +238,10 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.showInTree();
   }
 
-  /** Commits need the quorum of a proposed membership, too. @throws {DiskError} Then its txn must not be acknowledged. */
+  /**
+   * Commits need the quorum of a proposed membership, too.
+   * @throws {DiskError} Then its txn must not be acknowledged.
+   */
   onProposal(entry: LoggedEntry): void {
     const membership = this.#members.proposedBy(entry, this.#host.leaderId);
     if (membership === null) return;
@@ -252,8 +267,8 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   /**
-   * Writes files, and logs a disk error. A committed membership is valid even without its file, as the next start finds it in
-   * the txn log.
+   * Writes files, and logs a disk error. A committed membership is valid even without its file, as the next
+   * start finds it in the txn log.
    *
    * @returns False after a disk error.
    */

@@ -9,7 +9,8 @@ import type { RunningServer, ServerEnvironment } from "./environment.ts";
 export type { RunningServer, ServerEnvironment } from "./environment.ts";
 
 /**
- * Starts a server: standalone, as a member of an ensemble, or as a mirror of one. The last two then look for a leader.
+ * Starts a server: standalone, as a member of an ensemble, or as a mirror of one. The last two then look for
+ * a leader.
  *
  * @throws {DataDirectoryError} If its directories cannot be used or belong to a running server.
  * @throws {RecoveryError | CorruptLogError} If its data cannot be loaded.

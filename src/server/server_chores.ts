@@ -6,11 +6,17 @@ import type { DataTree } from "../tree/data_tree.ts";
 import { agingChore, type Chore } from "./housekeeping.ts";
 import { Reaper } from "./reaper.ts";
 
-/** Longest time between two checks for expired sessions, in ms. With a shorter tick they are checked each tick. */
+/**
+ * Longest time between two checks for expired sessions, in ms. With a shorter tick they are checked each
+ * tick.
+ */
 const sessionCheckMsMax = 500;
 /** Time between two checks for a due purge, and the longest one for due deletions of containers, in ms. */
 const checkMs = 100;
-/** A server that does not serve purges nothing for this long after its start, in ms: a repair may need the old files. */
+/**
+ * A server that does not serve purges nothing for this long after its start, in ms: a repair may need the old
+ * files.
+ */
 const repairMs = 3_600_000;
 /** Pause within a purge of many files, in ms. */
 const purgePauseMs = 10_000;
@@ -23,7 +29,9 @@ interface ServerParts {
   readonly snapshots: Database["snapshots"];
 }
 
-/** @returns The chores of a server with a disk: it expires sessions, deletes containers and purges old files. */
+/**
+ * @returns The chores of a server with a disk: it expires sessions, deletes containers and purges old files.
+ */
 export function serverChores({ config, clock, hub, tree, snapshots }: ServerParts): Chore[] {
   const { purge } = config.storage;
   const reaper = new Reaper(tree, config.tree.containers, hub, clock.monotonicMs());

@@ -55,7 +55,10 @@ export interface ServerCoreOptions {
 const digestCheckMs = 1000;
 const bufferCheckMs = 100;
 
-/** Creates and connects the parts that every server has: the tree, its database, the hub of the clients and their ports. */
+/**
+ * Creates and connects the parts that every server has: the tree, its database, the hub of the clients and
+ * their ports.
+ */
 export class ServerCore {
   readonly config: ServerConfig;
   readonly world: ServerEnvironment;
@@ -172,7 +175,9 @@ export class ServerCore {
     return recovered;
   }
 
-  /** @returns The part of a leader that turns requests into txns. The first txn is the one after `lastZxid`. */
+  /**
+   * @returns The part of a leader that turns requests into txns. The first txn is the one after `lastZxid`.
+   */
   makePreparation(lastZxid: Zxid): Preparation {
     const { tree } = this.config;
     return new Preparation(this.tree, this.access, {

@@ -1,9 +1,10 @@
 /**
- * What a member does about its own sickness (sickness.ts), and about a winner of an election that does not lead.
+ * What a member does about its own sickness (sickness.ts), and about a winner of an election that does not
+ * lead.
  *
  * - A sick member is no candidate. If it finds out on its way to a role, it begins anew.
- * - A follower goes on with a sick disk: only its acks wait. But to join the next leader it would need that disk.
- *   So it joins as an observer, which keeps its clients, and as a follower once the disk has recovered.
+ * - A follower goes on with a sick disk: only its acks wait. But to join the next leader it would need that
+ *   disk. So it joins as an observer, which keeps its clients, and as a follower once the disk has recovered.
  * - What waits for the disk has a bound. Beyond it the member lets its clients go.
  * - A learner waits 1 s for a winner, and a winner that too few have reached stands back. The time doubles
  *   whenever it runs out, so that a slow network gets its leader, too.
@@ -71,7 +72,8 @@ export class SickMember {
   /**
    * A leader is elected or designated.
    *
-   * @param mayObserve True if this member would follow a leader that runs Zoon, and has not helped to elect it.
+   * @param mayObserve True if this member would follow a leader that runs Zoon, and has not helped to elect
+   *   it.
    * @returns True if it observes instead.
    */
   onElected(nowMs: number, mayObserve: boolean): boolean {

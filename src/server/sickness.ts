@@ -2,8 +2,8 @@
  * Finds out whether this server is sick: its disk is slow, its process has stood still, or it was elected and
  * could not be reached.
  *
- * A sick server says so in its log and in `mntr`. As a member it is no candidate while the others can do without
- * it (consensus/standing.ts), and it hands its leadership over (hand_over.ts).
+ * A sick server says so in its log and in `mntr`. As a member it is no candidate while the others can do
+ * without it (consensus/standing.ts), and it hands its leadership over (hand_over.ts).
  */
 import { sicknessRemedy } from "../admin/sickness_text.ts";
 import type { SicknessStatus } from "../admin/status_view.ts";

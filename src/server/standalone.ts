@@ -99,7 +99,8 @@ export class StandaloneServer implements RunningServer {
         logger: world.logger,
         host: hub,
         learners: null,
-        // After 2^32 txns the counter continues in the next epoch, as in Apache. No other server has to agree.
+        // After 2^32 txns the counter continues in the next epoch, as in Apache. No other server has to
+        // agree.
         zxidCounterMax: Infinity,
         localSessions: false,
         trace: world.trace,
@@ -113,8 +114,8 @@ export class StandaloneServer implements RunningServer {
   }
 
   /**
-   * Replaces all data by a snapshot, as `zoon backup restore` does for a stopped server. Clients are disconnected. When they
-   * connect again, their sessions have expired.
+   * Replaces all data by a snapshot, as `zoon backup restore` does for a stopped server. Clients are
+   * disconnected. When they connect again, their sessions have expired.
    *
    * @throws {RestoreError} If it failed. The server continues with its old data.
    */

@@ -15,7 +15,9 @@ export function defaultTreeBytesMax(memoryBytes: number): number {
   return Math.floor(Math.max(0.95 * (memoryBytes - baseBytes), memoryBytes / 4));
 }
 
-/** The largest subtree is searched again after this time, in ms, or when the tree's size has changed by 5 %. */
+/**
+ * The largest subtree is searched again after this time, in ms, or when the tree's size has changed by 5 %.
+ */
 const searchEveryMs = 60_000;
 
 /** Tells operators that the tree is near `maxTreeBytes` or has reached it, and which subtree fills it. */

@@ -78,13 +78,19 @@ export class Admission {
     return isFull;
   }
 
-  /** @returns False if the server requires an authentication scheme that the client has not used (`enforce.auth.schemes`). */
+  /**
+   * @returns False if the server requires an authentication scheme that the client has not used
+   *   (`enforce.auth.schemes`).
+   */
   mayServe(authIds: readonly AuthId[]): boolean {
     const enforced = this.#enforcedSchemes;
     return enforced === undefined || authIds.some((id) => id.scheme !== null && enforced.includes(id.scheme));
   }
 
-  /** @returns False if large requests in memory leave no room for this one (`largeRequestMaxBytes`): the client is disconnected. */
+  /**
+   * @returns False if large requests in memory leave no room for this one (`largeRequestMaxBytes`): the
+   *   client is disconnected.
+   */
   admitsRequest(bytes: number): boolean {
     if (bytes <= this.#largeFrom) return true;
     const { config: { limits: { largeRequestsBytesMax } }, logger, metrics } = this.#parts;

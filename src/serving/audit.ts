@@ -7,8 +7,8 @@ import { statBytes } from "../protocol/stat.ts";
 import { OpCode } from "../protocol/op_code.ts";
 
 /**
- * A change as its request tells it. Keys, values and their order are those of Apache's audit log (AuditHelper, AuditEvent),
- * so that what reads that one reads ours.
+ * A change as its request tells it. Keys, values and their order are those of Apache's audit log
+ * (AuditHelper, AuditEvent), so that what reads that one reads ours.
  */
 export type AuditedChange = Readonly<Record<string, string>>;
 
@@ -43,7 +43,10 @@ const znodeTypes: ReadonlyMap<number, string> = new Map([
   [CreateFlag.persistentSequentialWithTtl, "persistent_sequential_with_ttl"],
 ]);
 
-/** @returns True if a request was done. A multi that fails is answered without an error, by the errors of its parts. */
+/**
+ * @returns True if a request was done. A multi that fails is answered without an error, by the errors of its
+ *   parts.
+ */
 export function wasDone(code: number, error: number, reply: Uint8Array): boolean {
   if (error !== ErrorCode.ok || code !== OpCode.multi) return error === ErrorCode.ok;
   return new JuteReader(reply).int() !== OpCode.error;
@@ -52,8 +55,10 @@ export function wasDone(code: number, error: number, reply: Uint8Array): boolean
 /**
  * @param body The request behind its header.
  * @param isDone See {@link wasDone}.
- * @param reply The result behind the reply's header: a sequential znode has a number behind the path that was asked for.
- * @returns The changes that the request asked for; none for a request that changes no znode, such as closeSession.
+ * @param reply The result behind the reply's header: a sequential znode has a number behind the path that was
+ *   asked for.
+ * @returns The changes that the request asked for; none for a request that changes no znode, such as
+ *   closeSession.
  */
 export function auditedChanges(
   code: number,

@@ -1,8 +1,8 @@
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 
 /**
- * Measures how long elections take and how long the server serves no clients (QuorumPeer.setZabState, Leader.lead,
- * Follower.followLeader). Times are monotonic.
+ * Measures how long elections take and how long the server serves no clients (QuorumPeer.setZabState,
+ * Leader.lead, Follower.followLeader). Times are monotonic.
  */
 export class Availability {
   readonly #metrics: ServerMetrics;

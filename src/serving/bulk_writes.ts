@@ -6,19 +6,22 @@ const shareBytesMin = 1024;
 /**
  * Slows down clients that write more bytes than the ensemble carries, and only those.
  *
- * The links between servers keep their order: an ack, a ping or a small write waits for all that was sent before it. So large
- * writes must wait at their client's socket, not on a link. The way is closed while
+ * The links between servers keep their order: an ack, a ping or a small write waits for all that was sent
+ * before it. So large writes must wait at their client's socket, not on a link. The way is closed while
  *
  * - the pending writes of this server's clients fill an {@link AckWindow}, or
  * - the leader says that a follower lacks too much (`FollowerBacklog`).
  *
- * Then each client may still write its share of {@link windowBytesMin}. Those that want more queue up. Whenever the way opens,
- * the first of them sends one write, and the shares are renewed.
+ * Then each client may still write its share of {@link windowBytesMin}. Those that want more queue up.
+ * Whenever the way opens, the first of them sends one write, and the shares are renewed.
  */
 export class BulkWrites {
   readonly window: AckWindow = new AckWindow();
   #isBackedUp = false;
-  /** The backlog was gone for a moment. One write passes even if it is back: else another server's clients would always be first. */
+  /**
+   * The backlog was gone for a moment. One write passes even if it is back: else another server's clients
+   * would always be first.
+   */
   #isOneOwed = false;
   /** Longest waiting first. */
   readonly #waiting = new Set<unknown>();
@@ -31,7 +34,10 @@ export class BulkWrites {
     if (!isFull) this.#isOneOwed = this.#waiting.size > 0;
   }
 
-  /** @returns False if the client has to ask again later. It keeps its place in the queue until then, or until {@link leave}. */
+  /**
+   * @returns False if the client has to ask again later. It keeps its place in the queue until then, or until
+   *   {@link leave}.
+   */
   admits(client: unknown, bytes: number): boolean {
     const { inFlight, limit } = this.window;
     const isOpen = inFlight < limit && (!this.#isBackedUp || this.#isOneOwed);

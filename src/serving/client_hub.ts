@@ -38,20 +38,25 @@ import { WriteBodies } from "./write_bodies.ts";
 /** If `tick` comes this much too late, ms, the process did not run: it was stopped, or the machine slept. */
 const standstillMs = 1000;
 
-/** Clients wait for the end of an election for at most this part of a tick: 200 ms with the usual `tickTime`. */
+/**
+ * Clients wait for the end of an election for at most this part of a tick: 200 ms with the usual `tickTime`.
+ */
 const electionWaitTicks = 0.1;
 
-/** Watches of a disconnected client that are removed in one go, and ms until the next: 100,000 at once would take 57 ms. */
+/**
+ * Watches of a disconnected client that are removed in one go, and ms until the next: 100,000 at once would
+ * take 57 ms.
+ */
 const sweptAtOnce = 2000;
 const sweepPauseMs = 2;
 
 /**
- * Connects the clients of a server with its role. The role (leader, follower, …) decides what becomes of a write; reads are
- * answered from the tree. Without a role the server serves no clients.
+ * Connects the clients of a server with its role. The role (leader, follower, …) decides what becomes of a
+ * write; reads are answered from the tree. Without a role the server serves no clients.
  *
- * {@link turn} puts the output of an event-loop turn together, {@link flow} decides which client is read, {@link admission}
- * refuses what is over a limit, {@link clients} has the sessions, {@link leases} says who may get replies,
- * {@link held} keeps clients through an election, {@link words} answers four-letter words.
+ * {@link turn} puts the output of an event-loop turn together, {@link flow} decides which client is read,
+ * {@link admission} refuses what is over a limit, {@link clients} has the sessions, {@link leases} says who
+ * may get replies, {@link held} keeps clients through an election, {@link words} answers four-letter words.
  * docs/internals/request-path.md draws the way of a request.
  */
 export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
@@ -191,8 +196,8 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   /**
    * Ends expired sessions, and connections without a session. To be called about once a tick.
    *
-   * @param lateMs How late the call is. After a standstill of the process no session expires: what clients sent meanwhile waits
-   *   in the sockets. (Apache ends them.)
+   * @param lateMs How late the call is. After a standstill of the process no session expires: what clients
+   *   sent meanwhile waits in the sockets. (Apache ends them.)
    */
   tick(lateMs = 0): void {
     this.turn.begin();
@@ -249,7 +254,8 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       this.metrics.connectionsClosedNotServing.add(1);
       this.onClientRefused?.(request.lastZxidSeen);
     }
-    // A read-only server may have old data: only clients that accept that are served (ZooKeeperServer.processConnectRequest).
+    // A read-only server may have old data: only clients that accept that are served
+    // (ZooKeeperServer.processConnectRequest).
     if (role === null || !this.#servesClients || (this.isReadOnly && request.readOnly !== true)) {
       return connection.close();
     }
@@ -296,7 +302,8 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   }
 
   /**
-   * True if clients' reads must have their turn before more txns are applied; the role's `onTurnEnd` follows then.
+   * True if clients' reads must have their turn before more txns are applied; the role's `onTurnEnd` follows
+   * then.
    *
    * @param sinceMs When the first of these txns was applied.
    */

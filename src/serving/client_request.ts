@@ -4,7 +4,10 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import type { BodyBuffer } from "./write_bodies.ts";
 
-/** A pending request: a write whose txn is not applied yet, or any request that came after one on the same connection. */
+/**
+ * A pending request: a write whose txn is not applied yet, or any request that came after one on the same
+ * connection.
+ */
 export class ClientRequest {
   readonly xid: number;
   readonly code: number;

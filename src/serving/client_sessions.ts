@@ -12,13 +12,16 @@ import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { Role } from "./role.ts";
 import { isSessionOwner, type SessionClaimant } from "./session_claimant.ts";
 
-/** Sessions that expire in one go, and ms until the next go: 10,000 at once would keep others waiting for 50 ms. */
+/**
+ * Sessions that expire in one go, and ms until the next go: 10,000 at once would keep others waiting for
+ * 50 ms.
+ */
 const expiriesAtOnceMax = 500;
 const expiryPauseMs = 2;
 
 /**
- * Owner of a session whose client disconnected. Not null: null means unclaimed, and a late write from the previous server would
- * claim it.
+ * Owner of a session whose client disconnected. Not null: null means unclaimed, and a late write from the
+ * previous server would claim it.
  */
 const disconnected = {};
 
@@ -27,11 +30,14 @@ export class ClientSessions {
   /** Sessions that the whole ensemble knows. The leader ends those that expire. */
   global: SessionTracker;
   /**
-   * Sessions that only this server knows: no txn created them, and they own no ephemerals (LocalSessionTracker). They outlive a change
-   * of the leader. A client that reconnects to this server keeps its session; at another server it gets a new one.
+   * Sessions that only this server knows: no txn created them, and they own no ephemerals
+   * (LocalSessionTracker). They outlive a change of the leader. A client that reconnects to this server keeps
+   * its session; at another server it gets a new one.
    */
   readonly local: SessionTracker;
-  /** New sessions are local (`localSessionsEnabled`). Otherwise only a read-only server has local sessions. */
+  /**
+   * New sessions are local (`localSessionsEnabled`). Otherwise only a read-only server has local sessions.
+   */
   readonly opensLocal: boolean;
   /** Set by the hub; null while no clients are served. */
   role: Role | null = null;
@@ -65,8 +71,8 @@ export class ClientSessions {
   }
 
   /**
-   * The server begins to serve clients. Local sessions count as heard now, since nobody could be heard before. When a read-only server
-   * stops being one, they end, unless `localSessionsEnabled` is set.
+   * The server begins to serve clients. Local sessions count as heard now, since nobody could be heard
+   * before. When a read-only server stops being one, they end, unless `localSessionsEnabled` is set.
    */
   onServing(isReadOnly: boolean): void {
     if (isReadOnly || this.opensLocal) return this.local.touchAll(this.#turn.nowMs);
@@ -78,7 +84,10 @@ export class ClientSessions {
     return this.global.find(idHigh, idLow) ?? this.local.find(idHigh, idLow);
   }
 
-  /** @returns A global session. One that a worker has kept through an election is in the tree only, and is listed from now on. */
+  /**
+   * @returns A global session. One that a worker has kept through an election is in the tree only, and is
+   *   listed from now on.
+   */
   recall(id: SessionId): Session | undefined {
     const known = this.global.get(id);
     if (known !== undefined) return known;
@@ -147,7 +156,10 @@ export class ClientSessions {
     if (session !== undefined) this.#detach(session, claimant.sessionOwner);
   }
 
-  /** At the leader: the session belongs to `owner` from now on. If its client had a connection to this server, that is closed. */
+  /**
+   * At the leader: the session belongs to `owner` from now on. If its client had a connection to this server,
+   * that is closed.
+   */
   move(session: Session, timeoutMs: number, owner: unknown): void {
     this.global.setTimeout(session, timeoutMs, this.#turn.nowMs);
     this.#detach(session, owner);
@@ -178,8 +190,8 @@ export class ClientSessions {
   }
 
   /**
-   * Makes a client's local session global, so that it may own ephemerals. The client's next requests reach the leader after the
-   * createSession txn. @returns 0 or an error.
+   * Makes a client's local session global, so that it may own ephemerals. The client's next requests reach
+   * the leader after the createSession txn. @returns 0 or an error.
    */
   upgrade(connection: Connection, role: Role): number {
     if (!this.#parts.config.ensemble?.localSessionsUpgrade) return ErrorCode.ephemeralOnLocalSession;
@@ -199,8 +211,9 @@ export class ClientSessions {
   }
 
   /**
-   * @returns True if this server gave out the session since its start and it has certainly ended. Of a session from before the
-   *   present role this is not certain: its first or last txn may still be decided by others.
+   * @returns True if this server gave out the session since its start and it has certainly ended. Of a
+   *   session from before the present role this is not certain: its first or last txn may still be decided by
+   *   others.
    */
   hasEnded(id: SessionId): boolean {
     const { sessionIds, tree } = this.#parts;
@@ -295,8 +308,8 @@ export class ClientSessions {
 /**
  * The position of the reader does not change.
  *
- * @returns True if the write creates an ephemeral, which only a global session may. False if the body cannot be decoded: the
- *   preparation of the write reports that.
+ * @returns True if the write creates an ephemeral, which only a global session may. False if the body cannot
+ *   be decoded: the preparation of the write reports that.
  */
 export function needsGlobalSession(op: WriteOp, body: JuteReader): boolean {
   const { position } = body;

@@ -53,11 +53,12 @@ type Phase =
   | "closed";
 
 /**
- * The connection of one client (NIOServerCnxn): from its first bytes to a session, and to its end. It also decides when the
- * client is read. {@link ConnectionRequests} answers the requests, {@link ConnectionOutput} collects what the client gets.
+ * The connection of one client (NIOServerCnxn): from its first bytes to a session, and to its end. It also
+ * decides when the client is read. {@link ConnectionRequests} answers the requests, {@link ConnectionOutput}
+ * collects what the client gets.
  *
- * Limits: connectionRequestsPendingMax requests and outboundBytesMax bytes of output. Long before that, the client is no longer
- * read.
+ * Limits: connectionRequestsPendingMax requests and outboundBytesMax bytes of output. Long before that, the
+ * client is no longer read.
  */
 export class Connection
   implements
@@ -179,7 +180,9 @@ export class Connection
     return this.#phase === "closed";
   }
 
-  /** False if the session is another's, or if requests may have been dropped because the leader was ending it. */
+  /**
+   * False if the session is another's, or if requests may have been dropped because the leader was ending it.
+   */
   get mayBeHeld(): boolean {
     if (this.isHeld || !this.isConnected || this.session!.owner !== this) return false;
     return !this.session!.closing || this.requests.isClosingSession;
@@ -381,7 +384,9 @@ export class Connection
     this.requests.onSyncDone(request);
   }
 
-  /** A watched znode has changed. The event comes before the reply of the write that changed it, as in Apache. */
+  /**
+   * A watched znode has changed. The event comes before the reply of the write that changed it, as in Apache.
+   */
   onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid): void {
     if (this.#phase !== "connected") return;
     if (!this.access.allows(this.tree.acls.get(aclKey), Perms.read, this.authIds)) return;

@@ -15,11 +15,11 @@ const largeBytes = 256 * 1024;
 const replyHeaderBytes = 20;
 
 /**
- * Replies and watch events for one client. They are collected in a buffer, which the connection sends when the event-loop turn
- * ends.
+ * Replies and watch events for one client. They are collected in a buffer, which the connection sends when
+ * the event-loop turn ends.
  *
- * Watch events wait in a list until a reply follows or they are sent. So an event for 20,000 clients needs one frame, and not 20,000
- * buffers.
+ * Watch events wait in a list until a reply follows or they are sent. So an event for 20,000 clients needs
+ * one frame, and not 20,000 buffers.
  */
 export class ConnectionOutput {
   /** True if the connection is flushed at the end of the event-loop turn. */

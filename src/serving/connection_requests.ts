@@ -37,8 +37,8 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
 }
 
 /**
- * Answers the requests of one client, in their order (CommitProcessor). A read is answered at once, unless an earlier write of
- * the same client is pending: then it waits for that.
+ * Answers the requests of one client, in their order (CommitProcessor). A read is answered at once, unless an
+ * earlier write of the same client is pending: then it waits for that.
  */
 export class ConnectionRequests<Connection extends RequestingConnection> {
   /** A request has come that ends the connection: later ones are ignored. */
@@ -48,7 +48,10 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   readonly #out: ConnectionOutput;
   /** Shared by all connections, so it is valid for one request only. */
   readonly #reader: JuteReader;
-  /** Oldest first. The first is always a write, or a `sync` that the leader has to answer. Null before the first write. */
+  /**
+   * Oldest first. The first is always a write, or a `sync` that the leader has to answer. Null before the
+   * first write.
+   */
   #pending: Deque<ClientRequest> | null = null;
   /** Number of reads in {@link #pending}. */
   #pendingReads = 0;
@@ -70,8 +73,8 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   }
 
   /**
-   * True if a large reply was sent within the last second. Apache's clients disconnect at the length of a reply over their
-   * `jute.maxbuffer`, and ask again when they are connected.
+   * True if a large reply was sent within the last second. Apache's clients disconnect at the length of a
+   * reply over their `jute.maxbuffer`, and ask again when they are connected.
    */
   get hasJustSentMuch(): boolean {
     return this.#host.flow.nowMs() - this.#largeReplyMs < 1000;
@@ -162,7 +165,8 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     const { request, read } = this.#long!;
     const connection = this.#connection;
     const out = this.#out;
-    // The client knows of a watch only from the reply that sets it. And nothing may come between two portions.
+    // The client knows of a watch only from the reply that sets it. And nothing may come between two
+    // portions.
     out.holdEvents();
     if (!read.isComplete) read.answerPortion(connection);
     if (!read.isComplete) return;
@@ -222,8 +226,8 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   }
 
   /**
-   * The txn `zxid` of the oldest write is about to be applied. Syncs before that write are done, even if their leader was lost before it
-   * answered them: it had them before the write.
+   * The txn `zxid` of the oldest write is about to be applied. Syncs before that write are done, even if
+   * their leader was lost before it answered them: it had them before the write.
    */
   answerBefore(write: ClientRequest, zxid: Zxid): void {
     if (this.#pending?.peek() === write || !this.#connection.isConnected) return;
@@ -328,7 +332,10 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     this.#answer(xid, code, answer.error, answer.token);
   }
 
-  /** Sends a reply after those to earlier requests. @param body A SASL token, or the results of a refused multi. */
+  /**
+   * Sends a reply after those to earlier requests.
+   * @param body A SASL token, or the results of a refused multi.
+   */
   #answer(xid: number, code: number, error: number, body: Uint8Array | null = null): void {
     const { authIds } = this.#connection;
     const request = new ClientRequest(xid, code, null, body, authIds, this.#host.turn.nowMs, error);
@@ -454,8 +461,8 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
 }
 
 /**
- * @returns True if the connection ends after this reply. For SESSIONMOVED it ends without a reply (FinalRequestProcessor,
- *   ZOOKEEPER-710).
+ * @returns True if the connection ends after this reply. For SESSIONMOVED it ends without a reply
+ *   (FinalRequestProcessor, ZOOKEEPER-710).
  */
 function endsConnection(code: number, error: number): boolean {
   return error === ErrorCode.sessionMoved || error === ErrorCode.sessionClosedRequireSaslAuth ||

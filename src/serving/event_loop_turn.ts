@@ -5,7 +5,9 @@ import { Alarm } from "./alarm.ts";
 /** A turn that is longer than this serves only reads, of clients that ask for little. */
 const longTurnMs = 20;
 const soonMs = 1;
-/** Watch events are sent for this time at a stretch, ms. The clock is read after this number of connections. */
+/**
+ * Watch events are sent for this time at a stretch, ms. The clock is read after this number of connections.
+ */
 const eventsMs = 5;
 const sendsPerClockRead = 64;
 
@@ -15,8 +17,8 @@ export interface Flushable {
 }
 
 /**
- * The server's event-loop turns. In one turn all input that is ready is handled; then each connection gets its output in one
- * piece, and the log is fsynced once. That makes one packet and one fsync out of many.
+ * The server's event-loop turns. In one turn all input that is ready is handled; then each connection gets
+ * its output in one piece, and the log is fsynced once. That makes one packet and one fsync out of many.
  */
 export class EventLoopTurn {
   /** Monotonic time, read whenever input comes. */
@@ -88,8 +90,9 @@ export class EventLoopTurn {
   }
 
   /**
-   * Sends the output to other servers, then replies, then watch events. Events for 20,000 clients take 200 ms, so they are spread over
-   * several turns. A client's reply takes its events along, which keeps their order.
+   * Sends the output to other servers, then replies, then watch events. Events for 20,000 clients take
+   * 200 ms, so they are spread over several turns. A client's reply takes its events along, which keeps their
+   * order.
    */
   send(): void {
     const links = this.#links;

@@ -14,15 +14,16 @@ export interface FlowControlled {
 }
 
 /**
- * Decides which client's requests are read next, so that no client makes the others wait and none fills the memory. It bounds
+ * Decides which client's requests are read next, so that no client makes the others wait and none fills the
+ * memory. It bounds
  *
  * - the time that one client is served at a stretch: 10 ms;
  * - requests without a reply, of all clients together (`globalOutstandingLimit`);
  * - bytes of writes, to what the ensemble carries ({@link BulkWrites});
  * - replies that clients do not take, of all clients together.
  *
- * A connection that reaches a bound is no longer read, and joins a queue. The queue is served at the end of each
- * event-loop turn, again for 10 ms, so that new requests of other clients come first.
+ * A connection that reaches a bound is no longer read, and joins a queue. The queue is served at the end of
+ * each event-loop turn, again for 10 ms, so that new requests of other clients come first.
  */
 export class FlowControl {
   readonly bulk: BulkWrites = new BulkWrites();
@@ -42,7 +43,10 @@ export class FlowControl {
   readonly #slowReaders = new Set<FlowControlled>();
   #unsentBytes = 0;
 
-  /** @param onOutOfMemory Replies to slow clients fill the memory: this one holds most of it and must be closed. */
+  /**
+   * @param onOutOfMemory Replies to slow clients fill the memory: this one holds most of it and must be
+   *   closed.
+   */
   constructor(parts: ClientHubParts, onOutOfMemory: (connection: FlowControlled) => void) {
     this.#parts = parts;
     this.#pendingMax = parts.config.limits.outstandingRequestsMax;
@@ -78,14 +82,17 @@ export class FlowControl {
     this.#pendingCount += change;
   }
 
-  /** True if the server is over its request limit and a connection with this many pending requests has its share. */
+  /**
+   * True if the server is over its request limit and a connection with this many pending requests has its
+   * share.
+   */
   isOverLimit(pendingCount: number): boolean {
     return pendingCount > 0 && (pendingCount >= this.#share || this.#isFull);
   }
 
   /**
-   * Requests of this event-loop turn do not count yet, up to a bound: a quick disk lets all of them be answered at its
-   * end, and to stop reading and start again would cost more.
+   * Requests of this event-loop turn do not count yet, up to a bound: a quick disk lets all of them be
+   * answered at its end, and to stop reading and start again would cost more.
    */
   get #isFull(): boolean {
     if (this.#pendingCount <= this.#pendingMax) return false;
@@ -93,7 +100,10 @@ export class FlowControl {
       this.#pendingCount > this.#pendingMax * limits.turnRequestsFactor;
   }
 
-  /** True if a client has to take its replies before it is read again. @param unsentBytes Bytes that it has not taken. */
+  /**
+   * True if a client has to take its replies before it is read again.
+   * @param unsentBytes Bytes that it has not taken.
+   */
   isSlow(unsentBytes: number): boolean {
     return unsentBytes > limits.outboundBytesPause ||
       (unsentBytes > 0 && this.#unsentBytes > limits.allOutboundBytesPause);
@@ -129,8 +139,9 @@ export class FlowControl {
   }
 
   /**
-   * Lets queued connections go on, longest waiting first, each with an equal share of the free places for requests. With
-   * all of them the first few would fill the places with what they sent meanwhile, and be first again the next time.
+   * Lets queued connections go on, longest waiting first, each with an equal share of the free places for
+   * requests. With all of them the first few would fill the places with what they sent meanwhile, and be
+   * first again the next time.
    *
    * @returns True if some have to go on in the next event-loop turn.
    */

@@ -1,18 +1,21 @@
 /**
  * Keeps a server's clients through a change of leader.
  *
- * Problem: without a leader nobody knows which of the last txns will stay, so Apache disconnects every client. Locks are given up, and
- * writes in flight have an unknown fate.
+ * Problem: without a leader nobody knows which of the last txns will stay, so Apache disconnects every
+ * client. Locks are given up, and writes in flight have an unknown fate.
  *
  * Idea: apply as always, send later.
  *
  * 1. The role ends. Its connections are held: nothing is read from them, and nothing is sent.
- * 2. Txns are applied as always, committed or not. Their replies and watch events stay in the connections' buffers.
- * 3. The server has a role again. If the leader is the same, it may still commit what it got over the old link; after one `sync` it has
- *    done so.
- * 4. Now all in the buffers is committed, and a write without a reply is in no history. The buffers are sent, and so are those writes.
+ * 2. Txns are applied as always, committed or not. Their replies and watch events stay in the connections'
+ *    buffers.
+ * 3. The server has a role again. If the leader is the same, it may still commit what it got over the old
+ *    link; after one `sync` it has done so.
+ * 4. Now all in the buffers is committed, and a write without a reply is in no history. The buffers are sent,
+ *    and so are those writes.
  *
- * If the tree is cut back or replaced, or no leader comes in time, the connections are closed without their buffers.
+ * If the tree is cut back or replaced, or no leader comes in time, the connections are closed without their
+ * buffers.
  */
 import { assert } from "../base/assert.ts";
 import type { Timer } from "../base/clock.ts";

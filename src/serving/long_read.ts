@@ -1,12 +1,16 @@
 /**
- * ClickHouse puts all paths of a query into one multiRead: 65,000 rows of a table, or 10,000 blocks of a replica. Request and reply can
- * be far larger than `jute.maxbuffer`. A read becomes no txn, so that is safe. But other clients must not wait for it:
+ * ClickHouse puts all paths of a query into one multiRead: 65,000 rows of a table, or 10,000 blocks of a
+ * replica. Request and reply can be far larger than `jute.maxbuffer`. A read becomes no txn, so that is safe.
+ * But other clients must not wait for it:
  *
  * 1. {@link LongRequest} collects a request that is larger than a frame may be.
- * 2. {@link LongRead} answers a portion of its parts in each event-loop turn. Its client is not read meanwhile.
- * 3. A reply begins with its length, so it is sent only when it is complete: a portion in each turn, as fast as the client reads.
+ * 2. {@link LongRead} answers a portion of its parts in each event-loop turn. Its client is not read
+ *    meanwhile.
+ * 3. A reply begins with its length, so it is sent only when it is complete: a portion in each turn, as fast
+ *    as the client reads.
  *
- * Writes of other clients are applied between two portions. ClickHouse expects no more: to ZooKeeper it sends the parts one by one.
+ * Writes of other clients are applied between two portions. ClickHouse expects no more: to ZooKeeper it sends
+ * the parts one by one.
  */
 import { limits } from "../base/limits.ts";
 import type { LongFrame } from "../jute/frame.ts";
@@ -17,7 +21,10 @@ import type { ReadContext } from "../pipeline/op.ts";
 import { answerPart } from "../pipeline/ops/multi_read.ts";
 import { OpCode } from "../protocol/op_code.ts";
 
-/** A multiRead of this many bytes can have a reply over `limits.replyBytesMax`. Smaller ones are answered at once. */
+/**
+ * A multiRead of this many bytes can have a reply over `limits.replyBytesMax`. Smaller ones are answered at
+ * once.
+ */
 export const longReadFromBytes = 1024;
 /** A portion ends after this many bytes of the reply, or this many parts. */
 const portionBytes = 1024 * 1024;
@@ -37,7 +44,10 @@ export class LongReadMemory {
   }
 }
 
-/** Collects a request that is larger than a frame may be. It keeps only the header, unless the reply needs more. */
+/**
+ * Collects a request that is larger than a frame may be. It keeps only the header, unless the reply needs
+ * more.
+ */
 export class LongRequest implements LongFrame {
   readonly length: number;
   readonly #memory: LongReadMemory;

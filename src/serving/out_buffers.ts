@@ -7,7 +7,10 @@ const bytesKept = 64 * 1024;
 /** Memory of a buffer beside its bytes. */
 const bytesBeside = 256;
 
-/** Buffers for output. A connection has one only from its first reply in an event-loop turn until that is sent. */
+/**
+ * Buffers for output. A connection has one only from its first reply in an event-loop turn until that is
+ * sent.
+ */
 export class OutBuffers {
   readonly #free: JuteWriter[] = [];
   readonly #bytesMax: number;

@@ -14,12 +14,13 @@ interface PendingSync<Asker> {
 /**
  * Syncs that a leader has yet to answer, oldest first.
  *
- * Problem: a leader that was replaced, and does not know it yet, would answer from an old state, as Apache's does. So a sync
- * is answered only after a quorum has shown that it still follows: then nobody else led when the sync came, and this leader
- * knew every acknowledged write.
+ * Problem: a leader that was replaced, and does not know it yet, would answer from an old state, as Apache's
+ * does. So a sync is answered only after a quorum has shown that it still follows: then nobody else led when
+ * the sync came, and this leader knew every acknowledged write.
  *
- * A quorum shows that by confirming ({@link onConfirmed}), or by acking a txn that was proposed later. The answer must leave
- * before that txn: it may be a write that the same client sent after its sync, and replies keep the order of requests.
+ * A quorum shows that by confirming ({@link onConfirmed}), or by acking a txn that was proposed later. The
+ * answer must leave before that txn: it may be a write that the same client sent after its sync, and replies
+ * keep the order of requests.
  */
 export class PendingSyncs<Asker> {
   readonly #answer: (asker: Asker) => void;

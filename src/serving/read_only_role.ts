@@ -8,11 +8,12 @@ import type { Role } from "./role.ts";
 import type { SessionClaimant } from "./session_claimant.ts";
 
 /**
- * The role of a server without a leader (`readonlymode.enabled`). It answers reads from its tree, to clients that accept a
- * read-only server. Nothing is written (ReadOnlyZooKeeperServer, ZOOKEEPER-3526).
+ * The role of a server without a leader (`readonlymode.enabled`). It answers reads from its tree, to clients
+ * that accept a read-only server. Nothing is written (ReadOnlyZooKeeperServer, ZOOKEEPER-3526).
  *
- * New sessions are local to this server. Global sessions cannot be continued here, and this server cannot know whether they
- * have expired: their clients are disconnected, so that they keep them and try another server.
+ * New sessions are local to this server. Global sessions cannot be continued here, and this server cannot
+ * know whether they have expired: their clients are disconnected, so that they keep them and try another
+ * server.
  */
 export class ReadOnlyRole implements Role {
   readonly mode = "read-only";

@@ -27,7 +27,10 @@ export interface HubWorkers {
   onRefused(from: unknown, request: RefusedRequest): void;
   /** The server serves clients in this role from now on. */
   onServing(role: Role): void;
-  /** The server serves no clients until the next {@link onServing}. @param heardMs See `ClientHub.becomeIdle`. */
+  /**
+   * The server serves no clients until the next {@link onServing}.
+   * @param heardMs See `ClientHub.becomeIdle`.
+   */
   onIdle(heardMs: number | null): void;
   /** The content of /zookeeper/config, which no txn carries. */
   setConfig(config: ConfigZnode): void;
@@ -39,13 +42,18 @@ export interface HubWorkers {
 }
 
 /**
- * What a server does for its clients: as leader, follower, observer, standalone or read-only. The hub passes requests on to
- * the role and knows nothing of consensus.
+ * What a server does for its clients: as leader, follower, observer, standalone or read-only. The hub passes
+ * requests on to the role and knows nothing of consensus.
  */
 export interface Role extends Renewer {
-  /** False if all acknowledged writes are in this server's tree already, so that `sync` is answered at once. */
+  /**
+   * False if all acknowledged writes are in this server's tree already, so that `sync` is answered at once.
+   */
   readonly asksForSync: boolean;
-  /** False if the leader does not know the writes of ClickHouse Keeper (protocol/keeper_requests.ts). Most are translated for it. */
+  /**
+   * False if the leader does not know the writes of ClickHouse Keeper (protocol/keeper_requests.ts). Most are
+   * translated for it.
+   */
   readonly takesKeeperWrites: boolean;
   /** Txns that are not applied yet. */
   readonly outstandingCount: number;
@@ -56,11 +64,21 @@ export interface Role extends Renewer {
    * @throws {JuteError} If the body cannot be decoded.
    */
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number;
-  /** Creates a session in the whole ensemble. @param connection Its client, if it waits for that. @returns False if not possible now. */
+  /**
+   * Creates a session in the whole ensemble.
+   * @param connection Its client, if it waits for that.
+   * @returns False if not possible now.
+   */
   createSession(session: Session, connection: Connection | null): boolean;
-  /** A client with the right password wants to continue its session. The claimant gets the answer, now or later. */
+  /**
+   * A client with the right password wants to continue its session. The claimant gets the answer, now or
+   * later.
+   */
   revalidate(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void;
-  /** `sync`: `SyncClaimant.onSyncDone` follows when all that is committed by now is applied. Only if {@link asksForSync}. */
+  /**
+   * `sync`: `SyncClaimant.onSyncDone` follows when all that is committed by now is applied. Only if
+   * {@link asksForSync}.
+   */
   sync(claimant: SyncClaimant, request: ClientRequest): void;
   /** All input of this event-loop turn is handled; output is sent and the log is flushed next. */
   onTurnEnd(): void;
@@ -75,6 +93,9 @@ export interface Role extends Renewer {
   tick?(): void;
   /** Ends an expired session. @returns False if not possible now. */
   closeSession?(session: Session): boolean;
-  /** Takes a write of the server itself, such as the deletion of an empty container. @returns False if not possible now. */
+  /**
+   * Takes a write of the server itself, such as the deletion of an empty container.
+   * @returns False if not possible now.
+   */
   submitOwn?(op: WriteOp, body: JuteReader): boolean;
 }

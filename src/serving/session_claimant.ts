@@ -14,7 +14,9 @@ export function isSessionOwner(owner: unknown): owner is SessionOwner {
   return typeof owner === "object" && owner !== null && "onSessionTaken" in owner;
 }
 
-/** A client that wants to continue its session: its connection, or the worker process with that connection. */
+/**
+ * A client that wants to continue its session: its connection, or the worker process with that connection.
+ */
 export interface SessionClaimant {
   /** It disconnected before the answer. */
   readonly isClosed: boolean;

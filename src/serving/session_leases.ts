@@ -72,7 +72,10 @@ const pingPart = 1 / 3;
 /** Renewals in one tick, and in the shortest timeout of this process's sessions. The higher rate holds. */
 const renewalsPerTick = 4;
 const renewalsPerTimeout = 10;
-/** A lease reaches this many intervals beyond the next ping: one until the next renewal, the rest for its answer. */
+/**
+ * A lease reaches this many intervals beyond the next ping: one until the next renewal, the rest for its
+ * answer.
+ */
 const reserveIntervals = 1.5;
 
 /** @returns The end of a lease, if both terms of the rule are `sinceMs` or later. */

@@ -1,15 +1,21 @@
 import type { FlowControl } from "./flow_control.ts";
 
 /**
- * The clock is read once per this much work: bytes of requests and replies, plus {@link requestWork} per request. These are some
- * 150 small requests, or one with a large reply.
+ * The clock is read once per this much work: bytes of requests and replies, plus {@link requestWork} per
+ * request. These are some 150 small requests, or one with a large reply.
  */
 const workPerClockRead = 64 * 1024;
 const requestWork = 256;
-/** A client whose requests take longer than this, in ms, asks for much. In a long event-loop turn it has to wait. */
+/**
+ * A client whose requests take longer than this, in ms, asks for much. In a long event-loop turn it has to
+ * wait.
+ */
 const muchMs = 1;
 
-/** Measures how long one client is served at a stretch. Counts work, since reading the clock for each request costs too much. */
+/**
+ * Measures how long one client is served at a stretch. Counts work, since reading the clock for each request
+ * costs too much.
+ */
 export class TimeSlice {
   /** True if the last requests took long, or there were none yet. */
   asksForMuch = true;

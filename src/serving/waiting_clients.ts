@@ -3,8 +3,9 @@ import type { ConnectRequest } from "../protocol/connect.ts";
 import type { Connection } from "./connection.ts";
 
 /**
- * Clients that connect during an election. Most elections take a few ms, but a client that every server has refused may pause for a
- * second. So for a short time after a server has lost its role, connect requests wait for the next one. (Apache refuses them.)
+ * Clients that connect during an election. Most elections take a few ms, but a client that every server has
+ * refused may pause for a second. So for a short time after a server has lost its role, connect requests wait
+ * for the next one. (Apache refuses them.)
  */
 export class WaitingClients {
   readonly #clock: Clock;

@@ -22,7 +22,9 @@ export interface WordRelay {
 export class WordAnswers {
   /** Answers for all processes of this server (`--workers`); undefined if there is only this one. */
   relay: WordRelay | undefined = undefined;
-  /** Reads the status of this process alone. The server sets it, and {@link settings}, before it has clients. */
+  /**
+   * Reads the status of this process alone. The server sets it, and {@link settings}, before it has clients.
+   */
   status!: () => StatusView;
   settings!: FourLetterSettings;
   readonly #host: WordHost;

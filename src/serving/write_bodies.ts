@@ -25,8 +25,8 @@ interface KeptWrite {
 /**
  * Keeps the bodies of pending writes, for the audit log or for the next leader.
  *
- * Buffers are used again, as the page faults of new ones cost more than the copying. If a write is never answered, its buffer is left to
- * the garbage collector.
+ * Buffers are used again, as the page faults of new ones cost more than the copying. If a write is never
+ * answered, its buffer is left to the garbage collector.
  */
 export class WriteBodies {
   #current = new BodyBuffer(bufferBytes);

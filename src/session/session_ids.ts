@@ -8,16 +8,19 @@ export interface SessionIdShare {
   readonly step: number;
 }
 
-/** The bits below the server's id. They wrap without a carry into it, which happens next in September 2039. */
+/**
+ * The bits below the server's id. They wrap without a carry into it, which happens next in September 2039.
+ */
 const countMask = (1n << 56n) - 1n;
 
 const allIds: SessionIdShare = { index: 0, step: 1 };
 
 /**
- * Gives out session ids. The first one is made of the server's id and the time, as in Apache, and each further one is higher.
+ * Gives out session ids. The first one is made of the server's id and the time, as in Apache, and each
+ * further one is higher.
  *
- * Nothing is stored. Ids are still unique after a restart, as long as the processes of a server together open fewer than 65,536
- * sessions per millisecond.
+ * Nothing is stored. Ids are still unique after a restart, as long as the processes of a server together open
+ * fewer than 65,536 sessions per millisecond.
  */
 export class SessionIds {
   readonly #first: SessionId;
@@ -30,7 +33,8 @@ export class SessionIds {
    * @param nowMs Wall time, which goes on over restarts.
    */
   constructor(serverId: number, nowMs: number, share: SessionIdShare = allIds) {
-    // The lowest 16 bits of the first id are zeros, so shares stay apart whatever their step was at an earlier start.
+    // The lowest 16 bits of the first id are zeros, so shares stay apart whatever their step was at an
+    // earlier start.
     this.#first = BigInt.asIntN(64, firstSessionId(serverId, nowMs) + BigInt(share.index));
     this.#step = BigInt(share.step);
   }

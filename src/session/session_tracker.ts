@@ -12,7 +12,9 @@ export class Session {
   timeoutMs: number;
   /** At the leader: the timeout in its newest createSession txn, which is all that the next leader knows. */
   recordedTimeoutMs: number;
-  /** When the last request or ping came, in monotonic ms. Connections set it directly. It must never go back. */
+  /**
+   * When the last request or ping came, in monotonic ms. Connections set it directly. It must never go back.
+   */
   heardMs: number;
   /** A closeSession txn is proposed for it: requests of its client are ignored. */
   closing = false;
@@ -22,7 +24,10 @@ export class Session {
   isLocal = false;
   /** Its client disconnected right after a large reply: the next one is replaced by an error. */
   refusesLargeReplies = false;
-  /** The connection or server that the client uses now; null while it is unknown. Writes from elsewhere get SESSIONMOVED. */
+  /**
+   * The connection or server that the client uses now; null while it is unknown. Writes from elsewhere get
+   * SESSIONMOVED.
+   */
   owner: unknown = null;
 
   /** The bucket that it is in, and its neighbours there. Set by the tracker. */
@@ -54,9 +59,10 @@ export interface SessionBucket {
 /**
  * The sessions of a server and when they expire (SessionTrackerImpl, ExpiryQueue).
  *
- * A session that was last heard at `heardMs` expires at `(floor((heardMs + timeoutMs) / tick) + 1) * tick`. Sessions with the same
- * deadline share a bucket. A request only sets {@link Session.heardMs}; the session moves to a later bucket when the old one is
- * due. So `bucket.timeMs <= deadline` always holds. All times are monotonic.
+ * A session that was last heard at `heardMs` expires at `(floor((heardMs + timeoutMs) / tick) + 1) * tick`.
+ * Sessions with the same deadline share a bucket. A request only sets {@link Session.heardMs}; the session
+ * moves to a later bucket when the old one is due. So `bucket.timeMs <= deadline` always holds. All times are
+ * monotonic.
  */
 export class SessionTracker {
   readonly #tickMs: number;
@@ -158,14 +164,17 @@ export class SessionTracker {
     return false;
   }
 
-  /** Counts every session as heard now. To be called after a time in which this server could not hear its clients. */
+  /**
+   * Counts every session as heard now. To be called after a time in which this server could not hear its
+   * clients.
+   */
   touchAll(nowMs: number): void {
     for (const session of this.sessions()) session.heardMs = nowMs;
   }
 
   /**
-   * Reopens a session after its closeSession txn failed, as on a full disk. It expires at the next tick unless its client is heard
-   * before.
+   * Reopens a session after its closeSession txn failed, as on a full disk. It expires at the next tick
+   * unless its client is heard before.
    */
   retryClosing(session: Session, nowMs: number): void {
     assert(session.closing, "only a closing session is tried again");
@@ -174,7 +183,10 @@ export class SessionTracker {
     this.#place(session);
   }
 
-  /** @returns True if an expired session has expired before, and its closeSession txn failed: nothing was heard since. */
+  /**
+   * @returns True if an expired session has expired before, and its closeSession txn failed: nothing was
+   *   heard since.
+   */
   isRetry({ heardMs, retriedMs }: Session): boolean {
     return heardMs === retriedMs;
   }

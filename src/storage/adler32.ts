@@ -3,7 +3,9 @@ const modulus = 65521;
 /** Bytes after which the sums are reduced, so that both stay below 2^31. */
 const reduceEvery = 3792;
 
-/** Adler32, the checksum of txn log entries and snapshots (RFC 1950, section 8). Takes the bytes in pieces. */
+/**
+ * Adler32, the checksum of txn log entries and snapshots (RFC 1950, section 8). Takes the bytes in pieces.
+ */
 export class Adler32 {
   #low = 1;
   #high = 0;

@@ -30,8 +30,8 @@ export const versionDirectory = "version-2";
 /**
  * Finds or creates a server's directories (FileTxnSnapLog).
  *
- * @throws {DataDirectoryError} If one is missing, cannot be created or written, or has files that belong into the other: then
- *   dataDir or dataLogDir was changed.
+ * @throws {DataDirectoryError} If one is missing, cannot be created or written, or has files that belong into
+ *   the other: then dataDir or dataLogDir was changed.
  */
 export function openDataDirs(options: DataDirsOptions): DataDirs {
   const { disk, dataDir, dataLogDir } = options;
@@ -71,7 +71,9 @@ function prepare({ disk, create }: DataDirsOptions, directory: string): void {
   }
 }
 
-/** Creates a directory durably. Otherwise a power failure could remove it later, with acknowledged txns in it. */
+/**
+ * Creates a directory durably. Otherwise a power failure could remove it later, with acknowledged txns in it.
+ */
 function makeDurably(disk: Disk, directory: string): void {
   const parents: string[] = [];
   for (let path = directory; !disk.exists(path) && parentOf(path) !== path; path = parentOf(path)) {
@@ -81,7 +83,10 @@ function makeDurably(disk: Disk, directory: string): void {
   for (const parent of parents) disk.fsyncDirectory(parent);
 }
 
-/** @param key Setting that names this directory. @param other Setting that names the directory for files of this kind. */
+/**
+ * @param key Setting that names this directory.
+ * @param other Setting that names the directory for files of this kind.
+ */
 function refuseStrays(
   disk: Disk,
   directory: string,

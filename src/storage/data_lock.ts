@@ -29,20 +29,22 @@ const lockName = ".zoon.lock";
 const systemLine = "locked by the system";
 
 /**
- * Prevents that two servers write to one data directory. The operating system's lock decides. Beside it there is a file, which Apache
- * ignores, with these lines:
+ * Prevents that two servers write to one data directory. The operating system's lock decides. Beside it there
+ * is a file, which Apache ignores, with these lines:
  *
  * 1. the process that holds the directory, for messages
  * 2. the place: device, inode, host and boot
  * 3. {@link systemLine}
  *
- * Earlier releases, and servers on a file system without locks, have only the file, without the third line. Such a file holds while its
- * process runs, and only in its place: not after `kill -9`, and not in a copy of the directory.
+ * Earlier releases, and servers on a file system without locks, have only the file, without the third line.
+ * Such a file holds while its process runs, and only in its place: not after `kill -9`, and not in a copy of
+ * the directory.
  *
  * Neither protects from a server on another machine.
  *
  * @throws {DataDirectoryError} If a running server holds the directory.
- * @throws {DiskError} If the file can be neither written nor read. A full disk is no error, since reads can be served.
+ * @throws {DiskError} If the file can be neither written nor read. A full disk is no error, since reads can
+ *   be served.
  */
 export function lockDataDir(disk: Disk, dataDir: string, holder: LockHolder): DataLock {
   const path = joinPath(dataDir, lockName);

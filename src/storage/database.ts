@@ -66,11 +66,11 @@ const compressions: Readonly<Record<ServerConfig["storage"]["snapshotCompression
 };
 
 /**
- * The state of a server in memory and on disk: the tree, txn log, snapshots and epochs, and the newest committed txns for
- * learners that lag.
+ * The state of a server in memory and on disk: the tree, txn log, snapshots and epochs, and the newest
+ * committed txns for learners that lag.
  *
- * A member applies a txn when it is committed, so its tree may be ahead of its log. Its files never are: epochs
- * and snapshots wait for the txns before them.
+ * A member applies a txn when it is committed, so its tree may be ahead of its log. Its files never are:
+ * epochs and snapshots wait for the txns before them.
  */
 export class Database {
   /** True if the disk has refused txns that the tree has. Then the data must be loaded again. */
@@ -177,7 +177,10 @@ export class Database {
     return durableZxid < Math.min(lastZxid, this.tree.lastProcessedZxid);
   }
 
-  /** Why the log, the latest snapshot or a leader's data could not be written, as on a full disk; null while all is well. */
+  /**
+   * Why the log, the latest snapshot or a leader's data could not be written, as on a full disk; null while
+   * all is well.
+   */
   get diskError(): DiskError | null {
     return this.log.error ?? this.snapshots.error ?? this.#syncError;
   }
@@ -189,8 +192,8 @@ export class Database {
   }
 
   /**
-   * Reads the state from the disk, and writes the first snapshot if there is none. A member with damaged data gets an
-   * empty tree, and changes no file: the missing ones may be put back.
+   * Reads the state from the disk, and writes the first snapshot if there is none. A member with damaged data
+   * gets an empty tree, and changes no file: the missing ones may be put back.
    *
    * @param beforeFirstSnapshot Adds to the tree what no txn adds, such as the membership.
    * @throws {RecoveryError | CorruptLogError | DiskError}
@@ -319,8 +322,8 @@ export class Database {
   }
 
   /**
-   * Another server has accepted this epoch. If this one has forgotten its own, it may have been the same: a leader accepts its epoch
-   * before it asks others to.
+   * Another server has accepted this epoch. If this one has forgotten its own, it may have been the same: a
+   * leader accepts its epoch before it asks others to.
    */
   recallAcceptedEpoch(epoch: number): void {
     const { epochs, isAcceptedKnown } = this.#record;
@@ -383,8 +386,10 @@ export class Database {
   /**
    * Removes all txns after `zxid` from the disk and loads the tree again.
    *
-   * @param leader The leader's data, if it tells. If that has these txns, it only sends them again, and no copy is kept.
-   * @returns False if the disk does not have the state at `zxid`, or is damaged. Then this server needs a leader's snapshot.
+   * @param leader The leader's data, if it tells. If that has these txns, it only sends them again, and no
+   *   copy is kept.
+   * @returns False if the disk does not have the state at `zxid`, or is damaged. Then this server needs a
+   *   leader's snapshot.
    * @throws {RecoveryError | CorruptLogError | DiskError}
    */
   truncate(zxid: Zxid, leader?: HistoryUpTo): boolean {
@@ -430,9 +435,10 @@ export class Database {
   }
 
   /**
-   * Replaces everything on disk by the tree, which came from a leader, durably. The old files are moved, not deleted: if the
-   * ensemble has lost data, they may be the last copy. A crash leaves the new state or the old one, perhaps without txns that
-   * the leader lacks. It leaves a doubt (doubt.ts) instead if the old state does not lead to the new one, or if txns followed the leader's tree.
+   * Replaces everything on disk by the tree, which came from a leader, durably. The old files are moved, not
+   * deleted: if the ensemble has lost data, they may be the last copy. A crash leaves the new state or the
+   * old one, perhaps without txns that the leader lacks. It leaves a doubt (doubt.ts) instead if the old
+   * state does not lead to the new one, or if txns followed the leader's tree.
    *
    * @throws {DiskError}
    */
@@ -485,7 +491,10 @@ export class Database {
     });
   }
 
-  /** Removes txns that the leader's tree lacks, as replay would apply them to it. @returns False if the log is damaged. */
+  /**
+   * Removes txns that the leader's tree lacks, as replay would apply them to it.
+   * @returns False if the log is damaged.
+   */
   #cutForTree(moved: MovedFiles): boolean {
     try {
       this.log.cut(this.#parts.tree.lastProcessedZxid, { moved });
@@ -522,7 +531,9 @@ export class Database {
     return new MovedFiles(this.#parts.disk, movedName("replaced", this.#parts.clock.wallMs()));
   }
 
-  /** Usually these txns were never committed. But if the ensemble has lost data, this may be the last copy. */
+  /**
+   * Usually these txns were never committed. But if the ensemble has lost data, this may be the last copy.
+   */
   #tellOfOldTxns({ directories }: MovedFiles): void {
     if (directories.length === 0) return;
     this.#parts.logger.warn("The leader lacks txns that this server had. They are kept for a week", {
@@ -557,7 +568,10 @@ function noDatabase(directory: string): string {
     "Put the data back; or, if the database is to be new, make an empty file named initialize beside version-2";
 }
 
-/** An epoch has one leader, so its first txn is the same on all members. The header has its time and its session. */
+/**
+ * An epoch has one leader, so its first txn is the same on all members. The header has its time and its
+ * session.
+ */
 function fingerprintOfTxn(bytes: Uint8Array, start: number): number {
   return fingerprintOf(bytes.subarray(start, start + txnHeaderBytes));
 }

@@ -2,8 +2,9 @@ import { type Disk, DiskError } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
 
 /**
- * Wraps a disk so that a directory that cannot be fsynced causes one warning, and no error. Some file systems refuse the call with
- * EINVAL, such as VirtualBox and 9p shares. (Apache never fsyncs a directory.) All other errors stay errors.
+ * Wraps a disk so that a directory that cannot be fsynced causes one warning, and no error. Some file systems
+ * refuse the call with EINVAL, such as VirtualBox and 9p shares. (Apache never fsyncs a directory.) All other
+ * errors stay errors.
  */
 export function withOptionalDirectoryFsync(disk: Disk, logger: Logger): Disk {
   let isReported = false;

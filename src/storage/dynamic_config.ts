@@ -9,9 +9,11 @@ import { parentOf } from "./file_names.ts";
 import { readBytes, removeIfThere, writeWhole } from "./small_files.ts";
 
 /**
- * Stores the members of an ensemble that can be reconfigured, in files beside zoo.cfg. A restarted server begins with them.
+ * Stores the members of an ensemble that can be reconfigured, in files beside zoo.cfg. A restarted server
+ * begins with them.
  *
- * - A proposed membership must be on disk before the server acknowledges it, as the acknowledgement must outlive a crash.
+ * - A proposed membership must be on disk before the server acknowledges it, as the acknowledgement must
+ *   outlive a crash.
  * - Each file is written as a whole or not at all.
  * - A crash between two steps leaves the old membership and the proposed one, or the new one.
  *
@@ -57,9 +59,9 @@ export class DynamicConfig {
   }
 
   /**
-   * Stores a committed membership, with which the server begins from now on. It is written to a file of its own, and
-   * `dynamicConfigFile` in zoo.cfg names that file. Other settings in zoo.cfg stay, except the client ports that the
-   * membership has.
+   * Stores a committed membership, with which the server begins from now on. It is written to a file of its
+   * own, and `dynamicConfigFile` in zoo.cfg names that file. Other settings in zoo.cfg stay, except the
+   * client ports that the membership has.
    *
    * @param isLast True if no newer membership is proposed. Then the file for a proposed one is removed.
    */
@@ -82,8 +84,8 @@ export class DynamicConfig {
 }
 
 /**
- * The lines in Apache's order. Letters outside of ASCII are escaped, as in every properties file. Each line ends with a newline, so
- * that `echo server.4=… >>` adds one.
+ * The lines in Apache's order. Letters outside of ASCII are escaped, as in every properties file. Each line
+ * ends with a newline, so that `echo server.4=… >>` adds one.
  */
 function textOf(membership: Membership): string {
   return membershipLines(membership).map(escapeValue).sort().map((line) => `${line}\n`).join("");

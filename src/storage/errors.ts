@@ -8,7 +8,10 @@ interface Place {
   readonly behind?: string;
 }
 
-/** A txn log is damaged or lacks txns. The server does not start: it might serve data that differs from what it acknowledged. */
+/**
+ * A txn log is damaged or lacks txns. The server does not start: it might serve data that differs from what
+ * it acknowledged.
+ */
 export class CorruptLogError extends Error {
   override name = "CorruptLogError";
   /** Path of the file. */
@@ -84,7 +87,10 @@ export class DataDirectoryError extends Error {
   override name = "DataDirectoryError";
 }
 
-/** True for an error that shows damaged data. Other errors, such as missing permissions, are for the operator to correct. */
+/**
+ * True for an error that shows damaged data. Other errors, such as missing permissions, are for the operator
+ * to correct.
+ */
 export function isDamage(error: unknown): error is RecoveryError | CorruptLogError | DiskError {
   return error instanceof RecoveryError || error instanceof CorruptLogError ||
     (error instanceof DiskError && error.code === "EIO");

@@ -8,8 +8,8 @@ import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
  *   snapshot.<hex>[.gz|.snappy]     snapshot of everything up to that zxid
  *   .<name>.partial                 a file that Zoon is still writing; Apache ignores it
  *
- * Every other name belongs to the operator: such files are not read, cut or removed. Apache reads `log.5.bak` as a log
- * too, and a forgotten copy brings back old values.
+ * Every other name belongs to the operator: such files are not read, cut or removed. Apache reads `log.5.bak`
+ * as a log too, and a forgotten copy brings back old values.
  */
 
 /** Files with a zxid in their name. */
@@ -88,7 +88,8 @@ export function zxidOfName(name: string, kind: FileKind): Zxid | null {
 }
 
 /**
- * Lists files that look like a copy of a log or snapshot, such as `log.5.bak`. Zoon ignores them, but Apache would read them.
+ * Lists files that look like a copy of a log or snapshot, such as `log.5.bak`. Zoon ignores them, but Apache
+ * would read them.
  *
  * @returns Names, sorted.
  */

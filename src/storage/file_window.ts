@@ -5,11 +5,13 @@ import { type ByteSource, FileSource } from "./byte_source.ts";
 const usualBytes = 256 * 1024;
 
 /**
- * A window into a file that is read from front to back. It grows if more bytes are needed at once. One window serves many
- * files.
+ * A window into a file that is read from front to back. It grows if more bytes are needed at once. One window
+ * serves many files.
  */
 export class FileWindow {
-  /** `bytes[at, #filled)` is read and not used yet. {@link has} may move these bytes and replace the array. */
+  /**
+   * `bytes[at, #filled)` is read and not used yet. {@link has} may move these bytes and replace the array.
+   */
   bytes: Uint8Array;
   view: DataView;
   at = 0;
@@ -43,7 +45,11 @@ export class FileWindow {
     return this.#filled - this.at;
   }
 
-  /** Reads on until `count` bytes are available from `at` on. @returns False if the file ends before. @throws {DiskError} */
+  /**
+   * Reads on until `count` bytes are available from `at` on.
+   * @returns False if the file ends before.
+   * @throws {DiskError}
+   */
   has(count: number): boolean {
     while (this.available < count) {
       this.#makeRoom();

@@ -14,8 +14,8 @@ export interface TimedFsync {
 }
 
 /**
- * Times the fsyncs that run on threads, while they last. A directory is slow from an fsync of 1 s or more until
- * the next one that is quicker.
+ * Times the fsyncs that run on threads, while they last. A directory is slow from an fsync of 1 s or more
+ * until the next one that is quicker.
  */
 export class FsyncTimer {
   /** The given disk, with its fsyncs timed. */
@@ -60,7 +60,10 @@ export class FsyncTimer {
     for (const fsync of this.#inFlight) fsync.ms += ms;
   }
 
-  /** Fsyncs a small file in each slow directory. Otherwise an idle server would not learn that its disk has recovered. */
+  /**
+   * Fsyncs a small file in each slow directory. Otherwise an idle server would not learn that its disk has
+   * recovered.
+   */
   probe(): void {
     if (this.#inFlight.size > 0) return;
     for (const directory of this.#slow.keys()) {

@@ -1,4 +1,7 @@
-/** Serial number, issuer and subject of X.509 certificates, in the form that ZooKeeper needs and the runtime does not have. */
+/**
+ * Serial number, issuer and subject of X.509 certificates, in the form that ZooKeeper needs and the runtime
+ * does not have.
+ */
 import { encodeHex } from "../base/bytes.ts";
 import { latin1 } from "../base/text.ts";
 import { DerError, type DerValue, readDer, Tag } from "./der.ts";
@@ -34,7 +37,8 @@ const names: Readonly<Record<string, string>> = {
 };
 
 /**
- * @returns The subject of a certificate as Java writes it: the id of scheme `x509` (X500Principal.getName, RFC 2253).
+ * @returns The subject of a certificate as Java writes it: the id of scheme `x509` (X500Principal.getName,
+ *   RFC 2253).
  * @throws {DerError} If the bytes are no certificate.
  */
 export function subjectOf(certificate: Uint8Array): string {

@@ -1,7 +1,10 @@
 import { isSameBytes } from "../base/bytes.ts";
 import { fieldsOf } from "./certificate.ts";
 
-/** @returns A certificate, then the one in `others` that signed it, then that one's signer, and so on: the order of TLS. */
+/**
+ * @returns A certificate, then the one in `others` that signed it, then that one's signer, and so on: the
+ *   order of TLS.
+ */
 export function orderedChain(own: Uint8Array, others: readonly Uint8Array[]): Uint8Array[] {
   const chain = [own];
   const left = others.filter((each) => each !== own).map((der) => ({ der, ...fieldsOf(der) }));

@@ -1,6 +1,7 @@
 /**
  * @param java Java's name of a cipher suite, as in zoo.cfg.
- * @returns OpenSSL's name; "" for a suite of TLS 1.3, which is always on; undefined for an unknown or outdated suite.
+ * @returns OpenSSL's name; "" for a suite of TLS 1.3, which is always on; undefined for an unknown or
+ *   outdated suite.
  */
 export function openSslCipher(java: string): string | undefined {
   if (/^TLS_(?:AES|CHACHA20)_/.test(java)) return "";

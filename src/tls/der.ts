@@ -1,4 +1,7 @@
-/** DER, the encoding of certificates, keys and PKCS12 stores: values made of a tag, a length and content (X.690). */
+/**
+ * DER, the encoding of certificates, keys and PKCS12 stores: values made of a tag, a length and content
+ * (X.690).
+ */
 
 /** Bytes are not valid DER, or hold another value than expected. */
 export class DerError extends Error {

@@ -22,7 +22,10 @@ export function isJks(bytes: Uint8Array): boolean {
   return bytes.length >= 12 && new DataView(bytes.buffer, bytes.byteOffset).getInt32(0) === magic;
 }
 
-/** Reads a JKS file. @throws {StoreError | JuteError | DerError} If the password is wrong or the file is damaged. */
+/**
+ * Reads a JKS file.
+ * @throws {StoreError | JuteError | DerError} If the password is wrong or the file is damaged.
+ */
 export function readJks(file: Uint8Array, password: string, functions: StoreCrypto): Store {
   const secret = utf16(password);
   const end = file.length - digestBytes;
@@ -70,7 +73,8 @@ function skipText(reader: JuteReader): void {
 }
 
 /**
- * Decrypts Sun's EncryptedPrivateKeyInfo: salt 20, encrypted key, check 20. The key was XORed with blocks of 20 bytes:
+ * Decrypts Sun's EncryptedPrivateKeyInfo: salt 20, encrypted key, check 20. The key was XORed with blocks of
+ * 20 bytes:
  *
  *     block 1 = SHA-1(password, salt), block n = SHA-1(password, block n - 1), check = SHA-1(password, key)
  */

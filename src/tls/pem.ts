@@ -10,8 +10,8 @@ export interface PemBlock {
 }
 
 /**
- * The body may not have five hyphens in a row. So each search for an END line stops at the next BEGIN line, and a file with many
- * of these and no END is read only once.
+ * The body may not have five hyphens in a row. So each search for an END line stops at the next BEGIN line,
+ * and a file with many of these and no END is read only once.
  */
 const block = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*(?:-{1,4}[^-]+)*)-----END \1-----/g;
 
@@ -19,9 +19,9 @@ const block = /-----BEGIN ([A-Z0-9 ]+)-----([^-]*(?:-{1,4}[^-]+)*)-----END \1---
 const headerLine = /(?:Proc-Type|DEK-Info):\s*[\w,-]+/g;
 
 /**
- * Finds the blocks of a PEM text, in their order, and ignores what is around them. A text that has been in an environment variable,
- * in JSON or in YAML may be indented, or have blanks or a written `\n` for its line ends. OpenSSL refuses those, so each block is
- * written anew.
+ * Finds the blocks of a PEM text, in their order, and ignores what is around them. A text that has been in an
+ * environment variable, in JSON or in YAML may be indented, or have blanks or a written `\n` for its line
+ * ends. OpenSSL refuses those, so each block is written anew.
  */
 export function pemBlocks(file: string): PemBlock[] {
   return Array.from(file.replace(/\\+[rn]/g, "\n").matchAll(block), ([, label, body]) => {

@@ -43,8 +43,8 @@ const oldCiphers: Readonly<Record<string, { readonly name: string; readonly keyB
 };
 
 /**
- * Largest number of rounds to turn a password into a key, which takes some seconds. Programs write stores with 2,000 to 600,000. A
- * damaged file may have any number.
+ * Largest number of rounds to turn a password into a key, which takes some seconds. Programs write stores
+ * with 2,000 to 600,000. A damaged file may have any number.
  */
 const iterationsMax = 1_000_000;
 
@@ -67,7 +67,10 @@ interface Bag {
   readonly isTrusted: boolean;
 }
 
-/** Reads a PKCS12 store. @throws {StoreError | DerError} If the password is wrong, or the store is damaged or unsupported. */
+/**
+ * Reads a PKCS12 store.
+ * @throws {StoreError | DerError} If the password is wrong, or the store is damaged or unsupported.
+ */
 export function readPkcs12(file: Uint8Array, password: string, functions: StoreCrypto): Store {
   const [, authSafe, mac] = readDer(file).children;
   const content = contentOf(authSafe);

@@ -1,6 +1,7 @@
 /**
- * RC2 (RFC 2268), to read the PKCS12 stores that OpenSSL 1 and Java up to 15 write by default. Runtimes no longer have this cipher. It
- * is weak, but a store's certificates are no secret: its keys are encrypted by another one.
+ * RC2 (RFC 2268), to read the PKCS12 stores that OpenSSL 1 and Java up to 15 write by default. Runtimes no
+ * longer have this cipher. It is weak, but a store's certificates are no secret: its keys are encrypted by
+ * another one.
  */
 
 /** A fixed permutation of all bytes. */
@@ -20,7 +21,10 @@ const table = Uint8Array.from(
 const rotations = [1, 2, 3, 5];
 const blockBytes = 8;
 
-/** Decrypts in CBC mode, and removes the padding. @throws {Error} If the padding is wrong, which a wrong key causes. */
+/**
+ * Decrypts in CBC mode, and removes the padding.
+ * @throws {Error} If the padding is wrong, which a wrong key causes.
+ */
 export function decryptRc2(key: Uint8Array, iv: Uint8Array, bytes: Uint8Array): Uint8Array {
   const words = expand(key);
   const output = new Uint8Array(bytes.length);

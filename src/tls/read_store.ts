@@ -8,8 +8,8 @@ import { isPkcs12, readPkcs12 } from "./pkcs12.ts";
 import { type Store, type StoreCrypto, StoreError } from "./store.ts";
 
 /**
- * Reads a key store or trust store in PEM, PKCS12 or JKS. It recognises the format by the content, not by the file's name: since
- * Java 9, keytool writes PKCS12 even into files called `.jks`.
+ * Reads a key store or trust store in PEM, PKCS12 or JKS. It recognises the format by the content, not by the
+ * file's name: since Java 9, keytool writes PKCS12 even into files called `.jks`.
  *
  * @throws {StoreError} If the format is unknown, the password is wrong or the file is damaged.
  */
@@ -25,7 +25,10 @@ export function readStore(file: Uint8Array, password: string, functions: StoreCr
   }
 }
 
-/** Windows exports a certificate as DER. A secret of Kubernetes, or a variable, may hold all of a PEM file in base64. */
+/**
+ * Windows exports a certificate as DER. A secret of Kubernetes, or a variable, may hold all of a PEM file in
+ * base64.
+ */
 function pemOf(file: Uint8Array): string {
   if (file[0] === Tag.sequence && file[1] === 0x82) return toPem("CERTIFICATE", file);
   const text = plainText(file);

@@ -7,7 +7,10 @@ import { StoreError } from "./store.ts";
 /** A list of revoked certificates (CRL, RFC 5280). */
 export interface RevocationList {
   readonly pem: string;
-  /** When the list expires, in ms since 1970. After that, TLS refuses all certificates. Undefined if it never expires. */
+  /**
+   * When the list expires, in ms since 1970. After that, TLS refuses all certificates. Undefined if it never
+   * expires.
+   */
   readonly nextUpdateMs: number | undefined;
   /** The authority whose certificates it lists. */
   readonly issuer: string;
@@ -15,7 +18,9 @@ export interface RevocationList {
   readonly serials: ReadonlySet<string>;
 }
 
-/** @returns True if one of the lists has this certificate. It does not look at the authorities that signed it. */
+/**
+ * @returns True if one of the lists has this certificate. It does not look at the authorities that signed it.
+ */
 export function isRevoked(certificate: Uint8Array, lists: readonly RevocationList[]): boolean {
   const { issuer, serial } = fieldsOf(certificate);
   const name = nameText(issuer), number = latin1(serial.content);
@@ -24,7 +29,10 @@ export function isRevoked(certificate: Uint8Array, lists: readonly RevocationLis
 
 const label = "X509 CRL";
 
-/** Reads the lists in a PEM file, or the one in a DER file. @throws {StoreError} If there is none, or one is damaged. */
+/**
+ * Reads the lists in a PEM file, or the one in a DER file.
+ * @throws {StoreError} If there is none, or one is damaged.
+ */
 export function readRevocationLists(file: Uint8Array): RevocationList[] {
   const text = file[0] === Tag.sequence ? toPem(label, file) : plainText(file);
   const blocks = pemBlocks(text).filter((each) => each.label === label);
@@ -39,7 +47,10 @@ export function readRevocationLists(file: Uint8Array): RevocationList[] {
   }
 }
 
-/** The fields are version (may be missing), algorithm, issuer, this update, next update and the list (both may be missing). */
+/**
+ * The fields are version (may be missing), algorithm, issuer, this update, next update and the list (both may
+ * be missing).
+ */
 function contentOf(der: Uint8Array): Omit<RevocationList, "pem"> {
   const fields = readDer(der).as(Tag.sequence, "a list").children[0]?.children ?? [];
   const at = fields.findIndex(isTime);

@@ -16,11 +16,17 @@ export interface StoredKey {
   /** PEM. Encrypted if there is a `passphrase`. */
   readonly key: string;
   readonly passphrase?: string;
-  /** PEM. The key's own certificate, then those that signed it. From a PEM file: all certificates, in the file's order. */
+  /**
+   * PEM. The key's own certificate, then those that signed it. From a PEM file: all certificates, in the
+   * file's order.
+   */
   readonly chain: readonly string[];
 }
 
-/** Cryptographic functions of the runtime that stores need. Algorithms have their usual names, such as `sha256`. */
+/**
+ * Cryptographic functions of the runtime that stores need. Algorithms have their usual names, such as
+ * `sha256`.
+ */
 export interface StoreCrypto {
   hash(algorithm: string, ...parts: readonly Uint8Array[]): Uint8Array;
   hmac(algorithm: string, key: Uint8Array, bytes: Uint8Array): Uint8Array;

@@ -12,8 +12,8 @@ import { aclBytes } from "./tree_bytes.ts";
 export const openAclKey = -1;
 
 /**
- * The key of a znode whose ACL is unknown. If a setACL came while a snapshot was written, the snapshot's ACL map may lack the new
- * ACL. Replaying that txn sets it.
+ * The key of a znode whose ACL is unknown. If a setACL came while a snapshot was written, the snapshot's ACL
+ * map may lack the new ACL. Replaying that txn sets it.
  */
 export const unknownAclKey = -2;
 
@@ -33,8 +33,8 @@ interface AclEntry {
 /**
  * ACLs by key. A znode stores the key, and equal ACLs have one.
  *
- * An ACL is removed with the last znode that has it. Keys are not reused, so that a snapshot that is being written can tell old
- * ACLs from new ones.
+ * An ACL is removed with the last znode that has it. Keys are not reused, so that a snapshot that is being
+ * written can tell old ACLs from new ones.
  */
 export class AclCache {
   readonly #byKey = new Map<number, AclEntry>();
@@ -67,7 +67,10 @@ export class AclCache {
     return this.#lastKey;
   }
 
-  /** Finds or adds an ACL for one more znode. Call {@link release} when the znode loses it. @returns Its key. */
+  /**
+   * Finds or adds an ACL for one more znode. Call {@link release} when the znode loses it.
+   * @returns Its key.
+   */
   keyOf(list: readonly Acl[]): number {
     const writer = this.#writer;
     writer.reset(4096);
@@ -90,7 +93,10 @@ export class AclCache {
     if (entry !== undefined) entry.references++;
   }
 
-  /** A znode no longer has this ACL. After the last one the ACL is removed. Does nothing for open and unknown ACLs. */
+  /**
+   * A znode no longer has this ACL. After the last one the ACL is removed. Does nothing for open and unknown
+   * ACLs.
+   */
   release(key: number): void {
     if (key === openAclKey) return;
     const entry = this.#byKey.get(key);
@@ -100,8 +106,8 @@ export class AclCache {
   }
 
   /**
-   * @returns The ACL with this key. For {@link unknownAclKey} it permits nothing to anybody but the super user, who can set
-   *   the right one if replay did not.
+   * @returns The ACL with this key. For {@link unknownAclKey} it permits nothing to anybody but the super
+   *   user, who can set the right one if replay did not.
    */
   get(key: number): readonly Acl[] {
     if (key === openAclKey) return openAcl;

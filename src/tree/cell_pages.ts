@@ -4,14 +4,16 @@ import { grown } from "./grown.ts";
 /*
  * An allocator for records of any size, in cells of about 500 fixed sizes.
  *
- * A page is a buffer that is cut into cells of one size. The first page of a size has about 16 KB and each further one twice as
- * much, up to 2048 cells or 256 KB (1 MB for cells above 4 KB). A cell above 64 KB has its own page. The address of a cell is
- * `page << 11 | cell`, which allows 2^20 pages: hundreds of gigabytes.
+ * A page is a buffer that is cut into cells of one size. The first page of a size has about 16 KB and each
+ * further one twice as much, up to 2048 cells or 256 KB (1 MB for cells above 4 KB). A cell above 64 KB has
+ * its own page. The address of a cell is `page << 11 | cell`, which allows 2^20 pages: hundreds of gigabytes.
  *
- * Sizes are 4 bytes apart up to 256 bytes, and then 1/32 of a power of two, so that on average 1.5 % of a cell is unused.
+ * Sizes are 4 bytes apart up to 256 bytes, and then 1/32 of a power of two, so that on average 1.5 % of a
+ * cell is unused.
  *
- * When deletes have left too many free cells of a size (a quarter of those in use, and a page more), the records of its emptiest
- * page move to other pages and the page is freed. One call moves 2048 small records at most.
+ * When deletes have left too many free cells of a size (a quarter of those in use, and a page more), the
+ * records of its emptiest page move to other pages and the page is freed. One call moves 2048 small records
+ * at most.
  */
 
 /** `page << 11 | cell`; never negative. */
@@ -101,7 +103,10 @@ export class CellPages {
     return (address & cellMask) * this.#cellBytes[address >>> cellBits];
   }
 
-  /** @returns True if a record of `wantedBytes` does not fit into a cell of `cellBytes`, or wastes more than half of it. */
+  /**
+   * @returns True if a record of `wantedBytes` does not fit into a cell of `cellBytes`, or wastes more than
+   *   half of it.
+   */
   isMisfit(cellBytes: number, wantedBytes: number): boolean {
     return wantedBytes > cellBytes || (cellBytes > exactSizeMax && wantedBytes < cellBytes >>> 1);
   }

@@ -26,8 +26,8 @@ const textEncoder = new TextEncoder();
 /**
  * The replicated state: znodes, sessions, and what is derived from them.
  *
- * Only {@link apply} changes it: with txns that a quorum committed, and in replay from disk. The exceptions are znodes that each
- * server writes by itself: the membership in /zookeeper/config, and the usage of quotas.
+ * Only {@link apply} changes it: with txns that a quorum committed, and in replay from disk. The exceptions
+ * are znodes that each server writes by itself: the membership in /zookeeper/config, and the usage of quotas.
  */
 export class DataTree {
   readonly store: ZnodeStore;
@@ -47,7 +47,8 @@ export class DataTree {
   readonly #txns: TxnApplier;
 
   /**
-   * @param options.store Must be empty. It gets the znodes of every tree: /zookeeper, /zookeeper/quota and /zookeeper/config.
+   * @param options.store Must be empty. It gets the znodes of every tree: /zookeeper, /zookeeper/quota and
+   *   /zookeeper/config.
    * @param options.digestEnabled Compute and compare the tree digest (`digest.enabled`).
    */
   constructor(
@@ -120,7 +121,8 @@ export class DataTree {
    * @param results Is told the outcome, for the reply; null if no client of this server waits for it.
    * @param events Is told the changes, for watches; null in replay.
    * @throws {UnknownTxnError} If its type is unknown. Nothing has changed then.
-   * @throws {JuteError} If it is malformed. Parts of a multi may be applied then, so the tree must not be used any more.
+   * @throws {JuteError} If it is malformed. Parts of a multi may be applied then, so the tree must not be
+   *   used any more.
    */
   apply(
     bytes: Uint8Array,
@@ -173,7 +175,10 @@ export class DataTree {
     this.#derived.onLoaded(ref, crc);
   }
 
-  /** Must be called for each znode of a snapshot that is not added to the store. @param crc What it adds to the digest. */
+  /**
+   * Must be called for each znode of a snapshot that is not added to the store.
+   * @param crc What it adds to the digest.
+   */
   onOmitted(aclKey: number, crc: number): void {
     this.acls.retain(aclKey);
     this.#derived.digest.addOmitted(crc);
@@ -197,7 +202,10 @@ export class DataTree {
     store.setAversion(ref, -1);
   }
 
-  /** Writes the membership to /zookeeper/config. Each server does this by itself, without a txn (DataTree.setData). */
+  /**
+   * Writes the membership to /zookeeper/config. Each server does this by itself, without a txn
+   * (DataTree.setData).
+   */
   setConfigData(text: string, version: Zxid, timeMs: number): void {
     this.ensureConfigZnode();
     const ref = this.store.findPath("/zookeeper/config");

@@ -10,7 +10,9 @@ import { HighCounters } from "./high_counters.ts";
 import { TreeDigest } from "./tree_digest.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
-/** Walks the tree in steps while txns are applied, to write a snapshot. It must be told of changes to come. */
+/**
+ * Walks the tree in steps while txns are applied, to write a snapshot. It must be told of changes to come.
+ */
 export interface TreeWalker {
   /** Data, ACL or stat of the znode are about to change. */
   beforeChange(ref: ZnodeRef): void;
@@ -19,11 +21,11 @@ export interface TreeWalker {
 }
 
 /**
- * What is derived from the znodes and changes with them: the digest, quota usage, the ephemerals of each session, and containers
- * and TTL znodes. It also tells {@link TreeWalker}s.
+ * What is derived from the znodes and changes with them: the digest, quota usage, the ephemerals of each
+ * session, and containers and TTL znodes. It also tells {@link TreeWalker}s.
  *
- * To change a znode in the store, call {@link beforeChange}, make the change, and then call {@link onChanged} or
- * {@link onDataChanged}.
+ * To change a znode in the store, call {@link beforeChange}, make the change, and then call {@link onChanged}
+ * or {@link onDataChanged}.
  */
 export class DerivedState {
   readonly digest: TreeDigest;

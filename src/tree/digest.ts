@@ -2,14 +2,15 @@ import { crc32 } from "../base/crc32.ts";
 import { int64Of } from "../jute/int_at.ts";
 
 /*
- * The tree digest (DigestCalculator, AdHash; version 2) is the sum of one CRC-32 for each znode, in 64 bits that wrap. The CRC is
- * over
+ * The tree digest (DigestCalculator, AdHash; version 2) is the sum of one CRC-32 for each znode, in 64 bits
+ * that wrap. The CRC is over
  *
  *   path  UTF-8, the root's is empty
  *   data  nothing if null
  *   60    czxid mzxid pzxid ctime mtime version cversion aversion ephemeralOwner, big-endian
  *
- * Znodes below /zookeeper/ count as 0, since each server writes its own quota usage there; /zookeeper itself counts.
+ * Znodes below /zookeeper/ count as 0, since each server writes its own quota usage there; /zookeeper itself
+ * counts.
  *
  * Every CRC here is an int32. The sum takes its bits as unsigned.
  */

@@ -19,17 +19,22 @@ const historyInterval = 128;
 const historyLength = 1024;
 
 /**
- * Compares the tree's digest with those in txns and snapshots. Differences are counted and logged (DataTree.compareDigest).
+ * Compares the tree's digest with those in txns and snapshots. Differences are counted and logged
+ * (DataTree.compareDigest).
  *
- * The digest is compared once a second, not after each txn. That is enough: a tree that differs goes on to differ, unless the wrong
- * znode is overwritten or deleted.
+ * The digest is compared once a second, not after each txn. That is enough: a tree that differs goes on to
+ * differ, unless the wrong znode is overwritten or deleted.
  *
- * A snapshot is written while the tree changes. So a tree that was loaded from one is complete only when replay has reached the
- * zxid that the snapshot gives for its digest. Before that nothing is compared or recorded.
+ * A snapshot is written while the tree changes. So a tree that was loaded from one is complete only when
+ * replay has reached the zxid that the snapshot gives for its digest. Before that nothing is compared or
+ * recorded.
  */
 export class DigestAudit {
   #mismatches = 0;
-  /** True if a difference was logged since the tree was created or loaded. Later ones follow from it, and are only counted. */
+  /**
+   * True if a difference was logged since the tree was created or loaded. Later ones follow from it, and are
+   * only counted.
+   */
   #isReported = false;
   #agreedZxid: Zxid = -1;
   /** The newest txn with a digest that differed from the tree's; -1 if a later one agreed. */
@@ -40,14 +45,20 @@ export class DigestAudit {
   #awaited: ZxidDigest | null = null;
   /** See {@link awaitMatch}. */
   #awaitsMatch = false;
-  /** The newest txn, 0 for none since the tree was created or loaded; its digest, and whether that was compared. */
+  /**
+   * The newest txn, 0 for none since the tree was created or loaded; its digest, and whether that was
+   * compared.
+   */
   #zxid: Zxid = 0;
   #version = 0;
   #high = 0;
   #low = 0;
   #isLookedAt = true;
   readonly #history = new Deque<ZxidDigest>(historyLength);
-  /** How many of the newest entries of the history were taken from txns. They are right if a later txn's digest matches. */
+  /**
+   * How many of the newest entries of the history were taken from txns. They are right if a later txn's
+   * digest matches.
+   */
   #unproven = 0;
 
   constructor(digest: TreeDigest, logger: Logger) {
@@ -61,13 +72,18 @@ export class DigestAudit {
     return this.#mismatches;
   }
 
-  /** The newest txn with a digest that matched the tree's; -1 for none since the tree was created or loaded. */
+  /**
+   * The newest txn with a digest that matched the tree's; -1 for none since the tree was created or loaded.
+   */
   get agreedZxid(): Zxid {
     this.look();
     return this.#agreedZxid;
   }
 
-  /** The newest txn whose digest could be compared, if it differed from the tree's; null if it agreed, or there is none. */
+  /**
+   * The newest txn whose digest could be compared, if it differed from the tree's; null if it agreed, or
+   * there is none.
+   */
   get contradiction(): { readonly zxid: Zxid; readonly agreedZxid: Zxid } | null {
     this.look();
     return this.#contradictedZxid < 0 ? null : { zxid: this.#contradictedZxid, agreedZxid: this.#agreedZxid };
@@ -90,8 +106,8 @@ export class DigestAudit {
   /**
    * A snapshot was loaded that has this digest.
    *
-   * @param snapshotZxid Of the snapshot. If the digest is older, or has zxid 0 as in a new database, the tree counts as complete,
-   *   and txns are compared from now on.
+   * @param snapshotZxid Of the snapshot. If the digest is older, or has zxid 0 as in a new database, the tree
+   *   counts as complete, and txns are compared from now on.
    */
   expect(digest: ZxidDigest, snapshotZxid: Zxid): void {
     this.#awaited = digest.zxid > 0 && digest.zxid >= snapshotZxid ? digest : null;
@@ -99,8 +115,8 @@ export class DigestAudit {
   }
 
   /**
-   * Differences do not count until a txn's digest matches. Either the tree came from a leader, without a digest
-   * and with parts of later txns, or the leader is known to write wrong digests.
+   * Differences do not count until a txn's digest matches. Either the tree came from a leader, without a
+   * digest and with parts of later txns, or the leader is known to write wrong digests.
    */
   awaitMatch(): void {
     this.#awaitsMatch = true;
@@ -170,7 +186,9 @@ export class DigestAudit {
     if (this.#history.length > historyLength) this.#history.shift();
   }
 
-  /** Compares the snapshot's digest once replay has reached its zxid. If there is no such txn, it is dropped. */
+  /**
+   * Compares the snapshot's digest once replay has reached its zxid. If there is no such txn, it is dropped.
+   */
   #settle(zxid: Zxid): void {
     const awaited = this.#awaited;
     if (awaited === null || zxid < awaited.zxid) return;

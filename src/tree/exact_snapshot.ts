@@ -12,8 +12,9 @@ const savedChunkBytes = 64 * 1024;
 /**
  * Writes a tree in steps, exactly as it was at {@link zxid}, while txns are applied.
  *
- * A znode that is not written yet is saved before it changes or is removed, after its ancestors. The next step writes
- * what was saved. So the memory needed is at most the snapshot's size, even if nobody takes the bytes while everything changes.
+ * A znode that is not written yet is saved before it changes or is removed, after its ancestors. The next
+ * step writes what was saved. So the memory needed is at most the snapshot's size, even if nobody takes the
+ * bytes while everything changes.
  */
 export class ExactSnapshotCursor extends TreeSnapshotCursor {
   /** Bytes that the whole tree will take. */

@@ -1,8 +1,8 @@
 /**
  * Hashes the bytes of a path: HalfSipHash-1-3, 32 bits.
  *
- * The hash has a key of two 32-bit values that clients do not know. Otherwise a client could make look-ups slow by creating many
- * znodes whose paths have the same hash.
+ * The hash has a key of two 32-bit values that clients do not know. Otherwise a client could make look-ups
+ * slow by creating many znodes whose paths have the same hash.
  *
  * @returns An int32.
  * @see Aumasson and Bernstein, "SipHash: a fast short-input PRF"; vectors of Linux, lib/test_siphash.c

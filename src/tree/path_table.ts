@@ -11,12 +11,13 @@ export interface PathRecords {
 /*
  * A hash table with linear probing, from the hash of a path to its record.
  *
- * An entry is `ref << 6 | tag`, and 0 is none. The high bits of the hash give the place where a search begins. The tag is the low 6
- * bits of the hash: a search reads the record only where the tag matches, which is one in 64 of the wrong entries. Removing an
- * entry closes the gap.
+ * An entry is `ref << 6 | tag`, and 0 is none. The high bits of the hash give the place where a search
+ * begins. The tag is the low 6 bits of the hash: a search reads the record only where the tag matches, which
+ * is one in 64 of the wrong entries. Removing an entry closes the gap.
  *
- * Capacities are 2^k and 3 * 2^(k-1). Growing and shrinking take no pause: each insert and remove moves some entries from the old
- * table to the new one, and until all are moved, a look-up that misses in the new table searches the old one too.
+ * Capacities are 2^k and 3 * 2^(k-1). Growing and shrinking take no pause: each insert and remove moves some
+ * entries from the old table to the new one, and until all are moved, a look-up that misses in the new table
+ * searches the old one too.
  */
 
 const tagBits = 6;
@@ -32,7 +33,10 @@ const loadGrown = 0.54;
 const loadShrunk = 0.4;
 /** Places of the old table that one change moves. All are moved before the new table is full. */
 const movedPerChange = 8;
-/** Growing makes room for at most this many times the present records: the first estimates may be far too high. */
+/**
+ * Growing makes room for at most this many times the present records: the first estimates may be far too
+ * high.
+ */
 const expectedMax = 8192;
 /** Replaces an entry of the old table that was moved or removed. */
 const moved = 1;

@@ -18,14 +18,15 @@ export function isQuotaPath(bytes: Uint8Array, start: number, length: number): b
 }
 
 /**
- * Quotas. The limits of a path are the data of `/zookeeper/quota<path>/zookeeper_limits`, and its usage that of
- * `/zookeeper/quota<path>/zookeeper_stats` (Quotas, DataTree).
+ * Quotas. The limits of a path are the data of `/zookeeper/quota<path>/zookeeper_limits`, and its usage that
+ * of `/zookeeper/quota<path>/zookeeper_stats` (Quotas, DataTree).
  *
- * A znode counts for the deepest limited path at or above it. Each server writes the usage by itself, without a txn, so version
- * and mzxid do not change, and the tree digest does not include these znodes.
+ * A znode counts for the deepest limited path at or above it. Each server writes the usage by itself, without
+ * a txn, so version and mzxid do not change, and the tree digest does not include these znodes.
  *
- * There are two differences from Apache. A limit on / is ignored, which stops Apache's server. If the limit of a path is deleted,
- * those of paths below it stay; Apache drops them until its next start (PathTrie.deletePath).
+ * There are two differences from Apache. A limit on / is ignored, which stops Apache's server. If the limit
+ * of a path is deleted, those of paths below it stay; Apache drops them until its next start
+ * (PathTrie.deletePath).
  */
 export class Quotas {
   readonly #store: ZnodeStore;
@@ -62,8 +63,8 @@ export class Quotas {
   }
 
   /**
-   * @returns True if a request would exceed a hard limit. An exceeded soft limit is only logged. Pending txns do not count
-   *   (ZooKeeperServer.checkQuota).
+   * @returns True if a request would exceed a hard limit. An exceeded soft limit is only logged. Pending txns
+   *   do not count (ZooKeeperServer.checkQuota).
    * @param path The znode that is created or changed.
    * @param countDelta 1 for a create, 0 for a setData.
    * @param bytesDelta Bytes of data that are added; may be negative.

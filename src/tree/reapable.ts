@@ -19,8 +19,9 @@ export interface ReapableFields {
 }
 
 /**
- * @returns True for a container or TTL znode that is to be deleted (ContainerManager.getCandidates). It has no children. A container
- *   is due if it had a child, or waited for one for too long; a TTL znode, if its time has passed.
+ * @returns True for a container or TTL znode that is to be deleted (ContainerManager.getCandidates). It has
+ *   no children. A container is due if it had a child, or waited for one for too long; a TTL znode, if its
+ *   time has passed.
  * @param nowMs Wall time in ms.
  * @param neverUsedMs How long a container may wait for its first child, in ms; 0 is no limit.
  */

@@ -1,8 +1,10 @@
 /**
  * The text in quota znodes, for limits and usage: `count=N,bytes=M`, or with more keys
- * `count=N,bytes=M=;byteHardLimit=B;countHardLimit=C`. The extra `=` makes parsers before 3.5 ignore the rest (StatsTrack).
+ * `count=N,bytes=M=;byteHardLimit=B;countHardLimit=C`. The extra `=` makes parsers before 3.5 ignore the rest
+ * (StatsTrack).
  *
- * An absent, empty or unreadable value counts as -1, no limit: clients write this text, so it may hold anything.
+ * An absent, empty or unreadable value counts as -1, no limit: clients write this text, so it may hold
+ * anything.
  */
 export class StatsTrack {
   /** Znodes: used, or the soft limit. */

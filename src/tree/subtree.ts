@@ -1,7 +1,8 @@
 import { noZnode, type ZnodeRef, type ZnodeStore } from "./znode_store.ts";
 
 /**
- * Calls `visit` for every znode below `top`, parents before their children. The store must not change meanwhile.
+ * Calls `visit` for every znode below `top`, parents before their children. The store must not change
+ * meanwhile.
  *
  * @param visit Returns false to end the search.
  */

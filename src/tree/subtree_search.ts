@@ -1,5 +1,6 @@
 /**
- * Finds the subtree that takes most of a tree's bytes, without a long pause and without a cost for each write.
+ * Finds the subtree that takes most of a tree's bytes, without a long pause and without a cost for each
+ * write.
  *
  * 1. Go through all znodes by number, some in each step, and add up their bytes.
  * 2. After about each thousandth of the tree's bytes, take the present znode's path as a sample.

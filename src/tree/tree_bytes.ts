@@ -1,6 +1,6 @@
 /**
- * What the parts of a tree count towards `maxTreeBytes`. The figures are close to the memory that they take, but
- * depend on the data alone: all servers count the same, and a delete frees at once what its create took.
+ * What the parts of a tree count towards `maxTreeBytes`. The figures are close to the memory that they take,
+ * but depend on the data alone: all servers count the same, and a delete frees at once what its create took.
  */
 
 /** A znode without its path and data: the stat, and its entries in the tables. */

@@ -8,8 +8,9 @@ const markedMax = 2048;
 const initialWords = 8;
 
 /**
- * The digest of a tree. A change only marks the znode, and marked znodes are hashed when the digest is read. So one that was set
- * many times in between is hashed once. To compute the digest after each txn would take 13 % of the CPU time of a write.
+ * The digest of a tree. A change only marks the znode, and marked znodes are hashed when the digest is read.
+ * So one that was set many times in between is hashed once. To compute the digest after each txn would take
+ * 13 % of the CPU time of a write.
  */
 export class TreeDigest {
   readonly #store: ZnodeStore;

@@ -2,8 +2,8 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { ZnodeRef } from "./znode_store.ts";
 
 /**
- * Is told each change of a znode while a txn is applied, in the order in which watches fire (DataTree). The ACLs, given by key,
- * decide who may see the watch event.
+ * Is told each change of a znode while a txn is applied, in the order in which watches fire (DataTree). The
+ * ACLs, given by key, decide who may see the watch event.
  */
 export interface TreeEvents {
   /** True while there are no watches: then the tree calls nothing and builds no strings. */

@@ -29,10 +29,12 @@ const endBytes = 5;
 const skipCostBytes = 64;
 
 /**
- * Writes a tree in steps while txns are applied. The result is fuzzy: replaying every txn after {@link zxid} makes it exact.
+ * Writes a tree in steps while txns are applied. The result is fuzzy: replaying every txn after {@link zxid}
+ * makes it exact.
  *
- * Sessions and ACLs are written as they were at the start, and each znode as it is when the cursor reaches it. Znodes that were
- * deleted before that are missing. Those created after the start are left out, since replay creates them.
+ * Sessions and ACLs are written as they were at the start, and each znode as it is when the cursor reaches
+ * it. Znodes that were deleted before that are missing. Those created after the start are left out, since
+ * replay creates them.
  */
 export class TreeSnapshotCursor implements TreeWalker {
   /** The newest txn that the snapshot has for certain. */
@@ -125,7 +127,10 @@ export class TreeSnapshotCursor implements TreeWalker {
     return this.tree.store.czxidOf(ref) > this.#newestCzxid;
   }
 
-  /** Writes what a subclass saved of znodes that changed, up to a length of `enough`. @returns True when all is written. */
+  /**
+   * Writes what a subclass saved of znodes that changed, up to a length of `enough`.
+   * @returns True when all is written.
+   */
   protected writeSaved(_writer: JuteWriter, _enough: number): boolean {
     return true;
   }
@@ -136,8 +141,8 @@ export class TreeSnapshotCursor implements TreeWalker {
     else store.writePath(ref, writer);
     store.writeData(ref, writer);
     const aclKey = store.aclKeyOf(ref);
-    // The map of ACLs lacks one that was set since the start, and in replay Apache may use its key for another. Replaying that
-    // setACL sets it.
+    // The map of ACLs lacks one that was set since the start, and in replay Apache may use its key for
+    // another. Replaying that setACL sets it.
     writer.longNumber(aclKey > this.#lastAclKey ? unknownAclKey : aclKey);
     store.writeStatPersisted(ref, writer);
   }
@@ -155,7 +160,10 @@ export class TreeSnapshotCursor implements TreeWalker {
 
 /** Chooses the znodes of a snapshot that a tree gets. The others count in its digest, and keep their ACLs. */
 export interface ZnodeChoice {
-  /** @returns True for the znode at the path in `bytes[start, start + length)`. It must also be true for all znodes above that. */
+  /**
+   * @returns True for the znode at the path in `bytes[start, start + length)`. It must also be true for all
+   *   znodes above that.
+   */
   has(bytes: Uint8Array, start: number, length: number): boolean;
   /** An ACL of the file has this key in the tree. */
   onAcl(keyInFile: number, key: number): void;
@@ -167,8 +175,8 @@ const plausibleFieldBytes = 256 * 1024 * 1024;
 const prefetchedZnodes = 32;
 
 /**
- * Loads a tree that {@link TreeSnapshotCursor} or Apache's server wrote, piece by piece. The tree can be used when {@link done} is
- * true. The caller sets its zxid.
+ * Loads a tree that {@link TreeSnapshotCursor} or Apache's server wrote, piece by piece. The tree can be used
+ * when {@link done} is true. The caller sets its zxid.
  */
 export class TreeSnapshotLoader {
   readonly #tree: DataTree;
@@ -189,8 +197,8 @@ export class TreeSnapshotLoader {
 
   /**
    * @param tree Is emptied. There must be no cursor on it.
-   * @param fieldBytesMax Raises the largest size of a path or data above 256 MiB, in bytes. The limit for clients does not apply,
-   *   since znodes may have been written while it was higher.
+   * @param fieldBytesMax Raises the largest size of a path or data above 256 MiB, in bytes. The limit for
+   *   clients does not apply, since znodes may have been written while it was higher.
    * @param choice Leaves out znodes; null for none.
    */
   constructor(tree: DataTree, fieldBytesMax = 0, choice: ZnodeChoice | null = null) {
@@ -240,7 +248,10 @@ export class TreeSnapshotLoader {
     while (!this.#takeZnodes()) yield;
   }
 
-  /** @returns True at the end of the tree. Like the methods for single records, it returns false if more bytes are needed. */
+  /**
+   * @returns True at the end of the tree. Like the methods for single records, it returns false if more bytes
+   *   are needed.
+   */
   #takeZnodes(): boolean {
     for (;;) {
       const count = this.#prefetch();

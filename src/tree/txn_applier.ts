@@ -24,14 +24,16 @@ const ttlMark = -0x100000000000000n;
 /**
  * Applies txns to the tree: those that a quorum committed, and those of the log in replay.
  *
- * A snapshot is written while txns are applied. It has all txns up to its zxid and perhaps parts of later ones, so replay may apply
- * a txn for the second time. With these rules (DataTree.processTxn) the result is right all the same:
+ * A snapshot is written while txns are applied. It has all txns up to its zxid and perhaps parts of later
+ * ones, so replay may apply a txn for the second time. With these rules (DataTree.processTxn) the result is
+ * right all the same:
  *
- * - If a znode or its parent is missing, nothing happens (NONODE); but a delete first raises the parent's pzxid.
+ * - If a znode or its parent is missing, nothing happens (NONODE); but a delete first raises the parent's
+ *   pzxid.
  * - A create of a znode that exists only sets its ACL (NODEEXISTS).
  * - A parent's cversion and pzxid only rise. Versions are set to the values in the txn.
- * - If a znode to be deleted has children, it was created again later. All of them are deleted, and replay creates them again.
- *   Apache would leave the children without a parent.
+ * - If a znode to be deleted has children, it was created again later. All of them are deleted, and replay
+ *   creates them again. Apache would leave the children without a parent.
  */
 export class TxnApplier {
   readonly #store: ZnodeStore;
@@ -101,7 +103,10 @@ export class TxnApplier {
     return this.#zxid;
   }
 
-  /** Applies a txn, or a part of a multi, whose body the reader is at. @returns 0, or the error for the client. */
+  /**
+   * Applies a txn, or a part of a multi, whose body the reader is at.
+   * @returns 0, or the error for the client.
+   */
   #applyOne(type: number): number {
     this.#resultRef = noZnode;
     switch (type) {

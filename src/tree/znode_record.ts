@@ -23,12 +23,16 @@ import type { Zxid } from "../protocol/zxid.ts";
  *   guarded   aclKey 4  aversion 4                  the open ACL, 0
  *   owned     ephemeralOwner 8                      0
  *
- * Most znodes keep most of the values that they were created with. So a group is added by the first change that needs it, and then
- * stays. Beside path and data a znode takes 32 bytes, 52 after a setData, and 88 with all groups. Numbers of the stat are
- * big-endian, as in snapshots; the others are little-endian. The parent is found by its path.
+ * Most znodes keep most of the values that they were created with. So a group is added by the first change
+ * that needs it, and then stays. Beside path and data a znode takes 32 bytes, 52 after a setData, and 88 with
+ * all groups. Numbers of the stat are big-endian, as in snapshots; the others are little-endian. The parent
+ * is found by its path.
  */
 
-/** A znode in its store, by number. The number stays while the znode exists, and is reused afterwards. 0 is no znode. */
+/**
+ * A znode in its store, by number. The number stays while the znode exists, and is reused afterwards. 0 is no
+ * znode.
+ */
 export type ZnodeRef = number;
 
 export const noZnode: ZnodeRef = 0;
@@ -163,10 +167,11 @@ export function setStatIn(view: DataView, at: number, stat: DataView, from: numb
 }
 
 /**
- * Writes the stat to `target[to]`. Every read needs this, so it walks through the groups once and does not look for each field.
+ * Writes the stat to `target[to]`. Every read needs this, so it walks through the groups once and does not
+ * look for each field.
  *
- * @param form "persisted": the 60 bytes of a snapshot. "client": the 68 bytes of a reply, where cversion counts deleted
- *   children too, and dataLength and numChildren stand before pzxid.
+ * @param form "persisted": the 60 bytes of a snapshot. "client": the 68 bytes of a reply, where cversion
+ *   counts deleted children too, and dataLength and numChildren stand before pzxid.
  */
 export function copyStatOf(
   view: DataView,

@@ -30,8 +30,8 @@ const initialSlots = 256;
 /**
  * Znode records (znode_record.ts) in pages of bytes, found by path or by handle.
  *
- * A handle is an index into a table of addresses, so it stays valid when its record moves: because its data outgrew the cell, or
- * because a page is emptied after deletes.
+ * A handle is an index into a table of addresses, so it stays valid when its record moves: because its data
+ * outgrew the cell, or because a page is emptied after deletes.
  */
 export class ZnodeRecords implements CellMover, PathRecords {
   readonly #key0: number;
@@ -80,7 +80,10 @@ export class ZnodeRecords implements CellMover, PathRecords {
     this.#freeSlot = 0;
   }
 
-  /** The page of a record. It changes when the record moves: see {@link ensure}, {@link setData} and {@link remove}. */
+  /**
+   * The page of a record. It changes when the record moves: see {@link ensure}, {@link setData} and
+   * {@link remove}.
+   */
   bytesOf(ref: ZnodeRef): Uint8Array {
     return this.#pages.bytesAt(this.#slots[ref]);
   }
@@ -177,7 +180,10 @@ export class ZnodeRecords implements CellMover, PathRecords {
     setStatIn(this.viewOf(ref), this.atOf(ref), this.#stats.of(stat), statStart);
   }
 
-  /** Gives the record a group of fields, with their default values, if it lacks it. The record, and others, may move. */
+  /**
+   * Gives the record a group of fields, with their default values, if it lacks it. The record, and others,
+   * may move.
+   */
   ensure(ref: ZnodeRef, group: Group): void {
     const view = this.viewOf(ref);
     const at = this.atOf(ref);

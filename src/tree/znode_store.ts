@@ -47,12 +47,13 @@ const statGroups = [groups.modified, groups.lineage, groups.guarded, groups.owne
 const textEncoder = new TextEncoder();
 
 /**
- * Stores znodes. A znode is a record in a page of bytes, not an object, so a million znodes give the garbage collector nothing to do.
- * It is found by a hash of its path's bytes in the request, and its stat and data are copied from the page to the reply: a read
- * decodes no string and creates no object.
+ * Stores znodes. A znode is a record in a page of bytes, not an object, so a million znodes give the garbage
+ * collector nothing to do. It is found by a hash of its path's bytes in the request, and its stat and data
+ * are copied from the page to the reply: a read decodes no string and creates no object.
  *
- * A path is given as its bytes in the request (UTF-8, absolute, without a slash at the end). "" and "/" are the root. Versions and
- * counters are stored as in snapshots: `cversion` counts created children only, and {@link writeStat} derives what clients see.
+ * A path is given as its bytes in the request (UTF-8, absolute, without a slash at the end). "" and "/" are
+ * the root. Versions and counters are stored as in snapshots: `cversion` counts created children only, and
+ * {@link writeStat} derives what clients see.
  *
  * Bounds: 2^26 znodes, and paths below 2^27 bytes.
  */
@@ -99,7 +100,10 @@ export class ZnodeStore {
     return this.#records.has(ref);
   }
 
-  /** Tells about how many znodes there will soon be, which makes their insertion faster; 0 if that is not known. */
+  /**
+   * Tells about how many znodes there will soon be, which makes their insertion faster; 0 if that is not
+   * known.
+   */
   expect(size: number): void {
     this.#records.expect(size);
   }
@@ -135,7 +139,10 @@ export class ZnodeStore {
     return this.#lastParent = this.find(bytes, start, parentLength);
   }
 
-  /** Makes the next {@link findHashed} with this hash faster. For many znodes that will be looked up one after the other. */
+  /**
+   * Makes the next {@link findHashed} with this hash faster. For many znodes that will be looked up one after
+   * the other.
+   */
   prefetch(hash: number): void {
     this.#records.prefetch(hash);
   }
@@ -162,8 +169,8 @@ export class ZnodeStore {
    *
    * @param path The whole path's bytes are `path[pathStart, pathStart + pathLength)`.
    * @param data Its bytes are `data[dataStart, dataStart + dataLength)`; a length of -1 stands for null data.
-   * @param stat 60 bytes of StatPersisted at `stat[statStart]`, big-endian as in a snapshot: czxid mzxid ctime
-   *   mtime version cversion aversion ephemeralOwner pzxid.
+   * @param stat 60 bytes of StatPersisted at `stat[statStart]`, big-endian as in a snapshot: czxid mzxid
+   *   ctime mtime version cversion aversion ephemeralOwner pzxid.
    * @param hash The path's {@link hash}, if it is known.
    */
   insert(
@@ -354,7 +361,10 @@ export class ZnodeStore {
     setPzxidIn(this.#records.viewOf(ref), this.#records.atOf(ref), zxid);
   }
 
-  /** @returns The first child, or {@link noZnode}. With {@link nextSiblingOf} it lists all children, in any order. */
+  /**
+   * @returns The first child, or {@link noZnode}. With {@link nextSiblingOf} it lists all children, in any
+   *   order.
+   */
   firstChildOf(ref: ZnodeRef): ZnodeRef {
     return firstChildIn(this.#records.viewOf(ref), this.#records.atOf(ref));
   }
@@ -443,7 +453,9 @@ export class ZnodeStore {
     return contentCrc(path, view, dataIn(view, at), view.getInt32(at + dataLengthAt, true));
   }
 
-  /** @returns What the znode adds to the tree digest (digest.ts): a CRC32, as an int32; 0 below /zookeeper. */
+  /**
+   * @returns What the znode adds to the tree digest (digest.ts): a CRC32, as an int32; 0 below /zookeeper.
+   */
   digestOf(ref: ZnodeRef): number {
     const view = this.#records.viewOf(ref);
     const at = this.#records.atOf(ref);

@@ -5,8 +5,8 @@ const firstSizeMax = 32_768;
 const partCount = 61;
 
 /**
- * A map by path that grows without a long pause. The runtime rebuilds a Map in one go, which takes 100 ms for a million entries. So
- * once the first map has been full, new paths are spread over many maps, by their hash.
+ * A map by path that grows without a long pause. The runtime rebuilds a Map in one go, which takes 100 ms for
+ * a million entries. So once the first map has been full, new paths are spread over many maps, by their hash.
  */
 export class PathMap<Value> {
   /** Has the paths of this map. Null until the first one is set, as it takes a megabyte. */

@@ -11,8 +11,8 @@ import { type Watcher, WatcherPaths } from "./watcher_paths.ts";
 export type { Watcher, WatcherPaths };
 
 /*
- * Cost with Bun 1.4.5 and paths of 26 characters. Memory: 180 to 215 bytes per watch if a connection has 10 or more, 245 for
- * its only one. To fire 10,000 watches on one znode takes 0.8 ms.
+ * Cost with Bun 1.4.5 and paths of 26 characters. Memory: 180 to 215 bytes per watch if a connection has 10
+ * or more, 245 for its only one. To fire 10,000 watches on one znode takes 0.8 ms.
  */
 
 /** Watches that reads set: on the znode (getData, exists) or on its list of children (getChildren). */
@@ -31,18 +31,22 @@ const everyMode = inData | inChild;
 /** The watchers of one path. Most paths have one. */
 type Watchers = WatcherPaths | Set<WatcherPaths>;
 
-/** A disconnected watcher with more paths than this is removed from the tables in steps. Thousands may disconnect at once. */
+/**
+ * A disconnected watcher with more paths than this is removed from the tables in steps. Thousands may
+ * disconnect at once.
+ */
 const pathsAtOnceMax = 8;
 /** The step of {@link WatchManager.onManyEvents}. */
 const manyEvents = 4096;
 
 /**
- * Stores watches, and sends events when a txn changes what is watched (DataTree, WatchManager, WatcherMode of 3.9).
+ * Stores watches, and sends events when a txn changes what is watched (DataTree, WatchManager, WatcherMode of
+ * 3.9).
  *
- * There are two tables by path: data, for changes of a znode, and child, for changes of its list of children. At each path a
- * watcher can have several modes at the same time: standard (used up by its first event), persistent, and recursive (the znode
- * and everything below; data table only). A change sends one event to a watcher, however many of its modes match. Paths need
- * not exist and are not checked.
+ * There are two tables by path: data, for changes of a znode, and child, for changes of its list of children.
+ * At each path a watcher can have several modes at the same time: standard (used up by its first event),
+ * persistent, and recursive (the znode and everything below; data table only). A change sends one event to a
+ * watcher, however many of its modes match. Paths need not exist and are not checked.
  */
 export class WatchManager {
   /** Number of events sent since the start. */
@@ -52,7 +56,10 @@ export class WatchManager {
   readonly #metrics: ServerMetrics;
   readonly #data = new PathMap<Watchers>();
   readonly #child = new PathMap<Watchers>();
-  /** The recursive watches of the data table once more, so that a change need not look at other watches of its path's ancestors. */
+  /**
+   * The recursive watches of the data table once more, so that a change need not look at other watches of its
+   * path's ancestors.
+   */
   readonly #recursive = new PathMap<Watchers>();
   /** Number of paths with recursive watches, by length. Ancestors of other lengths need no lookup. */
   readonly #recursiveLengths = new Map<number, number>();
@@ -111,7 +118,10 @@ export class WatchManager {
     this.#addModes(watcher, path, dataRecursive);
   }
 
-  /** Removes a watcher's watches of one type at exactly this path, without an event. @returns False if it had none. */
+  /**
+   * Removes a watcher's watches of one type at exactly this path, without an event.
+   * @returns False if it had none.
+   */
   remove(watcher: Watcher, path: string, type: WatcherType): boolean {
     const paths = watcher.watches;
     if (paths === null) return false;
@@ -130,8 +140,8 @@ export class WatchManager {
   }
 
   /**
-   * Removes all watches of a disconnected watcher. It gets no more events and is no longer counted. If it had many watches, the
-   * tables contain it until {@link sweep} has removed it.
+   * Removes all watches of a disconnected watcher. It gets no more events and is no longer counted. If it had
+   * many watches, the tables contain it until {@link sweep} has removed it.
    */
   removeAll(watcher: Watcher): void {
     const paths = watcher.watches;
@@ -187,7 +197,10 @@ export class WatchManager {
     this.#endChange(this.#metrics.nodeChildrenWatches);
   }
 
-  /** A znode was deleted: NodeDeleted for its path, once per watcher of either table; NodeChildrenChanged for the parent. */
+  /**
+   * A znode was deleted: NodeDeleted for its path, once per watcher of either table; NodeChildrenChanged for
+   * the parent.
+   */
   onDeleted(path: string, aclKey: number, parentPath: string, parentAclKey: number, zxid: Zxid): void {
     this.#fireData(EventType.nodeDeleted, path, aclKey, zxid);
     this.#fireChild(EventType.nodeDeleted, path, aclKey, zxid);
@@ -247,7 +260,10 @@ export class WatchManager {
     this.#fire(this.#child, childStandard, type, path, aclKey, zxid);
   }
 
-  /** Sends an event to the watchers that a table has at exactly `path`, and removes their standard watches there. */
+  /**
+   * Sends an event to the watchers that a table has at exactly `path`, and removes their standard watches
+   * there.
+   */
   #fire(
     table: PathMap<Watchers>,
     standard: number,
@@ -273,7 +289,10 @@ export class WatchManager {
     for (const paths of watchers) this.#notify(paths, type, path, aclKey, zxid);
   }
 
-  /** Removes a standard watch. @returns True if the table still has the watcher at that path, for another mode. */
+  /**
+   * Removes a standard watch.
+   * @returns True if the table still has the watcher at that path, for another mode.
+   */
   #useUp(
     paths: WatcherPaths,
     table: PathMap<Watchers>,
@@ -332,7 +351,10 @@ export class WatchManager {
     }
   }
 
-  /** Removes a watcher from the tables in which it has lost all modes. @param left The modes that it still has at the path. */
+  /**
+   * Removes a watcher from the tables in which it has lost all modes.
+   * @param left The modes that it still has at the path.
+   */
   #unlink(paths: WatcherPaths, path: string, lost: number, left = 0): void {
     if ((lost & inData) !== 0 && (left & inData) === 0) unlink(this.#data, path, paths);
     if ((lost & inChild) !== 0 && (left & inChild) === 0) unlink(this.#child, path, paths);

@@ -4,9 +4,11 @@ import type { Zxid } from "../protocol/zxid.ts";
 /** A client's connection, which gets watch events. */
 export interface Watcher {
   /**
-   * Something that it watches has changed. This may queue the event or remove all watches of this watcher, and do nothing else.
+   * Something that it watches has changed. This may queue the event or remove all watches of this watcher,
+   * and do nothing else.
    *
-   * @param aclKey ACL of the znode. Without READ permission the client gets no event, but a standard watch is used up.
+   * @param aclKey ACL of the znode. Without READ permission the client gets no event, but a standard watch is
+   *   used up.
    */
   onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid): void;
   /** Null without any watch. Set by the WatchManager. */
@@ -14,7 +16,8 @@ export interface Watcher {
 }
 
 /**
- * All watches of one watcher: the watched paths, and for each path the modes of the watch as bits (see WatchManager).
+ * All watches of one watcher: the watched paths, and for each path the modes of the watch as bits (see
+ * WatchManager).
  *
  * Most watchers have one path. It is kept without a map, which takes 400 bytes.
  */

@@ -4,8 +4,8 @@ import type { ConnectionStatus, ExpirySet, StatusView } from "../admin/status_vi
 import type { SessionId } from "../protocol/session_id.ts";
 
 /**
- * What one process of a server contributes to the reply to a four-letter word, sent as JSON. Lists are empty unless
- * the word prints them.
+ * What one process of a server contributes to the reply to a four-letter word, sent as JSON. Lists are empty
+ * unless the word prints them.
  */
 export interface StatusShare {
   readonly connectionCount: number;
@@ -65,7 +65,10 @@ export function decodeStatusShare(text: string): StatusShare {
   );
 }
 
-/** @returns The status of a server with several processes: that of the main process, and what the others contribute. */
+/**
+ * @returns The status of a server with several processes: that of the main process, and what the others
+ *   contribute.
+ */
 export function groupStatus(main: StatusView, shares: readonly StatusShare[]): StatusView {
   const metrics = new ServerMetrics();
   metrics.copy(main.metrics);

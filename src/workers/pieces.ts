@@ -23,7 +23,11 @@ export function sendPieces(link: QuorumLink, number: number, text: string): void
 export class Pieces {
   readonly #parts: Uint8Array[] = [];
 
-  /** @param reader Stands after the word's number. @returns The whole answer, or null if more follows. @throws {JuteError} */
+  /**
+   * @param reader Stands after the word's number.
+   * @returns The whole answer, or null if more follows.
+   * @throws {JuteError}
+   */
   take(reader: JuteReader): string | null {
     const isLast = reader.bool();
     this.#parts.push(reader.bytes.slice(reader.position, reader.end));

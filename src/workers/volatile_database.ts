@@ -2,8 +2,8 @@ import type { EpochName, Epochs } from "../storage/recovery/epoch_files.ts";
 import { Database } from "../storage/database.ts";
 
 /**
- * The state of a worker process, which keeps nothing on disk: after a restart it gets everything from the main process. It
- * never reads or writes the disk it is given.
+ * The state of a worker process, which keeps nothing on disk: after a restart it gets everything from the
+ * main process. It never reads or writes the disk it is given.
  */
 export class VolatileDatabase extends Database {
   /** The tree is empty or incomplete: a snapshot is needed. */

@@ -44,9 +44,9 @@ const silentTicksMax = 5;
 const silentMsMin = 5000;
 
 /**
- * The main process's side of `zoon server --workers N`. Workers follow the main process as observers follow a leader, and each
- * serves a part of the clients. They forward writes to it (worker_requests.ts), and get each txn after it was applied here:
- * a worker may lag behind the main process, and is never ahead of it.
+ * The main process's side of `zoon server --workers N`. Workers follow the main process as observers follow a
+ * leader, and each serves a part of the clients. They forward writes to it (worker_requests.ts), and get each
+ * txn after it was applied here: a worker may lag behind the main process, and is never ahead of it.
  */
 export class WorkerHub implements ServerWorkers {
   readonly words: WorkerWords;

@@ -66,7 +66,10 @@ export class WorkerLink implements SessionOwner {
     this.link.send(WorkerPacketType.refused, -1, out.view());
   }
 
-  /** The main process has no role. The worker holds its clients and connects again. @param silentMs Since the leader was heard. */
+  /**
+   * The main process has no role. The worker holds its clients and connects again.
+   * @param silentMs Since the leader was heard.
+   */
   tellHold(silentMs: number): void {
     const out = this.#begin();
     out.int(Math.ceil(silentMs));

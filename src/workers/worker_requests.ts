@@ -1,6 +1,7 @@
 /**
- * Answers what workers ask the main process on behalf of their clients: writes, syncs and the state of sessions. A leader or
- * standalone server treats them as its own clients' requests; a follower or observer forwards them to its leader.
+ * Answers what workers ask the main process on behalf of their clients: writes, syncs and the state of
+ * sessions. A leader or standalone server treats them as its own clients' requests; a follower or observer
+ * forwards them to its leader.
  */
 import { OpCode } from "../protocol/op_code.ts";
 import { PacketType, type QuorumPacket } from "../protocol/quorum_packet.ts";

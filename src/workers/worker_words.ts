@@ -19,7 +19,10 @@ interface PendingWord {
   finish(): void;
 }
 
-/** Answers four-letter words for a server with workers. Words about connections or watches need a part from each worker. */
+/**
+ * Answers four-letter words for a server with workers. Words about connections or watches need a part from
+ * each worker.
+ */
 export class WorkerWords {
   /** Knows the main process alone. */
   readonly #own: WordAnswers;
@@ -43,7 +46,10 @@ export class WorkerWords {
     else answer(status());
   }
 
-  /** Collects what all processes of the server know that `word` tells. Calls `done` once, now or within {@link shareMs}. */
+  /**
+   * Collects what all processes of the server know that `word` tells. Calls `done` once, now or within
+   * {@link shareMs}.
+   */
   collect(word: FourLetterWord, done: (view: StatusView) => void): void {
     const { status } = this.#own;
     if (!groupWords.has(word)) return done(status());

@@ -1,4 +1,7 @@
-/** Sessions that are abandoned, as those of crashed clients are. Each leaves an ephemeral that the servers have to delete. */
+/**
+ * Sessions that are abandoned, as those of crashed clients are. Each leaves an ephemeral that the servers
+ * have to delete.
+ */
 import { ZkError } from "../../mod.ts";
 import type { Chance } from "../kit/chance.ts";
 import { RecordedClient } from "./recorded_client.ts";

@@ -1,6 +1,7 @@
 /**
- * Faults and load in rounds on one ensemble. After each round all faults are healed, the ensemble must serve again within a
- * time limit, and the replies to clients are checked. The next round starts with the data and logs of this one.
+ * Faults and load in rounds on one ensemble. After each round all faults are healed, the ensemble must serve
+ * again within a time limit, and the replies to clients are checked. The next round starts with the data and
+ * logs of this one.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -101,7 +102,8 @@ export class ChaosRun {
     const ensemble = await createEnsemble(alike(flavor, servers, observers), {
       ...{ dir, binary, hasProxies: true, heapMb: 256, base: sampleCfg(options.tickMs) },
       flags: workers > 1 ? ["--workers", String(workers)] : [],
-      // Logs roll and snapshots are taken all the time, so that a lagging server needs more than the txns in memory.
+      // Logs roll and snapshots are taken all the time, so that a lagging server needs more than the txns in
+      // memory.
       cfg: { snapCount: String(chance.whole(500, 4499)) },
       onDeath: (what) => deaths.push(what),
     });

@@ -1,8 +1,9 @@
 /**
- * One disk of three is damaged again and again under load. The server has to repair itself from the others each time, and no acknowledged
- * write may be lost.
+ * One disk of three is damaged again and again under load. The server has to repair itself from the others
+ * each time, and no acknowledged write may be lost.
  *
- * Each write raises the version of its znode by one, and each znode has one writer. So the version tells if a write is missing.
+ * Each write raises the version of its znode by one, and each znode has one writer. So the version tells if a
+ * write is missing.
  */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,7 +28,9 @@ export interface DamageReport {
   unknown: number;
   /** By kind. */
   damages: Record<string, number>;
-  /** How often the server took the data of its leader. The other damages were of files that it did not need. */
+  /**
+   * How often the server took the data of its leader. The other damages were of files that it did not need.
+   */
   repairs: number;
   /** Longest time from the start of the damaged server until it served, ms. */
   worstRepairMs: number;

@@ -29,7 +29,8 @@ export async function dumpTree(server: string): Promise<Znodes> {
             zk.rawRequest(OpCode.getChildren, body),
           ]);
         } catch (error) {
-          if (error instanceof ZkError && error.code === ErrorCode.noNode) return null; // Its session has just gone.
+          // Its session has just ended.
+          if (error instanceof ZkError && error.code === ErrorCode.noNode) return null;
           throw error;
         }
       }));

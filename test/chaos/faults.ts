@@ -1,4 +1,7 @@
-/** Faults of a running ensemble. Each fault ends by itself. If the round ends first, the caller repairs the network and restarts the servers. */
+/**
+ * Faults of a running ensemble. Each fault ends by itself. If the round ends first, the caller repairs the
+ * network and restarts the servers.
+ */
 import type { Chance } from "../kit/chance.ts";
 import { both, clients, type Link, link } from "../../testing/links.ts";
 import type { Ensemble, Member } from "../kit/ensemble.ts";

@@ -1,5 +1,6 @@
 /**
- * Waits with a time limit, and repeats requests after a lost connection: an ensemble may drop connections again while it recovers.
+ * Waits with a time limit, and repeats requests after a lost connection: an ensemble may drop connections
+ * again while it recovers.
  */
 import { ConnectionLossError, SessionExpiredError } from "../../mod.ts";
 
@@ -21,7 +22,8 @@ export async function within<T>(ms: number, what: string, promise: Promise<T>): 
 }
 
 /**
- * Calls `run`, and calls it again if it fails because a connection was lost, for `ms` at most. `run` must be safe to repeat.
+ * Calls `run`, and calls it again if it fails because a connection was lost, for `ms` at most. `run` must be
+ * safe to repeat.
  */
 export async function insist<T>(ms: number, what: string, run: () => Promise<T>): Promise<T> {
   const endMs = performance.now() + ms;

@@ -1,9 +1,9 @@
 /**
  * Checks real servers with the simulator's checkers, round after round.
  *
- * The checkers need txns and client events in one order, but the times in the logs cannot be compared with those of the clients. So
- * each txn is placed as late as possible: just before the first event that proves it committed. If even this order breaks a property,
- * the clocks are not the reason.
+ * The checkers need txns and client events in one order, but the times in the logs cannot be compared with
+ * those of the clients. So each txn is placed as late as possible: just before the first event that proves it
+ * committed. If even this order breaks a property, the clocks are not the reason.
  */
 import type { TraceEvent } from "../../src/base/trace.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
@@ -42,7 +42,10 @@ export interface JudgeOptions {
 
 /** The server that is said to have proposed and committed all agreed txns. It always leads. */
 const everyServer = 0;
-/** The server that is said to have proposed the ends of sessions that clients were told of. It always leads, and commits nothing. */
+/**
+ * The server that is said to have proposed the ends of sessions that clients were told of. It always leads,
+ * and commits nothing.
+ */
 const anyLeader = -1;
 
 /** See the head of this file. */
@@ -133,10 +136,11 @@ export class Judge {
   }
 
   /**
-   * A leader of Apache's answers syncs from its own state, and may lack a write that was acknowledged a moment before. It applies a
-   * write after its followers may have done so, and does not wait for that if the sync is of its own client
-   * (ProposalRequestProcessor.java). And it asks no quorum, so it may have been replaced without knowing (Leader.java, processSync).
-   * It notices that within a time limit, unless servers were stopped or cut off.
+   * A leader of Apache's answers syncs from its own state, and may lack a write that was acknowledged a
+   * moment before. It applies a write after its followers may have done so, and does not wait for that if the
+   * sync is of its own client (ProposalRequestProcessor.java). And it asks no quorum, so it may have been
+   * replaced without knowing (Leader.java, processSync). It notices that within a time limit, unless servers
+   * were stopped or cut off.
    */
   #isExcused(sync: Operation, missed: Operation): boolean {
     const { staleMs } = this.#options;

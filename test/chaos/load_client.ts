@@ -1,6 +1,6 @@
 /**
- * A client with all kinds of requests, several of them in flight. Requests and replies are recorded. When its session has ended it
- * opens another one.
+ * A client with all kinds of requests, several of them in flight. Requests and replies are recorded. When its
+ * session has ended it opens another one.
  */
 import { ConnectionLossError, ZkError, type ZooKeeper } from "../../mod.ts";
 import type { Chance } from "../kit/chance.ts";

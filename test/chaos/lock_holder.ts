@@ -1,7 +1,8 @@
 /**
- * A program that takes a lock again and again, and adds 1 to a counter in a store that is not ZooKeeper's. Standard output and
- * input are its connection to that store: `get TOKEN` is answered by the counter, `set TOKEN VALUE` by `ok` or `late`. It does
- * not look whether it still has the lock before it writes: the store has to refuse a write that comes too late.
+ * A program that takes a lock again and again, and adds 1 to a counter in a store that is not ZooKeeper's.
+ * Standard output and input are its connection to that store: `get TOKEN` is answered by the counter,
+ * `set TOKEN VALUE` by `ok` or `late`. It does not look whether it still has the lock before it writes: the
+ * store has to refuse a write that comes too late.
  *
  * Arguments: address of the servers, session timeout in ms.
  */

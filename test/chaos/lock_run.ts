@@ -1,7 +1,8 @@
 /**
- * Holders of a lock are killed, paused for twice their session timeout and cut off, and so are the servers. Each adds 1 to a
- * counter while it has the lock. The counter's store checks fencing tokens: it refuses a write with an older token than the newest it
- * has seen. So no addition may be lost, even if a holder wrongly believes that it still has the lock.
+ * Holders of a lock are killed, paused for twice their session timeout and cut off, and so are the servers.
+ * Each adds 1 to a counter while it has the lock. The counter's store checks fencing tokens: it refuses a
+ * write with an older token than the newest it has seen. So no addition may be lost, even if a holder wrongly
+ * believes that it still has the lock.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { connect as dial, createServer, type Server, type Socket } from "node:net";

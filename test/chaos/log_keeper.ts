@@ -1,9 +1,9 @@
 /**
  * Keeps the txn logs of running servers, also those that the servers delete.
  *
- * A server deletes its logs when its leader sends it a snapshot. After some faults every server has done so, and no txn from before
- * is left. So each log gets a second name, a hard link, soon after it appears. The server writes and cuts the same file under both
- * names, and its deletion takes only the first.
+ * A server deletes its logs when its leader sends it a snapshot. After some faults every server has done so,
+ * and no txn from before is left. So each log gets a second name, a hard link, soon after it appears. The
+ * server writes and cuts the same file under both names, and its deletion takes only the first.
  */
 import { existsSync, linkSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +15,10 @@ import { LogFileReader } from "../../src/storage/log/log_file_reader.ts";
 import type { Member } from "../kit/ensemble.ts";
 import { type TakenTxns, TxnLogs } from "./txn_logs.ts";
 
-/** Where a server has its logs, and where they are kept: on the same file system, which a hard link cannot leave. */
+/**
+ * Where a server has its logs, and where they are kept: on the same file system, which a hard link cannot
+ * leave.
+ */
 export interface LogPlace {
   readonly server: number;
   readonly logs: string;
@@ -32,13 +35,19 @@ interface KeptLog {
   readonly inode: number;
   /** The log that it continues; null if the server had none when this one appeared. */
   readonly previous: KeptLog | null;
-  /** Zxids of the snapshots that its server had beside it. One from a leader stands for txns that no log of the server has. */
+  /**
+   * Zxids of the snapshots that its server had beside it. One from a leader stands for txns that no log of
+   * the server has.
+   */
   snapshots: readonly number[];
   /** Its newest txn; that of the log before it if it has none; null if unknown. */
   lastZxid: number | null;
 }
 
-/** A log appears, and may be deleted, between two looks. A server that needs a snapshot has to find a leader first. */
+/**
+ * A log appears, and may be deleted, between two looks. A server that needs a snapshot has to find a leader
+ * first.
+ */
 const lookEveryMs = 20;
 
 /** See the head of this file. */
@@ -76,7 +85,8 @@ export class LogKeeper {
       const snapshots = exists ? listDated(nodeDisk, place.logs, "snapshot").map(({ zxid }) => zxid) : [];
       for (const log of logs) {
         let kept = before?.get(log.name) ?? null;
-        // A server with a full disk removes the log that it has just created, and later creates another one of that name.
+        // A server with a full disk removes the log that it has just created, and later creates another one
+        // of that name.
         const isOther = log === logs.at(-1) && kept?.inode !== inodeOf(log.path);
         if (kept === null || isOther) kept = this.#keep(place, log, previous);
         if (kept === null) continue;
@@ -129,7 +139,10 @@ function inodeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.ino ?? 0;
 }
 
-/** @returns Null if there is none, or only those from the start of an epoch, which do not tell the last txn before it. */
+/**
+ * @returns Null if there is none, or only those from the start of an epoch, which do not tell the last txn
+ *   before it.
+ */
 function snapshotBefore(zxid: number, snapshots: readonly number[]): number | null {
   return snapshots.findLast((one) => one < zxid && (one === 0 || counterOf(one) > 0)) ?? null;
 }

@@ -14,7 +14,10 @@ export interface OutliveOptions {
   readonly waitMsMax: number;
 }
 
-/** Waits until the sessions of abandoned clients have expired. The checkers report those left after the time limit. */
+/**
+ * Waits until the sessions of abandoned clients have expired. The checkers report those left after the time
+ * limit.
+ */
 export async function outliveSessions(options: OutliveOptions): Promise<void> {
   const { servers, folder, recording, lookMsMax, waitMsMax } = options;
   const live = new Set(recording.live.map(({ id }) => id));

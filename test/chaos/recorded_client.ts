@@ -1,6 +1,6 @@
 /**
- * The product's client, with a recorder between it and its sockets. So the checkers see every request, reply and watch event as
- * it was sent, also those that the client makes by itself.
+ * The product's client, with a recorder between it and its sockets. So the checkers see every request, reply
+ * and watch event as it was sent, also those that the client makes by itself.
  */
 import type { ClientOptions, ZooKeeper } from "../../mod.ts";
 import type { Socket, SocketEvents } from "../../src/base/network.ts";
@@ -61,7 +61,8 @@ export class RecordedClient {
       },
     };
     this.zk = new Client({ ...environment, network }, servers.join(","), options);
-    // Either a server said so, which is recorded already, or the client gave up after a long time without a server.
+    // Either a server said so, which is recorded already, or the client gave up after a long time without a
+    // server.
     this.zk.onState(({ state }) => {
       if (state === "expired") this.#end("gave up");
     });

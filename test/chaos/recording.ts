@@ -1,4 +1,7 @@
-/** All requests, replies and events of a round's clients in one order: one process runs all of them, and its clock decides. */
+/**
+ * All requests, replies and events of a round's clients in one order: one process runs all of them, and its
+ * clock decides.
+ */
 import type { ClientEvent } from "../simulation/checkers/checker.ts";
 import type { Operation } from "../simulation/clients/operation.ts";
 
@@ -19,7 +22,10 @@ export interface SessionRecord {
   how: "live" | "closed" | "expired" | "abandoned";
 }
 
-/** A period in which some servers were cut off or did not run, so that an old leader may not know of a new one. */
+/**
+ * A period in which some servers were cut off or did not run, so that an old leader may not know of a new
+ * one.
+ */
 export interface Disturbance {
   readonly name: string;
   readonly beganMs: number;

@@ -13,8 +13,8 @@ export interface SessionClock {
 }
 
 /**
- * Checks that no session expires while its client is active, and that none outlives its client. Only chaos checks this: in the simulator a
- * client may be paused, and its clock may run at another rate.
+ * Checks that no session expires while its client is active, and that none outlives its client. Only chaos
+ * checks this: in the simulator a client may be paused, and its clock may run at another rate.
  */
 export class SessionTimes implements Checker {
   readonly property = "SessionTimes";
@@ -50,7 +50,8 @@ export class SessionTimes implements Checker {
   #onExpired(id: bigint): void {
     const session = this.#clock.session(id);
     if (session === undefined) return;
-    // If a follower dies, the leader does not learn which clients were active since its last ping, half a tick ago at most.
+    // If a follower dies, the leader does not learn which clients were active since its last ping, half a
+    // tick ago at most.
     const heardMs = this.#heardMs.get(id) ?? session.beganMs;
     const earlyMs = heardMs + session.timeoutMs - this.#clock.tickMs - this.#clock.nowMs();
     if (earlyMs <= 0) return;

@@ -8,8 +8,8 @@ const sizeMb = 512;
 const insideVariable = "ZOON_CHAOS_NAMESPACE";
 
 /**
- * Runs this program again in a mount namespace of its own, so that its disks end with it, and exits with its code. Returns
- * at once inside the namespace, and where none is permitted.
+ * Runs this program again in a mount namespace of its own, so that its disks end with it, and exits with its
+ * code. Returns at once inside the namespace, and where none is permitted.
  */
 export async function enterMountNamespace(): Promise<void> {
   const flags = process.getuid?.() === 0 ? ["--mount"] : ["--mount", "--map-root-user"];
@@ -61,7 +61,10 @@ export class SmallDisk {
     if (existsSync(this.#dir)) cpSync(this.#dir, dir, { recursive: true });
   }
 
-  /** Unmounts it with its files. Lazily, since files that this process has just removed may still be open (see node_disk.ts). */
+  /**
+   * Unmounts it with its files. Lazily, since files that this process has just removed may still be open (see
+   * node_disk.ts).
+   */
   unmount(): void {
     spawnSync("umount", ["-l", this.#dir], { stdio: "ignore" });
   }

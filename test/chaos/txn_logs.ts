@@ -1,10 +1,11 @@
 /**
  * The txns that the ensemble agreed on, from the logs of all its servers.
  *
- * No single log has them all: a server lacks the txns that it got in a snapshot, and may keep txns that were never committed. So the txns
- * are followed backwards from the newest one. Within an epoch, the previous txn has a counter that is lower by one. The first txn of an
- * epoch follows the last txn that its leader had. A server logs it only when it has all those txns, too, some perhaps from a snapshot. So
- * the previous txn is the newest one that any log has before it.
+ * No single log has them all: a server lacks the txns that it got in a snapshot, and may keep txns that were
+ * never committed. So the txns are followed backwards from the newest one. Within an epoch, the previous txn
+ * has a counter that is lower by one. The first txn of an epoch follows the last txn that its leader had. A
+ * server logs it only when it has all those txns, too, some perhaps from a snapshot. So the previous txn is
+ * the newest one that any log has before it.
  */
 import { counterOf } from "../../src/protocol/zxid.ts";
 import { zxidText } from "../simulation/checkers/checker.ts";
@@ -33,8 +34,8 @@ export class TxnLogs {
   /**
    * Adds a txn.
    *
-   * @param before The newest txn in front of it in a server's log; 0 if there is none, null if unknown. A log may repeat txns, and
-   * then have newer ones there, which say nothing about the order.
+   * @param before The newest txn in front of it in a server's log; 0 if there is none, null if unknown. A log
+   * may repeat txns, and then have newer ones there, which say nothing about the order.
    */
   add(zxid: number, entry: Uint8Array, before: number | null): void {
     if (zxid <= this.#agreedZxid) return;

@@ -1,8 +1,8 @@
 /**
  * create and create2 with their replies; path rules; sequence numbers.
  *
- * @see apache/zookeeper PrepRequestProcessor.java (pRequest2TxnCreate, validatePathForCreate), PathUtils.java,
- *   DataTree.java (createNode)
+ * @see apache/zookeeper PrepRequestProcessor.java (pRequest2TxnCreate, validatePathForCreate),
+ *   PathUtils.java, DataTree.java (createNode)
  */
 import { expect } from "bun:test";
 import { createFlags, opcode } from "../wire/codes.ts";

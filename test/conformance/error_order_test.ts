@@ -1,6 +1,6 @@
 /**
- * The reported error of a request with several faults: one test per row of the table of checks. Each test goes
- * through the row from the last check to the first, adding a fault at every step.
+ * The reported error of a request with several faults: one test per row of the table of checks. Each test
+ * goes through the row from the last check to the first, adding a fault at every step.
  *
  * @see apache/zookeeper PrepRequestProcessor.java (pRequest2Txn), FinalRequestProcessor.java (processRequest)
  */

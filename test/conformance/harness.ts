@@ -1,6 +1,6 @@
 /**
- * Basis of every conformance test: the server under test, its flavour, and a subtree and sessions that are removed at
- * the end of the test.
+ * Basis of every conformance test: the server under test, its flavour, and a subtree and sessions that are
+ * removed at the end of the test.
  *
  * The server comes from the environment, which scripts/conformance.ts sets. Nothing here imports src/.
  */
@@ -33,8 +33,8 @@ const canLaunch: boolean = process.env[environment.launch] === "1";
 const judgedProcess = process.env[environment.process];
 
 /**
- * Opens or resumes a session. A new one starts in the process under test: another process may apply a write a moment
- * later, and accepts sessions that have seen it only then.
+ * Opens or resumes a session. A new one starts in the process under test: another process may apply a write a
+ * moment later, and accepts sessions that have seen it only then.
  */
 async function openSession(fields: ConnectFields = {}): Promise<WireSession> {
   if (judgedProcess === undefined) return await WireSession.open(target, fields);
@@ -121,8 +121,8 @@ export class Scratch {
   }
 
   /**
-   * Closes every session, also those that lost their connection, so that none expires during a later test. Then
-   * removes the subtree.
+   * Closes every session, also those that lost their connection, so that none expires during a later test.
+   * Then removes the subtree.
    */
   async dispose(): Promise<void> {
     for (const connection of this.#connections) connection.destroy();

@@ -1,5 +1,6 @@
 /**
- * sync, getEphemerals, getAllChildrenNumber, whoAmI, getChildren and ephemerals as they are seen from outside.
+ * sync, getEphemerals, getAllChildrenNumber, whoAmI, getChildren and ephemerals as they are seen from
+ * outside.
  *
  * @see apache/zookeeper FinalRequestProcessor.java, DataTree.java
  */

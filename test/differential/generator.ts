@@ -1,6 +1,6 @@
 /**
- * Generates the requests of a seed, in windows: valid ones, ones that are refused, and malformed ones. It never looks
- * at replies, so both servers get the same bytes and a seed can be repeated.
+ * Generates the requests of a seed, in windows: valid ones, ones that are refused, and malformed ones. It
+ * never looks at replies, so both servers get the same bytes and a seed can be repeated.
  */
 import { createFlags, opcode, opcodeName } from "../wire/codes.ts";
 import { type Acl, bodies, type Data, openAcl, type SubOp, subOps, type WatchLists } from "../wire/frames.ts";
@@ -154,7 +154,8 @@ export class Generator {
       const mode = random.weighted([[5, 0], [5, 1], [1, random.between(-1, 3)]]);
       kinds.push([3, () => this.#simple("addWatch", opcode.addWatch, path(), mode, bodies.addWatch)]);
     }
-    // A session has ephemerals in other subtrees, too: their list is only predictable without concurrent requests.
+    // A session has ephemerals in other subtrees, too: their list is only predictable without concurrent
+    // requests.
     if (scope.reach === "any") {
       kinds.push([
         2,
@@ -258,7 +259,8 @@ export class Generator {
         text: `createTTL ${show(path)} ${show(data)} acl ${show(acl)} flags ${flags} ttl ${ttl}`,
       };
     }
-    // An ephemeral below a quota is deleted with its session, after this window. That is allowed, one at a time.
+    // An ephemeral below a quota is deleted with its session, after this window. That is allowed, one at a
+    // time.
     const ephemeral = random.chance(scope.reach === "quota" ? 10 : 20);
     const usual = type === opcode.createContainer
       ? createFlags.container

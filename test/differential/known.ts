@@ -4,16 +4,17 @@
  * Left out of every run, because no client should depend on the replies:
  * - request types between servers;
  * - quotas on "/", and a negative ttl with flags for a znode without ttl;
- * - requests pipelined behind a setACL: until it is applied Apache checks them by the old ACL (PrepRequestProcessor,
- *   case setACL);
- * - createContainer with the flags of an ephemeral: Apache treats it as an ephemeral while the create is pending;
+ * - requests pipelined behind a setACL: until it is applied Apache checks them by the old ACL
+ *   (PrepRequestProcessor, case setACL);
+ * - createContainer with the flags of an ephemeral: Apache treats it as an ephemeral while the create is
+ *   pending;
  * - create counters near 2^31, where pipelined and single creates differ in Apache.
  *
  * Accepted, because the player normalises it:
  * - the order of children, ephemerals, identities and ACL entries made by the scheme `auth`: hash order;
  * - the order of the events of one closing session: its ephemerals go in hash order;
- * - whether a write that cannot be decoded consumes a zxid: in 3.8 each does, in 3.9.5 only a multi, and a server
- *   that uses none is right, too, since nothing was written;
+ * - whether a write that cannot be decoded consumes a zxid: in 3.8 each does, in 3.9.5 only a multi, and a
+ *   server that uses none is right, too, since nothing was written;
  * - the time of the reply to auth: Apache replies before earlier requests, so auth is always sent alone.
  *
  * Left out between releases of different age, by {@linkcode profileOf}:

@@ -1,9 +1,9 @@
 /**
- * Sends windows to one server and records the replies. Values that may differ between servers are replaced by what
- * they mean:
+ * Sends windows to one server and records the replies. Values that may differ between servers are replaced by
+ * what they mean:
  *
- * - zxids: in headers by the distance from the window's start, in Stats and events by the request that caused them
- *   (`#17.3` is request 3 of window 17);
+ * - zxids: in headers by the distance from the window's start, in Stats and events by the request that caused
+ *   them (`#17.3` is request 3 of window 17);
  * - session ids by the count of sessions opened (`S4`), times by whether mtime equals ctime;
  * - child lists, lists of ephemerals, ACLs and identities sorted, since Apache has them in hash order.
  */
@@ -268,7 +268,10 @@ export class Player {
     return children.name === "OK" ? children.body.children.sort() : [];
   }
 
-  /** Finds the zxids that went to undecodable requests. Releases differ in that, so the distances leave them out. */
+  /**
+   * Finds the zxids that went to undecodable requests. Releases differ in that, so the distances leave them
+   * out.
+   */
   #markSlips(replies: readonly Reply[], start: bigint): void {
     let last = start;
     for (const reply of replies) {
@@ -300,7 +303,10 @@ export class Player {
     return `event ${event.text} state ${event.state} err ${event.err}${zxid}`;
   }
 
-  /** @param start zxid at the window's start; undefined if the header's zxid depends on other sessions' timing. */
+  /**
+   * @param start zxid at the window's start; undefined if the header's zxid depends on other sessions'
+   *   timing.
+   */
   #reply(reply: Reply, start: bigint | undefined): string {
     const zxid = start === undefined
       ? ""

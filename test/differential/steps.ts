@@ -37,8 +37,8 @@ export type Window =
   /** The slot's connection is closed by either side, and its session resumed. */
   | { kind: "reattach"; slot: number; drop: boolean }
   /**
-   * The slot tries to resume its session with a wrong password, which closes the connection, and then with the right
-   * one.
+   * The slot tries to resume its session with a wrong password, which closes the connection, and then with
+   * the right one.
    */
   | { kind: "intrude"; slot: number }
   /** Every znode is read on both servers and compared. With `sweep` it is then deleted. */
@@ -50,7 +50,9 @@ export interface Profile {
   persistentWatches: boolean;
   /** 3.8.4, 3.9.2: exists needs READ, so ACLs without it may be used. */
   unreadableNodes: boolean;
-  /** 3.8.2, 3.9.0: create2 in a multi answers with type 15, bad flags or a null ACL fail the multi as a whole. */
+  /**
+   * 3.8.2, 3.9.0: create2 in a multi answers with type 15, bad flags or a null ACL fail the multi as a whole.
+   */
   multiCreate2: boolean;
 }
 

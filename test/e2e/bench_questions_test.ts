@@ -1,4 +1,7 @@
-/** `zoon bench` as a process: its figures when servers misbehave, and its answers. The tests wait much and work little. */
+/**
+ * `zoon bench` as a process: its figures when servers misbehave, and its answers. The tests wait much and
+ * work little.
+ */
 import { afterAll, describe, expect, test } from "bun:test";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

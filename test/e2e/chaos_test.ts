@@ -1,6 +1,6 @@
 /**
- * A short chaos test: three servers are killed, paused and isolated under load, and every reply is checked. `npm run
- * chaos` runs longer and with every kind of fault.
+ * A short chaos test: three servers are killed, paused and isolated under load, and every reply is checked.
+ * `npm run chaos` runs longer and with every kind of fault.
  */
 import { describe, expect, test } from "bun:test";
 import { spawn } from "node:child_process";

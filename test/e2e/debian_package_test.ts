@@ -40,7 +40,10 @@ test.skipIf(Bun.which("dpkg-deb") === null)(
   },
 );
 
-/** Runs a shell script as root on a copy of this system without a ZooKeeper configuration. The copy is gone afterwards. */
+/**
+ * Runs a shell script as root on a copy of this system without a ZooKeeper configuration. The copy is gone
+ * afterwards.
+ */
 function onSystemCopy(script: string) {
   const prepare = `
     mount -t tmpfs tmpfs /mnt

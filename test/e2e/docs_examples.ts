@@ -10,8 +10,8 @@ export interface Example {
 }
 
 /**
- * Finds the examples to run: blocks marked `ts` or `sh run`, but not `ts no-run`. A block marked `text` right after one is its expected
- * output.
+ * Finds the examples to run: blocks marked `ts` or `sh run`, but not `ts no-run`. A block marked `text` right
+ * after one is its expected output.
  */
 export function examplesOf(page: string): Example[] {
   const examples: Example[] = [];

@@ -1,7 +1,7 @@
 /**
- * Runs the examples of the guide and compares their output with the guide. New pages are found by themselves; `examplesOf` says which
- * blocks are run. Each page has three servers of its own. TypeScript runs with the sources of the package, shell commands in the directory
- * of that ensemble.
+ * Runs the examples of the guide and compares their output with the guide. New pages are found by themselves;
+ * `examplesOf` says which blocks are run. Each page has three servers of its own. TypeScript runs with the
+ * sources of the package, shell commands in the directory of that ensemble.
  */
 import { spawn, spawnSync } from "node:child_process";
 import {

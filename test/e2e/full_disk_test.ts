@@ -1,6 +1,6 @@
 /**
- * A full disk, on a small tmpfs: writes are refused, reads are served, no acknowledged write is lost, and the server recovers by itself
- * once there is room.
+ * A full disk, on a small tmpfs: writes are refused, reads are served, no acknowledged write is lost, and the
+ * server recovers by itself once there is room.
  */
 import { afterAll, expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
@@ -73,7 +73,8 @@ test.skipIf(whyNot !== undefined)(
       expect(refused.lost).toBe(false);
       expect(refused.err).toBe(systemError);
 
-      // Several concurrent writes of different kinds: none hangs. Only those smaller than the refused one may still find room.
+      // Several concurrent writes of different kinds: none hangs. Only those smaller than the refused one may
+      // still find room.
       const [changed, deleted, made] = await Promise.all([
         session.setData("/before-0", "x".repeat(50_000)),
         session.delete(`/before-${round + 1}`),

@@ -23,7 +23,10 @@ const prometheus = {
 const ca = { ca: pem("ca.pem") };
 const client = { ...ca, cert: pem("client.pem"), key: pem("client.pem") };
 
-/** Starts a server with one HTTP port. @returns What asks it, by TLS or without, and gives the status; 0 for no answer. */
+/**
+ * Starts a server with one HTTP port.
+ * @returns What asks it, by TLS or without, and gives the status; 0 for no answer.
+ */
 async function serve(lines: Record<string, string>) {
   const server = await startServer(freshPath(), set(lines));
   const port = await until(

@@ -1,4 +1,7 @@
-/** kill -9 under load: every acknowledged write exists after the restart, in many rounds on the same directory. */
+/**
+ * kill -9 under load: every acknowledged write exists after the restart, in many rounds on the same
+ * directory.
+ */
 import { expect, test } from "bun:test";
 import { createFlags } from "../wire/codes.ts";
 import { type ConnectFields } from "../wire/frames.ts";
@@ -150,7 +153,8 @@ test(
       const there = await readAll(reader, children);
       expect([...kept].filter(([path, data]) => there.get(path) !== data)).toEqual([]);
       expect(children.filter((path) => gone.has(path))).toEqual([]);
-      // A write in flight may have been applied: from now on it must stay. A delete may have been applied, too.
+      // A write in flight may have been applied: from now on it must stay. A delete may have been applied,
+      // too.
       for (const [path, data] of there) kept.set(path, data);
       for (const path of [...kept.keys()]) if (!there.has(path)) kept.delete(path);
 

@@ -1,4 +1,6 @@
-/** Many clients that connect by TLS at once, as after a restart, to servers with one process and with several. */
+/**
+ * Many clients that connect by TLS at once, as after a restart, to servers with one process and with several.
+ */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect as dial } from "node:net";

@@ -1,4 +1,6 @@
-/** Which ports of a server with TLS answer without a certificate. `secure_test.ts` has those between servers. */
+/**
+ * Which ports of a server with TLS answer without a certificate. `secure_test.ts` has those between servers.
+ */
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { freePort } from "../../testing/free_port.ts";

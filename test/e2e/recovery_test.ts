@@ -1,4 +1,7 @@
-/** Bad days with real servers and commands: nothing committed is given up unless a person says so, and the printed advice works. */
+/**
+ * Bad days with real servers and commands: nothing committed is given up unless a person says so, and the
+ * printed advice works.
+ */
 import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
 import { execSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

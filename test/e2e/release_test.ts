@@ -1,4 +1,7 @@
-/** The files of a release, made for a small script in the executable's place, and installed from a server on this machine. */
+/**
+ * The files of a release, made for a small script in the executable's place, and installed from a server on
+ * this machine.
+ */
 import { globSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "bun:test";

@@ -1,4 +1,7 @@
-/** `zoon secure`, with a test in the operator's place: it edits each zoo.cfg and restarts the server that is named. */
+/**
+ * `zoon secure`, with a test in the operator's place: it edits each zoo.cfg and restarts the server that is
+ * named.
+ */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";

@@ -1,4 +1,7 @@
-/** An ensemble whose servers begin to speak TLS to each other, as docs/guide/security.md tells it, while a client writes. */
+/**
+ * An ensemble whose servers begin to speak TLS to each other, as docs/guide/security.md tells it, while a
+ * client writes.
+ */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect, ConnectionLossError } from "../../mod.ts";

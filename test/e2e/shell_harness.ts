@@ -1,6 +1,6 @@
 /**
- * Runs `zoon shell` as a process: the compiled binary where there is one, else from source. The server is the one
- * named by `ZOON_TEST_SERVER=host:port`, else Zoon's own binary, else an installed Apache 3.8.
+ * Runs `zoon shell` as a process: the compiled binary where there is one, else from source. The server is the
+ * one named by `ZOON_TEST_SERVER=host:port`, else Zoon's own binary, else an installed Apache 3.8.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";

@@ -40,7 +40,9 @@ const run = (words: readonly string[], options?: RunOptions) =>
   runShell(["-s", server.address, ...words], options);
 const textOf = async (path: string) => (await zk.getData(path)).text;
 
-/** Runs a line of sh, in which `zoon` is the program under test and the server is named by the environment. */
+/**
+ * Runs a line of sh, in which `zoon` is the program under test and the server is named by the environment.
+ */
 const sh = (line: string) =>
   runProcess(["sh", "-c", `zoon() { ${zoonCommand.map(shellWord).join(" ")} "$@"; }; ${line}`], {
     env: { ZOON_SERVER: server.address },

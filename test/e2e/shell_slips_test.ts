@@ -138,7 +138,10 @@ describe("a copy", () => {
 });
 
 describe("a lost reply", () => {
-  /** Runs a script through a proxy, which cuts the connection in place of the first reply after a request with `/cut`. */
+  /**
+   * Runs a script through a proxy, which cuts the connection in place of the first reply after a request with
+   * `/cut`.
+   */
   async function runCut(script: string, ...flags: string[]) {
     let state = "waiting" as "waiting" | "armed" | "done";
     const proxy = createServer((client) => {

@@ -376,7 +376,8 @@ describe("beside Apache's own shell", () => {
     /is at version|^Cannot create|^The server does not accept|^This session has no|^-t takes|did you mean/;
 
   /**
-   * @returns Lines without log output, times and ids. They are sorted, since zkCli writes results to both outputs.
+   * @returns Lines without log output, times and ids. They are sorted, since zkCli writes results to both
+   *   outputs.
    */
   function comparable(text: string): string[] {
     return text.split("\n")

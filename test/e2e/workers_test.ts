@@ -1,6 +1,6 @@
 /**
- * `zoon server --workers`: one server with several processes, as clients and operators see it. A session's id tells
- * in which process it started: they assign ids in turn.
+ * `zoon server --workers`: one server with several processes, as clients and operators see it. A session's id
+ * tells in which process it started: they assign ids in turn.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";

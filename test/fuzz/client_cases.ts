@@ -1,6 +1,6 @@
 /**
- * Bad input for a client port. Each case opens its own connection, does something that a correct client never does,
- * and checks the server's reaction.
+ * Bad input for a client port. Each case opens its own connection, does something that a correct client never
+ * does, and checks the server's reaction.
  */
 import { createFlags, keeperOpcode, opcode } from "../wire/codes.ts";
 import { type Target, WireConnection } from "../wire/connection.ts";
@@ -240,7 +240,9 @@ export function brokenBody(random: Random, body: Uint8Array): Uint8Array {
   }
 }
 
-/** The server closed the connection instead of opening a session: a very short session can expire before that. */
+/**
+ * The server closed the connection instead of opening a session: a very short session can expire before that.
+ */
 class Refused extends Error {}
 
 async function opened({ target, random }: ClientCaseOptions): Promise<WireConnection> {
@@ -298,7 +300,9 @@ const lastXid = 0x5afe;
 
 const lastRequest = requestFrame(lastXid, opcode.exists, bodies.exists("/", false));
 
-/** Requests of every type with damaged records, then a valid one: the server replies or closes the connection. */
+/**
+ * Requests of every type with damaged records, then a valid one: the server replies or closes the connection.
+ */
 const brokenRequests: ClientCase = async (options) => {
   const { random } = options;
   using connection = await opened(options);
@@ -352,7 +356,10 @@ const lyingLength: ClientCase = async (options) => {
   }
 };
 
-/** A truncated, changed or extended connect request: the server refuses or accepts it, or closes the connection. */
+/**
+ * A truncated, changed or extended connect request: the server refuses or accepts it, or closes the
+ * connection.
+ */
 const brokenConnect: ClientCase = async ({ target, random }) => {
   using connection = await WireConnection.open(target);
   const sound = connectPayload({
@@ -445,7 +452,9 @@ const largeJunk: ClientCase = async (options) => {
   await owed(end, "an answer or a close after a large frame of junk");
 };
 
-/** A session with watches and ephemerals that loses its connection, and may be resumed twice at the same time. */
+/**
+ * A session with watches and ephemerals that loses its connection, and may be resumed twice at the same time.
+ */
 const vanishing: ClientCase = async (options) => {
   const { target, random } = options;
   const connection = await WireConnection.open(target);

@@ -1,7 +1,7 @@
 /**
- * A seeded fuzzer of the client port. Several workers send bad input at the same time. Regularly, and at the end, a
- * normal session must work. Afterwards connections, watches, ephemerals and open files must be back at their old
- * numbers, and memory must not have grown beyond a limit.
+ * A seeded fuzzer of the client port. Several workers send bad input at the same time. Regularly, and at the
+ * end, a normal session must work. Afterwards connections, watches, ephemerals and open files must be back at
+ * their old numbers, and memory must not have grown beyond a limit.
  */
 import { fourLetterWord } from "../interop/apache_server.ts";
 import { Random } from "../differential/random.ts";

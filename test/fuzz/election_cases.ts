@@ -1,6 +1,6 @@
 /**
- * Bad input for an election port, from non-members or with a member's id. Non-members get replies but have no effect;
- * a false member may cause an election, and nothing else.
+ * Bad input for an election port, from non-members or with a member's id. Non-members get replies but have no
+ * effect; a false member may cause an election, and nothing else.
  */
 import { createServer, type Server } from "node:net";
 import { ByteWriter, concat, frame } from "../wire/frames.ts";
@@ -211,8 +211,8 @@ const crowd: PeerCase = async (options) => {
 };
 
 /**
- * Makes the server connect back, with an id smaller than all members' or one of theirs, and sends bad input on that
- * connection.
+ * Makes the server connect back, with an id smaller than all members' or one of theirs, and sends bad input
+ * on that connection.
  */
 const connectionBack: PeerCase = async (options) => {
   const { servers, random, impersonates } = options;

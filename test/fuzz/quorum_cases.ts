@@ -1,6 +1,7 @@
 /**
- * Bad input for a quorum port, from non-members or with a member's id. The server closes the connection at once for
- * an invalid or unexpected packet, and after a timeout for an incomplete one. None of it may affect the ensemble.
+ * Bad input for a quorum port, from non-members or with a member's id. The server closes the connection at
+ * once for an invalid or unexpected packet, and after a timeout for an incomplete one. None of it may affect
+ * the ensemble.
  */
 import { opcode } from "../wire/codes.ts";
 import { bodies, ByteWriter, concat, openAcl, subOps } from "../wire/frames.ts";
@@ -26,8 +27,8 @@ const packetLimitMs = 5_000;
 const types: readonly number[] = Object.values(packetType);
 
 /**
- * ACKEPOCH, mostly with invalid values. No case accepts an epoch or acknowledges a txn with a voter's id: false
- * claims about a voter's disk would break the quorum, and no server could detect them.
+ * ACKEPOCH, mostly with invalid values. No case accepts an epoch or acknowledges a txn with a voter's id:
+ * false claims about a voter's disk would break the quorum, and no server could detect them.
  */
 function ackEpoch({ random, impersonates }: PeerCaseOptions, zxid: bigint): Uint8Array {
   const current = random.pick(impersonates ? [-1, 0x7fffffff] : [0, 1, -1, 0x7fffffff, -0x80000000]);
@@ -85,7 +86,10 @@ interface GuestOptions {
   readonly observes?: boolean;
 }
 
-/** Joins like a normal learner, up to UPTODATE; with a member's id as an observer. @returns Null if it is refused. */
+/**
+ * Joins like a normal learner, up to UPTODATE; with a member's id as an observer.
+ * @returns Null if it is refused.
+ */
 async function joinLeader(
   options: PeerCaseOptions,
   target: PeerTarget,

@@ -1,15 +1,15 @@
 /**
- * A seeded fuzzer of the ports between servers: three real servers under a light load get bad input on their quorum
- * and election ports. It has four stages.
+ * A seeded fuzzer of the ports between servers: three real servers under a light load get bad input on their
+ * quorum and election ports. It has four stages.
  *
  * - Non-members: bad input without a member's id affects only its own connection. No election, no long pause.
  * - Non-members during an election: the leader is killed and restarted meanwhile.
- * - False members: bad input with a member's id may cause elections, as in Apache, but loses no data. Afterwards the
- *   ensemble serves again within seconds.
+ * - False members: bad input with a member's id may cause elections, as in Apache, but loses no data.
+ *   Afterwards the ensemble serves again within seconds.
  * - False members during an election.
  *
- * At the end all replies to clients are checked, all trees are equal, and connections, memory, open files, sessions
- * and learners are back at their old numbers.
+ * At the end all replies to clients are checked, all trees are equal, and connections, memory, open files,
+ * sessions and learners are back at their old numbers.
  */
 import { readFileSync } from "node:fs";
 import { logPlaceOf } from "../chaos/log_keeper.ts";
@@ -58,7 +58,10 @@ export interface PeerFuzzOutcome {
 const size = 3;
 const tickMs = 1_000;
 const initLimit = 15;
-/** On a busy machine servers may pause for seconds, and this test makes it busy. Only longer pauses are failures. */
+/**
+ * On a busy machine servers may pause for seconds, and this test makes it busy. Only longer pauses are
+ * failures.
+ */
 const syncLimit = 12;
 /** Workers that run at the same time. */
 const workers = 6;
@@ -67,8 +70,8 @@ const hiccupMsMax = tickMs * syncLimit;
 /** Time limit until all serve again after a stage with false members or a killed leader, in ms. */
 const recoveryMsMax = 30_000;
 /**
- * Epochs that a run may use. A leadership raises the epoch by up to 256, and after several failed ones a second
- * passes before the next.
+ * Epochs that a run may use. A leadership raises the epoch by up to 256, and after several failed ones a
+ * second passes before the next.
  */
 const epochsMax = 100_000;
 /** Limit for the growth of memory during a stage, in MiB. */

@@ -149,7 +149,8 @@ export function succeeds(command: string, args: string[]): boolean {
 /** Installs Debian packages when we are root and apt-get is here; false when that did not work. */
 export function aptInstall(packages: string[]): boolean {
   if (process.getuid?.() !== 0 || !succeeds("apt-get", ["--version"])) return false;
-  // The packages would start a system-wide server on 2181; `--no-install-recommends` leaves the init script out.
+  // The packages would start a system-wide server on 2181; `--no-install-recommends` leaves the init script
+  // out.
   const install = ["install", "-y", "--no-install-recommends", ...packages];
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
   const run = () => spawnSync("apt-get", install, { stdio: "ignore", env }).status === 0;

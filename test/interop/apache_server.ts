@@ -1,6 +1,6 @@
 /**
- * Starts real servers as child processes, Apache ZooKeeper or the compiled Zoon, behind one interface. Both read a generated zoo.cfg, so
- * the same test runs on either.
+ * Starts real servers as child processes, Apache ZooKeeper or the compiled Zoon, behind one interface. Both
+ * read a generated zoo.cfg, so the same test runs on either.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import {
@@ -226,8 +226,8 @@ function endOf(child: ChildProcess): Promise<number | null> {
 /** Waits until the server serves: `srvr` then names a mode. */
 async function ready(server: RunningServer, child: ChildProcess, timeoutMs: number): Promise<void> {
   const deadline = Date.now() + timeoutMs;
-  // Apache never closes a connection that asks while it is still starting, so give up on it quickly. A busy machine may
-  // need longer for any answer.
+  // Apache never closes a connection that asks while it is still starting, so give up on it quickly. A busy
+  // machine may need longer for any answer.
   for (let askMs = 300;; askMs = Math.min(askMs * 1.2, 5_000)) {
     const ended = child.exitCode !== null || child.signalCode !== null;
     if (ended || Date.now() > deadline) {

@@ -1,4 +1,7 @@
-/** Backups and Apache's servers: one starts from a restored backup, and backups are saved from it while it runs. */
+/**
+ * Backups and Apache's servers: one starts from a restored backup, and backups are saved from it while it
+ * runs.
+ */
 import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,8 +1,9 @@
 /**
  * Root file systems with nothing but busybox and the C library of Debian or of Alpine.
  *
- * Alpine's own packages cannot be had from everywhere. So musl comes from Debian, and the C++ library of Alpine from a Python package that was
- * built there and carries it. That library needs a musl of 1.2.4 or newer, which Debian has since version 13.
+ * Alpine's own packages cannot be had from everywhere. So musl comes from Debian, and the C++ library of
+ * Alpine from a Python package that was built there and carries it. That library needs a musl of 1.2.4 or
+ * newer, which Debian has since version 13.
  */
 import { execFile, spawnSync } from "node:child_process";
 import {
@@ -64,7 +65,10 @@ export function addCppLibrary(directory: string): void {
   }
 }
 
-/** Runs a shell script as root of a system, up to its first failure. Its processes end with it. @returns What it printed. */
+/**
+ * Runs a shell script as root of a system, up to its first failure. Its processes end with it.
+ * @returns What it printed.
+ */
 export function runOn(directory: string, script: string): Promise<string> {
   const prepare = `
     mount -t proc proc "$0/proc"

@@ -1,4 +1,7 @@
-/** A release is installed by its script on bare systems, from a server on this machine, and serves clients there. */
+/**
+ * A release is installed by its script on bare systems, from a server on this machine, and serves clients
+ * there.
+ */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * The shell of Apache's C client, run on the server under test and on Apache 3.9.5: what it prints must be the
- * same, zxids included, once times and session ids are taken out.
+ * The shell of Apache's C client, run on the server under test and on Apache 3.9.5: what it prints must be
+ * the same, zxids included, once times and session ids are taken out.
  */
 import { expect, test } from "bun:test";
 import { spawn } from "node:child_process";

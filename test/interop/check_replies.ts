@@ -7,7 +7,8 @@ import { brokenPromises, type StockLoad } from "./stock_load.ts";
 import type { TreeDump } from "./tree_dump.ts";
 
 /**
- * Compares all trees with each other, and one with the acknowledged writes of the load. Then the load continues.
+ * Compares all trees with each other, and one with the acknowledged writes of the load. Then the load
+ * continues.
  *
  * @returns What is wrong, in words.
  */

@@ -8,7 +8,10 @@ import { freePort } from "../../testing/free_port.ts";
 import { until } from "../wire/until.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
 
-/** @returns The section of ClickHouse's configuration that names the ensemble. @param more Further settings of the section. */
+/**
+ * @returns The section of ClickHouse's configuration that names the ensemble.
+ * @param more Further settings of the section.
+ */
 function zookeeperSection(connectString: string, more = ""): string {
   const nodes = connectString.split(",").map((address) => {
     const [host, port] = address.split(":");
@@ -41,7 +44,9 @@ abstract class ClickHouse {
   }
 }
 
-/** ClickHouse 26.11 inside a Python process. It has the client of its time for ZooKeeper, but no replication. */
+/**
+ * ClickHouse 26.11 inside a Python process. It has the client of its time for ZooKeeper, but no replication.
+ */
 export class EmbeddedClickHouse extends ClickHouse {
   #answers: AsyncIterator<string>;
   #printed = "";
@@ -91,7 +96,10 @@ export class ClickHouseServer extends ClickHouse {
     this.#httpPort = httpPort;
   }
 
-  /** Starts servers that are each other's replicas: the cluster `all`, in which `{replica}` is the number of the server. */
+  /**
+   * Starts servers that are each other's replicas: the cluster `all`, in which `{replica}` is the number of
+   * the server.
+   */
   static async start(count: number, connectString: string): Promise<ClickHouseServer[]> {
     const ports: number[][] = [];
     for (let index = 0; index < count; index++) {

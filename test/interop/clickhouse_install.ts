@@ -5,7 +5,10 @@ import { join } from "node:path";
 import { root } from "../../scripts/suites.ts";
 import { succeeds } from "./apache_install.ts";
 
-/** @returns The folder that Python's path needs for ClickHouse 26.11, which runs inside Python. It has no server: no replication. */
+/**
+ * @returns The folder that Python's path needs for ClickHouse 26.11, which runs inside Python. It has no
+ *   server: no replication.
+ */
 export function ensureEmbeddedClickHouse(): string {
   return fetched("chdb-core-26.11.1", (folder) => {
     run("python3", [
@@ -21,7 +24,10 @@ export function ensureEmbeddedClickHouse(): string {
   });
 }
 
-/** @returns Where the files of ClickHouse's server 18.16 and its libraries are. They are not installed, which would start a server. */
+/**
+ * @returns Where the files of ClickHouse's server 18.16 and its libraries are. They are not installed, which
+ *   would start a server.
+ */
 export function ensureClickHouseServer(): string {
   return fetched("clickhouse-server-18.16", (folder) => {
     const simulate = ["install", "--simulate", "--no-install-recommends", "clickhouse-server"];

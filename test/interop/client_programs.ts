@@ -1,5 +1,6 @@
 /**
- * The other clients of the interop suite: how they are installed, and how the checks of a program that uses one become tests.
+ * The other clients of the interop suite: how they are installed, and how the checks of a program that uses
+ * one become tests.
  */
 import { expect, test } from "bun:test";
 import { spawn } from "node:child_process";
@@ -76,7 +77,10 @@ export function javaProgram(mainClass: string, classpath: string): Program {
   return { command: "java", args: [utf8, "-cp", [classes, classpath].join(delimiter), mainClass] };
 }
 
-/** Builds test/interop/go. @returns Undefined if that fails: neither Go nor its module proxy is asked of a machine. */
+/**
+ * Builds test/interop/go.
+ * @returns Undefined if that fails: neither Go nor its module proxy is asked of a machine.
+ */
 export function goProgram(): Program | undefined {
   const scratch = mkdtempSync(join(tmpdir(), "zoon-go-"));
   process.once("exit", () => rmSync(scratch, { recursive: true, force: true }));
@@ -107,9 +111,9 @@ export interface Output {
 /**
  * Runs a program to its end.
  *
- * `input` is what it reads; `then` is given to it afterwards, once what it printed is enough. After `limitMs` it is
- * killed, and the output holds what came so far. With `inputEnd` its input stays open until that resolves; `onOutput` is
- * given all it has printed whenever there is more.
+ * `input` is what it reads; `then` is given to it afterwards, once what it printed is enough. After `limitMs`
+ * it is killed, and the output holds what came so far. With `inputEnd` its input stays open until that
+ * resolves; `onOutput` is given all it has printed whenever there is more.
  */
 export function runProgram(
   program: Program,

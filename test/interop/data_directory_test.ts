@@ -1,8 +1,8 @@
 /**
  * One server opens the data directory that another one wrote, and has the same tree.
  *
- * The writer is killed in the middle of a write. Each directory is copied before it is opened. The server that wrote it opens a copy, too,
- * and the others must load the same tree.
+ * The writer is killed in the middle of a write. Each directory is copied before it is opened. The server
+ * that wrote it opens a copy, too, and the others must load the same tree.
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * Checks for any ensemble of Zoon's and Apache's servers: equal trees, sessions and watches that move between members, expiry by the
- * leader, reads after a sync, and the ways in which a learner is synchronized.
+ * Checks for any ensemble of Zoon's and Apache's servers: equal trees, sessions and watches that move between
+ * members, expiry by the leader, reads after a sync, and the ways in which a learner is synchronized.
  */
 import { expect } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
@@ -50,8 +50,8 @@ export function differences(dumps: Map<number, TreeDump>): string[] {
 /**
  * Demands equal trees, and no txn whose digest a member found wrong.
  *
- * `digests: false` leaves the latter out: an Apache learner counts a mismatch when it gets a snapshot that was taken
- * while others wrote.
+ * `digests: false` leaves the latter out: an Apache learner counts a mismatch when it gets a snapshot that
+ * was taken while others wrote.
  *
  * @returns The tree.
  */
@@ -75,8 +75,8 @@ export async function expectWorkload(member: Member): Promise<void> {
 }
 
 /**
- * A session with ephemerals moves from member to member. Its old connection can no longer write. When it is closed, its ephemerals are
- * deleted on every member.
+ * A session with ephemerals moves from member to member. Its old connection can no longer write. When it is
+ * closed, its ephemerals are deleted on every member.
  */
 export async function expectSessionMoves(members: Member[]): Promise<void> {
   const root = freshPath("moves");
@@ -95,7 +95,8 @@ export async function expectSessionMoves(members: Member[]): Promise<void> {
     const path = `${root}/${step}-at-${member.id}`;
     expect((await session.create(path, { flags: createFlags.ephemeral })).name).toBe("OK");
     made.push(path);
-    // A number of its own: Apache finds the client of a commit by session and xid, and both connections count from 1.
+    // A number of its own: Apache finds the client of a commit by session and xid, and both connections count
+    // from 1.
     const late = bodies.setData(root, "from where it was", -1);
     const answer = await left.request(opcode.setData, "stat", late, 1000 + step);
     expect(["SESSIONMOVED", "CLOSED"]).toContain(answer.name);
@@ -120,8 +121,9 @@ export async function expectSessionMoves(members: Member[]): Promise<void> {
 }
 
 /**
- * A session moves to this member from another one with a write in flight, and its client starts its xids at 1 again. Each request must get
- * its own reply. Apache's server returns the reply to the write in flight, so only Zoon's members are checked.
+ * A session moves to this member from another one with a write in flight, and its client starts its xids at 1
+ * again. Each request must get its own reply. Apache's server returns the reply to the write in flight, so
+ * only Zoon's members are checked.
  */
 export async function expectOwnAnswers(ensemble: Ensemble, id: number): Promise<void> {
   const round = ensemble.members.map((from) => [from, ensemble.member(id)] as const);
@@ -184,8 +186,8 @@ export async function expectWatchesMove(members: Member[]): Promise<void> {
 }
 
 /**
- * The leader expires silent sessions on every member, with their ephemerals. A session that only pings stays alive, even if its pings go to
- * a follower.
+ * The leader expires silent sessions on every member, with their ephemerals. A session that only pings stays
+ * alive, even if its pings go to a follower.
  */
 export async function expectExpiry(members: Member[], timeoutMs: number): Promise<void> {
   const root = freshPath("expiry");
@@ -247,7 +249,10 @@ export async function expectSyncedReads(members: Member[]): Promise<void> {
   for (const session of sessions) await session.close();
 }
 
-/** Pipelined requests, syncs among them, are carried out in order: each read sees the writes before it and none after it. */
+/**
+ * Pipelined requests, syncs among them, are carried out in order: each read sees the writes before it and
+ * none after it.
+ */
 export async function expectPipelinedOrder(members: Member[]): Promise<void> {
   await Promise.all(members.map(async (member) => {
     const session = await WireSession.open(member);
@@ -288,7 +293,8 @@ const leaderWords: Record<SyncKind, RegExp> = {
 };
 
 /**
- * How `learner` was last synchronized, by the log of the one that is Apache's server. Undefined if neither is.
+ * How `learner` was last synchronized, by the log of the one that is Apache's server. Undefined if neither
+ * is.
  */
 export function lastSync(learner: Member, leader: Member): SyncKind | undefined {
   const told = [

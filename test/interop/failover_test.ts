@@ -1,4 +1,7 @@
-/** A change of leader as other people's clients see it, and beside Apache's servers. The long form tries every fault. */
+/**
+ * A change of leader as other people's clients see it, and beside Apache's servers. The long form tries every
+ * fault.
+ */
 import { expect, test } from "bun:test";
 import { alike, createEnsemble, sampleCfg, startLedByLast } from "../kit/ensemble.ts";
 import { depose, type LeaderFault, noticedOn, othersThan } from "../kit/leader_faults.ts";

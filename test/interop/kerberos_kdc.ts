@@ -1,8 +1,8 @@
 /**
  * A KDC of MIT's Kerberos for tests: on a port of its own, with all of its files in one directory.
  *
- * Its programs come from Debian's packages. They are unpacked into `.cache/krb5`, which git ignores, and not installed, so
- * that no service starts.
+ * Its programs come from Debian's packages. They are unpacked into `.cache/krb5`, which git ignores, and not
+ * installed, so that no service starts.
  */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * Sessions that only their own server knows (`localSessionsEnabled`). One that creates an ephemeral znode becomes global
- * (`localSessionsUpgradingEnabled`).
+ * Sessions that only their own server knows (`localSessionsEnabled`). One that creates an ephemeral znode
+ * becomes global (`localSessionsUpgradingEnabled`).
  */
 import { expect } from "bun:test";
 import { createFlags } from "../wire/codes.ts";

@@ -1,4 +1,6 @@
-/** Zoon's locks, Curator 5.9 and kazoo 2.11 compete for one path: each gets the lock, and never two at once. */
+/**
+ * Zoon's locks, Curator 5.9 and kazoo 2.11 compete for one path: each gets the lock, and never two at once.
+ */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { connect, NodeExistsError } from "../../mod.ts";

@@ -1,5 +1,6 @@
 /**
- * Two servers for tests of logins, Zoon's or Apache's. One accepts all clients, and users and certificates; the other requires Kerberos.
+ * Two servers for tests of logins, Zoon's or Apache's. One accepts all clients, and users and certificates;
+ * the other requires Kerberos.
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,7 @@
-/** All clients by all methods: without TLS, by TLS with and without a certificate, with a password, by Kerberos. */
+/**
+ * All clients by all methods: without TLS, by TLS with and without a certificate, with a password, by
+ * Kerberos.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
@@ -55,7 +58,10 @@ afterAll(async () => {
 
 const addressFor = (way: Way) => way === "kerberos" ? zoon.kerberos : zoon.passwords;
 
-/** Checks what a program printed: lines "WAY ID…" and "WAY failed: why", with the client's name in front if there are several. */
+/**
+ * Checks what a program printed: lines "WAY ID…" and "WAY failed: why", with the client's name in front if
+ * there are several.
+ */
 function expectIds({ stdout, stderr }: Output, expected: Partial<typeof idsOf>, client = ""): void {
   const lines = stdout.split("\n").filter((line) => line !== "" && line.startsWith(client));
   const known = lines.map((line) => {

@@ -1,6 +1,6 @@
 /**
- * Rolling migration: the servers of an ensemble are replaced by another implementation one at a time, followers
- * first and the leader last, while a stock client keeps writing.
+ * Rolling migration: the servers of an ensemble are replaced by another implementation one at a time,
+ * followers first and the leader last, while a stock client keeps writing.
  */
 import { lastSync, type SyncKind } from "./ensemble_checks.ts";
 import { checkReplies } from "./check_replies.ts";

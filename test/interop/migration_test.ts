@@ -7,7 +7,9 @@ import { type Flavor, target } from "./target.ts";
 
 const apacheFlavors: Flavor[] = ["apache-3.8", "apache-3.9.5"];
 
-/** By default each release and each way once, there and back; in the long form all of them with every client. */
+/**
+ * By default each release and each way once, there and back; in the long form all of them with every client.
+ */
 const plans: MigrationPlan[] = isLong
   ? apacheFlavors.flatMap((from) =>
     [false, true].flatMap((fresh) =>

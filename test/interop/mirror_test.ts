@@ -1,4 +1,7 @@
-/** `zoon mirror` copies ensembles, Apache's and Zoon's, while they write and lose their leader. The copy becomes an ensemble of its own. */
+/**
+ * `zoon mirror` copies ensembles, Apache's and Zoon's, while they write and lose their leader. The copy
+ * becomes an ensemble of its own.
+ */
 import { expect, test } from "bun:test";
 import { cpSync, writeFileSync } from "node:fs";
 import { openClient, type ZooKeeper } from "../../mod.ts";
@@ -57,7 +60,10 @@ async function digestsOf(server: Target): Promise<ReadonlyMap<string, string>> {
   return new Map(lines.flatMap((line) => line.includes(": ") ? [line.split(": ") as [string, string]] : []));
 }
 
-/** Waits until both have a digest at a zxid that is newer than `after`, and demands that it is the same. @returns The zxid. */
+/**
+ * Waits until both have a digest at a zxid that is newer than `after`, and demands that it is the same.
+ * @returns The zxid.
+ */
 async function expectSameDigest(source: Target, copy: Target, after = "0"): Promise<string> {
   return await until("a digest of both at the same zxid", async () => {
     const [known, copied] = await Promise.all([digestsOf(source), digestsOf(copy)]);

@@ -1,5 +1,6 @@
 /**
- * Runs the conformance suite against a follower of a mixed ensemble, whose leader is the other implementation. Long form only.
+ * Runs the conformance suite against a follower of a mixed ensemble, whose leader is the other
+ * implementation. Long form only.
  */
 import { afterEach, expect, test } from "bun:test";
 import { resolve } from "node:path";
@@ -11,11 +12,13 @@ import { type Flavor, target } from "./target.ts";
 
 /** Tests that hold for a standalone server only: of its mode, its configuration and its own sessions. */
 const standaloneOnly = ["srvr has", "stat is srvr", "conf has", "mntr has", "dump lists", "#37 "];
-/** Left out: a quota takes effect once the leader has applied it, which may be a moment after its followers. */
+/**
+ * Left out: a quota takes effect once the leader has applied it, which may be a moment after its followers.
+ */
 const late = ["hard limit", "limit changed"];
 /**
- * Left out with an Apache leader. It hangs for good when a learner forwards a request that it cannot decode, because the error reuses a
- * zxid. Renegotiated session timeouts may also differ.
+ * Left out with an Apache leader. It hangs for good when a learner forwards a request that it cannot decode,
+ * because the error reuses a zxid. Renegotiated session timeouts may also differ.
  */
 const notThroughApache = ["undecodable", "MARSHALLINGERROR", "of TTL flags", "that are not TTL", "#7 "];
 /** Apache 3.8 acknowledges a create2 in a multi and then drops it. */

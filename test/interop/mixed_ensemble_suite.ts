@@ -1,7 +1,9 @@
 /**
- * Ensembles of the server under test and one release of Apache ZooKeeper. Each leads the other, and learners are synchronized in every way.
+ * Ensembles of the server under test and one release of Apache ZooKeeper. Each leads the other, and learners
+ * are synchronized in every way.
  *
- * With Apache as the server under test (`--target`), the suite checks itself on ensembles of Apache's two releases.
+ * With Apache as the server under test (`--target`), the suite checks itself on ensembles of Apache's two
+ * releases.
  */
 import { afterEach, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
@@ -126,7 +128,8 @@ export function testMixedEnsembles(peer: Flavor): void {
       const tree = await expectSameTrees(servers);
       expect(never.filter((path) => path in tree)).toEqual([]);
 
-      // Once the others have gone on in a later epoch, Apache knows no help but a snapshot; Zoon cuts all the same.
+      // Once the others have gone on in a later epoch, Apache knows no help but a snapshot; Zoon cuts all the
+      // same.
       never.push(...await leaveUncommitted(servers));
       await servers.start(1, 2);
       await writeSome(servers.member(1), 20);

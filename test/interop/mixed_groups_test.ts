@@ -1,4 +1,7 @@
-/** Hierarchical quorums (`group.N`, `weight.N`) in an ensemble of Apache's two releases and the server under test. */
+/**
+ * Hierarchical quorums (`group.N`, `weight.N`) in an ensemble of Apache's two releases and the server under
+ * test.
+ */
 import { expect, test } from "bun:test";
 import { expectSameTrees, expectSessionMoves, writeSome } from "./ensemble_checks.ts";
 import { createEnsemble } from "../kit/ensemble.ts";

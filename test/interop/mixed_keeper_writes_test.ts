@@ -1,4 +1,7 @@
-/** The writes of ClickHouse Keeper at a server whose leader is Apache's, and then Zoon's. Apache's servers take part in both. */
+/**
+ * The writes of ClickHouse Keeper at a server whose leader is Apache's, and then Zoon's. Apache's servers
+ * take part in both.
+ */
 import { expect, test } from "bun:test";
 import { keeperOpcode, opcode } from "../wire/codes.ts";
 import { bodies, openAcl } from "../wire/frames.ts";
@@ -11,7 +14,10 @@ const { checkNotExists, createIfNotExists, removeRecursive, tryRemove } = keeper
 const ensure = (path: string) => ({ type: createIfNotExists, body: bodies.create(path, "x", openAcl, 0) });
 const withInt = (type: number, path: string, value = -1) => ({ type, body: bodies.delete(path, value) });
 
-/** Sends each kind of write. @returns The error code of each reply, and the children of `root` after all of them. */
+/**
+ * Sends each kind of write.
+ * @returns The error code of each reply, and the children of `root` after all of them.
+ */
 async function writeAt(member: Member, root: string): Promise<unknown> {
   const session = await WireSession.open(member);
   const errors: number[] = [];

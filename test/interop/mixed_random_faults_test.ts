@@ -1,4 +1,7 @@
-/** Ensembles with random faults and changes of implementation under load. The short form of the suite has one of them. */
+/**
+ * Ensembles with random faults and changes of implementation under load. The short form of the suite has one
+ * of them.
+ */
 import { expect, test } from "bun:test";
 import { isLong } from "./long.ts";
 import { type Flavor, target } from "./target.ts";

@@ -1,4 +1,7 @@
-/** Servers of a mixed ensemble log in to each other by SASL (`quorum.auth.*`), turned on while the ensemble serves. */
+/**
+ * Servers of a mixed ensemble log in to each other by SASL (`quorum.auth.*`), turned on while the ensemble
+ * serves.
+ */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
@@ -21,7 +24,10 @@ function jaasFile(password: string): string {
   return file;
 }
 
-/** With two of Zoon's and one of Apache's in the middle, each kind connects to both kinds, and in turn leads the other. */
+/**
+ * With two of Zoon's and one of Apache's in the middle, each kind connects to both kinds, and in turn leads
+ * the other.
+ */
 const flavors: Flavor[] = [target, "apache-3.9.5", target];
 
 test(`turned on step by step: ${flavors.join(", ")}`, async () => {

@@ -1,4 +1,7 @@
-/** Zoon and Apache ZooKeeper in one ensemble, while its servers change to TLS between each other (`sslQuorum`), and afterwards. */
+/**
+ * Zoon and Apache ZooKeeper in one ensemble, while its servers change to TLS between each other
+ * (`sslQuorum`), and afterwards.
+ */
 import { expect, test } from "bun:test";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { createEnsemble } from "../kit/ensemble.ts";

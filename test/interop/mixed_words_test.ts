@@ -1,5 +1,6 @@
 /**
- * Four-letter words in a mixed ensemble: Zoon's follower, leader and server without a leader reply in the same format as Apache's.
+ * Four-letter words in a mixed ensemble: Zoon's follower, leader and server without a leader reply in the
+ * same format as Apache's.
  */
 import { afterEach, expect, test } from "bun:test";
 import { createFlags } from "../wire/codes.ts";
@@ -10,8 +11,8 @@ import { type Flavor, target } from "./target.ts";
 const apache: Flavor = "apache-3.9.5";
 
 /**
- * Words with replies of one shape everywhere. `envi` describes the runtime, `mntr` has a test of its own, and `dirs` has two more
- * lines for ClickHouse.
+ * Words with replies of one shape everywhere. `envi` describes the runtime, `mntr` has a test of its own, and
+ * `dirs` has two more lines for ClickHouse.
  */
 const words = [
   "conf",
@@ -108,7 +109,10 @@ const equalKeys = [
   "zk_revalidate_count",
 ];
 
-/** Those that are either 0 on both servers or on neither. The values may differ: on a busy machine one may hold two elections. */
+/**
+ * Those that are either 0 on both servers or on neither. The values may differ: on a busy machine one may
+ * hold two elections.
+ */
 const alikeKeys = [
   "zk_looking_count",
   "zk_cnt_election_time",
@@ -159,8 +163,8 @@ test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
     for (const key of equalKeys) {
       // Zoon's leader writes a txn for each session that moves, and one has moved at each member.
       const hasMarks = target === "zoon" && mode === "leader" && /^zk_(proposal|commit)_count$/.test(key);
-      // Apache's leader also counts the REVALIDATEs by which Zoon's follower renews its sessions. Zoon's leader
-      // has seen only the one session that moved to each of its followers.
+      // Apache's leader also counts the REVALIDATEs by which Zoon's follower renews its sessions. Zoon's
+      // leader has seen only the one session that moved to each of its followers.
       const hasRenewals = target === "zoon" && mode === "leader" && key === "zk_revalidate_count";
       const theirValue = valueOf(their, key);
       const expected = hasRenewals ? "2" : hasMarks ? String(Number(theirValue) + 3) : theirValue;

@@ -11,7 +11,9 @@ import { target } from "./target.ts";
 /** Without leases, a server that is cut off would answer pings for 15 s. The sessions last 4 s. */
 const options = { hasProxies: true, cfg: { syncLimit: "30", silentLeaderMs: "0" } };
 
-/** Curator and kazoo take a lock at each of these servers, which are then cut off from the others together. */
+/**
+ * Curator and kazoo take a lock at each of these servers, which are then cut off from the others together.
+ */
 async function expectOneHolder(ensemble: Ensemble, cutOff: readonly Member[]): Promise<void> {
   const others = ensemble.members.filter((member) => !cutOff.includes(member));
   const programs = [

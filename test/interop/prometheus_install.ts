@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { root } from "../../scripts/suites.ts";
 
 /**
- * Finds Prometheus, or unpacks Debian's package into .cache. It is not installed: that would start a service on port 9090.
+ * Finds Prometheus, or unpacks Debian's package into .cache. It is not installed: that would start a service
+ * on port 9090.
  *
  * @returns Path of the executable.
  * @throws {Error} If apt-get is missing or fails.

@@ -1,6 +1,6 @@
 /**
- * What dashboards and alerts for ZooKeeper ask of Prometheus: the families of Grafana's dashboard 10465 and its copies, and
- * the public alert rules.
+ * What dashboards and alerts for ZooKeeper ask of Prometheus: the families of Grafana's dashboard 10465 and
+ * its copies, and the public alert rules.
  */
 
 const families = {
@@ -54,7 +54,10 @@ function queries(names: string, expression: (name: string) => string): [string, 
   return names.trim().split(/\s+/).map((name) => [name, expression(name)]);
 }
 
-/** Conditions of the public alert rules: an expression that needs its series, and the comparison that makes the alert. */
+/**
+ * Conditions of the public alert rules: an expression that needs its series, and the comparison that makes
+ * the alert.
+ */
 export const alertConditions: readonly (readonly [expression: string, comparison: string])[] = [
   ["up", "== 0"],
   ["uptime", "< 180000"],
@@ -89,8 +92,8 @@ export const alertConditions: readonly (readonly [expression: string, comparison
 ];
 
 /**
- * Families that Zoon does not export: a response cache and Apache's request processors, which it does not have, and counts of
- * a txn's way through the ensemble, which it does not keep.
+ * Families that Zoon does not export: a response cache and Apache's request processors, which it does not
+ * have, and counts of a txn's way through the ensemble, which it does not keep.
  */
 export const absentFamilies: readonly string[] = `
   add_dead_watcher_stall_time dead_watchers_cleared dead_watchers_queued

@@ -107,7 +107,10 @@ function oneOf<T>(all: readonly T[], random: Random): T {
   return all[randomBelow(random, all.length)];
 }
 
-/** Runs the steps. @throws {Error} The ensemble or the load does not recover. The message has the members' logs. */
+/**
+ * Runs the steps.
+ * @throws {Error} The ensemble or the load does not recover. The message has the members' logs.
+ */
 export async function runRandomFaults(options: RandomFaultsOptions): Promise<RandomFaultsReport> {
   const random = seededRandom(options.seed);
   const specs = [1, 2, 3].map(() => oneOf(options.flavors, random));

@@ -1,6 +1,6 @@
 /**
- * Stock clients on a Zoon server that has lost its quorum. Apache's shell with -r and kazoo with read_only can read, cannot write, and can
- * write once there is a quorum again.
+ * Stock clients on a Zoon server that has lost its quorum. Apache's shell with -r and kazoo with read_only
+ * can read, cannot write, and can write once there is a quorum again.
  */
 import { afterAll, beforeAll, test } from "bun:test";
 import { spawn } from "node:child_process";

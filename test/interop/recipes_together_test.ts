@@ -1,4 +1,7 @@
-/** Zoon's recipes with kazoo 2.11 and Curator 5.9 on the same paths, beside the locks of lock_contention_test.ts. */
+/**
+ * Zoon's recipes with kazoo 2.11 and Curator 5.9 on the same paths, beside the locks of
+ * lock_contention_test.ts.
+ */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";

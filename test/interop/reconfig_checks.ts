@@ -1,4 +1,7 @@
-/** Members of an ensemble that changes while it runs: their lines in the membership, their files, and what they know. */
+/**
+ * Members of an ensemble that changes while it runs: their lines in the membership, their files, and what
+ * they know.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type NodeData, type ZooKeeper } from "../../mod.ts";
@@ -22,7 +25,9 @@ export function listOf(members: readonly Member[]): Record<string, string> {
   return Object.fromEntries(members.map((member) => [`server.${member.id}`, lineOf(member)]));
 }
 
-/** Starts a server that lists the running members and itself, and waits until it serves. It is no member yet. */
+/**
+ * Starts a server that lists the running members and itself, and waits until it serves. It is no member yet.
+ */
 export async function startJoining(ensemble: Ensemble, flavor: Flavor, role: Role): Promise<Member> {
   const server = ensemble.add(planOf(flavor), await freePorts(), listOf(ensemble.running));
   server.configure({ [`server.${server.id}`]: lineOf(server, role) });

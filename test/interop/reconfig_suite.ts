@@ -1,6 +1,6 @@
 /**
- * Changes an ensemble while it runs: adds and removes observers and voters, removes the leader, changes ports, and restarts from the dynamic
- * files. The same tests run for Zoon, for Apache and for both together.
+ * Changes an ensemble while it runs: adds and removes observers and voters, removes the leader, changes
+ * ports, and restarts from the dynamic files. The same tests run for Zoon, for Apache and for both together.
  */
 import { expect, test } from "bun:test";
 import {
@@ -28,7 +28,9 @@ import {
 } from "./reconfig_checks.ts";
 import type { Flavor } from "./target.ts";
 
-/** Registers the tests of an ensemble of three whose servers are of these kinds, in the order of their ids. */
+/**
+ * Registers the tests of an ensemble of three whose servers are of these kinds, in the order of their ids.
+ */
 export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]): void {
   const clients: ZooKeeper[] = [];
   const clientOf = async (...members: Member[]) => {
@@ -157,7 +159,8 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
     const acknowledged = await load.end();
     expect(acknowledged.size).toBeGreaterThan(0);
 
-    // Not every server of Apache's: one that has to come twice may show less than it holds, among its own kind, too.
+    // Not every server of Apache's: one that has to come twice may show less than it holds, among its own
+    // kind, too.
     for (const judge of rest.filter((server) => server === next || server.flavor === "zoon")) {
       const own = await clientOf(judge);
       await retryWhileLost(() => own.sync("/").then(() => true));
@@ -297,8 +300,8 @@ function retryWhileLost<T>(ask: () => Promise<T>): Promise<T> {
 }
 
 /**
- * Asks for a change that may end the connection, as when the leader is removed. If the reply is lost, the version shows whether the change
- * was made.
+ * Asks for a change that may end the connection, as when the leader is removed. If the reply is lost, the
+ * version shows whether the change was made.
  *
  * @returns The new configuration.
  */

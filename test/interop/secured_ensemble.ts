@@ -1,5 +1,6 @@
 /**
- * An ensemble with protection: clients need a certificate, and servers have certificates and log in to each other with a password.
+ * An ensemble with protection: clients need a certificate, and servers have certificates and log in to each
+ * other with a password.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,6 @@
 /**
- * A load from a stock client that runs while servers are stopped and started, and the check that no acknowledged write is lost.
+ * A load from a stock client that runs while servers are stopped and started, and the check that no
+ * acknowledged write is lost.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, readSync, rmSync } from "node:fs";

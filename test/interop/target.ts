@@ -1,5 +1,6 @@
 /**
- * The server under test of the interop suite: the compiled Zoon, or Apache's server to check the suite itself.
+ * The server under test of the interop suite: the compiled Zoon, or Apache's server to check the suite
+ * itself.
  */
 import { type ApacheVersion, type RunningServer, startApache, startZoon } from "./apache_server.ts";
 

@@ -139,7 +139,8 @@ export async function runWorkload(target: Target, stage: string): Promise<LeftSe
 const cutPrefix = "written-";
 
 /**
- * Keeps sequential creates in flight below `root` until the connection ends. Calls `onStarted` once the first have been acknowledged.
+ * Keeps sequential creates in flight below `root` until the connection ends. Calls `onStarted` once the first
+ * have been acknowledged.
  *
  * @returns The paths that were acknowledged.
  */

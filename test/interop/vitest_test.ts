@@ -1,4 +1,7 @@
-/** `zoon/testing` under vitest, which is fetched from its registry: the packed package in a project of its own. */
+/**
+ * `zoon/testing` under vitest, which is fetched from its registry: the packed package in a project of its
+ * own.
+ */
 import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,7 @@
 /**
- * Zoon under the name zkCli.sh beside Apache's own shell 3.9.5. Each has a server of its own, and both get the same scripts: stdout,
- * stderr, the exit code and the resulting tree must be the same. `ZOON_ZKCLI_SEEDS=50` runs more generated scripts.
+ * Zoon under the name zkCli.sh beside Apache's own shell 3.9.5. Each has a server of its own, and both get
+ * the same scripts: stdout, stderr, the exit code and the resulting tree must be the same.
+ * `ZOON_ZKCLI_SEEDS=50` runs more generated scripts.
  */
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { mkdtempSync, rmSync, symlinkSync } from "node:fs";

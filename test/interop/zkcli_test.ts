@@ -167,7 +167,10 @@ const scripts: Record<string, string[]> = {
   ],
 };
 
-/** What follows a script once this number of events has been printed: zkCli does not wait for them when it ends. */
+/**
+ * What follows a script once this number of events has been printed: zkCli does not wait for them when it
+ * ends.
+ */
 const afterEvents: Record<string, { events: number; lines: string[] }> = {
   "prints watch events": {
     events: 11,

@@ -12,7 +12,10 @@ export class Chance implements Random {
     return this.#random.uint32();
   }
 
-  /** @returns A separate source: a part of a simulation that uses it draws the same numbers whatever the other parts do. */
+  /**
+   * @returns A separate source: a part of a simulation that uses it draws the same numbers whatever the other
+   *   parts do.
+   */
   fork(): Chance {
     return new Chance(this.uint32());
   }

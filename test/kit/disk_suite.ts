@@ -1,4 +1,7 @@
-/** Tests of the `Disk` interface as the storage uses it. They run with the real disk and with the simulated one. */
+/**
+ * Tests of the `Disk` interface as the storage uses it. They run with the real disk and with the simulated
+ * one.
+ */
 import { describe, expect, test } from "bun:test";
 import { type Disk, DiskError } from "../../src/base/disk.ts";
 

@@ -47,10 +47,10 @@ class Server {
 }
 
 /**
- * Servers that hold elections over links that break, in processes that crash and stall, by one random seed. Roles are
- * no more than this: a leader gives up when no quorum follows it for {@link quorumWaitMsMax}, a follower when its leader
- * does not lead or cannot be reached. Links behave as the election port's: one per pair, in order, and over a new one
- * the last message is sent again.
+ * Servers that hold elections over links that break, in processes that crash and stall, by one random seed.
+ * Roles are no more than this: a leader gives up when no quorum follows it for {@link quorumWaitMsMax}, a
+ * follower when its leader does not lead or cannot be reached. Links behave as the election port's: one per
+ * pair, in order, and over a new one the last message is sent again.
  */
 export class ElectionWorld {
   readonly servers: readonly Server[];

@@ -1,4 +1,7 @@
-/** Ensembles of real servers for tests and benchmarks. Each member is Zoon's or Apache's, and may continue as the other. */
+/**
+ * Ensembles of real servers for tests and benchmarks. Each member is Zoon's or Apache's, and may continue as
+ * the other.
+ */
 import { join } from "node:path";
 import { LocalEnsemble, type LocalEnsembleOptions, type ServerPlan } from "../../testing/local_ensemble.ts";
 import { type Cfg, LocalServer, type Mode, type ServerPlace } from "../../testing/local_server.ts";

@@ -13,8 +13,8 @@ export function zxidOf(text: string): Zxid {
 /**
  * Whole data whose txns are all known to be committed.
  *
- * @param text Epochs with their fingerprint and last counter, such as `1a5 3b2`. A decision is `1003r0:restore:1.2`, with the txn that it was made
- *   from.
+ * @param text Epochs with their fingerprint and last counter, such as `1a5 3b2`. A decision is
+ *   `1003r0:restore:1.2`, with the txn that it was made from.
  */
 export function dataOf(text: string, changes: Partial<DataSummary> = {}): DataSummary {
   const history: HistoryEntry[] = [];

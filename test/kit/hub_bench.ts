@@ -27,7 +27,9 @@ import { WatchManager } from "../../src/watch/watch_manager.ts";
 import { CommittedLog, type LoggedEntry } from "../../src/consensus/committed_log.ts";
 import { CommitTracker } from "../../src/consensus/commit_tracker.ts";
 
-/** A client's end of a connection. Its requests arrive at once. Replies and events wait until {@link take}. */
+/**
+ * A client's end of a connection. Its requests arrive at once. Replies and events wait until {@link take}.
+ */
 export class BenchClient extends FrameClient implements Socket {
   remoteAddress = "127.0.0.1";
   remotePort = 40000;
@@ -93,7 +95,10 @@ export class BenchClient extends FrameClient implements Socket {
   }
 }
 
-/** The client hub of a leader, without disk and network: a test decides when an event-loop turn ends and when the log is durable. */
+/**
+ * The client hub of a leader, without disk and network: a test decides when an event-loop turn ends and when
+ * the log is durable.
+ */
 export class HubBench {
   readonly clock = new ManualClock();
   readonly tree = makeTree();

@@ -24,7 +24,10 @@ export function othersThan({ members }: Ensemble, one: Member): Member[] {
   return members.filter((member) => member !== one);
 }
 
-/** Runs a {@linkcode SteadyClient} on each of these servers before, during and after `change`. @returns What they noticed. */
+/**
+ * Runs a {@linkcode SteadyClient} on each of these servers before, during and after `change`.
+ * @returns What they noticed.
+ */
 export async function noticedOn(
   members: readonly Member[],
   change: () => Promise<unknown>,

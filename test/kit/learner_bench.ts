@@ -63,7 +63,10 @@ export function becomeLearner(
   return role;
 }
 
-/** A follower and its leader: what the follower sends is handed to the leader when the bench says so, and back. */
+/**
+ * A follower and its leader: what the follower sends is handed to the leader when the bench says so, and
+ * back.
+ */
 export class LearnerBench {
   readonly leader: HubBench;
   readonly follower: HubBench;

@@ -148,7 +148,10 @@ export interface Recovered {
   readonly txnsReplayed: number;
 }
 
-/** Repairs {@link dirs} and loads what is there into a new tree, as a server does at its start. @throws Damage, unless it is a member. */
+/**
+ * Repairs {@link dirs} and loads what is there into a new tree, as a server does at its start.
+ * @throws Damage, unless it is a member.
+ */
 export function recoverFrom(disk: Disk, options: Partial<InspectOptions> = {}): Recovered {
   const { tree = makeTree(), logger = silentLogger, isMember = false } = options;
   prepareDataDirectory({ disk, dirs, logger, isMember });

@@ -65,7 +65,9 @@ export class ManualClock implements Clock {
   }
 }
 
-/** A clock for code that only measures: no time passes, timers never fire, and event-loop turns end at once. */
+/**
+ * A clock for code that only measures: no time passes, timers never fire, and event-loop turns end at once.
+ */
 export const stillClock: Clock = {
   wallMs: () => wallBaseMs,
   monotonicMs: () => 0,

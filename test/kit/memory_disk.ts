@@ -32,8 +32,10 @@ export interface DiskCall {
 /**
  * Which changes a crash loses, of those that were not synced.
  *
- * - `order`: the last writes, perhaps a part of one before them, and the last changes of names, as if the disk did everything in order.
- * - `sectors`: any sectors of 512 bytes of any write, and any changes of names, since a disk may write in any order.
+ * - `order`: the last writes, perhaps a part of one before them, and the last changes of names, as if the
+ *   disk did everything in order.
+ * - `sectors`: any sectors of 512 bytes of any write, and any changes of names, since a disk may write in any
+ *   order.
  */
 export type CrashLoss = "order" | "sectors";
 
@@ -111,11 +113,14 @@ interface Later {
 }
 
 /**
- * A disk for tests that guarantees no more than a real one. A crash may lose everything that was not synced, separately for each file and
- * directory. Calls fail when a test wants it, and the space is limited. `fsyncLater` and `writeLater` end when the test says so.
+ * A disk for tests that guarantees no more than a real one. A crash may lose everything that was not synced,
+ * separately for each file and directory. Calls fail when a test wants it, and the space is limited.
+ * `fsyncLater` and `writeLater` end when the test says so.
  */
 export class MemoryDisk implements Disk {
-  /** Called before each call. If it returns an error code, the call fails. A failed write has written a part. */
+  /**
+   * Called before each call. If it returns an error code, the call fails. A failed write has written a part.
+   */
   fault: ((call: DiskCall) => DiskErrorCode | null) | null = null;
   /** Called with the work of each `fsyncLater` and `writeLater`. After a crash the work does nothing. */
   onLater: ((run: () => void) => void) | null = null;
@@ -214,8 +219,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * The process stops while the machine keeps running: the files stay as they are, without being durable, and some of the pending calls are
-   * carried out.
+   * The process stops while the machine keeps running: the files stay as they are, without being durable, and
+   * some of the pending calls are carried out.
    */
   kill(random: Random): void {
     for (const later of this.#later.splice(0)) {
@@ -518,8 +523,8 @@ export class MemoryDisk implements Disk {
   }
 
   /**
-   * After a failed sync each unsynced write may be durable or lost for good, even if a later sync succeeds. A truncation is metadata, which
-   * the file system keeps: the next successful sync makes it durable.
+   * After a failed sync each unsynced write may be durable or lost for good, even if a later sync succeeds. A
+   * truncation is metadata, which the file system keeps: the next successful sync makes it durable.
    */
   #fsync(path: string, node: FileNode, code: DiskErrorCode | null, upTo: number): void {
     const covered = node.unsynced.filter((change) => change.id <= upTo);

@@ -87,8 +87,8 @@ export class MemorySocket implements Socket {
 /**
  * A network in memory. Everything arrives in order when {@link settle} is called.
  *
- * The simulator has another one, `sim_network.ts`, with virtual time, random delays and machines that crash. Here nothing happens by
- * itself: a test stalls a socket or splits the input where it needs to.
+ * The simulator has another one, `sim_network.ts`, with virtual time, random delays and machines that crash.
+ * Here nothing happens by itself: a test stalls a socket or splits the input where it needs to.
  */
 export class MemoryNetwork implements Network {
   /** Names that have no address. */

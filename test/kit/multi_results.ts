@@ -5,7 +5,8 @@ import { decodeStat, statBytes } from "../../src/protocol/stat.ts";
 /**
  * Reads the reply to a multi.
  *
- * @returns For each result its error if a part failed, else the path of a create, the version of a setData, or null.
+ * @returns For each result its error if a part failed, else the path of a create, the version of a setData,
+ *   or null.
  * @throws {Error} The reply is not as long as its results, or a header has an error without a failed part.
  */
 export function multiResults(body: JuteReader): (number | string | null)[] {

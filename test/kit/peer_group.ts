@@ -1,6 +1,6 @@
 /**
- * Servers that lead and follow each other in memory: databases, hubs, links and group are real; disks, the network and
- * the time are the test's.
+ * Servers that lead and follow each other in memory: databases, hubs, links and group are real; disks, the
+ * network and the time are the test's.
  */
 import type { LeaveCause } from "../../src/consensus/learner_protocol.ts";
 import { silentLogger } from "../../src/base/log.ts";
@@ -68,7 +68,10 @@ export class PeerGroup {
     return server;
   }
 
-  /** What is on its way arrives, and each server's turn ends once. @returns True if anything was left to do. */
+  /**
+   * What is on its way arrives, and each server's turn ends once.
+   * @returns True if anything was left to do.
+   */
   async turn(): Promise<boolean> {
     await this.network.settle();
     return this.clock.endTurn();

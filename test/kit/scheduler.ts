@@ -21,8 +21,8 @@ class Entry implements SimEvent {
 }
 
 /**
- * Virtual time, in milliseconds from the start of a simulation. It runs the events that were added here, the earliest first. Events of
- * the same time run in the order in which they were added.
+ * Virtual time, in milliseconds from the start of a simulation. It runs the events that were added here, the
+ * earliest first. Events of the same time run in the order in which they were added.
  */
 export class Scheduler {
   #nowMs = 0;

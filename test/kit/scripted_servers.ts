@@ -1,6 +1,7 @@
 /**
- * A clock, and servers with scripted replies, for tests of clients. Bytes arrive within the call that sends them, so that a test reads as a
- * dialogue; `memory_network.ts` would deliver them later. Frames are encoded with src/jute; the protocol around them is written here.
+ * A clock, and servers with scripted replies, for tests of clients. Bytes arrive within the call that sends
+ * them, so that a test reads as a dialogue; `memory_network.ts` would deliver them later. Frames are encoded
+ * with src/jute; the protocol around them is written here.
  */
 import { frame } from "./frame.ts";
 import { ManualClock } from "./manual_clock.ts";
@@ -206,7 +207,8 @@ export class FakeWorld {
         server.connections.push(side);
         const socket = side.socket;
         let events: SocketEvents | null = null;
-        // Bytes that the client writes while the connection opens are answered afterwards, as on a real network.
+        // Bytes that the client writes while the connection opens are answered afterwards, as on a real
+        // network.
         const early: Uint8Array[] = [];
         const deferred: Socket = {
           ...socket,

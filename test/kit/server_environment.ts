@@ -9,7 +9,10 @@ import type { ServerEnvironment } from "../../src/server/server.ts";
 import { ZnodeStore } from "../../src/tree/znode_store.ts";
 import { stillClock } from "./manual_clock.ts";
 
-/** @returns The environment of a server under test, with the test's clock, disk and network in place of the machine's. */
+/**
+ * @returns The environment of a server under test, with the test's clock, disk and network in place of the
+ *   machine's.
+ */
 export function makeEnvironment(
   parts: { clock: Clock; disk: Disk; network: Network; seed: number },
 ): ServerEnvironment {

@@ -115,7 +115,10 @@ export class Pipe {
     else this.#enqueue(fin, nowMs);
   }
 
-  /** The sender has ended: bytes that it has not sent are lost. If its machine is down, so are packets that need to be sent again. */
+  /**
+   * The sender has ended: bytes that it has not sent are lost. If its machine is down, so are packets that
+   * need to be sent again.
+   */
   abandon(machineIsDown: boolean): void {
     this.#kept = [];
     this.#keptBytes = 0;

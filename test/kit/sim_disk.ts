@@ -12,7 +12,10 @@ export interface DiskTimes {
   slowChance: number;
   /** Duration of the next fsync, if it hangs. */
   nextSyncMs?: number;
-  /** Each fsync takes `byMs` longer, but not beyond the virtual time `untilMs`. With Infinity it hangs until then. */
+  /**
+   * Each fsync takes `byMs` longer, but not beyond the virtual time `untilMs`. With Infinity it hangs until
+   * then.
+   */
   slowed?: { readonly byMs: number; readonly untilMs: number };
 }
 
@@ -28,7 +31,8 @@ export interface SimDiskParts {
 }
 
 /**
- * A machine's disk as one process sees it. Calls take virtual time. Asynchronous calls end later, unless the process has ended before.
+ * A machine's disk as one process sees it. Calls take virtual time. Asynchronous calls end later, unless the
+ * process has ended before.
  */
 export class SimDisk implements Disk {
   readonly #parts: SimDiskParts;

@@ -15,8 +15,8 @@ const waitMaxMs = 1000;
 const hello = 0x16;
 
 /**
- * The network between servers that begin each connection with a handshake, as TLS does: the side that dialled says hello, the
- * other one answers, and only then their owners hear of the connection.
+ * The network between servers that begin each connection with a handshake, as TLS does: the side that dialled
+ * says hello, the other one answers, and only then their owners hear of the connection.
  *
  * @param faultOf Called for each connection that the server accepts.
  */

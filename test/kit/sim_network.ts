@@ -50,9 +50,9 @@ const firstEphemeralPort = 40_000;
 
 /**
  * The network between simulated machines. The bytes of a connection stay in order; those of different
- * connections may not. Links can be cut in one or both directions, and packets in flight then wait. A firewall
- * can block a single port, and connections can be reset. After a power cut, the peers of a machine still
- * believe that they are connected.
+ * connections may not. Links can be cut in one or both directions, and packets in flight then wait. A
+ * firewall can block a single port, and connections can be reset. After a power cut, the peers of a machine
+ * still believe that they are connected.
  */
 export class SimNetwork {
   readonly hosts: SimHost[] = [];
@@ -223,7 +223,8 @@ export class SimNetwork {
       });
     const timer = process.setTimer(timeoutMs, () => fail(`no answer within ${Math.round(timeoutMs)} ms`));
     const target = this.#byName.get(name);
-    // Processes of one machine connect by a Unix socket: its name always resolves, and it opens no second connection.
+    // Processes of one machine connect by a Unix socket: its name always resolves, and it opens no second
+    // connection.
     const isLocal = target === host;
     if (target === undefined || (!isLocal && this.#chance.happens(this.settings.noNameChance))) {
       this.#scheduler.at(process.nowMs + 1, () => fail("the name has no address"));
@@ -305,7 +306,10 @@ export class SimNetwork {
     attempt(nowMs, 5);
   }
 
-  /** Sends a reset, once. If the link is cut it is lost, and the other side still believes that it is connected. */
+  /**
+   * Sends a reset, once. If the link is cut it is lost, and the other side still believes that it is
+   * connected.
+   */
   #sendReset(from: Endpoint, to: Endpoint): void {
     const link = this.link(from.host, to.host);
     if (link.isCut) return;

@@ -33,8 +33,9 @@ const roundingMs = 1e-6;
 type Input = "io" | "timer";
 
 /**
- * A running program: one thread that handles one input after another. While it is paused, its inputs wait. A blocking call delays
- * everything that it does next. It can be ended at any moment, and then does nothing more.
+ * A running program: one thread that handles one input after another. While it is paused, its inputs wait. A
+ * blocking call delays everything that it does next. It can be ended at any moment, and then does nothing
+ * more.
  */
 export class SimProcess implements Clock {
   readonly #parts: SimProcessParts;

@@ -66,8 +66,8 @@ export function machineOf(id: number): { name: string; address: string } {
 }
 
 /**
- * A machine with a Zoon server: the same objects as in the executable, with a simulated clock, disk and network. The disk outlives
- * the processes.
+ * A machine with a Zoon server: the same objects as in the executable, with a simulated clock, disk and
+ * network. The disk outlives the processes.
  */
 export class SimServer {
   readonly id: number;

@@ -35,7 +35,9 @@ export interface SimWorkerParts {
   onBug(worker: SimWorker, error: unknown): void;
 }
 
-/** A worker of a simulated server: a process on the same machine, which the main process starts and outlives. */
+/**
+ * A worker of a simulated server: a process on the same machine, which the main process starts and outlives.
+ */
 export class SimWorker {
   readonly index: number;
   /** Its number for checkers. */

@@ -1,4 +1,7 @@
-/** A client of one server that keeps many requests in flight, and tells whether it noticed anything. It never reconnects. */
+/**
+ * A client of one server that keeps many requests in flight, and tells whether it noticed anything. It never
+ * reconnects.
+ */
 import { watchMode } from "../wire/codes.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";

@@ -1,6 +1,6 @@
 /**
- * A server of several processes in memory: the main one and its workers are real; disks, the network and the time are
- * the test's.
+ * A server of several processes in memory: the main one and its workers are real; disks, the network and the
+ * time are the test's.
  */
 import type { Network, Socket } from "../../src/base/network.ts";
 import { JuteReader } from "../../src/jute/reader.ts";
@@ -171,7 +171,10 @@ export class GroupClient extends FrameClient {
     this.socket.write(bytes);
   }
 
-  /** Asks for a session: a new one, or that of another client. @returns The answer; null when there was none. */
+  /**
+   * Asks for a session: a new one, or that of another client.
+   * @returns The answer; null when there was none.
+   */
   async open(
     options: { timeoutMs?: number; as?: GroupClient; lastZxidSeen?: number } = {},
   ): Promise<ConnectResponse | null> {

@@ -8,7 +8,10 @@ const damagedTest = "test/unit/storage/damaged_data_test.ts";
 const databaseTest = "test/unit/storage/database_test.ts";
 const recoveryTest = "test/e2e/recover_quorum_test.ts";
 
-/** Servers that have lost data and take it from others, copies of an ensemble, and ensembles that lost most of their servers. */
+/**
+ * Servers that have lost data and take it from others, copies of an ensemble, and ensembles that lost most of
+ * their servers.
+ */
 export const damage: readonly Mutation[] = [
   {
     bug: "a server without data helps to elect one that may lack writes",

@@ -1,4 +1,7 @@
-/** Mutants that nobody chose: a condition is negated, or a statement is dropped. Who writes the tests also thinks of the put-back bugs. */
+/**
+ * Mutants that nobody chose: a condition is negated, or a statement is dropped. Who writes the tests also
+ * thinks of the put-back bugs.
+ */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Chance } from "../kit/chance.ts";
@@ -23,7 +26,10 @@ const statement =
   /^\s+(?!return|throw|const|let|assert|super|break|continue)[\w.#?!]+(?:\(.*\)| [-+|&?]*= .*|\+\+|--);$/;
 const onlyTells = /logger|\blog\.(?:debug|info|warn|error)|trace|metrics/;
 
-/** @returns That many mutants of the rooms above. The same seed gives the same ones while the sources stay the same. */
+/**
+ * @returns That many mutants of the rooms above. The same seed gives the same ones while the sources stay the
+ *   same.
+ */
 export function drawMutants(root: string, count: number, seed: number): Mutation[] {
   const all = Object.entries(rooms).flatMap(([room, noticedBy]) =>
     readdirSync(join(root, room), { recursive: true, encoding: "utf8" }).filter((name) =>

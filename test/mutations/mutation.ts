@@ -7,8 +7,8 @@ export interface Mutation {
   readonly from: string;
   readonly to: string;
   /**
-   * What must notice it, the quickest first: a test file (with `#` and a part of a title, only such tests), the name of a
-   * scenario or "all" of them, "bad days", or "seeds".
+   * What must notice it, the quickest first: a test file (with `#` and a part of a title, only such tests),
+   * the name of a scenario or "all" of them, "bad days", or "seeds".
    */
   readonly noticedBy: readonly string[];
 }

@@ -29,19 +29,24 @@ interface Damaged {
 }
 
 /**
- * Damages the disks of servers, on one, two or all but one. It knows which copies are whole, and never damages the last one that has all
- * committed txns: then nothing may be lost, and all checkers hold as ever.
+ * Damages the disks of servers, on one, two or all but one. It knows which copies are whole, and never
+ * damages the last one that has all committed txns: then nothing may be lost, and all checkers hold as ever.
  *
- * One voter keeps the files that name the newest epoch. Without them no server could know of that epoch, and its zxids would be used again.
+ * One voter keeps the files that name the newest epoch. Without them no server could know of that epoch, and
+ * its zxids would be used again.
  *
- * The last write to the last log stays whole. Damage there looks like a write that a power cut interrupted, and no server can tell.
+ * The last write to the last log stays whole. Damage there looks like a write that a power cut interrupted,
+ * and no server can tell.
  */
 export class DiskDamage {
   readonly #ensemble: SimEnsemble;
   readonly #chance: Chance;
   /** The newest txn on each disk. */
   readonly #durable = new Map<number, number>();
-  /** Servers that have not served since they were damaged, and the newest txn that each had before, fsynced or not. */
+  /**
+   * Servers that have not served since they were damaged, and the newest txn that each had before, fsynced or
+   * not.
+   */
   readonly #doubtful = new Map<number, number>();
   /** The current epoch in each server's files, and the newest epoch that was established. */
   readonly #epochs = new Map<number, number>();
@@ -54,7 +59,10 @@ export class DiskDamage {
     ensemble.listeners.push({ onTrace: (server, event) => this.#onTrace(server.id, event) });
   }
 
-  /** Stops one or more servers and damages their disks, if a whole copy is left. @returns What it did; null for nothing. */
+  /**
+   * Stops one or more servers and damages their disks, if a whole copy is left.
+   * @returns What it did; null for nothing.
+   */
   strike(): string | null {
     const { servers } = this.#ensemble;
     const count = this.#chance.happens(0.5) ? 1 : this.#chance.whole(1, servers.length - 1);
@@ -67,12 +75,17 @@ export class DiskDamage {
     }).join(", ");
   }
 
-  /** @returns True if a damaged server had txns after `zxid`. It cannot know that none of them was committed. */
+  /**
+   * @returns True if a damaged server had txns after `zxid`. It cannot know that none of them was committed.
+   */
   hasLostAfter(zxid: number): boolean {
     return this.#doubtful.values().some((durable) => durable > zxid);
   }
 
-  /** Stops all servers and damages each disk `times` times, so that no whole copy may be left. Each server can notice it. */
+  /**
+   * Stops all servers and damages each disk `times` times, so that no whole copy may be left. Each server can
+   * notice it.
+   */
   strikeAll(times: number): void {
     for (const server of this.#ensemble.servers) {
       for (let time = 0; time < times; time++) this.#damage(server, fileKinds);
@@ -100,7 +113,8 @@ export class DiskDamage {
     server.cutPower("everything");
     const files = [...disk.files().keys()].filter((path) => path.startsWith(`${dataDirectory}/`)).sort();
     const kind = files.length === 0 ? "loses all files" : this.#chance.pick(possible);
-    // Epoch 16 follows epoch 15, but as text "10" comes before "f". A log without a txn may follow the last one with txns.
+    // Epoch 16 follows epoch 15, but as text "10" comes before "f". A log without a txn may follow the last
+    // one with txns.
     const lastLog = files.filter((path) =>
       zxidOfLog(path) >= 0 && usedBytes(disk.bytesOf(path)) > logHeaderBytes
     )
@@ -118,7 +132,10 @@ export class DiskDamage {
     return what;
   }
 
-  /** A quorum of empty servers would begin a new ensemble after 5 s. The guide names the setting that forbids it. */
+  /**
+   * A quorum of empty servers would begin a new ensemble after 5 s. The guide names the setting that forbids
+   * it.
+   */
   #onEmptied(id: number): void {
     const ensemble = this.#ensemble;
     this.#epochs.delete(id);
@@ -180,7 +197,10 @@ export class DiskDamage {
     }
   }
 
-  /** A damaged server must notice that txns are missing, before it takes part. An empty disk has nothing to notice. */
+  /**
+   * A damaged server must notice that txns are missing, before it takes part. An empty disk has nothing to
+   * notice.
+   */
   #onStarted(server: number, zxid: number): void {
     const damaged = this.#unseen.get(server);
     this.#unseen.delete(server);
@@ -201,7 +221,10 @@ function zxidOfLog(path: string): number {
   return zxidOfName(path.slice(dataDirectory.length + 1), "log") ?? -1;
 }
 
-/** @returns Where the last write to a txn log began, and the zxid of its last txn; zeros if the log is damaged. */
+/**
+ * @returns Where the last write to a txn log began, and the zxid of its last txn; zeros if the log is
+ *   damaged.
+ */
 function lastWriteOf(bytes: Uint8Array): { start: number; zxid: number } {
   let start = 0;
   let zxid = 0;

@@ -186,7 +186,10 @@ export class Faults {
     }
   }
 
-  /** Every other time the server first has to find a leader, and crashes while it takes over that leader's epoch and data. */
+  /**
+   * Every other time the server first has to find a leader, and crashes while it takes over that leader's
+   * epoch and data.
+   */
   #crashInCall(server: SimServer): void {
     const calls = this.#chance.whole(0, 60);
     if (calls % 2 === 0) server.callsUntilPowerCut = calls;
@@ -232,14 +235,19 @@ export class Faults {
     this.#separate(side, this.#others(side), bothWays);
   }
 
-  /** Cut off from all machines, or only from the other servers. Then its clients still send it requests that it cannot do. */
+  /**
+   * Cut off from all machines, or only from the other servers. Then its clients still send it requests that
+   * it cannot do.
+   */
   #isolate(server: SimServer): void {
     const { host } = server;
     const others = this.#chance.happens(0.5) ? this.#otherServers(server) : this.#others([host]);
     this.#separate([host], others, true);
   }
 
-  /** Cuts a leader off from the other servers. Its clients still reach it, so it logs what nobody else has. */
+  /**
+   * Cuts a leader off from the other servers. Its clients still reach it, so it logs what nobody else has.
+   */
   #isolateUntilElection(leader: SimServer | undefined): void {
     if (leader === undefined || this.#formerLeader !== null) return;
     const { network, scheduler } = this.#ensemble;
@@ -268,7 +276,10 @@ export class Faults {
     this.#each([former.host], this.#otherServers(former), true, (from, to) => network.heal(from, to));
   }
 
-  /** Parts the servers into so many sides that none has a quorum, for longer than it takes them to serve reads only. */
+  /**
+   * Parts the servers into so many sides that none has a quorum, for longer than it takes them to serve reads
+   * only.
+   */
   #scatter(): void {
     const { network, servers } = this.#ensemble;
     const sides = this.#chance.whole(2, servers.length);
@@ -324,7 +335,8 @@ export class Faults {
     const { host, process } = this.#foreignMachine;
     const chance = this.#chance;
     const bytes = new Uint8Array(chance.whole(1, garbageBytesMax)).map(() => chance.uint32());
-    // The beginning of something sensible gets further in: a length, a version of the election handshake, or neither.
+    // The beginning of something sensible gets further in: a length, a version of the election handshake, or
+    // neither.
     const head = chance.pick([[0, 0, 0, chance.whole(0, 40)], [255, 255, 255, 255, 255, 255, 0, 0], []]);
     bytes.set(head.slice(0, bytes.length));
     this.#ensemble.network.for(process, host).dial(
@@ -386,7 +398,9 @@ export class Faults {
     diskTimes.nextSyncMs = 3 * tickMs * syncLimit;
   }
 
-  /** The server's memory gets ahead of its disk. Often the power fails meanwhile, of that machine or of all. */
+  /**
+   * The server's memory gets ahead of its disk. Often the power fails meanwhile, of that machine or of all.
+   */
   #slowDisk(server: SimServer): void {
     const { nowMs, scheduler, servers } = this.#ensemble;
     const forMs = this.#chance.between(0, slowDiskMsMax);
@@ -402,7 +416,10 @@ export class Faults {
     this.#lasting(() => server.disk.capacityBytes = Infinity);
   }
 
-  /** Asks for a change of the membership, by way of some client: servers leave, come back, or lose their votes. */
+  /**
+   * Asks for a change of the membership, by way of some client: servers leave, come back, or lose their
+   * votes.
+   */
   #reconfigure(): void {
     const { clients, membership, servers } = this.#ensemble;
     const session = clients.map((client) => client.session).find((one) => one?.isEstablished === true);

@@ -1,6 +1,6 @@
 /**
- * Most servers are lost, for each combination of them: the best one that is left goes on alone with all that it had, and the others
- * do no harm when they return.
+ * Most servers are lost, for each combination of them: the best one that is left goes on alone with all that
+ * it had, and the others do no harm when they return.
  */
 import { expect, test } from "bun:test";
 import { bestOf } from "../../src/consensus/data_order.ts";

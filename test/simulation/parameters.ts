@@ -119,7 +119,10 @@ export interface Parameters {
   readonly serversWithWorkers: number;
   /** Concurrent writes from which on leaders batch them; 0 for never. */
   readonly batchWritesFrom: number;
-  /** Steps by which servers have been made to log in to each other; every other one is a step further. 0 for none. */
+  /**
+   * Steps by which servers have been made to log in to each other; every other one is a step further. 0 for
+   * none.
+   */
   readonly loginSteps: number;
   /** Connections between servers begin with a handshake, as with TLS. */
   readonly hasHandshakes: boolean;
@@ -220,8 +223,8 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
     // The checker has to know which servers have the committed txns.
     faults.reconfig = 0;
   }
-  // Each server gets an equal part of the session timeout to open a session: round trips for the connection, the login and
-  // the txn, and fsyncs on two disks, which may have to finish another one first.
+  // Each server gets an equal part of the session timeout to open a session: round trips for the connection,
+  // the login and the txn, and fsyncs on two disks, which may have to finish another one first.
   const roundTripMs = 2 * (latencyMs + jitterMs + drawn.turnMsMax);
   const openingMs = (3 + loginSteps) * roundTripMs + 4 * drawn.syncMs;
   const container = chance.pick([0, 0, 3, 8]);
@@ -236,7 +239,8 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   faults.handOver = chance.pick([0, 0, 15, 60]);
   faults.busy = chance.pick([0, 0, 0, 30]);
   faults.lateWrites = chance.pick([0, 30, 150]);
-  // An ordinary run holds few clients through an election. In these, many have writes in flight, and time to wait.
+  // An ordinary run holds few clients through an election. In these, many have writes in flight, and time to
+  // wait.
   const holdsMuch = chance.happens(0.25);
   if (holdsMuch) faults.resetQuorumLink = chance.pick([60, 300]);
   const shortestTicks = Math.max(2, sessionTicksMin);

@@ -85,7 +85,9 @@ function loginLines({ loginSteps }: Parameters, id: number): string[] {
   return [`java.security.auth.login.config=${jaasPath}`, ...keys.map((key) => `quorum.auth.${key}=true`)];
 }
 
-/** Reads a server's configuration from its disk, and shortens what would never happen in a simulation's time. */
+/**
+ * Reads a server's configuration from its disk, and shortens what would never happen in a simulation's time.
+ */
 export function readConfig(disk: MemoryDisk, id: number, parameters: Parameters): ServerConfig {
   const { config } = loadServerConfig({
     file: zooCfgPath,

@@ -49,8 +49,8 @@ const wallBeginMs = 1_700_000_000_000;
 const stepsPerMsMax = 20_000;
 
 /**
- * An ensemble in one process: machines with the product's servers, clients, the network between them, and the checkers. The
- * caller decides what happens to it.
+ * An ensemble in one process: machines with the product's servers, clients, the network between them, and the
+ * checkers. The caller decides what happens to it.
  */
 export class SimEnsemble {
   readonly parameters: Parameters;

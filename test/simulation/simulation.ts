@@ -45,9 +45,9 @@ const quietMs = 60_000;
 const firstLeaderMs = 30_000;
 
 /**
- * Runs one ensemble. Faults happen as the seed says, and the checkers look at every event. Then everything is healed, and the
- * ensemble must go on: with a leader, all servers serving, and an acknowledged write of every client. At the end all servers
- * must have the same data.
+ * Runs one ensemble. Faults happen as the seed says, and the checkers look at every event. Then everything is
+ * healed, and the ensemble must go on: with a leader, all servers serving, and an acknowledged write of every
+ * client. At the end all servers must have the same data.
  */
 export function simulate(seed: number, options: SimulationOptions = {}): Outcome {
   return runEnsemble(drawParameters(seed, options.changes), options, ({ ensemble, faults }) => {
@@ -149,10 +149,13 @@ function heal(ensemble: SimEnsemble, faults: Faults, writer: TraceWriter | null)
 }
 
 /**
- * Servers may have lost txns that only they had, or have been in a later epoch than all whole ones. Nobody can tell whether these txns, or
- * any of that epoch, were committed. Then an operator has to decide, as the log says. The simulation knows that a whole copy is left. In all other cases the servers must go on by themselves.
+ * Servers may have lost txns that only they had, or have been in a later epoch than all whole ones. Nobody
+ * can tell whether these txns, or any of that epoch, were committed. Then an operator has to decide, as the
+ * log says. The simulation knows that a whole copy is left. In all other cases the servers must go on by
+ * themselves.
  *
- * @returns Damaged servers, if those without data are so many that they can have committed something that no other server has; else none.
+ * @returns Damaged servers, if those without data are so many that they can have committed something that no
+ *   other server has; else none.
  */
 function undecided(ensemble: SimEnsemble, faults: Faults): SimServer[] {
   const without = ensemble.servers.filter(({ state, zxid }) => state === "LOOKING" && zxid <= 0);

@@ -7,8 +7,8 @@ import type { SimServer } from "../kit/sim_server.ts";
 import type { SimWorker } from "../kit/sim_worker.ts";
 
 /**
- * Writes a simulation down, one line of JSON for each thing that happens: `tick` (virtual ms), `server` (a number, of
- * worker N of it 100 N more; or a client's name), `role`, `epoch`, `zxid`, `message`.
+ * Writes a simulation down, one line of JSON for each thing that happens: `tick` (virtual ms), `server` (a
+ * number, of worker N of it 100 N more; or a client's name), `role`, `epoch`, `zxid`, `message`.
  */
 export class TraceWriter implements EnsembleListener {
   readonly #ensemble: SimEnsemble;

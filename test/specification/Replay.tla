@@ -24,7 +24,8 @@ unused == <<receiveVotes, outOfElection, recvQueue, waitNotmsg, logicalClock, el
 Same == UNCHANGED vars
 UpTo(zxid, limit) == ~ZxidCompare(zxid, limit)
 
-\* Counter 0 marks the beginning of an epoch. A snapshot can have such a zxid; the specification knows only those of txns.
+\* Counter 0 marks the beginning of an epoch. A snapshot can have such a zxid; the specification knows only
+\* those of txns.
 Fits(zxid, specified) == zxid[2] = 0 \/ ZxidEqual(zxid, specified)
 
 \* The place of the newest txn up to a zxid; 0 if there is none.
@@ -84,7 +85,8 @@ Promise(i, epoch) ==
   /\ UNCHANGED <<state, currentEpoch, lastProcessed, zabState, history, lastCommitted, lastSnapshot, initialHistory,
                  currentVote, leaderVars, followerVars, verifyVars, msgs, early, unused>>
 
-\* The leader hears a follower's first message. The follower may have left already: then only its messages count.
+\* The leader hears a follower's first message. The follower may have left already: then only its messages
+\* count.
 Connect(i, j, acceptedBefore) ==
   LET follows == IsFollower(j) /\ MyVote(j) = i /\ HasNoLeader(j)
       sent == {k \in 1..Len(msgs[j][i]): msgs[j][i][k].mtype = ACK}
@@ -113,14 +115,15 @@ Disconnect(i, j) ==
   /\ early' = [early EXCEPT ![i][j] = @ \union {msgs[j][i][k].mzxid: k \in {n \in 1..Len(msgs[j][i]): msgs[j][i][n].mtype = ACK}}]
   /\ UNCHANGED <<serverVars, currentVote, leadingVoteSet, tempMaxEpoch, followerVars, verifyVars, unused>>
 
-\* A follower whose data is newer than the leader's. The specified leader steps down at once, the simulated one a little
-\* later. Until then it may not synchronize the follower, which its books do not have.
+\* A follower whose data is newer than the leader's. The specified leader steps down at once, the simulated
+\* one a little later. Until then it may not synchronize the follower, which its books do not have.
 IsAhead(i, j) ==
   /\ msgs[j][i] /= << >> /\ msgs[j][i][1].mtype = ACKEPOCH
   /\ IsMoreRecentThan([currentEpoch |-> msgs[j][i][1].mepoch, lastZxid |-> msgs[j][i][1].mzxid],
                       [currentEpoch |-> currentEpoch[i], lastZxid |-> lastProcessed[i].zxid])
 
-\* The ack of a server that stood back, or has no data, does not count if the server has not voted for this leader.
+\* The ack of a server that stood back, or has no data, does not count if the server has not voted for this
+\* leader.
 AckEpoch(i, j, epoch) ==
   LET last == Len(msgs[i][j]) IN
   IF epoch = -1
@@ -133,7 +136,8 @@ ProcessAckEpoch(i, j) ==
   THEN Discard(j, i) /\ UNCHANGED <<serverVars, currentVote, leaderVars, followerVars, verifyVars, early, unused>>
   ELSE LeaderProcessACKEPOCH(i, j) /\ UNCHANGED early
 
-\* How to synchronize is the leader's choice, if the histories are equal afterwards. The specified one decides by its snapshot.
+\* How to synchronize is the leader's choice, if the histories are equal afterwards. The specified one decides
+\* by its snapshot.
 Synchronize(i, j, mode, zxid) ==
   /\ IsLeader(i)
   /\ ElectionFinished(i, {s.sid: s \in {e \in electing[i]: e.inQuorum}})

@@ -34,7 +34,8 @@ const modelValues = [
 /**
  * Replays runs of an ensemble in Apache's specification.
  *
- * @returns For each run how many of its events were steps that the specification allows. All of them: the run is accepted.
+ * @returns For each run how many of its events were steps that the specification allows. All of them: the run
+ *   is accepted.
  * @throws {Error} If TLC cannot evaluate the specification.
  */
 export function replay(
@@ -78,7 +79,8 @@ export function replay(
  *
  * - `LastCommitted` lacks an index.
  * - In `LeaderProcessRequest` the leader waits for followers that are up to date. No leader does.
- * - In `LeaderProcessACK` no ack may pass over a txn. After TRUNC a follower does not ack what was committed before.
+ * - In `LeaderProcessACK` no ack may pass over a txn. After TRUNC a follower does not ack what was committed
+ *   before.
  */
 function corrected(source: string): string {
   return source.replace(/history\[(lastIndex|lastInitialIndex)\]/g, "history[i][$1]")

@@ -23,7 +23,10 @@ interface FollowerLink {
   readonly election: number;
   isInformed: boolean;
   isEpochAcked: boolean;
-  /** The leader has sent it the missing history. Before that, packets may go to an older connection of the same server. */
+  /**
+   * The leader has sent it the missing history. Before that, packets may go to an older connection of the
+   * same server.
+   */
   isSynced: boolean;
   isNewLeaderAcked: boolean;
 }
@@ -35,8 +38,8 @@ type Phase = "leading" | "following" | "up to date" | null;
 const checkedSends = new Set(["LEADERINFO", "ACKEPOCH", "NEWLEADER", "UPTODATE", "PROPOSAL", "COMMIT"]);
 
 /**
- * What a follower does in several writes to its disk is one step of the specification. By the event that begins it: the event
- * after which all of it is on the disk.
+ * What a follower does in several writes to its disk is one step of the specification. By the event that
+ * begins it: the event after which all of it is on the disk.
  */
 const steps: ReadonlyMap<string, string> = new Map([
   ["LEADERINFO", "epoch of ACKEPOCH"],
@@ -44,10 +47,11 @@ const steps: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Turns the traces of voters into events for Apache's specification. That has no observers, so they are left out.
+ * Turns the traces of voters into events for Apache's specification. That has no observers, so they are left
+ * out.
  *
- * It ends with the first thing that the specification does not know: a follower that asks for a snapshot since its disk cannot
- * go back to an older state, or a server that stops in the middle of a specified step.
+ * It ends with the first thing that the specification does not know: a follower that asks for a snapshot
+ * since its disk cannot go back to an older state, or a server that stops in the middle of a specified step.
  */
 export class SpecifiedEvents implements EnsembleListener {
   readonly events: SpecifiedEvent[] = [];
@@ -170,13 +174,17 @@ export class SpecifiedEvents implements EnsembleListener {
   }
 
   #onAcceptedEpoch(server: number, epoch: number): void {
-    // A leader that steps down for a follower with a later epoch accepts that epoch, to begin above it the next time.
+    // A leader that steps down for a follower with a later epoch accepts that epoch, to begin above it the
+    // next time.
     const isPromise = this.#phases.get(server) === "leading" && this.#hasEpoch.has(server);
     this.#hasEpoch.add(server);
     this.#add(isPromise ? "promised epoch" : "accepted epoch", server, makeZxid(epoch, 0));
   }
 
-  /** The specified leader sends a proposal at once, the simulated one with others. What matters is its place among the commits. */
+  /**
+   * The specified leader sends a proposal at once, the simulated one with others. What matters is its place
+   * among the commits.
+   */
   #onProposed(leader: number, upTo: number): void {
     const unsent = this.#unsent.get(leader) ?? [];
     while (unsent.length > 0 && unsent[0] <= upTo) this.#add("proposed", leader, unsent.shift()!);
@@ -190,7 +198,8 @@ export class SpecifiedEvents implements EnsembleListener {
     switch (event.kind) {
       case "learnerInfo": {
         const election = this.#elections.get(peer) ?? 0;
-        // The network may deliver a connection twice. The leader goes on with the one on which the follower has answered.
+        // The network may deliver a connection twice. The leader goes on with the one on which the follower
+        // has answered.
         if (link?.isEpochAcked === true && link.election === election) return;
         this.#links.set(key, {
           link: event.link,

@@ -1,7 +1,8 @@
 #!/usr/bin/env bun
 /**
- * Answers every ZooKeeper request with prepared bytes and stores nothing. Its rate is the most that machine, kernel and
- * runtime allow. With a capacity it is a server of known speed: it answers one request after the other, this number a second.
+ * Answers every ZooKeeper request with prepared bytes and stores nothing. Its rate is the most that machine,
+ * kernel and runtime allow. With a capacity it is a server of known speed: it answers one request after the
+ * other, this number a second.
  *
  *   bun test/wire/canned_server.ts [capacity]     prints the port it listens on
  */

@@ -1,5 +1,6 @@
 /**
- * Numbers of the ZooKeeper client protocol. They are not imported from src/, so that tests find wrong numbers there.
+ * Numbers of the ZooKeeper client protocol. They are not imported from src/, so that tests find wrong numbers
+ * there.
  *
  * @see apache/zookeeper ZooDefs.java (OpCode, Perms), KeeperException.java (Code), Watcher.java (EventType)
  */

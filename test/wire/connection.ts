@@ -12,7 +12,9 @@ export interface Target {
 /** How the peer closed a connection: with FIN or a reset. */
 export type CloseKind = "fin" | "reset";
 
-/** Time limit of a wait in ms, after which the test fails. It is long, since a wait ends with its condition. */
+/**
+ * Time limit of a wait in ms, after which the test fails. It is long, since a wait ends with its condition.
+ */
 export const waitMaxMs = 20_000;
 
 /** The connection was closed before an expected frame arrived. That says nothing about the request. */

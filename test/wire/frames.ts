@@ -1,10 +1,10 @@
 /**
  * Builds frames of the ZooKeeper client protocol: valid ones of every request, and parts for invalid ones.
  *
- * A frame is an int32 length, which does not count itself, then the payload. The first payload on a connection is a
- * ConnectRequest, every later one a RequestHeader {int xid, int type} and the record of that type. All integers are
- * big-endian; a buffer or string is an int32 length (-1 for null) and its bytes; a vector is an int32 count (-1 for
- * null) and its elements; records have no framing of their own.
+ * A frame is an int32 length, which does not count itself, then the payload. The first payload on a
+ * connection is a ConnectRequest, every later one a RequestHeader {int xid, int type} and the record of that
+ * type. All integers are big-endian; a buffer or string is an int32 length (-1 for null) and its bytes; a
+ * vector is an int32 count (-1 for null) and its elements; records have no framing of their own.
  *
  * @see apache/zookeeper zookeeper.jute (records), BinaryOutputArchive.java (encoding), ClientCnxn.java
  *   (Packet.createBB, primeConnection), MultiOperationRecord.java

@@ -5,8 +5,8 @@ import { bodies } from "./frames.ts";
 import { WireSession } from "./session.ts";
 
 /**
- * Sends a write as request 1 and closes the connection before the reply. Then it resumes the session and sends
- * another write as request 1, for a version that the znode never had.
+ * Sends a write as request 1 and closes the connection before the reply. Then it resumes the session and
+ * sends another write as request 1, for a version that the znode never had.
  *
  * @param places Servers of each round: for its first and its second connection.
  * @returns Number of each reply. `BADVERSION` and `CLOSED` are right; any other belongs to the first write.

@@ -1,6 +1,6 @@
 /**
- * Reads what a server sends. A reply with missing or extra bytes throws, so every test that reads a body also checks
- * its length.
+ * Reads what a server sends. A reply with missing or extra bytes throws, so every test that reads a body also
+ * checks its length.
  *
  * @see apache/zookeeper zookeeper.jute (ReplyHeader, WatcherEvent, Stat, responses), MultiResponse.java
  */

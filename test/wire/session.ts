@@ -1,6 +1,6 @@
 /**
- * A ZooKeeper session over one connection for black-box tests. It sends any request, matches replies by order and
- * xid, and records everything in the order of arrival.
+ * A ZooKeeper session over one connection for black-box tests. It sends any request, matches replies by order
+ * and xid, and records everything in the order of arrival.
  */
 import { createFlags, errorCode, errorName, eventWord, opcode, opcodeName, xids } from "./codes.ts";
 import { type CloseKind, ConnectionLost, type Target, WireConnection, within } from "./connection.ts";
@@ -292,8 +292,8 @@ export class WireSession {
   }
 
   /**
-   * Takes all events so far, as texts. It sends a ping first: everything that the server sent before its reply has
-   * then arrived.
+   * Takes all events so far, as texts. It sends a ping first: everything that the server sent before its
+   * reply has then arrived.
    */
   async takeEvents(): Promise<string[]> {
     if (this.connection.closeKind === undefined) await this.ping();

@@ -1,6 +1,8 @@
 /** Waits for conditions in tests. */
 
-/** Time limit of a wait in ms, after which the test fails. It is long, since a wait ends with its condition. */
+/**
+ * Time limit of a wait in ms, after which the test fails. It is long, since a wait ends with its condition.
+ */
 export const untilMaxMs = 60_000;
 
 /** Polls until `look` returns something other than undefined. */

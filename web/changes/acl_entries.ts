@@ -37,7 +37,10 @@ export function aclText({ scheme, id, perms }: AclEntry): string {
   return `${scheme}:${id}:${perms}`;
 }
 
-/** @returns What somebody else set, with the entries that were added and without those that were removed in `mine`. */
+/**
+ * @returns What somebody else set, with the entries that were added and without those that were removed in
+ *   `mine`.
+ */
 export function mergeAcl(
   before: readonly string[],
   mine: readonly string[],

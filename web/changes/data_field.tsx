@@ -1,4 +1,7 @@
-/** A field for data: text, a counter, or bytes in hexadecimal. Data that is packed with gzip is edited unpacked. */
+/**
+ * A field for data: text, a counter, or bytes in hexadecimal. Data that is packed with gzip is edited
+ * unpacked.
+ */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { isReadable, textOf } from "../data_view.ts";
 import { pack, unpack } from "../gzip.ts";

@@ -1,4 +1,7 @@
-/** What users have typed into forms. It outlives its form: a look at another znode loses nothing, and closing the page asks first. */
+/**
+ * What users have typed into forms. It outlives its form: a look at another znode loses nothing, and closing
+ * the page asks first.
+ */
 import { useState } from "preact/hooks";
 
 /** By form, such as `set /path`, then by field. */

@@ -7,7 +7,8 @@ import { mergeLines } from "./merge_lines.ts";
  * Joins what a user has typed with what somebody else wrote.
  *
  * @param before The data that both started from.
- * @returns The new draft, and in how many places both changed the same lines; null if one of the three is no text, or too long.
+ * @returns The new draft, and in how many places both changed the same lines; null if one of the three is no
+ *   text, or too long.
  */
 export async function mergeDraft(
   draft: Draft,

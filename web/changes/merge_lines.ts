@@ -31,7 +31,8 @@ export function mergeLines(
 }
 
 /**
- * For diff3, changes of neighbouring lines are a conflict. But two people who change two keys of a configuration do not clash.
+ * For diff3, changes of neighbouring lines are a conflict. But two people who change two keys of a
+ * configuration do not clash.
  *
  * @returns Null if somebody added or removed a line here, or both changed one in different ways.
  */

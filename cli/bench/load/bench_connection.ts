@@ -1,7 +1,7 @@
 /**
- * A client session for load tests. It works on a raw socket, with no promise and no allocation for a request, so that the load
- * leaves the CPU to the servers. It checks the order and the error code of each reply. If the connection is lost, it continues
- * the session at the next server.
+ * A client session for load tests. It works on a raw socket, with no promise and no allocation for a request,
+ * so that the load leaves the CPU to the servers. It checks the order and the error code of each reply. If
+ * the connection is lost, it continues the session at the next server.
  */
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { loginOf, SaslLogin } from "../../../src/client/sasl_login.ts";
@@ -60,13 +60,14 @@ const replyHeaderBytes = 16;
 const replyBytesMax = 64 * 1024 * 1024;
 const xidMask = 0x7fffffff;
 /**
- * Longest pause between two attempts to connect, in ms. The pause is about 1 ms times the number of all connections. So
- * together they try 1,000 times a second: they notice at once when a server is back, and do not flood it.
+ * Longest pause between two attempts to connect, in ms. The pause is about 1 ms times the number of all
+ * connections. So together they try 1,000 times a second: they notice at once when a server is back, and do
+ * not flood it.
  */
 const retryMaxMs = 500;
 /**
- * Time limits for a server to open a session; then the next one is tried. A reconnect begins with a short limit, which grows. Else
- * all clients would wait at a server that hangs while the others already serve.
+ * Time limits for a server to open a session; then the next one is tried. A reconnect begins with a short
+ * limit, which grows. Else all clients would wait at a server that hangs while the others already serve.
  */
 const openMs = { min: 200, max: 4_000, growth: 1.25 };
 /** In Apache's reply to a failed transaction the header has code 0. The results carry the errors. */
@@ -194,8 +195,8 @@ export class BenchConnection {
   }
 
   /**
-   * Reserves room for a request in the output buffer. The caller writes the whole frame into {@link out} at this
-   * place and calls {@link commit}.
+   * Reserves room for a request in the output buffer. The caller writes the whole frame into {@link out} at
+   * this place and calls {@link commit}.
    */
   reserve(bytes: number): number {
     return this.#out.reserve(bytes);
@@ -237,7 +238,8 @@ export class BenchConnection {
         this.#openLimitMs = Math.min(openMs.max, this.#openLimitMs * openMs.growth);
         return this.drop();
       case "open":
-        // As ZooKeeper's clients do (ClientCnxn): leave a server that was silent for two thirds of the session timeout.
+        // As ZooKeeper's clients do (ClientCnxn): leave a server that was silent for two thirds of the
+        // session timeout.
         if (nowMs - this.#heardMs > this.#sessionTimeoutMs * 2 / 3) this.drop();
         else if (nowMs - this.#spokeMs > this.#sessionTimeoutMs / 4) this.#ping(nowMs);
         return;
@@ -355,7 +357,9 @@ export class BenchConnection {
     else this.#logIn(this.#raw!, begin);
   }
 
-  /** A login that fails ends like a refused session. The load's own client, which came first, has told why. */
+  /**
+   * A login that fails ends like a refused session. The load's own client, which came first, has told why.
+   */
   #logIn(raw: Raw, mechanism: SaslMechanism): void {
     const ifCurrent = (act: () => void) => {
       if (this.#raw === raw && this.#state === "loggingIn") act();
@@ -371,7 +375,9 @@ export class BenchConnection {
     this.#login.begin(mechanism, this.#options.servers[this.serverIndex].host);
   }
 
-  /** Sends the other credentials, such as `digest:user:password`. Servers forget them with each connection. */
+  /**
+   * Sends the other credentials, such as `digest:user:password`. Servers forget them with each connection.
+   */
   #authenticate(): void {
     this.#login = null;
     const { auth: all } = ownCredentials();
@@ -435,7 +441,8 @@ export class BenchConnection {
     this.#state = "down";
     const { servers, connections } = this.#options;
     this.serverIndex = (this.serverIndex + 1) % servers.length;
-    // With a timer of its own, as `--fault` measures how long clients have no server. The waits differ, to spread the attempts.
+    // With a timer of its own, as `--fault` measures how long clients have no server. The waits differ, to
+    // spread the attempts.
     const retryMs = 2 +
       Math.min(retryMaxMs, connections) * (0.5 + this.number % connections / connections / 2);
     this.#retry = setTimeout(() => this.open(), this.#isRetrying ? retryMs : 0);

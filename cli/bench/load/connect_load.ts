@@ -9,8 +9,8 @@ const waitMaxMs = 5_000;
 const pauseMs = 50;
 
 /**
- * Measures sessions per second: each connection opens a session, closes it and begins again. The latency covers
- * connecting and opening, not closing.
+ * Measures sessions per second: each connection opens a session, closes it and begins again. The latency
+ * covers connecting and opening, not closing.
  */
 export class ConnectLoad extends Load {
   /** Connections that open or close a session, and when they began. */

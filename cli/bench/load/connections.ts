@@ -7,8 +7,8 @@ const sweepMs = 100;
 /** Connecting fails if no further session was opened for this time. */
 const connectTimeoutMs = 15_000;
 /**
- * Connections opened at the same time. More would overflow the server's accept queue, and the kernel retries those
- * much later.
+ * Connections opened at the same time. More would overflow the server's accept queue, and the kernel retries
+ * those much later.
  */
 const dialsMax = 200;
 /** Time limit for closing sessions. */

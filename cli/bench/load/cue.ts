@@ -1,13 +1,15 @@
 /**
- * Messages between the workers of a watch load: from the first worker to all others, and from each of those to the
- * first. They carry the number of the round, so that late messages are recognised.
+ * Messages between the workers of a watch load: from the first worker to all others, and from each of those
+ * to the first. They carry the number of the round, so that late messages are recognised.
  */
 export type Cue =
   /** From the first worker: set the watches. */
   | { readonly kind: "watch"; readonly round: number }
   /** To the first worker: all connections watch. */
   | { readonly kind: "watching"; readonly round: number }
-  /** To the first worker: all connections have their event, the last one at this time of {@link machineMs}. */
+  /**
+   * To the first worker: all connections have their event, the last one at this time of {@link machineMs}.
+   */
   | { readonly kind: "told"; readonly round: number; readonly atMs: number }
   /** To the first worker: the round failed. */
   | { readonly kind: "failed"; readonly round: number; readonly error: string }
@@ -15,8 +17,8 @@ export type Cue =
   | { readonly kind: "over" };
 
 /**
- * Converts a time of `performance.now()` into one that all processes of this machine share. In Bun that clock starts
- * with each process, and so does `process.hrtime`.
+ * Converts a time of `performance.now()` into one that all processes of this machine share. In Bun that clock
+ * starts with each process, and so does `process.hrtime`.
  */
 export function machineMs(nowMs: number): number {
   return performance.timeOrigin + nowMs;

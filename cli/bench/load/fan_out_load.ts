@@ -1,6 +1,6 @@
 /**
- * Watch fan-out: all connections watch one znode, and one more connection changes it. The latency is the time from
- * that request to the last watch event. Then all watch it again.
+ * Watch fan-out: all connections watch one znode, and one more connection changes it. The latency is the time
+ * from that request to the last watch event. Then all watch it again.
  */
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import { Connections } from "./connections.ts";
@@ -12,7 +12,10 @@ import { WatchLoad } from "./watch_load.ts";
 /** Time limit for all watch events of a round. */
 const roundMaxMs = 10_000;
 
-/** The load of the first worker. It has watchers like the others, asks all to watch, changes the znode and measures. */
+/**
+ * The load of the first worker. It has watchers like the others, asks all to watch, changes the znode and
+ * measures.
+ */
 export class FanOutLoad extends WatchLoad {
   readonly #changer: Connections = new Connections(
     [this.plan.connections],
@@ -105,7 +108,9 @@ export class FanOutLoad extends WatchLoad {
     changer.flush();
   }
 
-  /** @param atMs Time of a worker's last watch event; 0 for the reply to the change, which is not measured. */
+  /**
+   * @param atMs Time of a worker's last watch event; 0 for the reply to the change, which is not measured.
+   */
   #onTold(atMs: number): void {
     if (this.#step !== "telling") return;
     this.#toldMs = Math.max(this.#toldMs, atMs);

@@ -1,9 +1,10 @@
 /**
- * Remembers which writes the servers have acknowledged, so that a run with faults can look for them afterwards.
+ * Remembers which writes the servers have acknowledged, so that a run with faults can look for them
+ * afterwards.
  *
- * Each write advances a counter that the servers store: a set the version of its key, a create or delete the count of
- * such changes in its directory. So the ledger holds one number for each counter, and none for each write. If a counter
- * is lower afterwards, acknowledged writes are missing.
+ * Each write advances a counter that the servers store: a set the version of its key, a create or delete the
+ * count of such changes in its directory. So the ledger holds one number for each counter, and none for each
+ * write. If a counter is lower afterwards, acknowledged writes are missing.
  */
 import { Deque } from "../../../src/base/deque.ts";
 import type { BenchConnection } from "./bench_connection.ts";

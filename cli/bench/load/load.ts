@@ -3,8 +3,9 @@
  *
  *     connecting → warming → measuring → draining → ended
  *
- * A load that counted only replies would look best when its servers hang. So it waits for its last replies after the
- * measurement (draining), and a request that gets none counts as an error with the time that it has waited.
+ * A load that counted only replies would look best when its servers hang. So it waits for its last replies
+ * after the measurement (draining), and a request that gets none counts as an error with the time that it has
+ * waited.
  */
 import type { ConnectionOptions } from "./bench_connection.ts";
 import { type Cue, machineMs } from "./cue.ts";
@@ -121,7 +122,8 @@ export abstract class Load implements Worker {
     const { user, system } = process.cpuUsage(this.#cpuAtBegin);
     this.#ended.resolve({
       beganMs: machineMs(nowMs - elapsedMs),
-      // An open loop counts its last replies, so it includes the wait for them. Else the rate would be too high.
+      // An open loop counts its last replies, so it includes the wait for them. Else the rate would be too
+      // high.
       measuredMs: this.share.rate === null ? timedMs : Math.max(timedMs, doneMs),
       cpuShare: elapsedMs > 0 ? (user + system) / 1000 / elapsedMs : 0,
       stallMs: this.#stallMs,
@@ -154,7 +156,9 @@ export abstract class Load implements Worker {
     return this.phase === "measuring" || this.phase === "draining";
   }
 
-  /** A server has replied. To be called before the reply is counted, so that it falls into the right interval. */
+  /**
+   * A server has replied. To be called before the reply is counted, so that it falls into the right interval.
+   */
   protected heard(nowMs: number): void {
     this.#quietMs = 0;
     if (nowMs >= this.#nextMs) this.advance(nowMs);
@@ -208,8 +212,8 @@ export abstract class Load implements Worker {
   }
 
   /**
-   * The warm-up counts, too, and its counts are dropped. So the runtime compiles this code before the measurement, not in it.
-   * `--ops` counts only the requests that were sent after the warm-up.
+   * The warm-up counts, too, and its counts are dropped. So the runtime compiles this code before the
+   * measurement, not in it. `--ops` counts only the requests that were sent after the warm-up.
    */
   #counts(sentMs: number): boolean {
     return this.phase !== "ended" &&

@@ -22,8 +22,8 @@ const unsentGroups = 10_000;
 const lastCallMs = 250;
 
 /**
- * An open loop writes to this many connections in an event-loop turn, as replies that lie unread would look slow.
- * If it has fallen behind, it serves all connections in one turn.
+ * An open loop writes to this many connections in an event-loop turn, as replies that lie unread would look
+ * slow. If it has fallen behind, it serves all connections in one turn.
  */
 const writesPerTurn = 2;
 

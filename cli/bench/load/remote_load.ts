@@ -16,8 +16,8 @@ export type WorkerMessage =
   | { readonly kind: "problem"; readonly message: string };
 
 /**
- * A message to a worker: one line each on its stdin, after a first line with its {@link WorkerTask}. Messages of
- * other workers are passed on as JSON.
+ * A message to a worker: one line each on its stdin, after a first line with its {@link WorkerTask}. Messages
+ * of other workers are passed on as JSON.
  */
 export type WorkerOrder = "go" | "stop" | "close" | Cue;
 

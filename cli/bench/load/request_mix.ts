@@ -8,7 +8,10 @@ import type { Requests } from "./requests.ts";
 
 /** Tag of an auxiliary request, which is not measured. */
 export const auxiliary = 255;
-/** Most ephemeral znodes of a connection. Further ones replace the oldest, so that closing the session stays cheap. */
+/**
+ * Most ephemeral znodes of a connection. Further ones replace the oldest, so that closing the session stays
+ * cheap.
+ */
 const ephemeralsMax = 100;
 
 /** The znodes that a connection has created, by number. */
@@ -24,7 +27,10 @@ interface OwnZnodes {
 /** An operation that is only auxiliary. */
 const deleteEphemeral = operationNames.length;
 
-/** Writes to a connection's own znodes: the template, the count that gives the znode's number, and the ledger's counter. */
+/**
+ * Writes to a connection's own znodes: the template, the count that gives the znode's number, and the
+ * ledger's counter.
+ */
 const ownWrites: Record<
   number,
   { template: keyof Requests["templates"]; count: keyof OwnZnodes; counter?: keyof typeof CounterKind }
@@ -38,8 +44,8 @@ const ownWrites: Record<
 /**
  * Chooses the next operation of a mix at random, by weight, and adds its request to a connection.
  *
- * A delete needs a znode, so this also counts the znodes that each connection has created. If there is none, an auxiliary request
- * creates one first.
+ * A delete needs a znode, so this also counts the znodes that each connection has created. If there is none,
+ * an auxiliary request creates one first.
  */
 export class RequestMix {
   readonly #requests: Requests;
@@ -85,7 +91,10 @@ export class RequestMix {
     return tags[at];
   }
 
-  /** Adds the next request to those that the connection sends, and before it an auxiliary one if it needs that. */
+  /**
+   * Adds the next request to those that the connection sends, and before it an auxiliary one if it needs
+   * that.
+   */
   add(connection: BenchConnection, sentMs: number): void {
     const tag = this.choose();
     if (tag === tagOf.delete) this.#provide(connection, sentMs);
@@ -97,7 +106,10 @@ export class RequestMix {
     this.#add(connection, tagOf.sync, auxiliary, sentMs);
   }
 
-  /** The connection was lost. Nobody knows which of its znodes exist, so they are left until the end of the run. */
+  /**
+   * The connection was lost. Nobody knows which of its znodes exist, so they are left until the end of the
+   * run.
+   */
   onLost(connection: BenchConnection): void {
     const own = this.#ownOf(connection);
     own.deleted = own.created;

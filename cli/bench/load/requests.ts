@@ -1,4 +1,7 @@
-/** Creates request frames from templates: each request copies an encoded frame and writes a few digits into it. */
+/**
+ * Creates request frames from templates: each request copies an encoded frame and writes a few digits into
+ * it.
+ */
 import { type Random, randomBelow } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { encodeAcl, openAcl } from "../../../src/protocol/acl.ts";
@@ -15,8 +18,8 @@ interface Template {
   readonly pathEnd: number;
   readonly tail: Uint8Array;
   /**
-   * Complete frames that differ only in their data. Empty if the size of the data is random. Their number is a power
-   * of two.
+   * Complete frames that differ only in their data. Empty if the size of the data is random. Their number is
+   * a power of two.
    */
   readonly frames: readonly Uint8Array[];
 }
@@ -129,7 +132,9 @@ export class Requests {
     return bytes;
   }
 
-  /** Writes a request with the template's own path: a single copy if possible, as copying is most of the cost. */
+  /**
+   * Writes a request with the template's own path: a single copy if possible, as copying is most of the cost.
+   */
   whole({ head, tail, frames }: Template, out: Uint8Array, at: number): number {
     if (frames.length > 0) {
       const frame = frames[this.#turn++ & (frames.length - 1)];

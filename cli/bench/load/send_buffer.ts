@@ -1,6 +1,6 @@
 /**
- * Requests that the socket has not taken yet, as the bytes `[from, to)` of one array. The array grows as needed and is used
- * again, so that a request allocates nothing.
+ * Requests that the socket has not taken yet, as the bytes `[from, to)` of one array. The array grows as
+ * needed and is used again, so that a request allocates nothing.
  */
 export class SendBuffer {
   #bytes = new Uint8Array(64);

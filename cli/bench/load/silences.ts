@@ -1,8 +1,8 @@
 import { machineMs } from "./cue.ts";
 
 /**
- * Periods without a success, in order of time: silence `n` lasted from the number at `2 n` to the one after it. Times
- * of {@link machineMs}.
+ * Periods without a success, in order of time: silence `n` lasted from the number at `2 n` to the one after
+ * it. Times of {@link machineMs}.
  */
 export type SilenceTimes = readonly number[];
 
@@ -11,8 +11,8 @@ const shortestMs = 1;
 const keptMax = 8192;
 
 /**
- * Records when a worker had no successful request. It keeps more than the longest silence: that of the whole load is
- * where the silences of all workers overlap. If there are too many, the shorter ones are dropped.
+ * Records when a worker had no successful request. It keeps more than the longest silence: that of the whole
+ * load is where the silences of all workers overlap. If there are too many, the shorter ones are dropped.
  */
 export class Silences {
   #sinceMs = 0;
@@ -59,7 +59,10 @@ export interface Silence {
   readonly ms: number;
 }
 
-/** @returns The longest period in which all were silent, of those that end after `fromMs`. Only its part before `toMs` counts. */
+/**
+ * @returns The longest period in which all were silent, of those that end after `fromMs`. Only its part
+ *   before `toMs` counts.
+ */
 export function longestShared(all: readonly SilenceTimes[], fromMs = -Infinity, toMs = Infinity): Silence {
   const shared = all.length === 0 ? [] : all.reduce(overlaps);
   let longest = { fromMs: 0, ms: 0 };

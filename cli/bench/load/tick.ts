@@ -59,7 +59,9 @@ export interface WorkerEnd {
   readonly problem: string | null;
 }
 
-/** Measurements since the last tick. An operation is given by its tag: its index among the operations' names. */
+/**
+ * Measurements since the last tick. An operation is given by its tag: its index among the operations' names.
+ */
 export class Counters {
   readonly #done = new Float64Array(operationNames.length);
   readonly #latencies = operationNames.map(() => new LatencyHistogram());

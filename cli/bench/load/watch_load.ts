@@ -7,7 +7,10 @@ import type { BenchPlan, Share } from "./plan.ts";
 import type { Requests } from "./requests.ts";
 import type { WorkerEnd } from "./tick.ts";
 
-/** Connections of one worker that watch the same znode whenever the first worker asks for it. They measure nothing. */
+/**
+ * Connections of one worker that watch the same znode whenever the first worker asks for it. They measure
+ * nothing.
+ */
 export class WatchLoad extends Load implements ConnectionHost {
   protected readonly requests: Requests;
   /** Sends a message to other workers. */

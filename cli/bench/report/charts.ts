@@ -38,7 +38,10 @@ const timeAxis: Axis = { text: (ms) => ms === 0 ? "0" : timeText(ms) };
 const pointsMax = 300;
 const percentiles = { p50: "p50Ms", p90: "p90Ms", p99: "p99Ms", "p99.9": "p999Ms", max: "maxMs" } as const;
 
-/** @returns Rate and latency over time, and how the latencies are distributed. The rounds of a run follow each other. */
+/**
+ * @returns Rate and latency over time, and how the latencies are distributed. The rounds of a run follow each
+ *   other.
+ */
 export function chartsOfRuns(
   runs: readonly { readonly name: string; readonly results: Results }[],
   marks: readonly Mark[] = [],

@@ -1,4 +1,7 @@
-/** A report as text for a terminal, as Markdown and as CSV. Names from servers, files and flags stay text in each. */
+/**
+ * A report as text for a terminal, as Markdown and as CSV. Names from servers, files and flags stay text in
+ * each.
+ */
 import { showText } from "../../kit/text/show.ts";
 import { plain } from "../../kit/text/style.ts";
 import { type Cell, type Column, tableLines, type TableOptions } from "../../kit/text/table.ts";
@@ -59,8 +62,8 @@ export function markdownOf({ head, table, facts, remarks, answer }: Presentation
 }
 
 /**
- * @returns One line per operation and round, after a line of titles. A series adds a column for its flag. A run
- *   that was stopped adds the column `stopped`, which is true in the round that was cut short.
+ * @returns One line per operation and round, after a line of titles. A series adds a column for its flag. A
+ *   run that was stopped adds the column `stopped`, which is true in the round that was cut short.
  */
 export function csvOf({ results, series, stopped }: Report): string {
   const titles = "cluster,round,operation,count,ops_per_s,p50_ms,p90_ms,p99_ms,p99.9_ms,max_ms,errors";

@@ -30,7 +30,8 @@ export function checkPage({ html }: OutputFlags): void {
 }
 
 /**
- * Prints a report, and writes its page. With `--ticks` standard output has only JSON, and other formats go to standard error.
+ * Prints a report, and writes its page. With `--ticks` standard output has only JSON, and other formats go to
+ * standard error.
  *
  * @param other The report in the formats that are not made from the presentation.
  * @throws {CliError} The page cannot be written.

@@ -13,7 +13,10 @@ export function bar(part: number, room: number): string {
   return (part > 0 && text === "" ? eighths[1] : text).padEnd(room);
 }
 
-/** @returns A character per value, with a height in proportion. Neighbours are merged if there are more values than columns. */
+/**
+ * @returns A character per value, with a height in proportion. Neighbours are merged if there are more values
+ *   than columns.
+ */
 export function sparkline(values: readonly number[], width: number): string {
   const shown = partsOf(values, width).map(meanOf);
   const most = Math.max(...shown, 1);

@@ -66,7 +66,10 @@ export function loadText(load: SavedRun["parameters"], flag?: SeriesFlag, isSear
   ].join("; ");
 }
 
-/** @returns How long a run has measured, such as `10 s`, `3 rounds of 500 requests` or `stopped after 2.0 s of 60 s`. */
+/**
+ * @returns How long a run has measured, such as `10 s`, `3 rounds of 500 requests` or
+ *   `stopped after 2.0 s of 60 s`.
+ */
 export function lengthText({ parameters: { ops, durationMs }, results, stopped, series }: SavedRun): string {
   const planned = ops === null ? `${durationMs! / 1000} s` : plural(ops, "request");
   const whole = results.filter((result) => !result.stopped).length;

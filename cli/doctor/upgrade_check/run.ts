@@ -20,7 +20,10 @@ export interface UpgradeCheckFlags {
   readonly json?: true;
 }
 
-/** @returns 0 if the upgrade can start. @throws {CliError} If `target` names neither servers nor files of a server. */
+/**
+ * @returns 0 if the upgrade can start.
+ * @throws {CliError} If `target` names neither servers nor files of a server.
+ */
 export async function runUpgradeCheck(
   target: string,
   { timeout, json }: UpgradeCheckFlags,
@@ -91,7 +94,10 @@ function planForFiles(path: string): UpgradePlan {
   };
 }
 
-/** True for a voter that observers may expect at its `observerMasterPort`. They need not be on the list of members. */
+/**
+ * True for a voter that observers may expect at its `observerMasterPort`. They need not be on the list of
+ * members.
+ */
 function servesObserversByPort({ settings, ensemble, serverId }: ServerConfig): boolean {
   const isVoter =
     ensemble?.membership.servers.some(({ id, observer }) => id === serverId && !observer) === true;

@@ -1,4 +1,7 @@
-/** Reads what ZooKeeper's own shell would get: the settings in flags for Java, and in the properties file of its client. */
+/**
+ * Reads what ZooKeeper's own shell would get: the settings in flags for Java, and in the properties file of
+ * its client.
+ */
 import { parseProperties } from "../../../src/quorum/properties.ts";
 import { readNamedText } from "../files/read_named_file.ts";
 import { tlsVariables } from "./tls_flags.ts";
@@ -22,8 +25,8 @@ const flagPattern = /(^|\s)["']?-D([^\s=]+)=("[^"]*"|'[^']*'|\S*)/g;
 const kafkaSecure = "ssl.client.enable";
 
 /**
- * @returns The settings of a properties file, if the environment names one, and those of {@link flagVariables}, over which the file
- *   wins.
+ * @returns The settings of a properties file, if the environment names one, and those of
+ *   {@link flagVariables}, over which the file wins.
  * @throws {CliError} If the file cannot be read.
  */
 export function apacheClientSettings(

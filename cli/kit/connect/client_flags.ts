@@ -1,6 +1,7 @@
 /**
- * Flags for servers, session and credentials, shared by `zoon lock`, `elect`, `watch` and other commands that open a session.
- * Every start of `zoon` loads this file, so it imports nothing of the client: `client_session.ts` does.
+ * Flags for servers, session and credentials, shared by `zoon lock`, `elect`, `watch` and other commands that
+ * open a session. Every start of `zoon` loads this file, so it imports nothing of the client:
+ * `client_session.ts` does.
  */
 import { Command, Option } from "@commander-js/extra-typings";
 import { collect, durationMs } from "../flags.ts";

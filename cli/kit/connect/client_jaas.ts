@@ -12,8 +12,8 @@ import { readNamedFile, readNamedText } from "../files/read_named_file.ts";
 const jaasVariable = "ZOON_JAAS";
 
 /**
- * @param file Value of `--jaas`. Without it the environment may name a JAAS file, or have settings of Apache's client that
- *   name one.
+ * @param file Value of `--jaas`. Without it the environment may name a JAAS file, or have settings of
+ *   Apache's client that name one.
  * @returns undefined if nothing names one.
  * @throws {CliError} The file cannot be read, or has no user. The message never repeats a password.
  */

@@ -1,4 +1,7 @@
-/** Reads how this process connects to servers by TLS, from the environment variables that `tls_flags.ts` lists. */
+/**
+ * Reads how this process connects to servers by TLS, from the environment variables that `tls_flags.ts`
+ * lists.
+ */
 import { isIP } from "node:net";
 import type { TlsOptions } from "../../../mod.ts";
 import { secretText } from "../../../src/base/text.ts";
@@ -18,7 +21,10 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 let known: { readonly options: TlsOptions | undefined } | null = null;
 
-/** @returns How this process connects to servers; undefined without TLS. @throws {CliError} If a file cannot be read. */
+/**
+ * @returns How this process connects to servers; undefined without TLS.
+ * @throws {CliError} If a file cannot be read.
+ */
 export function clientTls(): TlsOptions | undefined {
   return (known ??= { options: tlsOptions(process.env) }).options;
 }
@@ -66,7 +72,10 @@ function ownKey(file: string, keyFile: string | undefined, password: string): Ke
   return best(keyFile, withChain, Usage.clientAuth);
 }
 
-/** @returns Of several keys or certificates, those that are valid and for this usage, as in Java. @throws {CliError} */
+/**
+ * @returns Of several keys or certificates, those that are valid and for this usage, as in Java.
+ * @throws {CliError}
+ */
 function best(file: string, keys: readonly StoredKey[], usage: string): KeyAndCertificate {
   try {
     const { stored: { key, passphrase }, own, others } = chooseKey(keys, Date.now(), usage);
@@ -82,7 +91,10 @@ export interface KeyAndCertificate {
   readonly passphrase: string | undefined;
 }
 
-/** Reads the key and the certificate of a port that speaks TLS. @throws {CliError} If the file does not have them. */
+/**
+ * Reads the key and the certificate of a port that speaks TLS.
+ * @throws {CliError} If the file does not have them.
+ */
 export function serverTls(file: string, password = process.env[passwordVariable] ?? ""): KeyAndCertificate {
   const { keys } = open(file, password);
   if (keys.length === 0) throw wrongUsage(`${nameOf(file)} must have a private key and its certificate`);
@@ -111,7 +123,10 @@ function filesOf(environment: Environment): Files | undefined {
   return { ca, cert, key, caPassword: password, keyPassword: password };
 }
 
-/** Checks of Apache's client that Zoon's does not have. To connect without them would be less safe than the user expects. */
+/**
+ * Checks of Apache's client that Zoon's does not have. To connect without them would be less safe than the
+ * user expects.
+ */
 const missingChecks = {
   "ssl.context.supplier.class": "TLS by a Java class",
   "ssl.crl": "lists of revoked certificates",

@@ -4,7 +4,10 @@ import { hostsOfEnsemble } from "../local_ensemble.ts";
 import { namedServers } from "./named_servers.ts";
 import { installedConfig } from "../files/own_server_data.ts";
 
-/** @returns The zoo.cfg of the server that is installed here, by a package or in a container; undefined if there is none. */
+/**
+ * @returns The zoo.cfg of the server that is installed here, by a package or in a container; undefined if
+ *   there is none.
+ */
 export function installedZooCfg(): string | undefined {
   const { ZOO_CONF_DIR, ZOOCFGDIR } = process.env;
   const inContainer = [ZOO_CONF_DIR, ZOOCFGDIR, "/opt/bitnami/zookeeper/conf"].filter(Boolean);
@@ -14,7 +17,8 @@ export function installedZooCfg(): string | undefined {
 /**
  * @param options.dataDir Directory of the local ensemble.
  * @param options.localHost Name of this machine in the result.
- * @returns The servers for a session: those of `ZOON_SERVER`, the local ensemble, the installed server, or else port 2181.
+ * @returns The servers for a session: those of `ZOON_SERVER`, the local ensemble, the installed server, or
+ *   else port 2181.
  */
 export async function defaultServers(
   { dataDir, localHost = "127.0.0.1" }: { readonly dataDir?: string; readonly localHost?: string } = {},

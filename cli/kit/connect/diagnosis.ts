@@ -34,7 +34,10 @@ export function findingsText(findings: readonly Finding[]): string {
   return findings.map(({ server, problem }) => `  ${server}: ${problem}`).join("\n");
 }
 
-/** Sends a four-letter word. If there is no answer because only one side speaks TLS, the problem says so. Never rejects. */
+/**
+ * Sends a four-letter word. If there is no answer because only one side speaks TLS, the problem says so.
+ * Never rejects.
+ */
 export async function askOrExplain(
   address: ServerAddress,
   word: string,
@@ -66,7 +69,8 @@ async function ask(address: ServerAddress): Promise<Finding> {
 }
 
 /**
- * @param problem What went wrong when connecting as the flags say; null if the server closed the connection without an answer.
+ * @param problem What went wrong when connecting as the flags say; null if the server closed the connection
+ *   without an answer.
  * @returns What is wrong if one side speaks TLS and the other does not; null if both do the same.
  */
 async function tlsProblem(address: ServerAddress, problem: string | null): Promise<string | null> {
@@ -81,7 +85,10 @@ async function tlsProblem(address: ServerAddress, problem: string | null): Promi
   return problem ?? withoutProvider;
 }
 
-/** The state of an Apache server that has TLS on its client port, but no key that loads the authentication of TLS clients. */
+/**
+ * The state of an Apache server that has TLS on its client port, but no key that loads the authentication of
+ * TLS clients.
+ */
 const withoutProvider =
   "serves clients without TLS at this port and closes those with TLS. An Apache server " +
   "with client.portUnification and no secureClientPort also needs the line " +

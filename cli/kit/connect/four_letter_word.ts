@@ -21,7 +21,10 @@ export type WordAnswer =
     readonly isDropped?: boolean;
   };
 
-/** The problem if a server ends a connection right after its TLS handshake. By TLS 1.3 the client cannot see why. */
+/**
+ * The problem if a server ends a connection right after its TLS handshake. By TLS 1.3 the client cannot see
+ * why.
+ */
 const dropsAfterHandshake =
   "ends the connection after the TLS handshake: it may not accept this client's certificate, as its log then says";
 

@@ -1,6 +1,6 @@
 /**
- * Finds the client ports of the server that is installed on this machine. It reads only the lines that name them: that is fast, and works
- * for a user who may not read the server's keys and data.
+ * Finds the client ports of the server that is installed on this machine. It reads only the lines that name
+ * them: that is fast, and works for a user who may not read the server's keys and data.
  */
 import { readFileSync } from "node:fs";
 import { hostAndPort } from "../../../src/base/host.ts";
@@ -19,7 +19,8 @@ export interface InstalledAddresses {
 }
 
 /**
- * @param wantsTls Take the ports with TLS, if there are some. Else they are taken only where the server has no other.
+ * @param wantsTls Take the ports with TLS, if there are some. Else they are taken only where the server has
+ *   no other.
  * @returns Undefined if the zoo.cfg cannot be read, or has no port for clients.
  */
 export function installedAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {

@@ -19,8 +19,8 @@ export function readConnectionString(text: string): ConnectionTarget {
 }
 
 /**
- * Resolves host names that stand for several servers, such as a headless service of Kubernetes or `tasks.<service>`
- * of Docker Swarm. A name with one IPv4 and one IPv6 address is one server.
+ * Resolves host names that stand for several servers, such as a headless service of Kubernetes or
+ * `tasks.<service>` of Docker Swarm. A name with one IPv4 and one IPv6 address is one server.
  *
  * @returns The same list with each such name replaced by its addresses. Names that cannot be resolved stay.
  */

@@ -17,7 +17,10 @@ import { howToStart } from "../files/own_server_data.ts";
 /** How long a command waits for a session, in ms. */
 export const connectTimeoutMs = 5_000;
 
-/** After this time, in ms, the servers are asked why there is no session. If none of them can give one, the command stops waiting. */
+/**
+ * After this time, in ms, the servers are asked why there is no session. If none of them can give one, the
+ * command stops waiting.
+ */
 const refusedTimeoutMs = 750;
 
 export interface SessionWait {
@@ -51,7 +54,8 @@ export async function waitForSession(
 }
 
 /**
- * As {@link waitForSession}, for a command that waits anyway. If no server serves in a few seconds, it says why, and goes on waiting.
+ * As {@link waitForSession}, for a command that waits anyway. If no server serves in a few seconds, it says
+ * why, and goes on waiting.
  *
  * @param waitMs How long to wait; Infinity for ever.
  */
@@ -82,7 +86,8 @@ async function isConnected(client: ZooKeeper, timeoutMs: number): Promise<boolea
 /**
  * Opens a session.
  *
- * @throws {CliError} The connection string is not valid, or there was no session in time: says why, by server.
+ * @throws {CliError} The connection string is not valid, or there was no session in time: says why, by
+ *   server.
  */
 export async function openSession(
   servers: string,

@@ -2,8 +2,8 @@ import { type CommandUnknownOpts, Option } from "@commander-js/extra-typings";
 import { resolve } from "node:path";
 
 /**
- * Environment variables that tell how to connect by TLS, by flag. The flags only set them, so that the processes that a
- * command starts inherit them.
+ * Environment variables that tell how to connect by TLS, by flag. The flags only set them, so that the
+ * processes that a command starts inherit them.
  */
 export const tlsVariables = {
   tls: "ZOON_TLS",

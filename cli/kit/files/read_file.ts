@@ -1,7 +1,11 @@
 import { readFileSync } from "node:fs";
 import { userName } from "../../../src/io/process_info.ts";
 
-/** Reads a file for a configuration. @returns undefined if there is none. @throws {Error} If it cannot be read. */
+/**
+ * Reads a file for a configuration.
+ * @returns undefined if there is none.
+ * @throws {Error} If it cannot be read.
+ */
 export function readFile(path: string): Uint8Array | undefined {
   try {
     return readFileSync(path);

@@ -12,7 +12,10 @@ export function readNamedFile(path: string): Uint8Array {
   }
 }
 
-/** Reads a text file that the user named, as {@link plainText} does. @throws {CliError} If it cannot be read. */
+/**
+ * Reads a text file that the user named, as {@link plainText} does.
+ * @throws {CliError} If it cannot be read.
+ */
 export function readNamedText(path: string): string {
   return plainText(readNamedFile(path));
 }

@@ -1,7 +1,8 @@
 import { realpathSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 
 /**
- * Writes a file whole or not at all: on a full disk, the earlier content stays. A device or pipe is written directly.
+ * Writes a file whole or not at all: on a full disk, the earlier content stays. A device or pipe is written
+ * directly.
  *
  * @param mode For a new file. One that exists keeps its own.
  * @throws The system's error.

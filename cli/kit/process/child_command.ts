@@ -42,15 +42,20 @@ const stopCheckMs = 100;
 /** How often to look whether all processes of the command have ended, in ms. */
 const endCheckMs = 10;
 
-/** Longest wait for processes after KILL, in ms. In a container without init they may stay listed after their end. */
+/**
+ * Longest wait for processes after KILL, in ms. In a container without init they may stay listed after their
+ * end.
+ */
 const killedMsMax = 1_000;
 
 /**
- * A command that runs for zoon, without a shell. It has a process group of its own, so that signals also reach the processes that it
- * started. At a terminal that group is in the foreground.
+ * A command that runs for zoon, without a shell. It has a process group of its own, so that signals also
+ * reach the processes that it started. At a terminal that group is in the foreground.
  */
 export class ChildCommand {
-  /** Resolves with the exit code as shells show it: 128 and the signal's number if a signal ended the command. */
+  /**
+   * Resolves with the exit code as shells show it: 128 and the signal's number if a signal ended the command.
+   */
   readonly ended: Promise<number>;
   readonly #process: Bun.Subprocess;
   readonly #mayContinue: () => boolean;
@@ -90,8 +95,8 @@ export class ChildCommand {
   }
 
   /**
-   * Sends TERM to all processes of the command, and KILL to those that still run after `graceMs`. Resolves when all of them have
-   * ended.
+   * Sends TERM to all processes of the command, and KILL to those that still run after `graceMs`. Resolves
+   * when all of them have ended.
    */
   async stop(graceMs: number): Promise<void> {
     if (graceMs > 0) this.#send("SIGTERM");

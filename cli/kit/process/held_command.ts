@@ -1,8 +1,8 @@
 /**
  * Runs a command while a lock or a leadership is held, and ends it before another client can get the lock.
  *
- * A lock's `signal` fires `graceMs` before the lock may pass to another client. The command then gets TERM, and KILL at the end
- * of that time. The lock is released only after the command has ended.
+ * A lock's `signal` fires `graceMs` before the lock may pass to another client. The command then gets TERM,
+ * and KILL at the end of that time. The lock is released only after the command has ended.
  */
 import {
   AuthFailedError,
@@ -20,8 +20,8 @@ import { CliError, ExitCode, wrongUsage } from "../errors.ts";
 import { connectTimeoutMs, noSessionText, waitLong } from "../connect/session.ts";
 
 /**
- * Environment variable with the znodes of the locks under which a command runs, one a line. So `zoon lock` finds out if it would
- * wait for itself.
+ * Environment variable with the znodes of the locks under which a command runs, one a line. So `zoon lock`
+ * finds out if it would wait for itself.
  */
 const heldVariable = "ZOON_HELD_LOCKS";
 
@@ -205,7 +205,10 @@ function lostEnd({ reason }: LockLostError): HeldEnd {
   return { exitCode: ExitCode.lost, lost: reason };
 }
 
-/** @returns How long a command may take to end after TERM (default: a fifth of the session timeout, the longest that is safe). */
+/**
+ * @returns How long a command may take to end after TERM (default: a fifth of the session timeout, the
+ *   longest that is safe).
+ */
 export function graceOf(zk: ZooKeeper, graceMs: number | undefined): number {
   return graceMs ?? Math.floor(zk.sessionTimeoutMs / 5);
 }

@@ -1,9 +1,10 @@
 /**
- * Job control, as shells do it: a command at a terminal has a process group of its own. A signal then reaches all that the command
- * started. Only the foreground group may read from the terminal, and gets the signals of keys such as Ctrl-C.
+ * Job control, as shells do it: a command at a terminal has a process group of its own. A signal then reaches
+ * all that the command started. Only the foreground group may read from the terminal, and gets the signals of
+ * keys such as Ctrl-C.
  *
- * The runtime cannot start a process in another group, so zoon starts itself there: `zoon foreground` joins a new group, and then
- * becomes the command.
+ * The runtime cannot start a process in another group, so zoon starts itself there: `zoon foreground` joins a
+ * new group, and then becomes the command.
  */
 import { dlopen, ptr } from "bun:ffi";
 import { constants } from "node:os";
@@ -33,7 +34,10 @@ const stoppedNow = process.platform === "darwin" ? 0x1 | 0x8 : 0x1 | 0x2; // WNO
 export class TerminalControl {
   readonly #libc: Libc;
 
-  /** @returns Null if this process may not read from a terminal now: there is none, or another process group has it. */
+  /**
+   * @returns Null if this process may not read from a terminal now: there is none, or another process group
+   *   has it.
+   */
   static open(): TerminalControl | null {
     const libc = openLibc();
     return libc !== null && isInForeground(libc) ? new TerminalControl(libc) : null;
@@ -71,7 +75,9 @@ export function isInForeground(libc = openLibc()): boolean {
   return libc !== null && libc.tcgetpgrp(standardInput) === libc.getpgrp();
 }
 
-/** Becomes another program in a process group of its own, which gets the terminal. Returns only if that fails. */
+/**
+ * Becomes another program in a process group of its own, which gets the terminal. Returns only if that fails.
+ */
 export function becomeForeground(words: readonly string[]): void {
   const libc = openLibc();
   if (libc === null) return;

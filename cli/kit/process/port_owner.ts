@@ -15,7 +15,8 @@ const listening = "0A";
  * Finds the process that uses a TCP port of this machine.
  *
  * @param procDirectory Where the kernel lists processes.
- * @returns undefined if no process uses it, if the process belongs to another user, or if the system does not tell.
+ * @returns undefined if no process uses it, if the process belongs to another user, or if the system does not
+ *   tell.
  */
 export function findPortOwner(port: number, procDirectory = "/proc"): PortOwner | undefined {
   if (!existsSync(`${procDirectory}/net/tcp`)) return askSystem(port);
@@ -35,7 +36,10 @@ export function portOwnerText(owner: PortOwner | undefined): string {
     : name;
 }
 
-/** Finds the process that listens on a port where there is no /proc: by netstat on Windows, else by lsof, which macOS has. */
+/**
+ * Finds the process that listens on a port where there is no /proc: by netstat on Windows, else by lsof,
+ * which macOS has.
+ */
 function askSystem(port: number): PortOwner | undefined {
   const outputOf = (program: string, ...words: string[]) =>
     process.getBuiltinModule("node:child_process").spawnSync(program, words, {

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { onParentEnd } from "../../../src/io/process/parent_process.ts";
 
 /**
- * Calls `stop` with the reason each time this process is asked to stop: by a signal or, with `exitWithParent`, by the
- * end of its parent process.
+ * Calls `stop` with the reason each time this process is asked to stop: by a signal or, with
+ * `exitWithParent`, by the end of its parent process.
  */
 export function onStopAsked(exitWithParent: boolean, stop: (reason: string) => void): void {
   for (const signal of stopSignals()) process.on(signal, () => stop(signal));
@@ -11,9 +11,9 @@ export function onStopAsked(exitWithParent: boolean, stop: (reason: string) => v
 }
 
 /**
- * The signals that ask a server to stop. SIGHUP is not one of them if it was ignored at the start: `nohup` does that
- * so that a program survives its terminal, and a handler would undo it. Only Linux tells; on other systems SIGHUP
- * always stops the server.
+ * The signals that ask a server to stop. SIGHUP is not one of them if it was ignored at the start: `nohup`
+ * does that so that a program survives its terminal, and a handler would undo it. Only Linux tells; on other
+ * systems SIGHUP always stops the server.
  */
 export function stopSignals(): readonly NodeJS.Signals[] {
   return isHangupIgnored() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];

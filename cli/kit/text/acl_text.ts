@@ -22,8 +22,8 @@ export interface ParsedAcl {
 const entryEnd = /(?<!\\),(?!\s*[A-Za-z][\w.]*=)/;
 
 /**
- * Reads `scheme:id:perms,scheme:id:perms`. An entry is split at its first and last colon, so an id may contain
- * colons. Faulty entries are ignored and reported.
+ * Reads `scheme:id:perms,scheme:id:perms`. An entry is split at its first and last colon, so an id may
+ * contain colons. Faulty entries are ignored and reported.
  *
  * @see Apache's AclParser
  */
@@ -60,8 +60,8 @@ export function permsText(perms: number): string {
 }
 
 /**
- * Two lines per entry, as `getAcl` shows them: the id in jute's text form, which ends in a line feed, then the
- * permissions.
+ * Two lines per entry, as `getAcl` shows them: the id in jute's text form, which ends in a line feed, then
+ * the permissions.
  *
  * @see Apache's GetAclCommand, ToStringOutputArchive.escapeString
  */

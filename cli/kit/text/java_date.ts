@@ -21,7 +21,10 @@ export function javaDate(ms: number): string {
   } ${date.getFullYear()}`;
 }
 
-/** Names of this process's time zone by its distance from UTC in minutes: in most zones summer time has another one. */
+/**
+ * Names of this process's time zone by its distance from UTC in minutes: in most zones summer time has
+ * another one.
+ */
 const zoneNames = new Map<number, string>();
 
 function zoneName(date: Date): string {

@@ -1,4 +1,6 @@
-/** Finds places in JSON text. `JSON.parse` tells neither the line of an error nor that a key is given twice. */
+/**
+ * Finds places in JSON text. `JSON.parse` tells neither the line of an error nor that a key is given twice.
+ */
 import { LineError } from "../../../src/base/text.ts";
 
 /** @throws {LineError} The text is not JSON, or an object has a key twice. */
@@ -7,7 +9,10 @@ export function parseJson(text: string): unknown {
   return JSON.parse(text);
 }
 
-/** @returns The line of the value that these keys lead to; if there is none, that of the nearest value above it. */
+/**
+ * @returns The line of the value that these keys lead to; if there is none, that of the nearest value above
+ *   it.
+ */
 export function lineOfKeys(text: string, keys: readonly PropertyKey[]): number {
   let found = 0;
   new Scanner(text, (path, offset) => {

@@ -1,7 +1,10 @@
 /** Interval between two updates, in ms. */
 const everyMs = 100;
 
-/** A line on the terminal that tells how far a command is. The cursor stays at its start, so that the next output replaces it. */
+/**
+ * A line on the terminal that tells how far a command is. The cursor stays at its start, so that the next
+ * output replaces it.
+ */
 export class Progress {
   readonly #write: ((text: string) => void) | null;
   readonly #now: () => number;

@@ -4,8 +4,8 @@ const strict = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const encoder = new TextEncoder();
 
 /**
- * Characters that a terminal would act on: control characters except tab, line feed and CR LF, and those that change
- * the writing direction.
+ * Characters that a terminal would act on: control characters except tab, line feed and CR LF, and those that
+ * change the writing direction.
  */
 const unsafe = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]|\r(?!\n)/;
 const unsafeOrBackslash = /[\0-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069\\]/gu;
@@ -20,8 +20,8 @@ export function utf8Text(bytes: Uint8Array): string | null {
 }
 
 /**
- * Formats data for a terminal: printable UTF-8 unchanged, else with `\xNN`, `\n`, `\t`, `\r` and `\\`. Typed between
- * double quotes, the result gives the same bytes again.
+ * Formats data for a terminal: printable UTF-8 unchanged, else with `\xNN`, `\n`, `\t`, `\r` and `\\`. Typed
+ * between double quotes, the result gives the same bytes again.
  */
 export function showData(bytes: Uint8Array): string {
   const text = utf8Text(bytes);

@@ -13,7 +13,10 @@ export function wrapText(text: string, width: number): string[] {
   return [...lines, line];
 }
 
-/** Fits help to a terminal: breaks paragraphs anew if a line is too long, and indents the rest of a long line below an option. */
+/**
+ * Fits help to a terminal: breaks paragraphs anew if a line is too long, and indents the rest of a long line
+ * below an option.
+ */
 export function fitText(text: string, width: number): string {
   const lines: string[] = [];
   let paragraph: string[] = [];

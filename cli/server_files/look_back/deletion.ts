@@ -18,8 +18,9 @@ export interface Deletion {
 const pauseMaxMs = 10_000;
 
 /**
- * Finds the last deletion of a znode. A znode can be deleted only after its children, often in several txns. They count as one
- * deletion if one session did them without a longer pause, and nothing else changed below the znode meanwhile.
+ * Finds the last deletion of a znode. A znode can be deleted only after its children, often in several txns.
+ * They count as one deletion if one session did them without a longer pause, and nothing else changed below
+ * the znode meanwhile.
  *
  * @returns Null if the logs have no deletion of it. @throws {CorruptLogError | DiskError}
  */

@@ -43,8 +43,8 @@ export interface HistorySearch {
 const clockSkewMs = 600_000;
 
 /**
- * Searches all logs of a directory for changes of a znode, oldest first. The logs go back to the oldest snapshot that was not
- * purged. On a member of an ensemble the newest txns may not be committed yet.
+ * Searches all logs of a directory for changes of a znode, oldest first. The logs go back to the oldest
+ * snapshot that was not purged. On a member of an ensemble the newest txns may not be committed yet.
  *
  * @throws {CorruptLogError | DiskError}
  */

@@ -1,10 +1,12 @@
 /**
  * Shows the tree as it was at an earlier txn: loads an older snapshot, and replays the log up to that txn.
  *
- * The snapshot must be old enough. A server writes snapshots while the tree changes, so they contain parts of later txns.
- * Replay makes them whole, but only up to the txn that was the newest when the last znode was written, or a later one.
+ * The snapshot must be old enough. A server writes snapshots while the tree changes, so they contain parts of
+ * later txns. Replay makes them whole, but only up to the txn that was the newest when the last znode was
+ * written, or a later one.
  *
- * This reaches back as far as snapshots and logs were not purged. It changes nothing on the disk, so the server may be running.
+ * This reaches back as far as snapshots and logs were not purged. It changes nothing on the disk, so the
+ * server may be running.
  */
 import type { Disk } from "../../../src/base/disk.ts";
 import { silentLogger } from "../../../src/base/log.ts";
@@ -80,7 +82,8 @@ export function reachOf({ disk, dirs }: PastFiles, tree: DataTree): Reach | null
 }
 
 /**
- * Finds the newest txn that is not later than a time. Leaders' clocks may differ, so an older txn may have a later time.
+ * Finds the newest txn that is not later than a time. Leaders' clocks may differ, so an older txn may have a
+ * later time.
  *
  * @returns Null if all txns in the logs are later. @throws {CorruptLogError | DiskError}
  */
@@ -91,7 +94,8 @@ export function zxidAt({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
 }
 
 /**
- * @param newer Zxid of the next snapshot. It was begun when this one was complete, so this one has no later txns.
+ * @param newer Zxid of the next snapshot. It was begun when this one was complete, so this one has no later
+ *   txns.
  * @returns Zxid up to which the log must be replayed at least, for an exact tree; null for a damaged file.
  */
 function loadOne(disk: Disk, snapshot: DatedFile, tree: DataTree, newer: Zxid | null): Zxid | null {

@@ -33,7 +33,11 @@ const commands = [
   getAllChildrenNumberCommand,
 ];
 
-/** @param words A time or zxid of one or more words, then a command of the shell. @returns The exit code. @throws {CliError} */
+/**
+ * @param words A time or zxid of one or more words, then a command of the shell.
+ * @returns The exit code.
+ * @throws {CliError}
+ */
 export async function runAt(
   words: readonly string[],
   { dataDir }: { readonly dataDir?: string },

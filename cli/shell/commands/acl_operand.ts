@@ -3,7 +3,9 @@ import { UsageError } from "../../kit/command_error.ts";
 import { parseAcl } from "../../kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
 
-/** An ACL is set whole or not at all. If none of its entries is valid, the command says so in Apache's words. */
+/**
+ * An ACL is set whole or not at all. If none of its entries is valid, the command says so in Apache's words.
+ */
 export const aclOperand: OperandSpec = {
   name: "acl",
   kind: "text",

@@ -147,7 +147,8 @@ function noteUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void {
 }
 
 /**
- * A server shows `x` in place of a password's hash to a session without the permission `a`. Nobody could log in to a copy.
+ * A server shows `x` in place of a password's hash to a session without the permission `a`. Nobody could log
+ * in to a copy.
  *
  * @returns What to say about the first such znode; null if there is none.
  */

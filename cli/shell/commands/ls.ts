@@ -66,7 +66,8 @@ export function forbiddenText(paths: readonly string[]): string | undefined {
 }
 
 /**
- * Lists a subtree in the order of `ls -R`: the root, then for each znode its children, then the subtree of the first child, and so on.
+ * Lists a subtree in the order of `ls -R`: the root, then for each znode its children, then the subtree of
+ * the first child, and so on.
  *
  * @param show Formats a path.
  * @see Apache's ZKUtil.visitSubTreeDFS

@@ -207,7 +207,8 @@ async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack):
 /**
  * Gives the quota of a znode that was moved to its new path.
  *
- * @throws {CommandError} A znode above or below that has a quota. The old one is removed all the same. @throws {ZkError}
+ * @throws {CommandError} A znode above or below that has a quota. The old one is removed all the same.
+ * @throws {ZkError}
  */
 export async function moveQuota(shell: Shell, from: string, to: string): Promise<void> {
   const { client } = shell;

@@ -1,6 +1,7 @@
 /**
- * `wait` looks at a znode and sets watches with the same requests. It looks again only when one of them fires. The client sets them
- * again after a reconnect, and then they fire for what was missed. After an expiry it looks with a new session.
+ * `wait` looks at a znode and sets watches with the same requests. It looks again only when one of them
+ * fires. The client sets them again after a reconnect, and then they fire for what was missed. After an
+ * expiry it looks with a new session.
  */
 import {
   ConnectionLossError,
@@ -95,7 +96,11 @@ class Waiting {
     this.#signal = shell.signal;
   }
 
-  /** @returns What is lacking at the timeout; null if the znode is as asked. @throws {CommandError} @throws {ZkError} */
+  /**
+   * @returns What is lacking at the timeout; null if the znode is as asked.
+   * @throws {CommandError}
+   * @throws {ZkError}
+   */
   async untilTimeout(): Promise<string | null> {
     const { timeout } = this.#conditions;
     const waiting = this.#wait();

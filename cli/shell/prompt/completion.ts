@@ -16,8 +16,8 @@ export interface Completion {
 }
 
 /**
- * Completes the last word of a line: a command, or a flag, a flag's value, a znode path or a fixed word, as the
- * command's definition says.
+ * Completes the last word of a line: a command, or a flag, a flag's value, a znode path or a fixed word, as
+ * the command's definition says.
  *
  * @param line The text before the cursor.
  * @param place Where relative paths begin; null if there are none.

@@ -1,6 +1,6 @@
 /**
- * The keys of a shell that the runtime's line editor lacks: Ctrl-R searches the history, and Ctrl-Y also puts back a word that Ctrl-W or
- * Alt-D has cut. All other keys go on to that editor.
+ * The keys of a shell that the runtime's line editor lacks: Ctrl-R searches the history, and Ctrl-Y also puts
+ * back a word that Ctrl-W or Alt-D has cut. All other keys go on to that editor.
  *
  * Keys that come while a command runs are held back until the next prompt, so that each line of a pasted
  * script stands after its own. If the command fails they are dropped, as a script stops at a failure.
@@ -59,7 +59,10 @@ export class ExtraKeys {
     while (this.#held.length > 0 && this.#host.isEditing()) this.#held.shift()!.press();
   }
 
-  /** Drops the keys that were held back, and the rest of their paste. @returns True if that was more than blanks. */
+  /**
+   * Drops the keys that were held back, and the rest of their paste.
+   * @returns True if that was more than blanks.
+   */
   async drop(): Promise<boolean> {
     for (let seen = 0; this.#held.length !== seen;) {
       seen = this.#held.length;

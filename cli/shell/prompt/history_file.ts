@@ -18,8 +18,8 @@ export function historyPath(env: Readonly<Record<string, string | undefined>>): 
 }
 
 /**
- * The history file. Several shells may share it: each appends its own lines. Errors are ignored: a missing history
- * must not disturb the shell.
+ * The history file. Several shells may share it: each appends its own lines. Errors are ignored: a missing
+ * history must not disturb the shell.
  */
 export class HistoryFile {
   readonly #path: string | null;

@@ -41,8 +41,8 @@ function commonStart(texts: readonly string[]): string {
 }
 
 /**
- * The interactive shell: prompt, line editing, history, completion. Events and notices appear above the line being
- * typed.
+ * The interactive shell: prompt, line editing, history, completion. Events and notices appear above the line
+ * being typed.
  */
 export async function runInteractive(options: ShellOptions): Promise<number> {
   return await new Terminal(options).run();
@@ -247,7 +247,9 @@ class Terminal implements ShellOutput {
     this.#readline.prompt(keepLine);
   }
 
-  /** @returns Apache's prompt, with the place unless that is the root, and a star while a transaction is open. */
+  /**
+   * @returns Apache's prompt, with the place unless that is the root, and a star while a transaction is open.
+   */
   #usualPrompt(): string {
     const { servers, stateName } = this.#session;
     const { place, history } = this.#shell;

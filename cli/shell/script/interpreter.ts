@@ -53,7 +53,10 @@ export class Interpreter implements LineRunner {
     return statement === null ? { exitCode: 0, line } : await this.run(statement, line);
   }
 
-  /** Runs a command that is given as separate words. They have no quotes, variables or comments. @returns The exit code. */
+  /**
+   * Runs a command that is given as separate words. They have no quotes, variables or comments.
+   * @returns The exit code.
+   */
   async runWords(texts: readonly string[]): Promise<number> {
     const statement = readWords(texts.map((text) => new Word(text)), this.#scope(false));
     return (await this.run(statement, { number: 1, text: "" })).exitCode;
@@ -85,7 +88,8 @@ export class Interpreter implements LineRunner {
   }
 
   /**
-   * Sends a line without waiting for the replies to earlier ones, if that changes neither what it does nor what it prints.
+   * Sends a line without waiting for the replies to earlier ones, if that changes neither what it does nor
+   * what it prints.
    *
    * @returns Null if the line has to wait for the earlier ones.
    */
@@ -114,8 +118,8 @@ export class Interpreter implements LineRunner {
   }
 
   /**
-   * Reports failures that show only after the last line: lost ephemeral znodes, a `begin` without `commit`, or output that could not be
-   * written. Flush the output first, as a write may still fail.
+   * Reports failures that show only after the last line: lost ephemeral znodes, a `begin` without `commit`,
+   * or output that could not be written. Flush the output first, as a write may still fail.
    *
    * @returns The exit code: 1 if there is such a failure, else 0.
    */

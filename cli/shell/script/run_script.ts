@@ -3,7 +3,10 @@ import { withoutSecret } from "../find_command.ts";
 import type { Outcome } from "../line_runner.ts";
 import type { Interpreter, Report } from "./interpreter.ts";
 
-/** Lines and bytes that are sent together. The replies to one such group may be missing while the next is sent. */
+/**
+ * Lines and bytes that are sent together. The replies to one such group may be missing while the next is
+ * sent.
+ */
 const groupLinesMax = 1_000;
 const groupBytesMax = 2 * 1024 * 1024;
 
@@ -29,8 +32,9 @@ export async function runUntilFailure(
 }
 
 /**
- * Runs all lines of a script. No line depends on the success of an earlier one, so most need not wait for it: a server executes the
- * requests of a session in their order. The results are printed in the order of the lines.
+ * Runs all lines of a script. No line depends on the success of an earlier one, so most need not wait for it:
+ * a server executes the requests of a session in their order. The results are printed in the order of the
+ * lines.
  *
  * @returns 3 if the reply to a write was lost; else the exit code of the first line that failed, or 0.
  */

@@ -1,5 +1,6 @@
 /**
- * A line of a script: `[name =] command [word…] [# comment]`. Checking a script and running it read its lines by this same code.
+ * A line of a script: `[name =] command [word…] [# comment]`. Checking a script and running it read its lines
+ * by this same code.
  */
 import { UsageError } from "../../kit/command_error.ts";
 import { findCommand, unknownCommand } from "../find_command.ts";

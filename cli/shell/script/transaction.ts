@@ -44,7 +44,12 @@ export class OpenTransaction {
   }
 }
 
-/** Sends steps as one `multi`. @returns Their answers. @throws {StepError} @throws {ZkError} No step is at fault. */
+/**
+ * Sends steps as one `multi`.
+ * @returns Their answers.
+ * @throws {StepError}
+ * @throws {ZkError} No step is at fault.
+ */
 export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<Answer[]> {
   const multi = shell.client.multi();
   for (const { spec, call } of steps) spec.add(call, multi, shell);

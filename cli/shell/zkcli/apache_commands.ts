@@ -115,7 +115,10 @@ async function listUntilForbidden(call: Call, shell: Shell): Promise<null> {
   return null;
 }
 
-/** Apache's shell lists the whole tree, and fails only when it comes to the server's own znodes. Here nothing is deleted then. */
+/**
+ * Apache's shell lists the whole tree, and fails only when it comes to the server's own znodes. Here nothing
+ * is deleted then.
+ */
 async function deleteRoot(call: Call, shell: Shell): Promise<Answer | null> {
   if (shell.client.chroot !== "") return await deleteAllCommand.run!(call, shell);
   await listSubtree(shell.client, "/", { signal: shell.signal });

@@ -1,11 +1,15 @@
 /**
- * How Apache's shell reads a line: quotes only around whole words, no escapes, no comments, and flags as Commons CLI reads them.
+ * How Apache's shell reads a line: quotes only around whole words, no escapes, no comments, and flags as
+ * Commons CLI reads them.
  *
  * @see Apache's ZooKeeperMain.MyCommandOptions.parseCommand; DefaultParser of Commons CLI
  */
 import { UsageError } from "../../kit/command_error.ts";
 
-/** A word is in quotes, or runs from a character that is no quote to the next blank. A quote that is not closed is skipped. */
+/**
+ * A word is in quotes, or runs from a character that is no quote to the next blank. A quote that is not
+ * closed is skipped.
+ */
 const wordPattern = /[ \t\v\f]*([^"'][^ \t\v\f]*|"[^"]*"|'[^']*')[ \t\v\f]*/g;
 
 export function splitAsApache(line: string): string[] {
@@ -29,8 +33,8 @@ export class UnknownFlagError extends UsageError {
 }
 
 /**
- * Sorts words into flags and operands. Quotes do not protect a word, and neither does being a number. Of a flag that is given twice,
- * the first value counts.
+ * Sorts words into flags and operands. Quotes do not protect a word, and neither does being a number. Of a
+ * flag that is given twice, the first value counts.
  *
  * @param letters The flags; a colon follows each that takes a value.
  * @throws {UsageError} In Java's words.

@@ -7,8 +7,8 @@ import { ShellState } from "../shell_state.ts";
 import { ZkCli } from "./zkcli.ts";
 
 /**
- * Runs one command, or all lines of standard input, as Apache's zkCli.sh does. Like that, it closes the session only at `quit`:
- * otherwise its ephemeral znodes stay until it expires.
+ * Runs one command, or all lines of standard input, as Apache's zkCli.sh does. Like that, it closes the
+ * session only at `quit`: otherwise its ephemeral znodes stay until it expires.
  *
  * @returns The exit code of the last line; 1 if the output could not be written.
  */

@@ -1,7 +1,8 @@
 /**
- * The shell under the name `zkCli.sh`. Scripts that were written for Apache's shell rely on how it splits a line, on which stream each
- * message appears, and on its exit code, which is that of the last line. So this follows Apache's 3.9 without JLine, oddities included.
- * Commands and flags that Apache's shell refuses and ours has still work, except those of the script language.
+ * The shell under the name `zkCli.sh`. Scripts that were written for Apache's shell rely on how it splits a
+ * line, on which stream each message appears, and on its exit code, which is that of the last line. So this
+ * follows Apache's 3.9 without JLine, oddities included. Commands and flags that Apache's shell refuses and
+ * ours has still work, except those of the script language.
  */
 import type { ClientState } from "../../../mod.ts";
 import { CommandError, UsageError } from "../../kit/command_error.ts";

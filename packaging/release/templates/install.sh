@@ -1,6 +1,7 @@
 #!/bin/sh
-# Installs zoon {{version}} for Linux or macOS: downloads one file, checks its SHA-256 sum and copies it into a directory. It also
-# installs the manual page, a sample configuration, and completion for Bash, Zsh and fish.
+# Installs zoon {{version}} for Linux or macOS: downloads one file, checks its SHA-256 sum and copies it into
+# a directory. It also installs the manual page, a sample configuration, and completion for Bash, Zsh and
+# fish.
 #
 #   curl -fsSL {{url}}/install.sh | sh
 #   curl -fsSL {{url}}/install.sh | sh -s -- --uninstall
@@ -37,7 +38,8 @@ platform() {
   echo "$system-$machine$libc"
 }
 
-# Alpine and others have musl instead of glibc. If both are there, this system's own programs tell which one is its own.
+# Alpine and others have musl instead of glibc. If both are there, this system's own programs tell which one
+# is its own.
 has_musl() {
   ls /lib/ld-musl-* >/dev/null 2>&1 || return 1
   ! ls /lib*/ld-linux-* >/dev/null 2>&1 || grep -q ld-musl /proc/self/maps
@@ -84,7 +86,8 @@ for_bash=bash-completion/completions/zoon
 for_zsh=zsh/site-functions/_zoon
 for_fish=fish/vendor_completions.d/zoon.fish
 
-# Writes what a command prints to a file below $share. The program works without these files, so a failure is only told.
+# Writes what a command prints to a file below $share. The program works without these files, so a failure is
+# only told.
 put() {
   file=$share/$1
   shift

@@ -37,7 +37,10 @@ export interface AdminReply {
 }
 
 export interface AdminServiceParts {
-  /** Calls back with what all processes of the server know that `word` tells; without a word, with the status of this one. */
+  /**
+   * Calls back with what all processes of the server know that `word` tells; without a word, with the status
+   * of this one.
+   */
   status(word: FourLetterWord | undefined, done: (view: StatusView) => void): void;
   readonly settings: FourLetterSettings;
   readonly snapshots: SnapshotAccess;
@@ -60,8 +63,8 @@ const commandsByName = new Map(httpCommands.flatMap((command) => {
 const notServing = "This ZooKeeper instance is not currently serving requests";
 
 /**
- * HTTP for operators: `/commands/…` as in Apache's AdminServer, `/metrics` for Prometheus, `/health` and `/ready` for
- * probes. It does no I/O: the listener in `io/` passes requests in and sends the replies.
+ * HTTP for operators: `/commands/…` as in Apache's AdminServer, `/metrics` for Prometheus, `/health` and
+ * `/ready` for probes. It does no I/O: the listener in `io/` passes requests in and sends the replies.
  *
  * | path | replies with status 200 | use it to |
  * | --- | --- | --- |
@@ -107,7 +110,8 @@ export class AdminService {
     if (method !== "GET" && method !== "HEAD" && !(method === "POST" && command.changes)) {
       return done(notAllowed(command.changes ? "GET, HEAD, POST" : "GET, HEAD"));
     }
-    // Browsers send the origin of the page that makes a request. Only pages of this server may change anything.
+    // Browsers send the origin of the page that makes a request. Only pages of this server may change
+    // anything.
     if (command.changes && isForeignPage(request)) return done(text(403, foreignPage));
     if (command.name === "snapshot") return this.#sendSnapshot(name, request, done);
     if (command.name === "restore") return void this.#restoreFrom(name, request).then(done);

@@ -1,10 +1,11 @@
 /**
- * JSON in the exact layout of Apache's AdminServer (Jackson's default printer). Spaces and line breaks matter, as monitoring
- * scripts search the replies with `grep`, for example for `"error" : null`.
+ * JSON in the exact layout of Apache's AdminServer (Jackson's default printer). Spaces and line breaks
+ * matter, as monitoring scripts search the replies with `grep`, for example for `"error" : null`.
  */
 
 /**
- * A number that is written as this text, such as `0.0` or a session id, which does not fit into a JavaScript number.
+ * A number that is written as this text, such as `0.0` or a session id, which does not fit into a JavaScript
+ * number.
  */
 export class NumberText {
   readonly text: string;

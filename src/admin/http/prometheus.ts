@@ -8,8 +8,8 @@ const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "obser
 
 /**
  * The metrics for Prometheus in text format 0.0.4. Names and types are those of Apache's provider
- * (PrometheusMetricsProvider 3.9), so existing dashboards and alerts work. Metrics that Apache lacks begin with
- * `zoon_`.
+ * (PrometheusMetricsProvider 3.9), so existing dashboards and alerts work. Metrics that Apache lacks begin
+ * with `zoon_`.
  */
 export function prometheusText(view: StatusView): string {
   const out = new FamilyText();

@@ -25,7 +25,10 @@ const notPossible =
   "only a standalone server without workers takes this. Restore into the running ensemble with zoon restore FILE --path /, " +
   "or stop all servers and use zoon backup restore";
 
-/** The command `restore`: replaces all data by the snapshot in the request's body, for the super user (Commands.RestoreCommand). */
+/**
+ * The command `restore`: replaces all data by the snapshot in the request's body, for the super user
+ * (Commands.RestoreCommand).
+ */
 export class RestoreCommand {
   #lastMs = -Infinity;
 

@@ -5,7 +5,9 @@ import type { Counter } from "../../metrics/counter.ts";
 /** A file that is made while it is sent. */
 export interface ByteStream {
   readonly byteLength: number;
-  /** True after the last bytes. If {@link next} returns null and this is false, the stream was stopped early. */
+  /**
+   * True after the last bytes. If {@link next} returns null and this is false, the stream was stopped early.
+   */
   readonly isWhole: boolean;
   /** @returns The next bytes; null after the last. */
   next(): Uint8Array<ArrayBuffer> | null;
@@ -33,7 +35,10 @@ export interface CommandAccess {
 export interface SnapshotAccess extends CommandAccess {
   /** Begins to copy the tree. @returns Null while another copy is being sent. */
   export(): (ByteStream & { readonly zxid: Zxid }) | null;
-  /** Writes a snapshot into the data directory. `done` gets null if another is being written, or on a disk error. */
+  /**
+   * Writes a snapshot into the data directory. `done` gets null if another is being written, or on a disk
+   * error.
+   */
   write(done: (snapshot: { readonly zxid: Zxid; readonly byteLength: number } | null) => void): void;
 }
 
@@ -55,7 +60,8 @@ export interface FileOutcome {
  * The command `snapshot`: sends the whole tree, or with `streaming=false` writes it into the data directory
  * (Commands.SnapshotCommand).
  *
- * Only the super user may do this. (In Apache, everybody with all permissions for `/`: by default, every client.)
+ * Only the super user may do this. (In Apache, everybody with all permissions for `/`: by default, every
+ * client.)
  */
 export class SnapshotCommand {
   #lastMs = -Infinity;
@@ -89,7 +95,10 @@ export class SnapshotCommand {
   }
 }
 
-/** Checks that a request comes from the super user, and that the command is enabled. @returns The reply if not. */
+/**
+ * Checks that a request comes from the super user, and that the command is enabled.
+ * @returns The reply if not.
+ */
 export function refusalOf(
   command: string,
   { authenticate, isEnabled }: Pick<CommandAccess, "authenticate" | "isEnabled">,

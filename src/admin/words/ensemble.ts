@@ -65,7 +65,8 @@ function clientAddress(server: EnsembleMember | undefined): string | undefined {
 }
 
 /**
- * @returns The addresses in the format of Apache's class MultipleAddresses, which repeats them in several fields.
+ * @returns The addresses in the format of Apache's class MultipleAddresses, which repeats them in several
+ *   fields.
  */
 function addressFields(server: EnsembleMember | undefined, port: (address: EnsembleAddress) => number): Json {
   const addresses = server?.addresses ?? [];

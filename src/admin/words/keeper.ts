@@ -14,7 +14,10 @@ export function ftfl(view: StatusView): string {
   return view.keeperFeatures().map(([name, isOn]) => `${name}\t${isOn ? 1 : 0}\n`).join("");
 }
 
-/** @returns The reply to `lgif`: positions in the txn log. The index of a txn is its zxid, and its term is the epoch. */
+/**
+ * @returns The reply to `lgif`: positions in the txn log. The index of a txn is its zxid, and its term is the
+ *   epoch.
+ */
 export function lgif(view: StatusView): string {
   const firstZxid = view.firstLoggedZxid();
   const { lastZxid } = view;
@@ -34,8 +37,8 @@ export function lgif(view: StatusView): string {
 }
 
 /**
- * `ydld`: the leader hands its leadership over to a follower. Other servers have nothing to do. Hooks for Keeper
- * send the word before they stop any server, and expect its first line from all.
+ * `ydld`: the leader hands its leadership over to a follower. Other servers have nothing to do. Hooks for
+ * Keeper send the word before they stop any server, and expect its first line from all.
  */
 export function ydld(view: StatusView, { actions: { leadership } }: FourLetterSettings): string {
   const obstacle = view.mode === "leader" ? leadership?.yieldLeadership() : null;

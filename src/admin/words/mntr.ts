@@ -11,8 +11,9 @@ import { mirrorText } from "./mirror.ts";
 const quantiles = { p50: 0.5, p95: 0.95, p99: 0.99, p999: 0.999 };
 
 /**
- * @returns The reply to `mntr`: `zk_<name>`, a tab and the value per line, with Apache's names (MonitorCommand,
- *   ZooKeeperServer.registerMetrics, ServerMetrics). Apache prints them in hash order, Zoon in a fixed one.
+ * @returns The reply to `mntr`: `zk_<name>`, a tab and the value per line, with Apache's names
+ *   (MonitorCommand, ZooKeeperServer.registerMetrics, ServerMetrics). Apache prints them in hash order, Zoon
+ *   in a fixed one.
  */
 export function mntr(view: StatusView): string {
   const lines: string[] = [];
@@ -29,7 +30,8 @@ export function mntr(view: StatusView): string {
   show("server_state", view.mode);
   if (view.ensemble !== undefined) show("peer_state", view.ensemble.peerState);
   for (const [name, value] of gaugesOf(view)) show(name, value);
-  // Apache names no followers since 3.6, but ClickHouse's table system.zookeeper_info finds the leader by them.
+  // Apache names no followers since 3.6, but ClickHouse's table system.zookeeper_info finds the leader by
+  // them.
   const leader = view.ensemble?.leader;
   if (leader !== undefined) show("followers", leader.learners - leader.syncedObservers);
   // Apache has no such value, as its server stops when the disk is full.

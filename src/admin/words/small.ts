@@ -3,13 +3,18 @@ import type { CommandContext, CommandFields, FourLetterSettings } from "../comma
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { StatusView } from "../status_view.ts";
 
-/** @returns The reply to `dirs`: bytes on disk, with Apache's names (DirsCommand) and with those of ClickHouse Keeper. */
+/**
+ * @returns The reply to `dirs`: bytes on disk, with Apache's names (DirsCommand) and with those of ClickHouse
+ *   Keeper.
+ */
 export function dirs(view: StatusView): string {
   const snapshots = view.snapshotDirBytes(), logs = view.logDirBytes();
   return `datadir_size: ${snapshots}\nlogdir_size: ${logs}\nsnapshot_dir_size: ${snapshots}\nlog_dir_size: ${logs}\n`;
 }
 
-/** @returns The reply to `isro`: `ro` in read-only mode, else `rw`; `null` while not serving (IsroCommand). */
+/**
+ * @returns The reply to `isro`: `ro` in read-only mode, else `rw`; `null` while not serving (IsroCommand).
+ */
 export function isro(view: StatusView): string {
   if (!view.serving) return "null";
   return view.mode === "read-only" ? "ro" : "rw";
@@ -40,7 +45,10 @@ export function digests({ view }: CommandContext): CommandFields {
   return { digests };
 }
 
-/** Sets the mask in the 8 bytes after `stmk`. An incomplete one gets no reply: Apache fails to read it and closes the connection. */
+/**
+ * Sets the mask in the 8 bytes after `stmk`. An incomplete one gets no reply: Apache fails to read it and
+ * closes the connection.
+ */
 export function traceMaskFrom(bytes: Uint8Array, settings: FourLetterSettings): string {
   if (bytes.length < 8) return "";
   settings.traceMask = new DataView(bytes.buffer, bytes.byteOffset).getBigInt64(0);

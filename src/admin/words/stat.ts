@@ -26,7 +26,8 @@ export function* stat(view: StatusView): Iterable<string> {
 
 function heading(view: StatusView): string {
   const readOnly = view.mode === "read-only" ? "READ-ONLY mode; serving only read-only clients\n" : "";
-  // Not one of Apache's lines. Without it nobody could tell why this server opens no sessions: other words may be disabled.
+  // Not one of Apache's lines. Without it nobody could tell why this server opens no sessions: other words
+  // may be disabled.
   const { diskError } = view;
   const disk = diskError === undefined
     ? ""

@@ -1,6 +1,7 @@
 /**
- * Lines that a server with TLS adds to `srvr`, the only word that is always allowed. By them `zoon secure`, `doctor` and `status` learn
- * which other ports to try, and how the server connects to others, which cannot be seen from outside.
+ * Lines that a server with TLS adds to `srvr`, the only word that is always allowed. By them `zoon secure`,
+ * `doctor` and `status` learn which other ports to try, and how the server connects to others, which cannot
+ * be seen from outside.
  */
 import type { ServerConfig } from "../../config/server_config.ts";
 

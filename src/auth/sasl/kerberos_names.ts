@@ -5,8 +5,8 @@ import type { KerberosConfig } from "../../config/sasl.ts";
 export type KerberosNames = Pick<KerberosConfig, "removesHost" | "removesRealm" | "rules">;
 
 /**
- * Finds the user's name. If no rule fits, it is the whole principal. So with the rule `DEFAULT`, `bob@OTHER.REALM` never becomes the
- * local `bob` (SaslServerCallbackHandler, KerberosName).
+ * Finds the user's name. If no rule fits, it is the whole principal. So with the rule `DEFAULT`,
+ * `bob@OTHER.REALM` never becomes the local `bob` (SaslServerCallbackHandler, KerberosName).
  *
  * @param ownRealm The realm of this server.
  */

@@ -17,7 +17,10 @@ export function normalAddress(address: string): string {
   return scope === undefined ? text : `${text}%${scope}`;
 }
 
-/** True for four numbers from 0 to 255 with dots, without leading zeros. `node:net` has this, too, but makes a start slower. */
+/**
+ * True for four numbers from 0 to 255 with dots, without leading zeros. `node:net` has this, too, but makes a
+ * start slower.
+ */
 export function isIpv4(host: string): boolean {
   const parts = host.split(".");
   return parts.length === 4 && parts.every((part) => String(Number(part) & 0xff) === part);

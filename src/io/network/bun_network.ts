@@ -42,7 +42,10 @@ export class BunNetwork implements Network {
     this.#socketsMax = openFilesMax < 0 ? Infinity : Math.max(1, openFilesMax - filesReserved);
   }
 
-  /** Once true, it stays true until a tenth of the limit is free again, so that it does not flip with every connection. */
+  /**
+   * Once true, it stays true until a tenth of the limit is free again, so that it does not flip with every
+   * connection.
+   */
   get isFull(): boolean {
     return this.#isFull = BunSocket.openCount > this.#socketsMax * (this.#isFull ? 0.9 : 1);
   }
@@ -111,12 +114,16 @@ const filesReserved = 64;
 
 const noIpv6: ReadonlySet<string> = new Set(["EAFNOSUPPORT", "EADDRNOTAVAIL", "EINVAL"]);
 
-/** How long to wait for a port, ms. The workers of a server that was killed hold it a moment longer than the server. */
+/**
+ * How long to wait for a port, ms. The workers of a server that was killed hold it a moment longer than the
+ * server.
+ */
 const busyPortMs = 2000;
 const busyPortPollMs = 50;
 
 /**
- * Opens the port without SO_REUSEPORT for a moment. With it, two servers could listen on one port, and neither would notice.
+ * Opens the port without SO_REUSEPORT for a moment. With it, two servers could listen on one port, and
+ * neither would notice.
  *
  * @throws {ListenError} If another server has the port.
  */

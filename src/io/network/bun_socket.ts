@@ -38,11 +38,12 @@ function endSoon(): void {
 }
 
 /**
- * A TCP or Unix connection. Bun's sockets do not keep the bytes that the kernel does not take yet, so this class does.
+ * A TCP or Unix connection. Bun's sockets do not keep the bytes that the kernel does not take yet, so this
+ * class does.
  *
- * Bun's own `end()` closes at once. If the peer has sent bytes that were not read, the kernel then resets the connection, and
- * our last reply may be lost. So {@link end} sends a FIN, and reads and discards input until the peer's FIN comes or nothing
- * has moved for {@link lingerMs}.
+ * Bun's own `end()` closes at once. If the peer has sent bytes that were not read, the kernel then resets the
+ * connection, and our last reply may be lost. So {@link end} sends a FIN, and reads and discards input until
+ * the peer's FIN comes or nothing has moved for {@link lingerMs}.
  */
 export class BunSocket implements Socket, RawEvents {
   /** Open connections of this process, including those that are ending. */
@@ -161,7 +162,8 @@ export class BunSocket implements Socket, RawEvents {
   }
 
   /**
-   * The peer sent its FIN. The connection ends only after the event-loop turn, so that `echo ruok | nc` gets its reply.
+   * The peer sent its FIN. The connection ends only after the event-loop turn, so that `echo ruok | nc` gets
+   * its reply.
    */
   onRawEnd(): void {
     this.#peerEnded = true;
@@ -180,7 +182,8 @@ export class BunSocket implements Socket, RawEvents {
     if (this.#linger !== null) clearTimeout(this.#linger);
     this.#waiting = nothing;
     const reason = this.#ending ? null : error ?? null;
-    // After destroy(), Bun calls this while the owner's code is still on the stack. So the owner is called later.
+    // After destroy(), Bun calls this while the owner's code is still on the stack. So the owner is called
+    // later.
     if (this.#destroying) queueMicrotask(() => this.#events?.onClose(reason));
     else this.#events?.onClose(reason);
   }
@@ -190,8 +193,8 @@ export class BunSocket implements Socket, RawEvents {
     const held = this.#to - this.#from;
     if (this.#to + more > this.#waiting.length) {
       let target = this.#waiting;
-      // Move the bytes to the front of the same buffer only if they fill at most half of it. A fuller one would be moved again
-      // after a few small writes.
+      // Move the bytes to the front of the same buffer only if they fill at most half of it. A fuller one
+      // would be moved again after a few small writes.
       if (held + more > target.length || held > target.length / 2) {
         target = new Uint8Array(Math.max(held + more, 2 * target.length, 4096));
       }
@@ -223,8 +226,8 @@ export class BunSocket implements Socket, RawEvents {
 }
 
 /**
- * Bun's callbacks for all connections. There is no `error` callback, so that an exception in our code is uncaught and ends the
- * process. `data` is undefined for a connection that was reset before it was accepted.
+ * Bun's callbacks for all connections. There is no `error` callback, so that an exception in our code is
+ * uncaught and ends the process. `data` is undefined for a connection that was reset before it was accepted.
  */
 export const socketHandlers = {
   binaryType: "uint8array",

@@ -1,8 +1,9 @@
 /**
  * Cuts a server off from the other servers, for `zoon ensemble cut`. Clients still reach it.
  *
- * To the servers it looks like a broken network: no byte gets through, and no connection reports an error. When the cut heals,
- * the held bytes arrive, as with TCP, and connections that were closed during the cut end for the other side, too.
+ * To the servers it looks like a broken network: no byte gets through, and no connection reports an error.
+ * When the cut heals, the held bytes arrive, as with TCP, and connections that were closed during the cut end
+ * for the other side, too.
  */
 import type {
   HandshakeCounts,
@@ -87,7 +88,9 @@ export class CuttableNetwork implements Network {
   }
 }
 
-/** A connection to another server. It stands between the owner, who sees a socket, and the network's socket. */
+/**
+ * A connection to another server. It stands between the owner, who sees a socket, and the network's socket.
+ */
 class Link implements Socket, SocketEvents {
   readonly remoteAddress: string;
   readonly remotePort: number;

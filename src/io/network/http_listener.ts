@@ -100,7 +100,8 @@ function paced(stream: ByteStream): ReadableStream<Uint8Array> {
         const bytes = stream.next();
         if (bytes === null) {
           if (stream.isWhole) return controller.close();
-          // Breaks the connection off, so that the client notices that the end is missing. No reason, as Bun would print it.
+          // Breaks the connection off, so that the client notices that the end is missing. No reason, as Bun
+          // would print it.
           return controller.error();
         }
         if (bytes.length > 0) return controller.enqueue(bytes);

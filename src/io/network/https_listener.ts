@@ -1,12 +1,12 @@
 /**
  * HTTPS ports.
  *
- * Problem: Bun's HTTP server cannot accept TLS and plain text on one port, and cannot change its certificate while it runs.
- * The client port can do both.
+ * Problem: Bun's HTTP server cannot accept TLS and plain text on one port, and cannot change its certificate
+ * while it runs. The client port can do both.
  *
- * Idea: a relay. A TCP port like the client port accepts the connections and decrypts them. It forwards the bytes to Bun's
- * HTTP server, which listens on a Unix socket that only this user can reach. A client with a certificate gets an HTTP server of its
- * own, which so knows whose requests it answers.
+ * Idea: a relay. A TCP port like the client port accepts the connections and decrypts them. It forwards the
+ * bytes to Bun's HTTP server, which listens on a Unix socket that only this user can reach. A client with a
+ * certificate gets an HTTP server of its own, which so knows whose requests it answers.
  */
 import { rmSync } from "node:fs";
 import type { Logger } from "../../base/log.ts";
@@ -59,7 +59,10 @@ export async function listenHttps(
   return { port: listener.port, close: () => kept.dispose() };
 }
 
-/** Relays a client's connection to the HTTP server's Unix socket. @param onEnd Called when the server has answered all. */
+/**
+ * Relays a client's connection to the HTTP server's Unix socket.
+ * @param onEnd Called when the server has answered all.
+ */
 function relay(outer: Socket, path: string, onEnd = () => {}): SocketEvents {
   const toServer = new End(outer);
   outer.pause();

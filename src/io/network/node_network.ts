@@ -43,8 +43,8 @@ export const nodeDialer: Required<ClientNetwork> = {
 };
 
 /**
- * Connects by TLS. Each certificate in `ca` is trusted by itself, as in Java: an authority that another one has signed, and the
- * server's own certificate.
+ * Connects by TLS. Each certificate in `ca` is trusted by itself, as in Java: an authority that another one
+ * has signed, and the server's own certificate.
  *
  * @param onConnected Called once the server's certificate has been checked.
  */
@@ -130,7 +130,8 @@ class DialedSocket implements Socket {
       events.onClose(failure);
     };
     socket.on("close", close);
-    // Node reports "close" only some event-loop turns after the peer's end. There is no reason to wait for it.
+    // Node reports "close" only some event-loop turns after the peer's end. There is no reason to wait for
+    // it.
     socket.on("end", () => {
       socket.destroy();
       close();

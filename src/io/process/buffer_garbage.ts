@@ -6,10 +6,15 @@ import { fullGC } from "bun:jsc";
 
 /** Buffers beside the tree may grow by this many bytes between two collections. */
 const garbageBytesMax = 24 * 2 ** 20;
-/** A collection visits all objects. With more bytes of them, such as of many watches, it would hold up clients. */
+/**
+ * A collection visits all objects. With more bytes of them, such as of many watches, it would hold up
+ * clients.
+ */
 const objectBytesMax = 16 * 2 ** 20;
 
-/** @returns A function that collects dead buffers if there are many. It takes the bytes of the tree's pages. */
+/**
+ * @returns A function that collects dead buffers if there are many. It takes the bytes of the tree's pages.
+ */
 export function bufferCollector(): (treeBytes: number) => void {
   /** Bytes of the buffers beside the tree that the last collection left. */
   let liveBytes = 0;

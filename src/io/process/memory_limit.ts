@@ -1,7 +1,9 @@
 import { totalmem } from "node:os";
 import { systemFile } from "./system_file.ts";
 
-/** @returns Bytes of memory for this process: the machine's, or less if a container or a service has a limit. */
+/**
+ * @returns Bytes of memory for this process: the machine's, or less if a container or a service has a limit.
+ */
 export function memoryLimit(): number {
   return Math.min(totalmem(), cgroupMemoryLimit(systemFile));
 }

@@ -6,8 +6,8 @@ import { exists } from "./parent_process.ts";
 import { systemFile } from "./system_file.ts";
 
 /**
- * Identifies a process by its id and, on Linux, its start time, so that it is not confused with a later process of the same
- * id.
+ * Identifies a process by its id and, on Linux, its start time, so that it is not confused with a later
+ * process of the same id.
  */
 export const processIdentity: LockHolder = {
   identity: identityOf(process.pid),
@@ -41,7 +41,10 @@ function hasEnded(pid: number): boolean {
   }
 }
 
-/** @returns The fields of /proc/PID/stat after the process's name. The name is in parentheses and may contain anything. */
+/**
+ * @returns The fields of /proc/PID/stat after the process's name. The name is in parentheses and may contain
+ *   anything.
+ */
 function statOf(pid: number): string[] | null {
   const stat = systemFile(`/proc/${pid}/stat`);
   return stat === "" ? null : stat.slice(stat.lastIndexOf(")") + 2).split(" ");

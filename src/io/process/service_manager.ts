@@ -7,8 +7,8 @@ const closeOnExec = 0o2000000; // SOCK_CLOEXEC
 /**
  * Reports the server's state to systemd (`Type=notify`), by the protocol of sd_notify(3).
  *
- * @param socketPath Value of `NOTIFY_SOCKET`: a path, or an abstract name that begins with `@` (unix(7)). If it is undefined or
- *   the system is not Linux, nothing is reported.
+ * @param socketPath Value of `NOTIFY_SOCKET`: a path, or an abstract name that begins with `@` (unix(7)). If
+ *   it is undefined or the system is not Linux, nothing is reported.
  * @returns A function that sends lines such as `READY=1` and `STATUS=leader`.
  */
 export function serviceManager(socketPath: string | undefined): (...lines: string[]) => void {

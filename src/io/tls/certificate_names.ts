@@ -7,7 +7,10 @@ export type Resolve = (name: string) => Promise<readonly string[]>;
 /** Largest number of a certificate's names that are looked up in DNS. */
 const lookupsMax = 8;
 
-/** @returns True if a certificate names a host. The common name counts only if there are no other names, as in Java. */
+/**
+ * @returns True if a certificate names a host. The common name counts only if there are no other names, as in
+ *   Java.
+ */
 export function isFor(certificate: X509Certificate, host: string): boolean {
   if (host === "") return false;
   if (isIP(host) !== 0) return certificate.checkIP(host) !== undefined;
@@ -30,8 +33,8 @@ export function namesIn(certificate: X509Certificate): string {
 }
 
 /**
- * Looks up the names of a certificate in DNS. (Apache looks up the name of the address. That is often one that no certificate
- * has.)
+ * Looks up the names of a certificate in DNS. (Apache looks up the name of the address. That is often one
+ * that no certificate has.)
  *
  * @returns True if one of the names has this address.
  */

@@ -14,8 +14,9 @@ export interface ChosenKey {
 }
 
 /**
- * Chooses a key whose certificate is valid now, and made for this usage, as Java's key manager does. Of several, it takes the one
- * that expires last: a store may have the old and the renewed key, or both certificates of one key.
+ * Chooses a key whose certificate is valid now, and made for this usage, as Java's key manager does. Of
+ * several, it takes the one that expires last: a store may have the old and the renewed key, or both
+ * certificates of one key.
  *
  * @throws {Error} If no key can be used. The message says why.
  */

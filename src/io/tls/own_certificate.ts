@@ -2,7 +2,10 @@ import { X509Certificate } from "node:crypto";
 import { isWildcard } from "../../quorum/membership.ts";
 import { allows, isFor, namesIn, type Resolve, Usage } from "./certificate_names.ts";
 
-/** Extended key usages that a certificate needs, by OID. A server accepts connections from other servers, and makes some. */
+/**
+ * Extended key usages that a certificate needs, by OID. A server accepts connections from other servers, and
+ * makes some.
+ */
 const uses = new Map<string, string>([[Usage.serverAuth, "server"], [Usage.clientAuth, "client"]]);
 
 /**

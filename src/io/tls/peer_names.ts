@@ -23,13 +23,14 @@ export interface PeerNamesParts {
 }
 
 /**
- * Checks the certificates of other servers, beyond what TLS does. Without it, any holder of a certificate from the same authority
- * could pose as a server.
+ * Checks the certificates of other servers, beyond what TLS does. Without it, any holder of a certificate
+ * from the same authority could pose as a server.
  *
- * - **This server connects:** the other's certificate must have the host of its `server.N` line, or its address.
- * - **The other connects:** its certificate must be for servers, not for clients only. It must have a host of any `server.N` line,
- *   or the address that it comes from. The address is for servers that are about to join, and so have no line yet. See
- *   {@link hasNameAt} for how it is compared.
+ * - **This server connects:** the other's certificate must have the host of its `server.N` line, or its
+ *   address.
+ * - **The other connects:** its certificate must be for servers, not for clients only. It must have a host of
+ *   any `server.N` line, or the address that it comes from. The address is for servers that are about to
+ *   join, and so have no line yet. See {@link hasNameAt} for how it is compared.
  */
 export class PeerNames {
   readonly #parts: PeerNamesParts;
@@ -60,7 +61,10 @@ export class PeerNames {
     }, expected ${expected} (ssl.quorum.hostnameVerification)`;
   }
 
-  /** Checks a server that has connected to this one. @returns Why it is refused; undefined if it is accepted. */
+  /**
+   * Checks a server that has connected to this one.
+   * @returns Why it is refused; undefined if it is accepted.
+   */
   problemOfCaller(
     certificate: Uint8Array,
     address: string,

@@ -6,8 +6,9 @@ export interface PendingHandshake {
 }
 
 /**
- * The pending handshakes of a port, up to a limit. When it is reached, the address with the most of them loses its oldest to a
- * new one from another address. So a client that only opens connections cannot shut out others.
+ * The pending handshakes of a port, up to a limit. When it is reached, the address with the most of them
+ * loses its oldest to a new one from another address. So a client that only opens connections cannot shut out
+ * others.
  */
 export class PendingHandshakes {
   readonly #max: number;
@@ -16,7 +17,9 @@ export class PendingHandshakes {
   readonly #all = new Set<PendingHandshake>();
   readonly #byAddress = new Map<string, number>();
 
-  /** @param options.replacesOldest At the limit, the oldest of all is closed instead, whatever its address. */
+  /**
+   * @param options.replacesOldest At the limit, the oldest of all is closed instead, whatever its address.
+   */
   constructor(max: number, options: { readonly replacesOldest: boolean }) {
     this.#max = max;
     this.#replacesOldest = options.replacesOldest;
@@ -41,8 +44,8 @@ export class PendingHandshakes {
   /**
    * Checks if there is room for one more from this address.
    *
-   * @returns Null if there is. Otherwise the reason, and the handshake to close for the new one; undefined if the new one has to
-   *   be refused.
+   * @returns Null if there is. Otherwise the reason, and the handshake to close for the new one; undefined if
+   *   the new one has to be refused.
    */
   excess(
     address: string,

@@ -4,7 +4,9 @@ import type { Dialled, PeerNames } from "./peer_names.ts";
 import { certificateOf, upgradeToTls, waiting } from "./tls_gate.ts";
 import type { TlsIdentity } from "./tls_identity.ts";
 
-/** This server's certificate, and the checks of the other server's, for connections that this server makes. */
+/**
+ * This server's certificate, and the checks of the other server's, for connections that this server makes.
+ */
 export interface DialTls {
   readonly identity: TlsIdentity;
   readonly peers: PeerNames;

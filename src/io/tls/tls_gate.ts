@@ -12,9 +12,14 @@ import type { TlsIdentity } from "./tls_identity.ts";
 const handshakeMs = 10_000;
 /** Largest number of pending handshakes on a port for clients. */
 const clientHandshakesMax = 2000;
-/** The same for servers. At the limit, the oldest is closed: a real server needs little time, and must get in. */
+/**
+ * The same for servers. At the limit, the oldest is closed: a real server needs little time, and must get in.
+ */
 const peerHandshakesMax = 256;
-/** Largest number of bytes that may arrive before the certificate is checked. Its names may have to be looked up in DNS. */
+/**
+ * Largest number of bytes that may arrive before the certificate is checked. Its names may have to be looked
+ * up in DNS.
+ */
 const earlyBytesMax = 4096;
 /** Failed handshakes are logged at most this often, in ms. */
 const logEveryMs = 1000;
@@ -157,7 +162,10 @@ export class TlsGate {
     }, done);
   }
 
-  /** Checks a certificate beyond what TLS does. @returns Why the caller is refused; undefined if it is accepted. */
+  /**
+   * Checks a certificate beyond what TLS does.
+   * @returns Why the caller is refused; undefined if it is accepted.
+   */
   #problemOfCaller(certificate: Uint8Array, address: string) {
     const { peers, checksClientHosts, identity, resolve } = this.#parts;
     if (peers !== undefined) return peers.problemOfCaller(certificate, address);

@@ -21,7 +21,10 @@ import { storeCrypto } from "./store_crypto.ts";
 
 /** Shortest time between two checks for changed files. A new connection causes a check. */
 const lookEveryMs = 1000;
-/** With a revocation list, a timer causes checks too: open connections must end when their certificate is revoked. */
+/**
+ * With a revocation list, a timer causes checks too: open connections must end when their certificate is
+ * revoked.
+ */
 const revokedLookMs = 2000;
 /** Most names of revoked certificates in one log line. */
 const namesMax = 10;
@@ -34,8 +37,8 @@ interface TlsOptions {
 }
 
 /**
- * A server's key and certificate, and the authorities that it trusts. Changed files are used from the next connection on,
- * without a restart. If they cannot be read, the old ones stay in use.
+ * A server's key and certificate, and the authorities that it trusts. Changed files are used from the next
+ * connection on, without a restart. If they cannot be read, the old ones stay in use.
  */
 export class TlsIdentity {
   readonly #config: TlsSettings;
@@ -52,7 +55,10 @@ export class TlsIdentity {
   /** This server's certificate, as PEM. */
   certificate = "";
 
-  /** @throws {ConfigError} If a file is missing, a password is wrong, or key and certificate do not belong together. */
+  /**
+   * @throws {ConfigError} If a file is missing, a password is wrong, or key and certificate do not belong
+   *   together.
+   */
   constructor(config: TlsSettings, logger: Logger, expiry = new ExpiryWarnings(logger, Date.now)) {
     this.#expiry = expiry;
     this.#config = config;
@@ -126,9 +132,11 @@ export class TlsIdentity {
   }
 
   /**
-   * Checks that a client's certificate names the host that the client connects from. So a stolen one is useless elsewhere.
+   * Checks that a client's certificate names the host that the client connects from. So a stolen one is
+   * useless elsewhere.
    *
-   * @returns Why the client is refused; undefined if it is accepted. A promise only if names must be looked up.
+   * @returns Why the client is refused; undefined if it is accepted. A promise only if names must be looked
+   *   up.
    */
   problemOfClientHost(certificate: Uint8Array, address: string, resolve: Resolve) {
     const shown = new X509Certificate(certificate);
@@ -189,7 +197,10 @@ export class TlsIdentity {
     });
   }
 
-  /** With revocation lists, TLS also checks the trusted authorities themselves. For that it needs those that signed them. */
+  /**
+   * With revocation lists, TLS also checks the trusted authorities themselves. For that it needs those that
+   * signed them.
+   */
   #warnOfMissingIssuers(trusted: readonly string[]): void {
     const certificates = trusted.map((pem) => new X509Certificate(pem));
     const subjects = new Set(certificates.map(({ subject }) => subject));
@@ -215,7 +226,10 @@ export class TlsIdentity {
   }
 }
 
-/** @returns OpenSSL's names of the cipher suites, joined by colons. @throws {ConfigError} If a suite is unknown. */
+/**
+ * @returns OpenSSL's names of the cipher suites, joined by colons.
+ * @throws {ConfigError} If a suite is unknown.
+ */
 function ciphersOf(suites: readonly string[], prefix: string): string {
   const names = suites.map((suite) => {
     const name = openSslCipher(suite);

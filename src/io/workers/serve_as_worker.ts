@@ -10,7 +10,10 @@ import { TlsIdentity } from "../tls/tls_identity.ts";
 
 /** Settings of a worker. The main process sends them at the worker's start, as one line of JSON. */
 const ordersSchema = z.object({
-  /** Version of the main process. The worker must have the same, as their protocol may change with each version. */
+  /**
+   * Version of the main process. The worker must have the same, as their protocol may change with each
+   * version.
+   */
   version: z.string(),
   index: z.number().int().positive(),
   socketPath: z.string(),
@@ -22,7 +25,10 @@ const ordersSchema = z.object({
 
 export type WorkerOrders = z.infer<typeof ordersSchema>;
 
-/** @returns The line that a worker reads. It leaves out the ensemble, as only the main process talks to other servers. */
+/**
+ * @returns The line that a worker reads. It leaves out the ensemble, as only the main process talks to other
+ *   servers.
+ */
 export function encodeOrders(orders: WorkerOrders): string {
   return `${JSON.stringify({ ...orders, config: { ...orders.config, ensemble: undefined } })}\n`;
 }

@@ -16,7 +16,10 @@ export function mayRead(context: ReadContext, ref: ZnodeRef, perms: number): boo
   return key === openAclKey || context.access.allows(context.tree.acls.get(key), perms, context.authIds);
 }
 
-/** Decodes a path, finds the znode and checks for one of the permissions `perms`. @returns The znode, or an error, which is negative. */
+/**
+ * Decodes a path, finds the znode and checks for one of the permissions `perms`.
+ * @returns The znode, or an error, which is negative.
+ */
 export function findForRead(
   context: ReadContext,
   body: JuteReader,
@@ -31,7 +34,8 @@ export function findForRead(
 }
 
 /**
- * Decodes a path and a watch flag, finds the znode and checks the READ permission. If there is no error, it sets the watch.
+ * Decodes a path and a watch flag, finds the znode and checks the READ permission. If there is no error, it
+ * sets the watch.
  *
  * @param watch Kind of watch that the flag sets; null to ignore the flag.
  * @returns The znode, or an error, which is negative.
@@ -76,8 +80,8 @@ export function countRead({ tree }: ReadContext, ref: ZnodeRef, bytes: number): 
 }
 
 /**
- * @returns The path in the request as a string, for watches. "" also means the root, but a watch at "" never fires, as in Apache
- *   (DataTree).
+ * @returns The path in the request as a string, for watches. "" also means the root, but a watch at "" never
+ *   fires, as in Apache (DataTree).
  */
 export function textAt(body: JuteReader, start: number, length: number): string {
   return decodeText(body.bytes, start, length);

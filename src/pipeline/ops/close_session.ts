@@ -3,8 +3,9 @@ import { OpCode } from "../../protocol/op_code.ts";
 import type { WriteOp } from "../op.ts";
 
 /**
- * closeSession: the txn lists the session's ephemerals, including pending ones. If they do not fit into one txn, the rest is
- * left out. Servers delete all ephemerals of the session anyway when they apply the txn (ZOOKEEPER-4306).
+ * closeSession: the txn lists the session's ephemerals, including pending ones. If they do not fit into one
+ * txn, the rest is left out. Servers delete all ephemerals of the session anyway when they apply the txn
+ * (ZOOKEEPER-4306).
  */
 export const closeSession: WriteOp = {
   kind: "write",
@@ -30,8 +31,8 @@ export const closeSession: WriteOp = {
 };
 
 /**
- * Shortens the list of ephemerals if the txn has no room for all of them. When the txn is applied, the session's other ephemerals
- * are deleted, too.
+ * Shortens the list of ephemerals if the txn has no room for all of them. When the txn is applied, the
+ * session's other ephemerals are deleted, too.
  *
  * @param roomBytes Room for the list, in bytes.
  */

@@ -10,7 +10,10 @@ import type { ReadOp, WriteOp } from "../op.ts";
 import { countRead, mayRead } from "./_read.ts";
 import { skimPath } from "./_skim.ts";
 
-/** A request that asks if a znode is in some state. Alone it is a read. In a multi it fails the whole multi if the answer is no. */
+/**
+ * A request that asks if a znode is in some state. Alone it is a read. In a multi it fails the whole multi if
+ * the answer is no.
+ */
 interface Condition {
   readonly code: number;
   /** Bytes of the request after the path. */
@@ -52,7 +55,9 @@ const hasStat: Condition = {
 /** checkNotExists: NODEEXISTS if the znode exists and has the version, which may be -1 for any. */
 export const checkNotExists: ReadOp = alone(notExists);
 export const checkNotExistsInMulti: WriteOp = inMulti(notExists);
-/** checkStat: BADVERSION if the version or a field of the Stat differs. Those given as -1 are not compared. */
+/**
+ * checkStat: BADVERSION if the version or a field of the Stat differs. Those given as -1 are not compared.
+ */
 export const checkStat: ReadOp = alone(hasStat);
 export const checkStatInMulti: WriteOp = inMulti(hasStat);
 

@@ -36,7 +36,10 @@ export const createContainer = createOp(OpCode.createContainer);
 /** createTTL: the request has a time to live in ms after the flags. Returns path and Stat. */
 export const createTTL = createOp(OpCode.createTTL);
 
-/** createIfNotExists: a create that also succeeds if the znode exists, and then changes nothing. Returns the path. */
+/**
+ * createIfNotExists: a create that also succeeds if the znode exists, and then changes nothing. Returns the
+ * path.
+ */
 export const createIfNotExists: WriteOp = {
   ...create,
   code: OpCode.createIfNotExists,
@@ -156,7 +159,10 @@ function ownerOf(type: CreateCode, flags: number, ttlMs: number, preparation: Pr
   return isEphemeralFlag(flags) ? preparation.sessionId : 0n;
 }
 
-/** @throws {JuteError} For a null path or ACL, or unknown flags: they refuse the whole multi (MultiOperationRecord.deserialize). */
+/**
+ * @throws {JuteError} For a null path or ACL, or unknown flags: they refuse the whole multi
+ *   (MultiOperationRecord.deserialize).
+ */
 function skimCreate(body: JuteReader, code: CreateCode): void {
   const path = body.fieldLength();
   body.skip(Math.max(path, 0));

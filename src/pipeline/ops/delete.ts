@@ -9,7 +9,9 @@ import type { Preparation } from "../preparation.ts";
 import type { RequestPath } from "../request_path.ts";
 import { skimPath } from "./_skim.ts";
 
-/** delete: needs DELETE permission for the parent, which is checked before it is known if the znode exists. */
+/**
+ * delete: needs DELETE permission for the parent, which is checked before it is known if the znode exists.
+ */
 export const deleteOp: WriteOp = {
   kind: "write",
   code: OpCode.delete,
@@ -33,7 +35,10 @@ export const deleteOp: WriteOp = {
   skim: (body) => skimPath(body, "a delete", 4),
 };
 
-/** tryRemove: a delete that also succeeds if it cannot be done, and then changes nothing. Only a missing permission is an error. */
+/**
+ * tryRemove: a delete that also succeeds if it cannot be done, and then changes nothing. Only a missing
+ * permission is an error.
+ */
 export const tryRemove: WriteOp = {
   ...deleteOp,
   code: OpCode.tryRemove,
@@ -47,11 +52,11 @@ export const tryRemove: WriteOp = {
 };
 
 /**
- * deleteContainer: deletes a container or TTL znode that is due (ContainerManager). Only the server itself sends it. The body is
- * the path as a buffer, and the znode's czxid as a long.
+ * deleteContainer: deletes a container or TTL znode that is due (ContainerManager). Only the server itself
+ * sends it. The body is the path as a buffer, and the znode's czxid as a long.
  *
- * The znode was found some time ago. Meanwhile a client may have used or renewed it, or created another one with this path. So
- * everything is checked again, against the tree as all earlier txns will leave it.
+ * The znode was found some time ago. Meanwhile a client may have used or renewed it, or created another one
+ * with this path. So everything is checked again, against the tree as all earlier txns will leave it.
  */
 export const deleteContainer: WriteOp = {
   kind: "write",
@@ -81,7 +86,10 @@ function writeDelete(preparation: Preparation, parent: PendingZnode, znode: Pend
   preparation.pending.delete(parent, znode, preparation.zxid);
 }
 
-/** @returns False for the root and for system znodes (PrepRequestProcessor.getParentPathAndValidate, DataTree.isSpecialPath). */
+/**
+ * @returns False for the root and for system znodes (PrepRequestProcessor.getParentPathAndValidate,
+ *   DataTree.isSpecialPath).
+ */
 export function isDeletable(path: RequestPath): boolean {
   return path.parentLength >= 0 && !path.has(0) && !keptPaths.some((kept) => path.is(kept));
 }

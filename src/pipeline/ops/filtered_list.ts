@@ -74,7 +74,10 @@ function childrenOf(context: ReadContext, parent: ZnodeRef, { kind }: ChildField
   return children;
 }
 
-/** @returns Size of the reply, without the names. To reserve it at once refuses a reply over the limit before it is built. */
+/**
+ * @returns Size of the reply, without the names. To reserve it at once refuses a reply over the limit before
+ *   it is built.
+ */
 function bytesOf(
   { tree: { store } }: ReadContext,
   children: readonly ZnodeRef[],

@@ -4,7 +4,10 @@ import { OpCode } from "../../protocol/op_code.ts";
 import type { ReadOp } from "../op.ts";
 import { findForRead, mayRead } from "./_read.ts";
 
-/** getACL: returns ACL and Stat. Clients without ADMIN permission do not get the hashes in ids of scheme `digest`. */
+/**
+ * getACL: returns ACL and Stat. Clients without ADMIN permission do not get the hashes in ids of scheme
+ * `digest`.
+ */
 export const getACL: ReadOp = {
   kind: "read",
   code: OpCode.getACL,

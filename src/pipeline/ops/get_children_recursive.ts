@@ -7,8 +7,8 @@ import type { ReadOp } from "../op.ts";
 import { findForRead, mayRead, visitWork } from "./_read.ts";
 
 /**
- * getChildrenRecursive: paths of the znodes below a znode, those near it first. Leaves out znodes that the client may not read, with
- * all below them, and those beyond the limit.
+ * getChildrenRecursive: paths of the znodes below a znode, those near it first. Leaves out znodes that the
+ * client may not read, with all below them, and those beyond the limit.
  */
 export const getChildrenRecursive: ReadOp = {
   kind: "read",

@@ -68,7 +68,10 @@ function writeMadeUpData(
 const textEncoder = new TextEncoder();
 const kindPrefix = textEncoder.encode(`${kindFolder}/`);
 
-/** @returns For `/zookeeper/kind/a`, the kind of `/a`: `persistent`, `ephemeral`, `container` or `ttl 5000`. Null for other paths. */
+/**
+ * @returns For `/zookeeper/kind/a`, the kind of `/a`: `persistent`, `ephemeral`, `container` or `ttl 5000`.
+ *   Null for other paths.
+ */
 function kindAt(context: ReadContext, bytes: Uint8Array, start: number, length: number): Uint8Array | null {
   if (!hasPrefix(bytes, start, length, kindPrefix)) return null;
   const { store } = context.tree;

@@ -2,13 +2,19 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import type { ReadOp } from "../op.ts";
 
-/** Prefixes that select all paths: blank, or "/" between blanks. Java's trim() removes everything up to U+0020. */
+/**
+ * Prefixes that select all paths: blank, or "/" between blanks. Java's trim() removes everything up to
+ * U+0020.
+ */
 const prefixOfAll = /^[\u0000-\u0020]*\/?[\u0000-\u0020]*$/;
 
 /** Work for one path that is compared with the prefix, for ReadContext.addWork(). */
 const prefixWork = 8;
 
-/** getEphemerals: paths of the session's own ephemerals that begin with a prefix. The prefix /a also selects /ab. */
+/**
+ * getEphemerals: paths of the session's own ephemerals that begin with a prefix. The prefix /a also selects
+ * /ab.
+ */
 export const getEphemerals: ReadOp = {
   kind: "read",
   code: OpCode.getEphemerals,

@@ -34,8 +34,8 @@ const opsInMulti = new Map<number, WriteOp>(
  *
  * 1. Check that all parts can be decoded.
  * 2. Prepare them in order. Each sees the changes of those before it.
- * 3. If one fails, undo the pending changes and turn it and the later parts into errors. The txn is still made, with these
- *    errors, and changes nothing (PrepRequestProcessor.pRequestHelper).
+ * 3. If one fails, undo the pending changes and turn it and the later parts into errors. The txn is still
+ *    made, with these errors, and changes nothing (PrepRequestProcessor.pRequestHelper).
  * 4. If all parts together do not fit into the tree, the first one fails in the same way.
  */
 export const multi: WriteOp = {
@@ -103,7 +103,10 @@ function fail({ txn, parts, pending, treeLimit }: Preparation, error: number, la
   }
 }
 
-/** @returns The body of the reply to a multi that is refused as a whole; null if the request cannot be decoded. */
+/**
+ * @returns The body of the reply to a multi that is refused as a whole; null if the request cannot be
+ *   decoded.
+ */
 export function refusedMulti(request: Uint8Array, error: number): Uint8Array | null {
   const body = new JuteReader(request), reply = new JuteWriter();
   try {

@@ -74,7 +74,11 @@ export function answerPart(context: ReadContext, body: JuteReader, reply: JuteWr
   return true;
 }
 
-/** Reads the header of a part. @returns Null after the last part. @throws {JuteError} If the operation is not allowed. */
+/**
+ * Reads the header of a part.
+ * @returns Null after the last part.
+ * @throws {JuteError} If the operation is not allowed.
+ */
 function partType({ isClickHouse }: ReadContext, body: JuteReader): number | null {
   const type = readMultiHeader(body);
   if (type === null) return null;

@@ -25,9 +25,9 @@ const errorOf: Readonly<Record<ReconfigRefusal["refused"], number>> = {
 const textEncoder = new TextEncoder();
 
 /**
- * reconfig: the txn sets the data of /zookeeper/config to the new membership, which has the txn's zxid as its version. It is
- * refused without `reconfigEnabled=true`, and by a standalone server. The permission is checked last, as in Apache
- * (PrepRequestProcessor.pRequest2Txn).
+ * reconfig: the txn sets the data of /zookeeper/config to the new membership, which has the txn's zxid as its
+ * version. It is refused without `reconfigEnabled=true`, and by a standalone server. The permission is
+ * checked last, as in Apache (PrepRequestProcessor.pRequest2Txn).
  */
 export const reconfig: WriteOp = {
   kind: "write",

@@ -15,8 +15,9 @@ import { isDeletable } from "./delete.ts";
 /**
  * removeRecursive: deletes a znode and all below it, or nothing. A znode that does not exist is no error.
  *
- * The txn has a delete for each znode, children before their parents. So it needs the same permissions as these deletes. NOTEMPTY
- * if there are more znodes than the request allows, than one txn may delete, or than fit into it.
+ * The txn has a delete for each znode, children before their parents. So it needs the same permissions as
+ * these deletes. NOTEMPTY if there are more znodes than the request allows, than one txn may delete, or than
+ * fit into it.
  */
 export const removeRecursive: WriteOp = {
   kind: "write",
@@ -64,8 +65,8 @@ export const removeRecursive: WriteOp = {
 };
 
 /**
- * @returns The znode and all below it, parents before their children; or an error. A znode that no pending txn changes is given by its
- *   number in the tree.
+ * @returns The znode and all below it, parents before their children; or an error. A znode that no pending
+ *   txn changes is given by its number in the tree.
  */
 function subtreeOf(
   preparation: Preparation,

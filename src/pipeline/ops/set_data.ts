@@ -8,7 +8,10 @@ import type { WriteOp } from "../op.ts";
 import { smallBytesMax } from "../tree_limit.ts";
 import { skimPath } from "./_skim.ts";
 
-/** setData: replaces the data, and increments the version. The quota is checked before the version, as in Apache. */
+/**
+ * setData: replaces the data, and increments the version. The quota is checked before the version, as in
+ * Apache.
+ */
 export const setData: WriteOp = {
   kind: "write",
   code: OpCode.setData,
@@ -54,8 +57,8 @@ export const setData: WriteOp = {
 };
 
 /**
- * @returns The version after `version`. After 2147483647 comes -2147483648. -1 is left out, since it means "any
- *   version" in a request (ZOOKEEPER-4743).
+ * @returns The version after `version`. After 2147483647 comes -2147483648. -1 is left out, since it means
+ *   "any version" in a request (ZOOKEEPER-4743).
  */
 export function nextVersion(version: number): number {
   return version === -2 ? 0 : (version + 1) | 0;

@@ -6,7 +6,10 @@ import { sequenceEnd } from "../../protocol/sequence_counter.ts";
 import { noZnode } from "../../tree/znode_store.ts";
 import type { ReadContext, ReadOp } from "../op.ts";
 
-/** setWatches: sent by a client that has reconnected. Sets its standard watches again, and sends the events that it missed. */
+/**
+ * setWatches: sent by a client that has reconnected. Sets its standard watches again, and sends the events
+ * that it missed.
+ */
 export const setWatches: ReadOp = {
   kind: "read",
   code: OpCode.setWatches,
@@ -23,8 +26,8 @@ export const setWatches2: ReadOp = {
 const neverChanged = { mzxid: 0, pzxid: 0 };
 
 /**
- * A standard watch that would have fired meanwhile gets its event, whatever the ACL says, and is used up. Persistent and recursive
- * watches get no events for the past (DataTree.setWatches).
+ * A standard watch that would have fired meanwhile gets its event, whatever the ACL says, and is used up.
+ * Persistent and recursive watches get no events for the past (DataTree.setWatches).
  */
 function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: boolean): number {
   const seenZxid = body.longNumber();

@@ -10,8 +10,8 @@ import type { LoginExchange, MechanismStep } from "./mechanism.ts";
  * 2. The client sends its user name, and a hash of the nonce and the password.
  * 3. The server checks the hash, and sends one that proves that it knows the password, too.
  *
- * ZooKeeper's choices: quality of protection `auth` (nothing but the login is protected), a new nonce for each login, and a
- * fixed name in place of the host. An attacker who records a login can test passwords
+ * ZooKeeper's choices: quality of protection `auth` (nothing but the login is protected), a new nonce for
+ * each login, and a fixed name in place of the host. An attacker who records a login can test passwords
  * against it. TLS prevents that.
  */
 
@@ -28,7 +28,10 @@ export const clientRealm: DigestRealm = { name: "zk-sasl-md5", service: "zookeep
 /** The realm of connections between servers. */
 export const quorumRealm: DigestRealm = { name: "zk-quorum-sasl-md5", service: "zookeeper-quorum" };
 
-/** The outcome of a login at the server. The reason of a refusal is for the log only: it is not sent to the client. */
+/**
+ * The outcome of a login at the server. The reason of a refusal is for the log only: it is not sent to the
+ * client.
+ */
 export type DigestOutcome =
   | { readonly kind: "done"; readonly user: string; readonly token: Uint8Array }
   | { readonly kind: "refused"; readonly reason: string };
@@ -183,7 +186,10 @@ interface Login {
   readonly authorizationId?: string;
 }
 
-/** @returns The client's response, and the server's proof that it knows the password (RFC 2831, 2.1.2.1 and 2.1.3). */
+/**
+ * @returns The client's response, and the server's proof that it knows the password (RFC 2831, 2.1.2.1 and
+ *   2.1.3).
+ */
 function answerTo(
   hasher: Hasher,
   { user, realm, password, nonce, cnonce, uri, authorizationId }: Login,

@@ -1,8 +1,11 @@
 /**
- * Logins by Kerberos: SASL's mechanism GSSAPI (RFC 4752). The system's Kerberos library makes and checks the tokens.
+ * Logins by Kerberos: SASL's mechanism GSSAPI (RFC 4752). The system's Kerberos library makes and checks the
+ * tokens.
  *
- * 1. Client and server exchange tokens until the library has established a context, which knows the client's name.
- * 2. The server offers to go on without a security layer: a message of 4 bytes, `1 0 0 0`, wrapped by the library.
+ * 1. Client and server exchange tokens until the library has established a context, which knows the client's
+ *    name.
+ * 2. The server offers to go on without a security layer: a message of 4 bytes, `1 0 0 0`, wrapped by the
+ *    library.
  * 3. The client accepts with the same message.
  *
  * A security layer would encrypt what follows. ZooKeeper never uses one.
@@ -14,7 +17,10 @@ export class GssError extends Error {
   override name = "GssError";
 }
 
-/** The library's state for one side of a login. Each method throws a {@link GssError} if it does not trust the other side. */
+/**
+ * The library's state for one side of a login. Each method throws a {@link GssError} if it does not trust the
+ * other side.
+ */
 export interface GssContext {
   readonly isEstablished: boolean;
   /** Principal of the other side, such as `ada@EXAMPLE.ORG`. */
@@ -29,14 +35,20 @@ export interface GssContext {
   close(): void;
 }
 
-/** The client's side. Its methods may be asynchronous, as the library asks the Kerberos server (KDC) for a ticket. */
+/**
+ * The client's side. Its methods may be asynchronous, as the library asks the Kerberos server (KDC) for a
+ * ticket.
+ */
 export interface GssClientContext extends Pick<GssContext, "isEstablished" | "close"> {
   step(token: Uint8Array): Uint8Array | Promise<Uint8Array>;
   wrap(message: Uint8Array): Uint8Array | Promise<Uint8Array>;
   unwrap(token: Uint8Array): Uint8Array | Promise<Uint8Array>;
 }
 
-/** Bit set of security layers (1: none), then the largest message in 3 bytes, which has no meaning without a layer. */
+/**
+ * Bit set of security layers (1: none), then the largest message in 3 bytes, which has no meaning without a
+ * layer.
+ */
 const noLayer = new Uint8Array([1, 0, 0, 0]);
 const empty = new Uint8Array(0);
 

@@ -3,10 +3,16 @@ export type MechanismStep =
   | { readonly kind: "send"; readonly token: Uint8Array }
   /** The other side has accepted the login and proved itself. */
   | { readonly kind: "done" }
-  /** The reason continues a sentence that begins with the other side's name, such as "does not speak DIGEST-MD5". */
+  /**
+   * The reason continues a sentence that begins with the other side's name, such as "does not speak
+   * DIGEST-MD5".
+   */
   | { readonly kind: "failed"; readonly reason: string };
 
-/** The client's side of one SASL login. Its steps may be asynchronous, for example to ask a Kerberos server for a ticket. */
+/**
+ * The client's side of one SASL login. Its steps may be asynchronous, for example to ask a Kerberos server
+ * for a ticket.
+ */
 export interface LoginExchange {
   /** For messages: mechanism and user, such as `DIGEST-MD5, user bob`. */
   readonly description: string;

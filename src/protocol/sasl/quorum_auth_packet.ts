@@ -1,6 +1,6 @@
 /**
- * The packets by which servers log in to each other with SASL (QuorumAuth, QuorumAuthPacket). On the quorum port they come
- * first, on the election port after the handshake. The side that dialled begins:
+ * The packets by which servers log in to each other with SASL (QuorumAuth, QuorumAuthPacket). On the quorum
+ * port they come first, on the election port after the handshake. The side that dialled begins:
  *
  *     0  int64  magic   5f2435013501edcc
  *     8  int32  status  0 the login goes on, 1 success, -1 refused

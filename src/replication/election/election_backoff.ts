@@ -2,18 +2,22 @@ import { type Random, randomBelow } from "../../base/random.ts";
 
 /** Delay after a disk error, ms: it rarely goes away sooner. */
 const diskRetryMs = 1000;
-/** The delay doubles up to this while snapshots do not fit on the disk, ms: each attempt costs the leader a snapshot. */
+/**
+ * The delay doubles up to this while snapshots do not fit on the disk, ms: each attempt costs the leader a
+ * snapshot.
+ */
 const snapshotRetryMsMax = 30_000;
 /**
- * A role that served for this long, ms, was a success. Servers start within tens of milliseconds, so a script that restarts one after
- * the other can end a healthy leadership in less than a second.
+ * A role that served for this long, ms, was a success. Servers start within tens of milliseconds, so a script
+ * that restarts one after the other can end a healthy leadership in less than a second.
  */
 const successMs = 250;
 const delayMsMax = 1000;
 
 /**
- * How long a server waits between the end of a role and the next election. Normally not at all, because every millisecond
- * is an outage. After several roles that failed at once, the delay doubles, so that servers do not elect at full speed.
+ * How long a server waits between the end of a role and the next election. Normally not at all, because every
+ * millisecond is an outage. After several roles that failed at once, the delay doubles, so that servers do
+ * not elect at full speed.
  */
 export class ElectionBackoff {
   readonly #random: Random;
@@ -25,7 +29,10 @@ export class ElectionBackoff {
   #failures = 0;
   #failedSnapshots = 0;
 
-  /** @param observerMsMax An observer waits for a random time up to this, so that a new leader does not get all of them at once. */
+  /**
+   * @param observerMsMax An observer waits for a random time up to this, so that a new leader does not get
+   *   all of them at once.
+   */
   constructor(random: Random, observerMsMax: number) {
     this.#random = random;
     this.#observerMsMax = observerMsMax;

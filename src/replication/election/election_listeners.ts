@@ -23,8 +23,8 @@ export interface ElectionListenersParts {
 }
 
 /**
- * Listens on the election port, at each address of this server. A port may be busy, and a name may have no address yet, as in
- * a container that was just started: then it tries again every second.
+ * Listens on the election port, at each address of this server. A port may be busy, and a name may have no
+ * address yet, as in a container that was just started: then it tries again every second.
  */
 export class ElectionListeners {
   readonly #parts: ElectionListenersParts;

@@ -3,9 +3,9 @@ import type { ServerId } from "../../quorum/quorum.ts";
 import type { ElectionLink } from "./election_link.ts";
 
 /**
- * How long another server may be silent during an election, in ms, before this one connects to it anew. When a network was
- * cut, TCP retries over the dead connection at ever longer intervals, for minutes. A server may also have nothing to say,
- * so the time doubles from the minimum to the maximum until it answers.
+ * How long another server may be silent during an election, in ms, before this one connects to it anew. When
+ * a network was cut, TCP retries over the dead connection at ever longer intervals, for minutes. A server may
+ * also have nothing to say, so the time doubles from the minimum to the maximum until it answers.
  */
 const silenceMsMin = 1000;
 const silenceMsMax = 16_000;

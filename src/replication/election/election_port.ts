@@ -1,12 +1,14 @@
 /**
- * The election port (QuorumCnxManager). Two servers share one connection, and the one with the higher id opens it:
+ * The election port (QuorumCnxManager). Two servers share one connection, and the one with the higher id
+ * opens it:
  *
  *     connected to a lower id         send the handshake, keep the connection
  *     connected to a higher id        send the handshake, hang up; the other server connects
  *     accepted from a lower id        hang up and connect to it, even if there is a connection
  *     accepted from a higher id       keep the connection
  *
- * A newer connection replaces an older one. After the handshake both sides send notifications: int32 length, then body.
+ * A newer connection replaces an older one. After the handshake both sides send notifications: int32 length,
+ * then body.
  */
 import type { Clock } from "../../base/clock.ts";
 import { limits } from "../../base/limits.ts";
@@ -50,20 +52,25 @@ export interface ElectionPortEvents {
   onLinkDown(sid: ServerId): void;
 }
 
-/** Interval between two attempts to connect during an election. It doubles from the minimum to the maximum. */
+/**
+ * Interval between two attempts to connect during an election. It doubles from the minimum to the maximum.
+ */
 const retryMsMin = 10;
 const retryMsMax = 1000;
 /**
- * After a handshake to a server with a higher id, this one hangs up and waits so long for its connection. Another handshake
- * before that would make it connect again, and cut the connection that it has just made.
+ * After a handshake to a server with a higher id, this one hangs up and waits so long for its connection.
+ * Another handshake before that would make it connect again, and cut the connection that it has just made.
  */
 const connectBackMs = 1000;
-/** If a server ends this many connections in a row, each within {@link muteMs} and without a message, the log says so. */
+/**
+ * If a server ends this many connections in a row, each within {@link muteMs} and without a message, the log
+ * says so.
+ */
 const mutesMax = 3;
 const muteMs = 500;
 /**
- * If a handshake arrives this soon after a new connection, both servers connected at the same time: it was sent before, and asks
- * for no other connection.
+ * If a handshake arrives this soon after a new connection, both servers connected at the same time: it was
+ * sent before, and asks for no other connection.
  */
 const crossingMs = 500;
 
@@ -110,8 +117,8 @@ export class ElectionPort {
   }
 
   /**
-   * Sends a message now, or connects first. Only the newest message waits. Until {@link rest} it is sent again over each
-   * new connection, because the old one may have broken before it arrived.
+   * Sends a message now, or connects first. Only the newest message waits. Until {@link rest} it is sent
+   * again over each new connection, because the old one may have broken before it arrived.
    */
   send(to: ServerId, body: Uint8Array): void {
     const peer = this.#peer(to);
@@ -180,7 +187,8 @@ export class ElectionPort {
       return incoming;
     }
     this.#incoming.add(incoming);
-    // A real server sends its handshake at once. So the oldest connection goes: silent ones must not keep others out.
+    // A real server sends its handshake at once. So the oldest connection goes: silent ones must not keep
+    // others out.
     if (this.#incoming.size > limits.electionGreetingsMax) {
       const [oldest] = this.#incoming;
       oldest.drop();
@@ -351,7 +359,8 @@ export class ElectionPort {
       reason,
     });
     peer.isReported = true;
-    // This server tried although there is a connection: the other side had asked for a new one, so it takes this one for broken.
+    // This server tried although there is a connection: the other side had asked for a new one, so it takes
+    // this one for broken.
     peer.link?.drop();
     peer.link = null;
     this.#onDown(peer);

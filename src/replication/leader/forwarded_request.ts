@@ -26,7 +26,10 @@ export interface ForwardedRequest {
   /** Null for an operation that is no write, or that no client may ask for. */
   readonly op: WriteOp | null;
   readonly authIds: readonly AuthId[];
-  /** Stands at the operation's body. It reads from the packet, so it is valid until the next packet is handled. */
+  /**
+   * Stands at the operation's body. It reads from the packet, so it is valid until the next packet is
+   * handled.
+   */
   readonly body: JuteReader;
 }
 
@@ -73,8 +76,8 @@ export function checkSession(
   if (session?.closing === true || !isSessionId(sessionId)) return ErrorCode.sessionExpired;
   if (op === closeSession) return session === null ? ErrorCode.sessionExpired : ErrorCode.ok;
   if (session === null) {
-    // It may be a local session of the learner, which then vouches for it; of this server's own ids the leader knows more.
-    // Ephemerals would outlive such a session (LeaderSessionTracker.checkSession).
+    // It may be a local session of the learner, which then vouches for it; of this server's own ids the
+    // leader knows more. Ephemerals would outlive such a session (LeaderSessionTracker.checkSession).
     const isFromHere = BigInt.asUintN(8, sessionId >> 56n) === BigInt(serverId & 0xff);
     const isAllowed = localSessions && mayBeLocal && !isFromHere && !needsGlobalSession(op, body);
     return isAllowed ? ErrorCode.ok : ErrorCode.sessionExpired;

@@ -24,7 +24,9 @@ export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "ho
 /** A successor's acks may take this much longer than those of the quickest follower, ms. */
 const lagMsMax = 400;
 
-/** What an established leader does with learners that know more than Apache's protocol: beats and hand-overs. */
+/**
+ * What an established leader does with learners that know more than Apache's protocol: beats and hand-overs.
+ */
 export class LeaderFollowers {
   readonly #parts: LeaderFollowersParts;
 

@@ -29,8 +29,9 @@ import type { QuorumLink } from "../quorum_link.ts";
 const refusedMax = 64;
 
 /**
- * A leader among its peers: accepts learners, brings them to its own state, and once a quorum follows it carries proposals,
- * acks and commits between them and its {@link LeaderRole}. The rules of the quorum protocol are in {@link LeaderProtocol}.
+ * A leader among its peers: accepts learners, brings them to its own state, and once a quorum follows it
+ * carries proposals, acks and commits between them and its {@link LeaderRole}. The rules of the quorum
+ * protocol are in {@link LeaderProtocol}.
  */
 export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkHost {
   readonly broadcast: LearnerBroadcast;
@@ -42,13 +43,19 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   readonly #parts: LeaderPeerParts;
   readonly #protocol: LeaderProtocol;
   readonly #learners = new Map<LinkId, LearnerLink>();
-  /** Votes of servers that look for a leader and propose themselves: they tell how new the data of these servers are. */
+  /**
+   * Votes of servers that look for a leader and propose themselves: they tell how new the data of these
+   * servers are.
+   */
   readonly #ownVotes = new Map<ServerId, Vote>();
   /** Newest zxid in the log when this leadership began. */
   readonly #lastZxid: Zxid;
   readonly #beganMs: number;
   #followers: LeaderFollowers | null = null;
-  /** Servers whose last connection ended before they had this leader's data. They may try every second, so later ones are not logged. */
+  /**
+   * Servers whose last connection ended before they had this leader's data. They may try every second, so
+   * later ones are not logged.
+   */
   readonly #refused = new Set<ServerId>();
   /** Without another BEAT, followers may leave from then on, monotonic ms. */
   #promiseEndsMs = Infinity;
@@ -136,9 +143,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   }
 
   /**
-   * A voter looks for a leader instead of following this one. It may be in a later round of the election, which it cannot
-   * leave by itself while no quorum names this leader. So a leader without followers steps down after a while
-   * (`leader.maxTimeToWaitForEpoch`, which is off in Apache).
+   * A voter looks for a leader instead of following this one. It may be in a later round of the election,
+   * which it cannot leave by itself while no quorum names this leader. So a leader without followers steps
+   * down after a while (`leader.maxTimeToWaitForEpoch`, which is off in Apache).
    */
   onPeerLooking(server: ServerId, vote: Vote): void {
     if (vote.leader === server) this.#ownVotes.set(server, vote);
@@ -173,8 +180,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   }
 
   /**
-   * The followers may have another leader by now. A txn that is proposed then would have to be cut off the log,
-   * which costs this server its clients.
+   * The followers may have another leader by now. A txn that is proposed then would have to be cut off the
+   * log, which costs this server its clients.
    */
   pauseAfterStandstill(): void {
     if (this.#parts.clock.monotonicMs() <= this.#promiseEndsMs) return;
@@ -216,7 +223,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     const { database } = this.#parts;
     const { tree } = database;
     this.role?.finish(database);
-    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server votes with its log.
+    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
+    // votes with its log.
     if (counterOf(tree.lastProcessedZxid) === 0 && epochOf(tree.lastProcessedZxid) === this.epoch) {
       tree.lastProcessedZxid = this.#lastZxid;
     }

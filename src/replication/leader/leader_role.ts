@@ -39,8 +39,8 @@ const noBody = new JuteReader();
  * 2. `#sendBatch`: the proposal goes to the log and to the followers.
  * 3. {@link onDurable}, {@link onLearnerAck}: a disk has it.
  * 4. {@link commit}: a quorum of disks has it; the learners are told at once.
- * 5. `#apply`: the tree shows it and the client is answered: `applied <= committed`. The leader's own disk need
- *    not be in that quorum.
+ * 5. `#apply`: the tree shows it and the client is answered: `applied <= committed`. The leader's own disk
+ *    need not be in that quorum.
  *
  * Bound: limits.proposalsOutstandingMax.
  */
@@ -68,11 +68,14 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   #isDiskFull = false;
   readonly #refused: RefusedWrites;
   /**
-   * The disk refused txns of a standalone server. New ones would be checked against a state that contains them, so there are
-   * none until all older ones are applied.
+   * The disk refused txns of a standalone server. New ones would be checked against a state that contains
+   * them, so there are none until all older ones are applied.
    */
   #isRollingBack = false;
-  /** The disk refused txns that followers may have. Only the next leader can decide about those, so this leadership ends. */
+  /**
+   * The disk refused txns that followers may have. Only the next leader can decide about those, so this
+   * leadership ends.
+   */
   #isSteppingDown = false;
 
   constructor(parts: LeaderRoleParts) {
@@ -103,8 +106,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * From now on new proposals go neither to the log nor to the followers. If the leadership ends meanwhile, their
-   * writes are still pending at their servers, which send them to the next leader.
+   * From now on new proposals go neither to the log nor to the followers. If the leadership ends meanwhile,
+   * their writes are still pending at their servers, which send them to the next leader.
    *
    * @returns Ends this pause. To be called once at most.
    */
@@ -121,7 +124,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return this.#parts.commits.ackedBy(server);
   }
 
-  /** Proposals that are sent and not applied, oldest first. Those up to {@link lastCommitted} are committed. */
+  /**
+   * Proposals that are sent and not applied, oldest first. Those up to {@link lastCommitted} are committed.
+   */
   *unapplied(): Iterable<Proposal> {
     const count = this.#proposals.length - this.#batchCount;
     for (let index = 0; index < count; index++) yield this.#proposals.at(index)!;
@@ -155,8 +160,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * Proposes a write that a learner forwarded. If anything is wrong with it, an error txn is proposed, since the learner
-   * waits for a txn (PrepRequestProcessor.pRequest).
+   * Proposes a write that a learner forwarded. If anything is wrong with it, an error txn is proposed, since
+   * the learner waits for a txn (PrepRequestProcessor.pRequest).
    */
   submitForwarded(request: ForwardedRequest): void {
     const { preparation, host } = this.#parts;
@@ -219,8 +224,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * A leader that was replaced, and does not know it yet, may lack sessions that the new one has. So "expired" is answered
-   * only after a quorum has confirmed that it still follows. (Apache's leader answers at once.)
+   * A leader that was replaced, and does not know it yet, may lack sessions that the new one has. So
+   * "expired" is answered only after a quorum has confirmed that it still follows. (Apache's leader answers
+   * at once.)
    */
   revalidate(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void {
     const { host, learners } = this.#parts;
@@ -265,7 +271,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return true;
   }
 
-  /** Learners may have told their clients of txns that this server has yet to apply: a sync waits for them. */
+  /**
+   * Learners may have told their clients of txns that this server has yet to apply: a sync waits for them.
+   */
   sync(claimant: SyncClaimant, request: ClientRequest): void {
     const { learners } = this.#parts;
     assert(learners !== null, "a standalone server answers sync at once");
@@ -348,9 +356,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * The disk did not take `firstZxid` and what follows. On a standalone server those writes never happened: they are
-   * answered with an error, and the server goes on. With followers, which may have logged them, only the next leader can
-   * decide about them.
+   * The disk did not take `firstZxid` and what follows. On a standalone server those writes never happened:
+   * they are answered with an error, and the server goes on. With followers, which may have logged them, only
+   * the next leader can decide about them.
    */
   onRefused(firstZxid: Zxid, error: DiskError): void {
     const { commits, logger, learners } = this.#parts;
@@ -378,8 +386,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   /**
-   * Ends this leadership, once the log is at rest. The tree takes all that the log has, committed or not, as after a
-   * restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
+   * Ends this leadership, once the log is at rest. The tree takes all that the log has, committed or not, as
+   * after a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
   finish(database: Pick<Database, "remember" | "snapshots">): void {
     this.#isApplying = true;
@@ -400,7 +408,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       !this.#isEnding();
   }
 
-  /** True if this leader proposes nothing more. It steps down before the counter of its zxids would overflow (ZOOKEEPER-1277). */
+  /**
+   * True if this leader proposes nothing more. It steps down before the counter of its zxids would overflow
+   * (ZOOKEEPER-1277).
+   */
   #isEnding(): boolean {
     const { learners, commits, zxidCounterMax } = this.#parts;
     if (this.#isSteppingDown) return true;

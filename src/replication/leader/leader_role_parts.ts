@@ -30,14 +30,17 @@ export interface Learners {
   /** Has each txn from its commit on, for some time. */
   readonly committedLog: CommittedLog;
   /**
-   * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was called. Never runs
-   * it if no quorum confirms.
+   * Runs `answer` once a quorum has confirmed that it still follows: then nobody else led when this was
+   * called. Never runs it if no quorum confirms.
    *
    * @param asker The learner that asks. Then nobody else led when it sent its question.
    * @returns False if too many answers wait already; then `answer` is dropped.
    */
   whenConfirmed(answer: () => void, asker?: LearnerProgress): boolean;
-  /** Asks the followers whether they still follow. @returns The round that `LeaderRole.onConfirmed` reports. */
+  /**
+   * Asks the followers whether they still follow.
+   * @returns The round that `LeaderRole.onConfirmed` reports.
+   */
   confirm(): number;
   /** Pauses the role until a quorum has confirmed it, if this leader has been silent beyond its promise. */
   pauseAfterStandstill(): void;

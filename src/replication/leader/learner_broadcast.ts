@@ -10,10 +10,11 @@ import type { Proposal } from "../proposal.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 
 /**
- * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part in the commit: it
- * gets the whole txn once it is committed, as INFORM.
+ * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part
+ * in the commit: it gets the whole txn once it is committed, as INFORM.
  *
- * While a follower lacks too much (`FollowerBacklog`), all servers hold the bulk writes of their clients back (`BulkWrites`).
+ * While a follower lacks too much (`FollowerBacklog`), all servers hold the bulk writes of their clients back
+ * (`BulkWrites`).
  */
 export class LearnerBroadcast implements Broadcast {
   readonly #parts: LeaderPeerParts;
@@ -110,7 +111,9 @@ export class LearnerBroadcast implements Broadcast {
     }
   }
 
-  /** A learner that gets a txn larger than it can read disconnects, and would get it again after each restart. */
+  /**
+   * A learner that gets a txn larger than it can read disconnects, and would get it again after each restart.
+   */
   #limitTxns(): void {
     const preparation = this.#preparation;
     if (preparation === null) return;

@@ -31,7 +31,9 @@ export interface LearnerLinkHost {
   onLinkClosed(learner: LearnerLink, reason: string): void;
 }
 
-/** The leader's end of a learner's connection: decodes its packets, and closes it at one that is out of place. */
+/**
+ * The leader's end of a learner's connection: decodes its packets, and closes it at one that is out of place.
+ */
 export class LearnerLink implements QuorumLinkOwner {
   readonly link: QuorumLink;
   readonly progress: LearnerProgress;
@@ -43,7 +45,10 @@ export class LearnerLink implements QuorumLinkOwner {
   upToDateMs = Infinity;
   /** It has said so by SICK. */
   isSick = false;
-  /** The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one counts. */
+  /**
+   * The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one
+   * counts.
+   */
   #ackedUpTo: Zxid = -1;
   readonly #parts: LeaderPeerParts;
   readonly #leader: LearnerLinkHost;
@@ -63,7 +68,10 @@ export class LearnerLink implements QuorumLinkOwner {
     this.progress = progress;
   }
 
-  /** Owns the sessions of the learner's clients. It outlasts this link, as the learner may come back with its clients. */
+  /**
+   * Owns the sessions of the learner's clients. It outlasts this link, as the learner may come back with its
+   * clients.
+   */
   get sessionOwner(): unknown {
     return this.progress.serverId >= 0 ? this.progress.serverId : this;
   }

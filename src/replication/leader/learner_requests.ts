@@ -16,12 +16,17 @@ import { NonMemberLimits } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 import type { RoleParts } from "../peer_parts.ts";
 
-/** Answers what learners ask the leader on behalf of their clients: writes, syncs and the state of sessions. */
+/**
+ * Answers what learners ask the leader on behalf of their clients: writes, syncs and the state of sessions.
+ */
 export class LearnerRequests {
   readonly #parts: RoleParts;
   readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
-  /** Marks of moves that are not committed. The answer follows its commit at once, so that no later mark comes between. */
+  /**
+   * Marks of moves that are not committed. The answer follows its commit at once, so that no later mark comes
+   * between.
+   */
   readonly #moves = new Deque<{ readonly zxid: Zxid; readonly link: QuorumLink; readonly id: SessionId }>();
   readonly #syncs = new PendingSyncs<{ readonly link: QuorumLink; readonly isMember: boolean }>(
     ({ link, isMember }) => {
@@ -50,7 +55,10 @@ export class LearnerRequests {
     this.#limits.onProposed(learner.link, role.lastProposed, packet.dataLength);
   }
 
-  /** REVALIDATE: a client wants to continue its session at this learner. See `LeaderRole.revalidate`. @throws {JuteError} */
+  /**
+   * REVALIDATE: a client wants to continue its session at this learner. See `LeaderRole.revalidate`.
+   * @throws {JuteError}
+   */
   onRevalidate(learner: LearnerLink, packet: QuorumPacket, role: LeaderRole): void {
     const { host, metrics } = this.#parts;
     metrics.revalidations.add(1);

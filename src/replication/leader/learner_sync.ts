@@ -13,9 +13,9 @@ const writtenBytesPerMs = 50_000;
 const znodeBytes = 76;
 
 /**
- * Brings a learner to the leader's state: sends a snapshot (SNAP), or the txns that the learner lacks (DIFF), or has it cut
- * off txns that were never committed (TRUNC); then all proposals that are not applied yet, then NEWLEADER. What is proposed
- * from now on must follow on the same link.
+ * Brings a learner to the leader's state: sends a snapshot (SNAP), or the txns that the learner lacks (DIFF),
+ * or has it cut off txns that were never committed (TRUNC); then all proposals that are not applied yet, then
+ * NEWLEADER. What is proposed from now on must follow on the same link.
  *
  * @param role Null while no quorum follows yet: then nothing is proposed.
  * @param onProgress Another piece of a snapshot, or of many txns, was sent.
@@ -50,8 +50,8 @@ export function sendMissingHistory(
     sentUpTo = cursor.zxid;
     role?.onLearnerResynced(progress.serverId, sentUpTo);
     link.send(PacketType.snap, sentUpTo, null);
-    // A snapshot shows some txns that are applied while it is sent. All of them must arrive before NEWLEADER, or the learner
-    // would serve a state that never was. So NEWLEADER is sent when the snapshot has been.
+    // A snapshot shows some txns that are applied while it is sent. All of them must arrive before NEWLEADER,
+    // or the learner would serve a state that never was. So NEWLEADER is sent when the snapshot has been.
     link.sendTree(cursor, {
       onPiece: onProgress,
       onSent() {

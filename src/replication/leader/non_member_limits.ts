@@ -8,9 +8,10 @@ import type { QuorumLink } from "../quorum_link.ts";
 const overheadBytes = 512;
 
 /**
- * Bounds the memory for requests of learners that are not in the membership: anybody can connect as one. When their pending
- * requests take more than limits.nonMemberRequestBytesMax together, the leader stops reading from those that send more,
- * until half of it is free again. Members are always read, because their acks are what commits the pending requests.
+ * Bounds the memory for requests of learners that are not in the membership: anybody can connect as one. When
+ * their pending requests take more than limits.nonMemberRequestBytesMax together, the leader stops reading
+ * from those that send more, until half of it is free again. Members are always read, because their acks are
+ * what commits the pending requests.
  */
 export class NonMemberLimits {
   /** Pending writes, by the zxid of their txn. */
@@ -70,8 +71,8 @@ export class NonMemberLimits {
 }
 
 /**
- * Bounds the memory for what non-members have yet to receive: limits.nonMemberOutboundBytesMax together. Over it, those with the
- * most are disconnected. Members may lag far behind.
+ * Bounds the memory for what non-members have yet to receive: limits.nonMemberOutboundBytesMax together. Over
+ * it, those with the most are disconnected. Members may lag far behind.
  */
 export function dropSlowNonMembers(learners: Iterable<LearnerLink>): void {
   const slow = [...learners].filter(({ progress, link }) => !progress.isMember && link.waitingBytes > 0);

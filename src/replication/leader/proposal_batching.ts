@@ -4,7 +4,10 @@ export const batchedWritesMin = 8;
 const shareWaitedFor = 0.85;
 /** Longest wait for them, in ms. */
 const waitMsMax = 0.8;
-/** After each batch this share of the count of concurrent writes is remembered, so that clients that left are forgotten. */
+/**
+ * After each batch this share of the count of concurrent writes is remembered, so that clients that left are
+ * forgotten.
+ */
 const countKept = 0.97;
 /** Above this many concurrent writes each event-loop turn brings enough of them. */
 const countMax = 256;
@@ -12,10 +15,10 @@ const countMax = 256;
 /**
  * Decides whether a leader waits for more writes before it sends what it has to the log and to the followers.
  *
- * Clients that wait for each write send their next ones one after another, as they are answered. Proposed at once, the first
- * would get packets, acks and an fsync of its own, on every server, while the others wait for that fsync. So the leader waits
- * for most of the writes that were concurrent lately, for less than 1 ms. With 50 such clients and three servers on two cores
- * that saves a tenth of the servers' CPU time per write.
+ * Clients that wait for each write send their next ones one after another, as they are answered. Proposed at
+ * once, the first would get packets, acks and an fsync of its own, on every server, while the others wait for
+ * that fsync. So the leader waits for most of the writes that were concurrent lately, for less than 1 ms.
+ * With 50 such clients and three servers on two cores that saves a tenth of the servers' CPU time per write.
  */
 export class ProposalBatching {
   /** Most concurrent writes, lately. */
@@ -24,7 +27,8 @@ export class ProposalBatching {
   #beganMs = -1;
 
   /**
-   * To be called at the end of an event-loop turn if there is something to propose. After `false` all of it must be sent.
+   * To be called at the end of an event-loop turn if there is something to propose. After `false` all of it
+   * must be sent.
    *
    * @param waiting Writes of the batch.
    * @param inFlight Writes that are proposed and not committed.

@@ -25,11 +25,11 @@ export interface QuorumPortParts {
 }
 
 /**
- * The quorum port. Apache opens it only while the server leads. Here it is always open, so that a follower that decides a
- * moment before its leader can connect and wait.
+ * The quorum port. Apache opens it only while the server leads. Here it is always open, so that a follower
+ * that decides a moment before its leader can connect and wait.
  *
- * Limit: limits.earlyLearnersMax. Above it, the oldest connection that has not introduced itself is closed, else the oldest
- * non-member.
+ * Limit: limits.earlyLearnersMax. Above it, the oldest connection that has not introduced itself is closed,
+ * else the oldest non-member.
  */
 export class QuorumPort {
   readonly #parts: QuorumPortParts;
@@ -93,7 +93,8 @@ export class QuorumPort {
     const fate = this.#parts.onLearner(link);
     if (fate === "taken") return;
     if (fate === "refused") {
-      // A leader tries this port before a hand-over, and sends nothing. A reset would look like a failure to it.
+      // A leader tries this port before a hand-over, and sends nothing. A reset would look like a failure to
+      // it.
       link.packetBytesMax = limits.learnerGreetingBytesMax;
       link.setOwner({ onPacket: () => link.close(notLeading), onLinkClosed: () => this.#early.delete(link) });
     }

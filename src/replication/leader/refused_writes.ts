@@ -6,8 +6,8 @@ import type { ForwardedRequest } from "./forwarded_request.ts";
 import { Proposal } from "../proposal.ts";
 
 /**
- * Writes that a standalone server's disk did not take: their clients get an error. They wait until all older writes are applied,
- * because replies leave in the order of the requests.
+ * Writes that a standalone server's disk did not take: their clients get an error. They wait until all older
+ * writes are applied, because replies leave in the order of the requests.
  */
 export class RefusedWrites {
   readonly #host: ClientHub;

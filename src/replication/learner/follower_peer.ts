@@ -67,7 +67,10 @@ export interface FollowerPeerParts extends LeaderConnectorParts {
   readonly isObserver: boolean;
   /** False for an observer that keeps no log (`syncEnabled=false`). */
   readonly isLogged: boolean;
-  /** Asks for a snapshot instead of the txns that are missing here, because the data of this server cannot be used. */
+  /**
+   * Asks for a snapshot instead of the txns that are missing here, because the data of this server cannot be
+   * used.
+   */
   readonly wantsSnapshot: boolean;
   /** Further bits of `LearnerFeature`. */
   readonly features?: number;
@@ -80,8 +83,8 @@ export interface FollowerPeerParts extends LeaderConnectorParts {
 }
 
 /**
- * A follower or observer and its leader: connects, takes over the leader's state, and then passes packets to its
- * {@link LearnerRole}. The rules of the quorum protocol are in {@link LearnerProtocol}.
+ * A follower or observer and its leader: connects, takes over the leader's state, and then passes packets to
+ * its {@link LearnerRole}. The rules of the quorum protocol are in {@link LearnerProtocol}.
  */
 export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   readonly #parts: FollowerPeerParts;
@@ -219,7 +222,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#applyLogged();
     this.#role?.finish();
     const { tree } = this.#parts.database;
-    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server votes with its log.
+    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
+    // votes with its log.
     if (counterOf(tree.lastProcessedZxid) === 0 && this.#role !== null) {
       tree.lastProcessedZxid = this.#zxidBefore;
     }
@@ -378,7 +382,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#applyLogged();
     const syncTime = isObserver ? metrics.observerSyncTime : metrics.followerSyncTime;
     syncTime.record(clock.monotonicMs() - this.#acceptedMs);
-    // The leader's clients have seen the zxid with which its epoch begins. A server that is behind it would refuse them.
+    // The leader's clients have seen the zxid with which its epoch begins. A server that is behind it would
+    // refuse them.
     this.#zxidBefore = database.tree.lastProcessedZxid;
     database.tree.lastProcessedZxid = Math.max(this.#zxidBefore, makeZxid(epoch, 0));
     this.#role = new LearnerRole({
@@ -450,8 +455,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   /**
-   * Runs `step` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that need
-   * not wait. Apache's go by the server's id, and may take it for a voter.
+   * Runs `step` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that
+   * need not wait. Apache's go by the server's id, and may take it for a voter.
    */
   #beforeAck(step: () => void): void {
     const { isObserver, database: { log } } = this.#parts;

@@ -36,8 +36,8 @@ const slowLeaderMs = 3000;
 /**
  * Connects a follower or observer to the leader that was elected (Learner.LeaderConnector).
  *
- * The leader may not listen yet: it learns of its election a moment later, and an Apache server reads its data before it opens
- * the quorum port. So a refused connection is tried again, soon at first.
+ * The leader may not listen yet: it learns of its election a moment later, and an Apache server reads its
+ * data before it opens the quorum port. So a refused connection is tried again, soon at first.
  */
 export class LeaderConnector {
   readonly #parts: LeaderConnectorParts;

@@ -48,8 +48,8 @@ const requestHeadBytes = 16;
 const partAckMs = 50;
 
 /**
- * The role of a follower or observer. It answers reads from its own tree and forwards everything else to the leader
- * (FollowerZooKeeperServer, ObserverZooKeeperServer, CommitProcessor).
+ * The role of a follower or observer. It answers reads from its own tree and forwards everything else to the
+ * leader (FollowerZooKeeperServer, ObserverZooKeeperServer, CommitProcessor).
  *
  * A follower's client sends a write:
  *
@@ -59,8 +59,8 @@ const partAckMs = 50;
  * 4. {@link onCommit}: a quorum of disks has it.
  * 5. {@link TxnDelivery}: the tree shows it. The number in the txn tells which client is answered.
  *
- * `applied <= committed` and `acked <= durable`. Step 5 does not wait for step 3, so a slow disk here delays no
- * client. An observer gets txns when they are committed ({@link onInform}).
+ * `applied <= committed` and `acked <= durable`. Step 5 does not wait for step 3, so a slow disk here delays
+ * no client. An observer gets txns when they are committed ({@link onInform}).
  */
 export class LearnerRole implements Role {
   readonly mode: "follower" | "observer";
@@ -216,8 +216,8 @@ export class LearnerRole implements Role {
   }
 
   /**
-   * Tells the leader that a large packet is arriving, so that it can tell a slow link from a server that has stopped. Not while
-   * an ack waits for the disk: a disk that hangs must not look like progress.
+   * Tells the leader that a large packet is arriving, so that it can tell a slow link from a server that has
+   * stopped. Not while an ack waits for the disk: a disk that hangs must not look like progress.
    *
    * @param epochZxid Counter 0 of the epoch. Leaders of every kind take that for no txn.
    */
@@ -250,7 +250,10 @@ export class LearnerRole implements Role {
     if (asked !== undefined) this.#afterCommitted(() => asked[0].onSyncDone(asked[1]));
   }
 
-  /** The leader says whether a client may continue its session. The mark of that move must not close the new connection. */
+  /**
+   * The leader says whether a client may continue its session. The mark of that move must not close the new
+   * connection.
+   */
   onRevalidated(id: SessionId, isValid: boolean): void {
     this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid));
   }
@@ -271,8 +274,8 @@ export class LearnerRole implements Role {
   }
 
   /**
-   * Ends this role, once the log is at rest. The tree takes all that the log has, committed or not, as after a restart; the
-   * next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
+   * Ends this role, once the log is at rest. The tree takes all that the log has, committed or not, as after
+   * a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
   finish(): void {
     this.#hasEnded = true;

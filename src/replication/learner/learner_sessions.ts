@@ -14,8 +14,8 @@ interface Revalidation {
 }
 
 /**
- * What a follower or observer and its leader tell each other of sessions (LearnerSessionTracker). Only the leader knows which
- * sessions live, and only the servers of the clients know which of them are active.
+ * What a follower or observer and its leader tell each other of sessions (LearnerSessionTracker). Only the
+ * leader knows which sessions live, and only the servers of the clients know which of them are active.
  */
 export class LearnerSessions {
   readonly #host: ClientHub;
@@ -59,9 +59,10 @@ export class LearnerSessions {
   }
 
   /**
-   * True while the leader has yet to answer whether a client may continue this session. No write of the session may be forwarded then.
-   * The question may arrive late, when the client has gone on at another server. The leader would take the writes behind the question,
-   * and they would take effect after later ones.
+   * True while the leader has yet to answer whether a client may continue this session. No write of the
+   * session may be forwarded then. The question may arrive late, when the client has gone on at another
+   * server. The leader would take the writes behind the question, and they would take effect after later
+   * ones.
    */
   isAsked(id: SessionId): boolean {
     return this.#revalidating.size > 0 && this.#revalidating.has(id);
@@ -85,7 +86,10 @@ export class LearnerSessions {
     else clients.refuseSession(claimant, id, "the leader says that it is expired, unknown or closing");
   }
 
-  /** PING: the answer lists the sessions whose clients were heard since the last one, which keeps them from expiring. */
+  /**
+   * PING: the answer lists the sessions whose clients were heard since the last one, which keeps them from
+   * expiring.
+   */
   onPing(zxid: Zxid): void {
     const { clients, turn } = this.#host;
     const active = [...clients.global.sessions()].filter(({ heardMs }) => heardMs >= this.#reportedMs);

@@ -5,8 +5,8 @@ import { ReadOnlyRole } from "../../serving/read_only_role.ts";
 import type { LearnerRole } from "./learner_role.ts";
 
 /**
- * The role of a mirror that follows a leader. To clients it is a read-only server, so none of their requests reaches the leader. The
- * {@link LearnerRole} logs and applies what the leader sends.
+ * The role of a mirror that follows a leader. To clients it is a read-only server, so none of their requests
+ * reaches the leader. The {@link LearnerRole} logs and applies what the leader sends.
  */
 export class MirrorRole extends ReadOnlyRole {
   readonly #learner: LearnerRole;

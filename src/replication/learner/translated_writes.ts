@@ -38,13 +38,15 @@ interface Waiting {
 }
 
 /**
- * Writes of ClickHouse Keeper at a learner whose leader does not know them: Apache's servers and older releases of Zoon. They would
- * never answer an unknown request. So such a write is translated:
+ * Writes of ClickHouse Keeper at a learner whose leader does not know them: Apache's servers and older
+ * releases of Zoon. They would never answer an unknown request. So such a write is translated:
  *
  * 1. `sync`: the tree here shows all that was committed when the write came.
- * 2. {@link PlainMulti} finds out what there is to do. If there is nothing, or the write fails, the client is answered now.
+ * 2. {@link PlainMulti} finds out what there is to do. If there is nothing, or the write fails, the client is
+ *    answered now.
  * 3. The leader gets the plain multi.
- * 4. If that fails, another client has changed something since the sync. Then all begins anew, at most {@link roundsMax} times.
+ * 4. If that fails, another client has changed something since the sync. Then all begins anew, at most
+ *    {@link roundsMax} times.
  *
  * Later writes of the same client wait here until then, as the leader would do them first.
  */
@@ -68,8 +70,8 @@ export class TranslatedWrites {
   take(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number | null {
     const line = this.#isUsed ? this.#lines.get(connection) : undefined;
     const types = keeperWritesIn(op, body);
-    // No request of ZooKeeper tells a znode from another one that was created in its place. The error ends the connection, so that the
-    // client finds out anew what it may send.
+    // No request of ZooKeeper tells a znode from another one that was created in its place. The error ends
+    // the connection, so that the client finds out anew what it may send.
     if (types.includes(OpCode.checkStat)) return ErrorCode.unimplemented;
     const isTranslated = types.length > 0;
     if (line === undefined && !isTranslated) return null;

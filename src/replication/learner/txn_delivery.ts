@@ -16,8 +16,8 @@ import type { TreeEvents } from "../../tree/tree_observer.ts";
 import type { TranslatedWrites } from "./translated_writes.ts";
 
 /**
- * Applies a leader's txns at a learner, and answers the clients that wait for them. A txn names its session, and the number under which
- * the write was forwarded (`RequestNumbers`).
+ * Applies a leader's txns at a learner, and answers the clients that wait for them. A txn names its session,
+ * and the number under which the write was forwarded (`RequestNumbers`).
  */
 export class TxnDelivery {
   readonly #tree: DataTree;
@@ -71,7 +71,10 @@ export class TxnDelivery {
   }
 }
 
-/** @returns The write that a connection waits for, if it was forwarded under that number. All such numbers are negative. */
+/**
+ * @returns The write that a connection waits for, if it was forwarded under that number. All such numbers are
+ *   negative.
+ */
 function forwardedWrite(connection: Connection, cxid: number): ClientRequest | null {
   const oldest = connection.requests.oldestWrite;
   return cxid < 0 && oldest?.forwardedAs === cxid ? oldest : null;

@@ -8,9 +8,10 @@ const burstMsMax = 5;
 /**
  * Fits the steps of a snapshot between the fsyncs of the txn log.
  *
- * An fsync needs a core at its start and at its end. Steps without a gap keep it waiting for many ms, although each step is
- * short. So a step waits until the sockets are read and the fsync in flight has ended. On a busy server that takes long, and
- * the snapshot must end all the same: after each wait, steps do not wait for fsyncs for half as long.
+ * An fsync needs a core at its start and at its end. Steps without a gap keep it waiting for many ms,
+ * although each step is short. So a step waits until the sockets are read and the fsync in flight has ended.
+ * On a busy server that takes long, and the snapshot must end all the same: after each wait, steps do not
+ * wait for fsyncs for half as long.
  */
 export class BackgroundSteps {
   readonly #clock: Clock;

@@ -15,12 +15,14 @@ export interface CutOptions {
 }
 
 /**
- * Removes every txn after a zxid from the disk, as a leader orders with TRUNC, and newer snapshots too. The log writer must be
- * closed, and the database is loaded again afterwards.
+ * Removes every txn after a zxid from the disk, as a leader orders with TRUNC, and newer snapshots too. The
+ * log writer must be closed, and the database is loaded again afterwards.
  *
- * Apache keeps newer snapshots, and also the next txn if the log does not have `afterZxid`. Both would bring back removed txns.
+ * Apache keeps newer snapshots, and also the next txn if the log does not have `afterZxid`. Both would bring
+ * back removed txns.
  *
- * @returns False, with nothing changed, if the disk does not have the state at that zxid: then the learner needs a snapshot.
+ * @returns False, with nothing changed, if the disk does not have the state at that zxid: then the learner
+ *   needs a snapshot.
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */

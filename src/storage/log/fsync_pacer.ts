@@ -4,20 +4,24 @@ import type { GroupCommitConfig } from "../../config/server_config.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { LogWriter } from "./log_writer.ts";
 
-/** After an fsync of 8 to 256 txns, the next one waits while writes keep arriving. Larger batches gain nothing from growing. */
+/**
+ * After an fsync of 8 to 256 txns, the next one waits while writes keep arriving. Larger batches gain nothing
+ * from growing.
+ */
 const txnsMin = 8;
 const txnsMax = 256;
 /** Longest wait for them, in ms. */
 const arrivalsMsMax = 1;
 
 /**
- * Decides when appended txns are written and fsynced: at the end of an event-loop turn, or of the fsync in flight. With `flushDelay`
- * (default: 0 ms) they wait longer for others to share the fsync, up to `maxBatchSize` txns (default: 1000). Also records how long
- * fsyncs take.
+ * Decides when appended txns are written and fsynced: at the end of an event-loop turn, or of the fsync in
+ * flight. With `flushDelay` (default: 0 ms) they wait longer for others to share the fsync, up to
+ * `maxBatchSize` txns (default: 1000). Also records how long fsyncs take.
  *
- * Many clients send their next write as soon as they have a reply. If the next fsync started at once, they would just miss it, and
- * the clients would split into two groups with an fsync each. So after such a batch the next fsync waits until an event-loop turn
- * brings no write. That needs no timer: if no client writes, it takes microseconds.
+ * Many clients send their next write as soon as they have a reply. If the next fsync started at once, they
+ * would just miss it, and the clients would split into two groups with an fsync each. So after such a batch
+ * the next fsync waits until an event-loop turn brings no write. That needs no timer: if no client writes, it
+ * takes microseconds.
  */
 export class FsyncPacer {
   readonly #log: LogWriter;
@@ -58,7 +62,9 @@ export class FsyncPacer {
     this.#awaitWrites(-1, this.#clock.monotonicMs() + arrivalsMsMax);
   }
 
-  /** Waits for the end of this turn, and for another one if there are more than `appendedBefore` txns by then. */
+  /**
+   * Waits for the end of this turn, and for another one if there are more than `appendedBefore` txns by then.
+   */
   #awaitWrites(appendedBefore: number, untilMs: number): void {
     this.#awaitsWrites = true;
     this.#clock.endOfTurn(() => {

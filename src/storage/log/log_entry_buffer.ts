@@ -27,8 +27,8 @@ export class LogEntryBuffer {
   readonly #firstTagged: number;
 
   /**
-   * @param tags Which entries get the tag of txn_log_format.ts: those behind the first one, or all if they are never fsynced. Default:
-   *   none.
+   * @param tags Which entries get the tag of txn_log_format.ts: those behind the first one, or all if they
+   *   are never fsynced. Default: none.
    */
   constructor(tags: "none" | "behind the first" | "all" = "none") {
     this.#firstTagged = tags === "all" ? 0 : tags === "none" ? Infinity : 1;

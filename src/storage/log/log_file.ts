@@ -8,13 +8,16 @@ import { logHeader, logHeaderBytes, paddedLogBytes, zxidBeforeOffset } from "./t
 const oneZero = new Uint8Array(1);
 const zeros = new Uint8Array(256 * 1024);
 
-/** Writes up to this size get zeros behind them. Larger ones would have twice the bytes to fsync, and gain nothing. */
+/**
+ * Writes up to this size get zeros behind them. Larger ones would have twice the bytes to fsync, and gain
+ * nothing.
+ */
 const smallWriteMax = 32 * 1024;
 
 /**
- * The txn log file that is being written. An fsync is faster if the file system has only content to store, and neither a new
- * length nor the places of new blocks. So the file gets a new length before it is full, and small writes go where zeros were
- * written before.
+ * The txn log file that is being written. An fsync is faster if the file system has only content to store,
+ * and neither a new length nor the places of new blocks. So the file gets a new length before it is full, and
+ * small writes go where zeros were written before.
  */
 export class LogFile {
   readonly #file: DiskFile;
@@ -44,14 +47,20 @@ export class LogFile {
     return this.#endBytes === logHeaderBytes;
   }
 
-  /** Names the txn before this log in the header. The fsync of the first entries makes that durable. @throws {DiskError} */
+  /**
+   * Names the txn before this log in the header. The fsync of the first entries makes that durable.
+   * @throws {DiskError}
+   */
   writeZxidBefore(zxid: Zxid): void {
     const field = new JuteWriter(8);
     field.longNumber(zxid);
     this.#file.writeAt(field.view(), zxidBeforeOffset);
   }
 
-  /** Writes whole entries to the end. @throws {DiskError} Some of them may have been written: call {@link cutBack}. */
+  /**
+   * Writes whole entries to the end.
+   * @throws {DiskError} Some of them may have been written: call {@link cutBack}.
+   */
   append(entries: Uint8Array): void {
     const end = this.#endBytes + entries.length;
     const padded = paddedLogBytes(end, this.#fileBytes, this.#preallocBytes);
@@ -65,7 +74,10 @@ export class LogFile {
     if (end > this.#blocksEnd) this.#writeZeros(entries.length);
   }
 
-  /** Cuts off what a failed {@link append} left, and the padding. @throws {DiskError} The content is unknown then. */
+  /**
+   * Cuts off what a failed {@link append} left, and the padding.
+   * @throws {DiskError} The content is unknown then.
+   */
   cutBack(): void {
     this.#file.truncate(this.#endBytes);
     this.#fileBytes = this.#endBytes;
@@ -106,8 +118,8 @@ export interface NewLogOptions {
 }
 
 /**
- * Creates a log file under another name, and renames it when it has its header. Apache would not start with a log without a header,
- * which a crash could leave. The new name is not durable yet.
+ * Creates a log file under another name, and renames it when it has its header. Apache would not start with a
+ * log without a header, which a crash could leave. The new name is not durable yet.
  *
  * @throws {DiskError} If it cannot be created. At most a log without txns remains.
  */
@@ -126,7 +138,10 @@ export function makeLogFile(options: NewLogOptions, firstZxid: Zxid): LogFile {
   return openAs(options, file, partial, firstZxid);
 }
 
-/** The next log file, whose first fsync runs on a thread. It is usually created before it is needed, so that no write waits. */
+/**
+ * The next log file, whose first fsync runs on a thread. It is usually created before it is needed, so that
+ * no write waits.
+ */
 export class NextLogFile {
   readonly #options: NewLogOptions;
   readonly #path: string;
@@ -140,8 +155,8 @@ export class NextLogFile {
   }
 
   /**
-   * Begins to create the file, unless it was begun already. After a failure, nothing happens until {@link take} or
-   * {@link drop}.
+   * Begins to create the file, unless it was begun already. After a failure, nothing happens until
+   * {@link take} or {@link drop}.
    */
   prepare(): void {
     if (this.#state !== "none") return;
@@ -178,7 +193,11 @@ export class NextLogFile {
     done?.(error);
   }
 
-  /** Gives the file its name, which is not durable yet. @returns Null if the file is not ready. @throws {DiskError} */
+  /**
+   * Gives the file its name, which is not durable yet.
+   * @returns Null if the file is not ready.
+   * @throws {DiskError}
+   */
   take(firstZxid: Zxid): LogFile | null {
     const file = this.#file;
     if (this.#state !== "ready" || file === null) {
@@ -205,7 +224,10 @@ export class NextLogFile {
   }
 }
 
-/** Gives a complete file the name of a log. Windows renames no open file, so it is opened anew. @throws {DiskError} */
+/**
+ * Gives a complete file the name of a log. Windows renames no open file, so it is opened anew.
+ * @throws {DiskError}
+ */
 function openAs(options: NewLogOptions, file: DiskFile, path: string, firstZxid: Zxid): LogFile {
   const { disk, directory, preallocBytes } = options;
   const logPath = joinPath(directory, logName(firstZxid));
@@ -222,7 +244,10 @@ function openAs(options: NewLogOptions, file: DiskFile, path: string, firstZxid:
   return new LogFile(disk.open(logPath, "write"), bytes, preallocBytes);
 }
 
-/** Writes the header, and extends the file to its first length without using disk space for it. @throws {DiskError} */
+/**
+ * Writes the header, and extends the file to its first length without using disk space for it.
+ * @throws {DiskError}
+ */
 function writeHeader(file: DiskFile, preallocBytes: number): void {
   file.writeAt(logHeader, 0);
   const bytes = paddedLogBytes(logHeaderBytes, logHeaderBytes, preallocBytes);

@@ -30,11 +30,15 @@ export interface LogFileReaderOptions {
   readonly disk: Disk;
   readonly logger: Logger;
   /**
-   * Largest expected entry in bytes (`jute.maxbuffer` and its extra size). A longer one is read only if its checksum is right; else
-   * its length is taken for damage. A closeSession txn can be longer, as it lists all ephemerals of its session.
+   * Largest expected entry in bytes (`jute.maxbuffer` and its extra size). A longer one is read only if its
+   * checksum is right; else its length is taken for damage. A closeSession txn can be longer, as it lists all
+   * ephemerals of its session.
    */
   readonly entryBytesMax?: number;
-  /** The newest txn that the server is known to have had. If the last log ends with it, no crash has interrupted its write. */
+  /**
+   * The newest txn that the server is known to have had. If the last log ends with it, no crash has
+   * interrupted its write.
+   */
   readonly hadZxid?: Zxid;
   /** Entries with a wrong checksum are read too: see {@link LogFileReader.hasBadChecksum}. */
   readonly readsBadChecksums?: boolean;
@@ -42,16 +46,20 @@ export interface LogFileReaderOptions {
   onDamage?(damage: CorruptLogError): void;
 }
 
-/** Why there is no whole entry at a place. `end`: there is nothing, or a length of 0, as after the last entry. */
+/**
+ * Why there is no whole entry at a place. `end`: there is nothing, or a length of 0, as after the last entry.
+ */
 type Problem = "end" | "cut" | "length" | "end byte" | "checksum" | "too short";
 
 /**
- * Reads the txns of a log file from front to back, in bounded memory (FileTxnIterator of 3.9.5). One reader serves many files.
+ * Reads the txns of a log file from front to back, in bounded memory (FileTxnIterator of 3.9.5). One reader
+ * serves many files.
  *
- * After the last entry a file has only zeros, and perhaps parts of a write that a crash interrupted. Nobody got an answer to those,
- * so they are left out. Anything else is damage, and an error:
+ * After the last entry a file has only zeros, and perhaps parts of a write that a crash interrupted. Nobody
+ * got an answer to those, so they are left out. Anything else is damage, and an error:
  *
- * - A whole entry follows behind a bad one, and not in the same write (see txn_log_format.ts), or that write was completed.
+ * - A whole entry follows behind a bad one, and not in the same write (see txn_log_format.ts), or that write
+ *   was completed.
  * - An entry has a wrong checksum, though none of its disk sectors has only zeros. So all of it was written.
  * - An entry is whole except for its length or its end byte.
  *
@@ -95,7 +103,8 @@ export class LogFileReader {
   /**
    * Closes the present file, opens another one and reads its header.
    *
-   * @param isLast True if no newer log follows. Then an empty file is no error: the server stopped before it wrote the header.
+   * @param isLast True if no newer log follows. Then an empty file is no error: the server stopped before it
+   *   wrote the header.
    * @throws {CorruptLogError | DiskError}
    */
   open(path: string, isLast: boolean): void {
@@ -141,7 +150,11 @@ export class LogFileReader {
     );
   }
 
-  /** Moves to the next txn. @returns False at the end of the file, or if none is open. @throws {CorruptLogError | DiskError} */
+  /**
+   * Moves to the next txn.
+   * @returns False at the end of the file, or if none is open.
+   * @throws {CorruptLogError | DiskError}
+   */
   next(): boolean {
     const file = this.#file;
     if (file === null) return false;
@@ -283,8 +296,8 @@ export class LogFileReader {
 }
 
 /**
- * True if an entry has only zeros in one of its disk sectors: that sector was never written. The first four bytes of an entry do
- * not count, as they are always zeros.
+ * True if an entry has only zeros in one of its disk sectors: that sector was never written. The first four
+ * bytes of an entry do not count, as they are always zeros.
  *
  * @param start Where the entry is in `bytes`.
  * @param end Where its end byte is, which is no zero.

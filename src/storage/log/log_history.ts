@@ -10,7 +10,10 @@ import { logBytesFrom, LogReader } from "./log_reader.ts";
 
 /** What {@link openHistory} needs. */
 export interface HistoryOptions extends DataFiles {
-  /** Use the log only if `size of the log <= snapshotSizeFactor * size of the newest snapshot`. Less than 0: never. */
+  /**
+   * Use the log only if `size of the log <= snapshotSizeFactor * size of the newest snapshot`. Less than 0:
+   * never.
+   */
   readonly snapshotSizeFactor: number;
   /** Bytes by which a log file is longer than its txns (`preAllocSize`). They do not count. */
   readonly preallocBytes: number;
@@ -19,11 +22,12 @@ export interface HistoryOptions extends DataFiles {
 /**
  * Opens the txn log for a learner that has all txns up to `zxid`, to send it the later ones.
  *
- * The log may have gaps: where this server got a snapshot from a leader, the txns before that snapshot are missing. Such a snapshot
- * is recognised by its zxid, which the log does not have. A learner from before a gap needs a snapshot.
+ * The log may have gaps: where this server got a snapshot from a leader, the txns before that snapshot are
+ * missing. Such a snapshot is recognised by its zxid, which the log does not have. A learner from before a
+ * gap needs a snapshot.
  *
- * @returns Null if the learner should get a snapshot: it is smaller, the log cannot be read, or gaps cannot be recognised as older
- *   snapshots were purged.
+ * @returns Null if the learner should get a snapshot: it is smaller, the log cannot be read, or gaps cannot
+ *   be recognised as older snapshots were purged.
  */
 export function openHistory(options: HistoryOptions, zxid: Zxid): HistoryReader | null {
   const { disk, dirs, logger, snapshotSizeFactor, preallocBytes } = options;
@@ -85,7 +89,9 @@ class LogHistory implements HistoryReader {
     this.#reader.close();
   }
 
-  /** @returns Zxid of the newest snapshot between the last txn and this one: a gap ends there. -1 for none. */
+  /**
+   * @returns Zxid of the newest snapshot between the last txn and this one: a gap ends there. -1 for none.
+   */
   #gapBefore(zxid: Zxid): Zxid {
     let newest: Zxid = -1;
     while (this.#snapshots[this.#nextSnapshot] < zxid) newest = this.#snapshots[this.#nextSnapshot++];

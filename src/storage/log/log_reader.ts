@@ -17,7 +17,8 @@ export interface LogReaderOptions extends LogFileReaderOptions {
 /**
  * Reads the txns of all logs of a directory in order, each of them once.
  *
- * If files overlap, txns that were already read are skipped, as they would undo newer ones. Missing zxids are an error.
+ * If files overlap, txns that were already read are skipped, as they would undo newer ones. Missing zxids are
+ * an error.
  */
 export class LogReader extends LogFileReader {
   /** Zxid of the txn before the present one, even if it was skipped; -1 for none. */
@@ -55,7 +56,10 @@ export class LogReader extends LogFileReader {
     }
   }
 
-  /** @returns False for a txn that was read already or is older than the first one wanted. @throws {MissingTxnsError} */
+  /**
+   * @returns False for a txn that was read already or is older than the first one wanted.
+   * @throws {MissingTxnsError}
+   */
   #isNew(zxid: Zxid): boolean {
     if (zxid <= this.#newest) {
       this.#logRepeat(zxid);
@@ -88,8 +92,9 @@ export class LogReader extends LogFileReader {
 }
 
 /**
- * The counters of an epoch are 1, 2, 3 and so on, so a gap shows that txns are missing. There is also a gap where the server
- * got a snapshot from its leader. But then replay begins after it. Where an epoch ended, only the header of the next log tells.
+ * The counters of an epoch are 1, 2, 3 and so on, so a gap shows that txns are missing. There is also a gap
+ * where the server got a snapshot from its leader. But then replay begins after it. Where an epoch ended,
+ * only the header of the next log tells.
  *
  * @param before The txn that was read before the reader's present one; -1 if there is none.
  * @returns True if txns are missing between the two.
@@ -101,7 +106,8 @@ export function lacksTxns(before: Zxid, { zxid, zxidBefore }: LogFileReader): bo
 }
 
 /**
- * @returns The logs that may have txns from `zxid` on: those that begin at `zxid` or later, and the one before.
+ * @returns The logs that may have txns from `zxid` on: those that begin at `zxid` or later, and the one
+ *   before.
  * @throws {DiskError}
  */
 export function logsFrom(disk: Disk, directory: string, zxid: Zxid): DatedFile[] {
@@ -109,7 +115,10 @@ export function logsFrom(disk: Disk, directory: string, zxid: Zxid): DatedFile[]
   return files.slice(Math.max(0, files.findLastIndex((file) => file.zxid < zxid)));
 }
 
-/** @returns Bytes of the logs with txns from `zxid` on, to compare them with a snapshot. @throws {DiskError} */
+/**
+ * @returns Bytes of the logs with txns from `zxid` on, to compare them with a snapshot.
+ * @throws {DiskError}
+ */
 export function logBytesFrom(disk: Disk, directory: string, zxid: Zxid): number {
   // One may be purged meanwhile.
   const sizeOf = ({ path }: DatedFile) => unlessDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;

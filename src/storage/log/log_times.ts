@@ -9,7 +9,8 @@ import { LogFileReader } from "./log_file_reader.ts";
  * Finds the log with the txns of a time, by binary search over the first txns of the files.
  *
  * @param logs Oldest first.
- * @param timeMs In ms since 1970. Leaders' clocks may differ, so a txn of that time may also be in the log before or after.
+ * @param timeMs In ms since 1970. Leaders' clocks may differ, so a txn of that time may also be in the log
+ *   before or after.
  * @returns Index of the last log that begins at that time or before; -1 if all begin later.
  * @throws {DiskError}
  */

@@ -12,8 +12,9 @@ export interface LogEffects {
   /** All txns up to `lastZxid` are durable. */
   onDurable(lastZxid: Zxid): void;
   /**
-   * The txns from `firstZxid` on could not be written, usually because the disk is full. The next txn must have that zxid again:
-   * neither Zoon nor Apache loads a log with a gap (ZKDatabase.addCommittedProposal of 3.9.5).
+   * The txns from `firstZxid` on could not be written, usually because the disk is full. The next txn must
+   * have that zxid again: neither Zoon nor Apache loads a log with a gap (ZKDatabase.addCommittedProposal of
+   * 3.9.5).
    */
   onRefused(firstZxid: Zxid, error: DiskError): void;
   /** A snapshot is due, as a new log file begins. */
@@ -39,7 +40,10 @@ export interface LogWriterOptions {
   readonly preallocBytes: number;
   /** False: never fsync, and report txns as durable when they are written (`forceSync=no`). */
   readonly forceSync: boolean;
-  /** A new file begins after this length, including the zeros at its end (`txnLogSizeLimitInKb`). 0 or less: no limit. */
+  /**
+   * A new file begins after this length, including the zeros at its end (`txnLogSizeLimitInKb`). 0 or less:
+   * no limit.
+   */
   readonly fileBytesLimit: number;
   /** A longer fsync causes a warning, in ms (`fsync.warningthresholdms`). */
   readonly fsyncWarningMs: number;
@@ -65,10 +69,11 @@ export interface LogCounters {
  * 2. `flush` writes the buffer with one call, and starts an fsync.
  * 3. During the fsync the buffer fills again. The next fsync covers all of it.
  *
- * Errors: what a failed write left is cut off, and its txns are refused. After a failed fsync the content of the file is
- * unknown, so the server must stop.
+ * Errors: what a failed write left is cut off, and its txns are refused. After a failed fsync the content of
+ * the file is unknown, so the server must stop.
  *
- * `durable txns <= written txns <= appended txns`. A txn is durable only if the name of its file is durable, too.
+ * `durable txns <= written txns <= appended txns`. A txn is durable only if the name of its file is durable,
+ * too.
  */
 export class LogWriter {
   fsyncMode: FsyncMode;
@@ -128,7 +133,9 @@ export class LogWriter {
     return this.#buffer.txns > 0 || this.counters.txns > this.#txnsDurable;
   }
 
-  /** True while a thread runs an fsync, of txns or of the file that they wait for. One of the effects follows. */
+  /**
+   * True while a thread runs an fsync, of txns or of the file that they wait for. One of the effects follows.
+   */
   get isFsyncInFlight(): boolean {
     return this.#fsyncsInFlight > 0 || this.#awaitsFile;
   }
@@ -142,7 +149,10 @@ export class LogWriter {
     return this.#lastWritten;
   }
 
-  /** Adds the txn `bytes[start, end)`. It is written by the next {@link flush}. Does nothing after {@link LogEffects.onFatal}. */
+  /**
+   * Adds the txn `bytes[start, end)`. It is written by the next {@link flush}. Does nothing after
+   * {@link LogEffects.onFatal}.
+   */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
     if (this.#state !== "open") return;
     const before = this.#buffer.txns > 0 ? this.#buffer.lastZxid : this.#lastWritten;
@@ -183,8 +193,8 @@ export class LogWriter {
   }
 
   /**
-   * Writes and fsyncs the appended txns, blocking, and closes the files. If another fsync is in flight, they are not reported as
-   * durable: the other one may fail, and this one would not notice.
+   * Writes and fsyncs the appended txns, blocking, and closes the files. If another fsync is in flight, they
+   * are not reported as durable: the other one may fail, and this one would not notice.
    */
   close(): void {
     if (this.#state !== "open") return;
@@ -336,7 +346,8 @@ export class LogWriter {
     if (this.#state !== "open") return;
     if (this.#fsyncError !== null) return this.#fail(this.#fsyncError, "The txn log could not be fsynced");
     this.#countFsync();
-    // The owner is told first: if the next write is fatal, it cuts off all txns that it does not know to be durable.
+    // The owner is told first: if the next write is fatal, it cuts off all txns that it does not know to be
+    // durable.
     this.#onTxnsDurable(this.#fsyncTxns, this.#fsyncZxid);
     if (this.#isFlushAsked) this.flush();
   }

@@ -9,8 +9,9 @@ export interface RollLimits {
 }
 
 /**
- * Decides when a new log file and a snapshot begin. Each time it draws a random number between half of the limit and the limit,
- * so that the servers of an ensemble do not write their snapshots at the same time (SyncRequestProcessor.shouldSnapshot).
+ * Decides when a new log file and a snapshot begin. Each time it draws a random number between half of the
+ * limit and the limit, so that the servers of an ensemble do not write their snapshots at the same time
+ * (SyncRequestProcessor.shouldSnapshot).
  */
 export class RollPolicy {
   readonly #limits: RollLimits;

@@ -17,14 +17,20 @@ import { RollPolicy } from "./roll_policy.ts";
 
 /** Is told what becomes of the txns in a {@link ServerLog}. */
 export interface ServerLogUser extends Pick<LogEffects, "onDurable" | "onRefused" | "onFatal"> {
-  /** The first txn of an epoch is appended, after {@link ServerLog.lastZxid}. Its entry begins at `bytes[start]`. */
+  /**
+   * The first txn of an epoch is appended, after {@link ServerLog.lastZxid}. Its entry begins at
+   * `bytes[start]`.
+   */
   onFirstTxn(zxid: Zxid, bytes: Uint8Array, start: number): void;
   onSnapshotWanted(): void;
   /** A {@link LogStep} has ended. */
   onStepEnd(): void;
 }
 
-/** Work that keeps its place among the txns: it begins when all before it are durable, and later ones wait for it. */
+/**
+ * Work that keeps its place among the txns: it begins when all before it are durable, and later ones wait for
+ * it.
+ */
 export interface LogStep {
   /** Begins the work, and does not block. @throws {DiskError} */
   run?(done: (error: DiskError | null) => void): void;
@@ -46,7 +52,8 @@ export interface ServerLogParts extends DataFiles {
 }
 
 /**
- * The txn log of a running server, with its errors. Other code may change the log files between {@link close} and {@link reopen}.
+ * The txn log of a running server, with its errors. Other code may change the log files between {@link close}
+ * and {@link reopen}.
  */
 export class ServerLog implements LogEffects {
   /** All txns up to here are durable. */
@@ -89,7 +96,10 @@ export class ServerLog implements LogEffects {
     return this.#failure ?? this.#refusedBy;
   }
 
-  /** True after an error that leaves the content of the disk unknown: nothing more is written, and the server stops. */
+  /**
+   * True after an error that leaves the content of the disk unknown: nothing more is written, and the server
+   * stops.
+   */
   get hasFailed(): boolean {
     return this.#failure !== null;
   }
@@ -173,7 +183,10 @@ export class ServerLog implements LogEffects {
     this.#writer.flush();
   }
 
-  /** Adds txns, durably, while {@link isBusy} is false. @throws {DiskError} None of them is in the log then. */
+  /**
+   * Adds txns, durably, while {@link isBusy} is false.
+   * @throws {DiskError} None of them is in the log then.
+   */
   appendNow(entries: readonly LoggedEntry[]): void {
     const writer = this.#writer;
     assert(!this.isBusy, "txns that are waited for are logged alone");
@@ -238,8 +251,8 @@ export class ServerLog implements LogEffects {
   }
 
   /**
-   * Removes txns that a failed fsync may have left only in the system's memory. The next start could read them, and a successful
-   * fsync would not write them any more.
+   * Removes txns that a failed fsync may have left only in the system's memory. The next start could read
+   * them, and a successful fsync would not write them any more.
    */
   #cutUncertain(): void {
     try {

@@ -10,14 +10,16 @@
  *        12   entry  len      as in protocol/txn.ts
  *        +    end    1        0x42 "B"
  *
- * The crc covers neither len nor end. After the last entry a file has only zeros: it is extended before it is full, as an fsync is
- * faster if the length stays the same.
+ * The crc covers neither len nor end. After the last entry a file has only zeros: it is extended before it is
+ * full, as an fsync is faster if the length stays the same.
  *
- * Any txn may be the last one of its epoch, so the zxids do not show if the end of an epoch is lost. If a log begins with the first txn of
- * an epoch, Zoon therefore writes the zxid of the txn before it into dbid. Apache writes 0 there, and does not use it.
+ * Any txn may be the last one of its epoch, so the zxids do not show if the end of an epoch is lost. If a log
+ * begins with the first txn of an epoch, Zoon therefore writes the zxid of the txn before it into dbid.
+ * Apache writes 0 there, and does not use it.
  *
- * Zoon writes all txns that arrived during an fsync at once. Each of them but the first ends in a tag of 12 bytes, which Apache
- * ignores. It says where the write began, and so tells damage from a power cut, if there are whole entries behind a bad one:
+ * Zoon writes all txns that arrived during an fsync at once. Each of them but the first ends in a tag of 12
+ * bytes, which Apache ignores. It says where the write began, and so tells damage from a power cut, if there
+ * are whole entries behind a bad one:
  *
  * | the entries behind a bad one | mean |
  * | --- | --- |
@@ -65,7 +67,11 @@ export function isTagged(bytes: Uint8Array, end: number): boolean {
     int32At(bytes, end - 8) === tagHigh;
 }
 
-/** @returns Where the write of an entry began in the file. @param offset Where the entry begins. @param end Of its content in `bytes`. */
+/**
+ * @returns Where the write of an entry began in the file.
+ * @param offset Where the entry begins.
+ * @param end Of its content in `bytes`.
+ */
 export function writeStartOf(bytes: Uint8Array, end: number, offset: number): number {
   if (!isTagged(bytes, end)) return offset;
   const distance = int32At(bytes, end - tagBytes);

@@ -101,7 +101,8 @@ export class DataRecord {
   /**
    * Writes an epoch, durably.
    *
-   * @param loggedZxid For the current epoch: this server has all txns up to this one, and they are durable; 0 if that is not sure.
+   * @param loggedZxid For the current epoch: this server has all txns up to this one, and they are durable; 0
+   *   if that is not sure.
    * @throws {DiskError} The epoch is unchanged then.
    */
   saveEpoch(name: EpochName, epoch: number, loggedZxid: Zxid): void {

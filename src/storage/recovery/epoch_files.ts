@@ -2,7 +2,8 @@
  * The files `currentEpoch` and `acceptedEpoch` (QuorumPeer). Apache reads and writes only their first line.
  *
  *     EPOCH
- *     ZXID      hexadecimal, only in currentEpoch: the newest txn at the last election, start or stop. It shows if the log is lost later
+ *     ZXID      hexadecimal, only in currentEpoch: the newest txn at the last election, start or stop.
+ *               It shows if the log is lost later
  *     sum=SUM   Adler32 of the lines before it
  */
 import { type Disk, unlessDiskError } from "../../base/disk.ts";

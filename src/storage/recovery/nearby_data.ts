@@ -20,7 +20,8 @@ const traces = ["version-2/currentEpoch", "version-2/acceptedEpoch", "zookeeper_
  * Looks for data in other places, before a server starts with an empty database. Often its dataDir is wrong
  * by one level, and the empty database is the only symptom.
  *
- * @returns Directories with snapshots or logs. If there are none: traces of data in this server's own directory.
+ * @returns Directories with snapshots or logs. If there are none: traces of data in this server's own
+ *   directory.
  */
 function findNearbyData(disk: Disk, dirs: DataDirs): string[] {
   const dataDir = parentOf(dirs.snapshots);
@@ -55,7 +56,8 @@ interface Loaded {
  * Looks for data that this server should have loaded. A member of an ensemble needs less of it, as its leader
  * has the data.
  *
- * @throws {DataDirectoryError} If a standalone server would serve an empty database, and {@link misplacedData} finds something.
+ * @throws {DataDirectoryError} If a standalone server would serve an empty database, and
+ *   {@link misplacedData} finds something.
  */
 export function checkNearbyData(disk: Disk, dirs: DataDirs, loaded: Loaded, logger: Logger): void {
   const { snapshotZxid, lastZxid, isMember } = loaded;

@@ -27,7 +27,8 @@ export interface PrepareOptions extends DataFiles {
  * Prepares a data directory for a server that has locked it and will write to it: removes unfinished files
  * that a crash left, and gives a fixed log its name. To read the directory, this is not needed.
  *
- * @returns True if there is a file named `initialize`, by which an operator says that the server is new. A standalone server removes it.
+ * @returns True if there is a file named `initialize`, by which an operator says that the server is new. A
+ *   standalone server removes it.
  * @throws {DiskError}
  */
 export function prepareDataDirectory(options: PrepareOptions): boolean {

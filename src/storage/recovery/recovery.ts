@@ -53,7 +53,8 @@ const snapshotsTriedMax = 100;
  *
  * It cannot tell if the end of the log is missing: `inspect.ts` does.
  *
- * @throws {RecoveryError} If there is no usable snapshot where one must be, the log lacks txns, or its digests differ from the tree's.
+ * @throws {RecoveryError} If there is no usable snapshot where one must be, the log lacks txns, or its
+ *   digests differ from the tree's.
  * @throws {CorruptLogError} If a log is damaged.
  * @throws {DiskError} If a file cannot be read.
  */

@@ -219,7 +219,8 @@ function textOf(file: EpochFile | undefined): string {
  * (QuorumPeer.loadDataBase). If one file is missing or damaged, the other one and the txn only say what its
  * epoch was at least.
  *
- * - A server that claims too old a current epoch lets others lead that lack acknowledged writes. So its data counts as damaged.
+ * - A server that claims too old a current epoch lets others lead that lack acknowledged writes. So its data
+ *   counts as damaged.
  * - A server that forgets an accepted epoch could accept it again, and two leaders could get the same one.
  */
 function epochsOf({ dirs, epochFiles, doubt }: Findings, zxid: Zxid) {

@@ -1,6 +1,7 @@
 /**
- * Backups. The snapshots of a server are fuzzy: writes go on while they are written, so they need the txn log beside them. A backup
- * is a snapshot file without that need. It is exact: it has all txns up to its zxid, and nothing of later ones.
+ * Backups. The snapshots of a server are fuzzy: writes go on while they are written, so they need the txn log
+ * beside them. A backup is a snapshot file without that need. It is exact: it has all txns up to its zxid,
+ * and nothing of later ones.
  */
 import type { Disk } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
@@ -25,7 +26,10 @@ export function checkBackup(disk: Disk, path: string): SnapshotSummary {
   return new SnapshotCheck(new SnapshotInput(new FileSource(file), compressionOf(file))).finish();
 }
 
-/** Checks a backup, or any other snapshot file, and loads it into a tree. @throws {BadSnapshotError | DiskError} */
+/**
+ * Checks a backup, or any other snapshot file, and loads it into a tree.
+ * @throws {BadSnapshotError | DiskError}
+ */
 export function loadBackup(disk: Disk, path: string, tree: DataTree): SnapshotSummary {
   const summary = checkBackup(disk, path);
   using file = disk.open(path, "read");
@@ -35,8 +39,8 @@ export function loadBackup(disk: Disk, path: string, tree: DataTree): SnapshotSu
 }
 
 /**
- * Prepares a tree for a backup, after all txns were replayed. A snapshot has a digest only if there was a txn since the tree was
- * loaded, so this applies one that changes nothing.
+ * Prepares a tree for a backup, after all txns were replayed. A snapshot has a digest only if there was a txn
+ * since the tree was loaded, so this applies one that changes nothing.
  *
  * @returns False if the tree is not exact: the loaded snapshot has parts of txns that were not replayed.
  */
@@ -49,11 +53,13 @@ export function certify(tree: DataTree): boolean {
 /**
  * Turns the state of a backup into the first state of a new ensemble.
  *
- * - It begins in a new epoch. Clients remember the newest zxid that they saw, and connect to no server that is behind it.
- * - All sessions are closed and their ephemerals deleted. So clients that were connected to the old ensemble learn that their
- *   session has expired, and read again what they had cached. With `keepsSessions` they go on instead, or time out: right if the
- *   tree lacks nothing that the clients have seen.
- * - It forgets the members of the old ensemble. With `reconfigEnabled`, a server would prefer them to those in its zoo.cfg.
+ * - It begins in a new epoch. Clients remember the newest zxid that they saw, and connect to no server that
+ *   is behind it.
+ * - All sessions are closed and their ephemerals deleted. So clients that were connected to the old ensemble
+ *   learn that their session has expired, and read again what they had cached. With `keepsSessions` they go
+ *   on instead, or time out: right if the tree lacks nothing that the clients have seen.
+ * - It forgets the members of the old ensemble. With `reconfigEnabled`, a server would prefer them to those
+ *   in its zoo.cfg.
  */
 export function beginAnew(tree: DataTree, epoch: number, nowMs: number, keepsSessions = false): void {
   let counter = 0;

@@ -1,9 +1,10 @@
 /**
  * Decides when a server purges for the first time after a start.
  *
- * If zoo.cfg asks for purges, that is at once, as in Apache. But Zoon also purges by default, and Apache does not: an operator who comes
- * from there may count on old files. So the first time that a start finds some, they stay for an hour, and the log names them. The file
- * `.zoon.purge` in the data directory has the end of that hour, so that restarts do not put it off.
+ * If zoo.cfg asks for purges, that is at once, as in Apache. But Zoon also purges by default, and Apache does
+ * not: an operator who comes from there may count on old files. So the first time that a start finds some,
+ * they stay for an hour, and the log names them. The file `.zoon.purge` in the data directory has the end of
+ * that hour, so that restarts do not put it off.
  */
 import { type Disk, DiskError } from "../../base/disk.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";

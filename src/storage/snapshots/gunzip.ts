@@ -2,13 +2,17 @@ import { Gunzip } from "fflate/browser";
 import type { ByteSource } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
 
-/** Compressed bytes that are read at once. Deflate compresses at most 1032 to 1, so they become 16 MB at most. */
+/**
+ * Compressed bytes that are read at once. Deflate compresses at most 1032 to 1, so they become 16 MB at most.
+ */
 const inputBytes = 16 * 1024;
 
 /**
- * Decompresses a gzip stream of one or more members, in bounded memory. It works synchronously, as recovery does.
+ * Decompresses a gzip stream of one or more members, in bounded memory. It works synchronously, as recovery
+ * does.
  *
- * The checksums of gzip are ignored, and a stream that is cut short is no error here: a snapshot has checksums of its own.
+ * The checksums of gzip are ignored, and a stream that is cut short is no error here: a snapshot has
+ * checksums of its own.
  */
 export function* gunzip(packed: ByteSource): Generator<Uint8Array, void> {
   const ready: Uint8Array[] = [];

@@ -20,11 +20,12 @@ export interface PurgeRules {
 }
 
 /**
- * Finds snapshots and logs that can be removed (PurgeTxnLog). The logs from the oldest kept snapshot on stay, including the one in
- * which its zxid lies.
+ * Finds snapshots and logs that can be removed (PurgeTxnLog). The logs from the oldest kept snapshot on stay,
+ * including the one in which its zxid lies.
  * Also finds old files that the data of a leader has replaced: see {@link findOldReplaced}.
  *
- * If there is no complete snapshot, nothing is found. Files with other names belong to the operator. (Apache removes some of them.)
+ * If there is no complete snapshot, nothing is found. Files with other names belong to the operator. (Apache
+ * removes some of them.)
  *
  * @returns Their paths.
  * @throws {DiskError} If a directory cannot be listed, or a file not read.
@@ -49,7 +50,9 @@ function findUnneeded(disk: Disk, dirs: DataDirs, { keep, sinceMs }: Omit<PurgeR
   ].map((file) => file.path);
 }
 
-/** @returns Zxid of the snapshot that is needed to show the tree at a time; the oldest one if all are later. */
+/**
+ * @returns Zxid of the snapshot that is needed to show the tree at a time; the oldest one if all are later.
+ */
 function snapshotAt(
   disk: Disk,
   whole: readonly DatedFile[],
@@ -61,7 +64,8 @@ function snapshotAt(
 }
 
 /**
- * Removes the files that {@link findPurgeable} finds. The server may be running, so unfinished files stay: it may be writing them.
+ * Removes the files that {@link findPurgeable} finds. The server may be running, so unfinished files stay: it
+ * may be writing them.
  *
  * @returns Paths that were removed, at most `filesMax`.
  * @throws {DiskError} If a directory cannot be listed or a file not removed.

@@ -11,11 +11,11 @@ import { snapshotHeader } from "./snapshot_format.ts";
 const fsyncEveryBytes = 16 * 1024 * 1024;
 
 /**
- * Writes the tree of a leader to a snapshot file while it arrives. To write it afterwards would take 10 s for 10^7 znodes, in which
- * the server can do nothing else.
+ * Writes the tree of a leader to a snapshot file while it arrives. To write it afterwards would take 10 s for
+ * 10^7 znodes, in which the server can do nothing else.
  *
- * The leader serves while it sends its tree, so the file may have parts of later txns, which the leader sends next. They must be in
- * the log before the file is used: see {@link txns}.
+ * The leader serves while it sends its tree, so the file may have parts of later txns, which the leader sends
+ * next. They must be in the log before the file is used: see {@link txns}.
  */
 export class ReceivedSnapshot {
   /** The file has all txns up to this one. */
@@ -37,7 +37,9 @@ export class ReceivedSnapshot {
     this.push(snapshotHeader as Uint8Array, 0, snapshotHeader.length);
   }
 
-  /** Writes the next bytes of the leader's tree, `bytes[start, end)`. An error is thrown by {@link complete}. */
+  /**
+   * Writes the next bytes of the leader's tree, `bytes[start, end)`. An error is thrown by {@link complete}.
+   */
   push(bytes: Uint8Array, start: number, end: number): void {
     this.#sum.update(bytes, start, end);
     this.#attempt(() => this.#file.append(bytes.subarray(start, end)));
@@ -45,12 +47,18 @@ export class ReceivedSnapshot {
     if (this.#unfsyncedBytes >= fsyncEveryBytes && !this.#isFsyncing) this.#fsync();
   }
 
-  /** The leader committed a txn, and the tree has it. Apache's leaders repeat txns that were in their tree already. */
+  /**
+   * The leader committed a txn, and the tree has it. Apache's leaders repeat txns that were in their tree
+   * already.
+   */
   addTxn(entry: LoggedEntry): void {
     if (entry.zxid > this.zxid) this.txns.push(entry);
   }
 
-  /** Writes the end of the file and makes all of it durable. The tree must have {@link txns}. @throws {DiskError} */
+  /**
+   * Writes the end of the file and makes all of it durable. The tree must have {@link txns}.
+   * @throws {DiskError}
+   */
   complete(): void {
     const end = new JuteWriter();
     writeEnd(end, this.#sum, partsAfterTree(this.#source));

@@ -5,7 +5,10 @@ import type { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
 import { Adler32 } from "../adler32.ts";
 import { digestPartBytes, lastZxidPartBytes, snapshotHeader } from "./snapshot_format.ts";
 
-/** Size of a chunk, which is made without a pause. With larger chunks a snapshot is faster, but clients wait longer. */
+/**
+ * Size of a chunk, which is made without a pause. With larger chunks a snapshot is faster, but clients wait
+ * longer.
+ */
 const chunkBytes = 64 * 1024;
 
 /** What the bytes of a snapshot are made of. */
@@ -24,7 +27,9 @@ export class SnapshotBytes {
   #isFirst = true;
   #isDone = false;
 
-  /** @param partsAfterTree Called when the tree is written. Returns the parts after it, without their seals. */
+  /**
+   * @param partsAfterTree Called when the tree is written. Returns the parts after it, without their seals.
+   */
   constructor(cursor: TreeSnapshotCursor, partsAfterTree: () => readonly Uint8Array[]) {
     this.#cursor = cursor;
     this.#partsAfterTree = partsAfterTree;

@@ -12,15 +12,18 @@ export interface SnapshotSummary {
   /** The newest txn of which the file has at least a part. */
   readonly zxid: Zxid;
   /**
-   * True if the file has all txns up to {@link zxid} completely, so that it needs no txn log. Null if it has no digest by which to
-   * check that.
+   * True if the file has all txns up to {@link zxid} completely, so that it needs no txn log. Null if it has
+   * no digest by which to check that.
    */
   readonly isExact: boolean | null;
   readonly znodes: number;
   readonly dataBytes: number;
   readonly sessions: number;
   readonly ephemerals: number;
-  /** When a znode was last created or changed, in ms since 1970; 0 if the file has only the server's own znodes. */
+  /**
+   * When a znode was last created or changed, in ms since 1970; 0 if the file has only the server's own
+   * znodes.
+   */
   readonly newestChangeMs: number;
 }
 
@@ -29,8 +32,8 @@ const fieldBytesMax = 256 * 1024 * 1024;
 const ownerRules = { extendedTypes: true, emulate353Ttl: false };
 
 /**
- * Gets a znode of a snapshot: its path is `bytes[path, path + pathLength)`, its data `bytes[data, data + dataLength)`. Then follow 8 bytes with
- * the key of its ACL, and its stat.
+ * Gets a znode of a snapshot: its path is `bytes[path, path + pathLength)`, its data
+ * `bytes[data, data + dataLength)`. Then follow 8 bytes with the key of its ACL, and its stat.
  */
 export type OnZnode = (
   bytes: Uint8Array,
@@ -41,8 +44,8 @@ export type OnZnode = (
 ) => void;
 
 /**
- * Checks a snapshot. It builds no tree, so it needs little memory. All methods throw a {@link BadSnapshotError} if the file is cut short or
- * damaged.
+ * Checks a snapshot. It builds no tree, so it needs little memory. All methods throw a
+ * {@link BadSnapshotError} if the file is cut short or damaged.
  */
 export class SnapshotCheck {
   readonly #input: SnapshotInput;

@@ -6,8 +6,8 @@ import { partsAfterTree, SnapshotBytes, type SnapshotSource } from "./snapshot_b
 import { digestPartBytes, sealBytes, snapshotHeader } from "./snapshot_format.ts";
 
 /**
- * A snapshot for use outside of this server, where its txn log is not available. So it is exact: the tree at {@link zxid}, without
- * parts of later txns.
+ * A snapshot for use outside of this server, where its txn log is not available. So it is exact: the tree at
+ * {@link zxid}, without parts of later txns.
  */
 export class SnapshotExport {
   readonly zxid: Zxid;
@@ -18,7 +18,9 @@ export class SnapshotExport {
   #hasEnded = false;
   #bytesMade = 0;
 
-  /** @param onEnd Called once: with true after the last chunk, with false if the export was stopped before. */
+  /**
+   * @param onEnd Called once: with true after the last chunk, with false if the export was stopped before.
+   */
   constructor(source: SnapshotSource, onEnd: (isWhole: boolean) => void) {
     this.#onEnd = onEnd;
     const { tree } = source;
@@ -43,7 +45,10 @@ export class SnapshotExport {
     return this.#bytesMade;
   }
 
-  /** @returns A copy of the next bytes. Null after the last ones, or if the export was stopped: see {@link isWhole}. */
+  /**
+   * @returns A copy of the next bytes. Null after the last ones, or if the export was stopped: see
+   *   {@link isWhole}.
+   */
   next(): Uint8Array<ArrayBuffer> | null {
     if (this.#hasEnded) return null;
     const bytes = this.#source.next().slice();

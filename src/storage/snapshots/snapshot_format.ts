@@ -8,10 +8,12 @@
  *       seal      13  long Adler32 of every byte before it, string "/"
  *       digest    20  zxid long, version int, tree digest long; then a seal. Since 3.6, if digests are on. In
  *                     version 1 the digest is a string of hexadecimal digits
- *       last zxid 8   the newest zxid in the tree at the end of writing; then a seal. Since 3.9, unless turned off
+ *       last zxid 8   the newest zxid in the tree at the end of writing; then a seal. Since 3.9,
+ *                     unless turned off
  *
- * A seal is the checksum of all bytes before it, with earlier seals. A file is valid if all its parts are complete and their seals
- * match. The last two parts may be missing, and what later versions add after them is ignored.
+ * A seal is the checksum of all bytes before it, with earlier seals. A file is valid if all its parts are
+ * complete and their seals match. The last two parts may be missing, and what later versions add after them
+ * is ignored.
  */
 
 import { BadSnapshotError, OtherFormatError } from "../errors.ts";
@@ -23,7 +25,10 @@ export const snapshotHeader: Readonly<Uint8Array> = Uint8Array.of(
   ...[0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff],
 );
 
-/** Files that people take for a snapshot or a log: what their bytes are at a position, and what to do with them. */
+/**
+ * Files that people take for a snapshot or a log: what their bytes are at a position, and what to do with
+ * them.
+ */
 const others: readonly (readonly [at: number, bytes: string, what: string])[] = [
   [257, "ustar", "it is an archive (tar): unpack it, and use the directory or a snapshot in it"],
   [0, "PK\x03\x04", "it is an archive (zip): unpack it, and use the directory or a snapshot in it"],
@@ -37,7 +42,10 @@ export function otherFormat(bytes: Uint8Array, start: number, end: number): stri
   return others.find(([at, text]) => has(bytes.subarray(start, end), at, text))?.[2];
 }
 
-/** Checks that `bytes[start, end)` begins like a snapshot. Only the magic counts. @throws {BadSnapshotError} */
+/**
+ * Checks that `bytes[start, end)` begins like a snapshot. Only the magic counts.
+ * @throws {BadSnapshotError}
+ */
 export function checkMagic(bytes: Uint8Array, start: number, end: number): void {
   if (has(bytes.subarray(start, end), 0, "ZKSN")) return;
   const other = otherFormat(bytes, start, end);

@@ -19,7 +19,10 @@ import { unsnappy } from "./unsnappy.ts";
 
 /** The parts of a snapshot after its znodes. Null for a part that an older version or a setting left out. */
 export interface SnapshotEnd {
-  /** Digest and zxid of the tree after the last znode was written. The zxid is 0 if there was no txn since the server's start. */
+  /**
+   * Digest and zxid of the tree after the last znode was written. The zxid is 0 if there was no txn since the
+   * server's start.
+   */
   readonly digest: ZxidDigest | null;
   /** The newest zxid after the last znode was written. */
   readonly lastZxid: Zxid | null;
@@ -28,8 +31,9 @@ export interface SnapshotEnd {
 export const slash = 0x2f;
 
 /**
- * Reads what surrounds the body of a snapshot, and checks the seals: see snapshot_format.ts. The caller reads the body, by {@link need} and
- * {@link use}. All methods throw a {@link BadSnapshotError} if the file is cut short or damaged.
+ * Reads what surrounds the body of a snapshot, and checks the seals: see snapshot_format.ts. The caller reads
+ * the body, by {@link need} and {@link use}. All methods throw a {@link BadSnapshotError} if the file is cut
+ * short or damaged.
  */
 export class SnapshotInput extends FileWindow {
   readonly #sum = new Adler32();
@@ -64,7 +68,8 @@ export class SnapshotInput extends FileWindow {
   /** Reads all that follows the body. */
   readEnd(): SnapshotEnd {
     this.#checkSeal();
-    // With digests turned off, the part with the last zxid comes first. It is shorter than that with a digest.
+    // With digests turned off, the part with the last zxid comes first. It is shorter than that with a
+    // digest.
     const onlyLastZxid = lastZxidPartBytes + sealBytes;
     const digest = this.has(onlyLastZxid + 1) ? this.#readDigest() : null;
     if (!this.has(1)) return { digest, lastZxid: null };

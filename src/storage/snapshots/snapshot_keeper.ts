@@ -34,8 +34,8 @@ export interface LastSnapshot {
 }
 
 /**
- * A purge pauses after this number of files. Each takes a file descriptor until a thread has freed its blocks, and a directory that
- * was never purged may have more files than the process has descriptors.
+ * A purge pauses after this number of files. Each takes a file descriptor until a thread has freed its
+ * blocks, and a directory that was never purged may have more files than the process has descriptors.
  */
 const purgeFilesMax = 100;
 
@@ -89,7 +89,10 @@ export class SnapshotKeeper {
     return begun;
   }
 
-  /** Begins a snapshot, unless one is being written or there is no data to be trusted. @param onEnd Called with its path, or null if none was written. */
+  /**
+   * Begins a snapshot, unless one is being written or there is no data to be trusted.
+   * @param onEnd Called with its path, or null if none was written.
+   */
   take(onEnd: (path: string | null) => void = () => {}): void {
     const { logger, clock, metrics, tree } = this.#parts;
     if (tree.lastProcessedZxid === untrustedZxid) return onEnd(null);
@@ -122,9 +125,9 @@ export class SnapshotKeeper {
   }
 
   /**
-   * Begins a snapshot if the server replayed many txns at its start. Txns since the last snapshot are counted only from the
-   * start on. So without this, a server that restarts often would replay more and more of them. (Apache writes a snapshot at
-   * every start.)
+   * Begins a snapshot if the server replayed many txns at its start. Txns since the last snapshot are counted
+   * only from the start on. So without this, a server that restarts often would replay more and more of them.
+   * (Apache writes a snapshot at every start.)
    */
   takeAfterReplay(txnsReplayed: number, snapCount: number): void {
     if (txnsReplayed >= snapCount / 2) this.take();

@@ -10,8 +10,8 @@ import { compressionOf, hasAt, slash, type SnapshotEnd, SnapshotInput } from "./
 const windowBytes = 512 * 1024;
 
 /**
- * Loads a snapshot file into a tree, in bounded memory, and checks every seal. The tree gets the zxid in the file's name, and later
- * txns are replayed from the logs.
+ * Loads a snapshot file into a tree, in bounded memory, and checks every seal. The tree gets the zxid in the
+ * file's name, and later txns are replayed from the logs.
  *
  * @param choice Leaves out znodes. Default: the tree gets all.
  * @throws {BadSnapshotError} If the file is cut short or damaged. The tree then has a part of it.
@@ -50,7 +50,11 @@ export function loadSnapshot(
   return end;
 }
 
-/** @returns The snapshots of a directory that look whole, oldest first. One that the disk cannot read does not. @throws {DiskError} */
+/**
+ * @returns The snapshots of a directory that look whole, oldest first. One that the disk cannot read does
+ *   not.
+ * @throws {DiskError}
+ */
 export function listWhole(disk: Disk, directory: string): DatedFile[] {
   return listDated(disk, directory, "snapshot").filter((snapshot) => {
     try {
@@ -67,7 +71,10 @@ export function isUnusable(error: unknown): error is BadSnapshotError | DiskErro
   return error instanceof BadSnapshotError || (error instanceof DiskError && error.code === "EIO");
 }
 
-/** Quick check: true if a file has the last bytes of a snapshot, or the first of a compressed one (SnapStream.isValidSnapshot). */
+/**
+ * Quick check: true if a file has the last bytes of a snapshot, or the first of a compressed one
+ * (SnapStream.isValidSnapshot).
+ */
 export function looksWhole(disk: Disk, snapshot: DatedFile): boolean {
   using file = disk.open(snapshot.path, "read");
   const compression = compressionOfName(snapshot.name);

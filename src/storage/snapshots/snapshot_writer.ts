@@ -12,12 +12,15 @@ export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
   whenLogged?(done: (error: DiskError | null) => void): void;
 }
 
-/** A batch of this size is written and fsynced at once. With more, fsyncs of the txn log would take longer. */
+/**
+ * A batch of this size is written and fsynced at once. With more, fsyncs of the txn log would take longer.
+ */
 const batchBytes = 1024 * 1024;
 
 /**
  * Writes a snapshot while the server serves and the tree changes. It makes one small chunk at a time, so the
- * event loop never waits for long. While a thread writes and fsyncs a batch of chunks, the next batch is made.
+ * event loop never waits for long. While a thread writes and fsyncs a batch of chunks, the next batch is
+ * made.
  */
 export class SnapshotWriter {
   /** The snapshot has all txns up to this one. It may also have parts of later ones. */

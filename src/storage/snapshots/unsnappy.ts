@@ -25,15 +25,16 @@ export function* unsnappy(packed: ByteSource): Generator<Uint8Array, void> {
 }
 
 /*
- * A raw snappy block (google/snappy, format_description.txt): its unpacked length as a varint, then elements. The
- * low two bits of an element's first byte say what it is:
+ * A raw snappy block (google/snappy, format_description.txt): its unpacked length as a varint, then elements.
+ * The low two bits of an element's first byte say what it is:
  *
  *   0  literal: length - 1 in the upper six bits, or, from 60 on, in as many bytes as it is above 59
  *   1  copy: length - 4 in three bits, offset in the upper three bits and the next byte
  *   2  copy: length - 1 in the upper six bits, offset in two bytes
  *   3  the same with an offset of four bytes
  *
- * The package snappyjs is not used here: it never returns for some damaged blocks, so recovery could not try an older snapshot.
+ * The package snappyjs is not used here: it never returns for some damaged blocks, so recovery could not try
+ * an older snapshot.
  */
 
 function unpackBlock(packed: Uint8Array): Uint8Array {

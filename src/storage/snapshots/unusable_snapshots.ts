@@ -18,10 +18,10 @@ interface UnusableSnapshot {
 /**
  * Protects recovery from missing txns.
  *
- * If the newest snapshot cannot be loaded, recovery begins with an older one. The log must then have all txns from that one up
- * to the unusable one. It may not: if a leader sent the snapshot, this server never logged the txns before it. The zxids do not
- * always show such a gap, for example if it ends with an epoch. So this class checks that replay reached each unusable
- * snapshot.
+ * If the newest snapshot cannot be loaded, recovery begins with an older one. The log must then have all txns
+ * from that one up to the unusable one. It may not: if a leader sent the snapshot, this server never logged
+ * the txns before it. The zxids do not always show such a gap, for example if it ends with an epoch. So this
+ * class checks that replay reached each unusable snapshot.
  */
 export class UnusableSnapshots {
   /** Newest first. */
@@ -40,7 +40,10 @@ export class UnusableSnapshots {
     }
   }
 
-  /** The log lacks txns after `before`. @throws {RecoveryError} If one of these snapshots would have had them. */
+  /**
+   * The log lacks txns after `before`.
+   * @throws {RecoveryError} If one of these snapshots would have had them.
+   */
   onGap(before: Zxid): void {
     for (const snapshot of this.#snapshots) {
       if (snapshot.file.zxid > before) throw missingTxns(snapshot, before);
@@ -51,9 +54,11 @@ export class UnusableSnapshots {
    * Call it after replay. Nothing is missing before a snapshot in one of these cases:
    *
    * - The txn with its zxid was replayed.
-   * - It is cut short, and no newer txn exists: the server was killed while it wrote the file, and had acknowledged nothing since.
-   * - There may be no txn with its zxid, but the digest of a newer txn matches. That happens to a snapshot from before the
-   *   first txn of an epoch, and to one that is cut short and came from a leader that never got its quorum.
+   * - It is cut short, and no newer txn exists: the server was killed while it wrote the file, and had
+   *   acknowledged nothing since.
+   * - There may be no txn with its zxid, but the digest of a newer txn matches. That happens to a snapshot
+   *   from before the first txn of an epoch, and to one that is cut short and came from a leader that never
+   *   got its quorum.
    *
    * @param loadedZxid Zxid of the loaded snapshot.
    * @param agreedZxid The newest txn after which the tree had the right digest.

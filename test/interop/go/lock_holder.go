@@ -8,7 +8,8 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// Holds a lock and writes, until standard input has a line. Prints "holds", then each event of its connection, then "done".
+// Holds a lock and writes, until standard input has a line. Prints "holds", then each event of its
+// connection, then "done".
 func holdLock(path string) {
 	conn, events, err := zk.Connect([]string{address}, 30*time.Second, zk.WithLogger(quiet{}))
 	must(err)

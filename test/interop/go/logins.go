@@ -11,8 +11,8 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// Connects without TLS, with it, and with a certificate, and prints "NAME ID…", the ids that the server knows. This client
-// has no TLS of its own, but takes a dialer.
+// Connects without TLS, with it, and with a certificate, and prints "NAME ID…", the ids that the server
+// knows. This client has no TLS of its own, but takes a dialer.
 func logIn(ca, identity string) {
 	trusted := x509.NewCertPool()
 	text, err := os.ReadFile(ca)

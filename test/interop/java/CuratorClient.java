@@ -23,7 +23,9 @@ import org.apache.curator.framework.recipes.nodes.PersistentNode;
 import org.apache.curator.retry.RetryNTimes;
 import org.apache.zookeeper.CreateMode;
 
-/** Drives a server with Curator's recipes. Argument: host:port, and optionally a part of the checks' names. */
+/**
+ * Drives a server with Curator's recipes. Argument: host:port, and optionally a part of the checks' names.
+ */
 public final class CuratorClient {
     private static String address;
     private static final AtomicInteger roots = new AtomicInteger();

@@ -21,8 +21,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 
 /**
- * The load of python/ensemble_load.py, with the same arguments, commands and journal, from Apache's own Java client:
- * it also checks the one-shot watches across servers.
+ * The load of python/ensemble_load.py, with the same arguments, commands and journal, from Apache's own Java
+ * client: it also checks the one-shot watches across servers.
  */
 public final class EnsembleLoad {
     private static final int WRITERS = 3;
@@ -43,7 +43,8 @@ public final class EnsembleLoad {
         for (int i = 0; i < WRITERS; i++) writers[i] = new Writer(i);
         for (Writer writer : writers) writer.open();
         for (Writer writer : writers) writer.prepare();
-        // A writer's server may lag behind its neighbour's. After a write of its own it has the neighbour's counter.
+        // A writer's server may lag behind its neighbour's. After a write of its own it has the neighbour's
+        // counter.
         for (Writer writer : writers) writer.zk.setData(writer.root, bytes("barrier"), -1);
         for (Writer writer : writers) writer.start();
         for (Writer writer : writers) writer.wrote.await();
@@ -230,7 +231,8 @@ public final class EnsembleLoad {
                     "version", stat.getVersion(), "zxid", stat.getMzxid());
             } catch (KeeperException.ConnectionLossException lost) {
                 note("unknown", getName(), "op", "set", "path", path, "data", wanted);
-                // A later write of the same session comes after the lost one or prevents it. A sync at the leader does neither.
+                // A later write of the same session comes after the lost one or prevents it. A sync at the
+                // leader does neither.
                 again(() -> zk.setData(root, bytes("barrier"), -1));
                 Stat stat = new Stat();
                 String data = new String(again(() -> zk.getData(path, false, stat)), UTF_8);
@@ -253,7 +255,10 @@ public final class EnsembleLoad {
             neighbourSeen = seen;
         }
 
-        /** Several writes in flight at once: those that one connection acknowledges are its first ones, in order. */
+        /**
+         * Several writes in flight at once: those that one connection acknowledges are its first ones, in
+         * order.
+         */
         private void burst() throws Exception {
             int connectionsBefore = connections;
             List<CompletableFuture<Object[]>> answers = new ArrayList<>();

@@ -5,8 +5,9 @@ import org.apache.curator.framework.recipes.leader.LeaderLatchListener;
 import org.apache.curator.retry.RetryNTimes;
 
 /**
- * Leads by Curator's LeaderLatch and writes, until standard input has a line. Prints "holds", then each event of its
- * connection and of its latch, then "done". It retries nothing. Arguments: host:port, path of the latch.
+ * Leads by Curator's LeaderLatch and writes, until standard input has a line. Prints "holds", then each event
+ * of its connection and of its latch, then "done". It retries nothing. Arguments: host:port, path of the
+ * latch.
  */
 public final class LatchHolder {
     public static void main(String[] args) throws Exception {

@@ -9,8 +9,8 @@ import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.retry.RetryOneTime;
 
 /**
- * Measures Curator's locks for `npm run bench:locks`. For each line `MEASURE MILLISECONDS` on standard input it prints a line
- * `COUNT MILLISECONDS CPU_MICROSECONDS`. Measures: cycles, threads, clients, successions.
+ * Measures Curator's locks for `npm run bench:locks`. For each line `MEASURE MILLISECONDS` on standard input
+ * it prints a line `COUNT MILLISECONDS CPU_MICROSECONDS`. Measures: cycles, threads, clients, successions.
  *
  * Argument: address of the server.
  */
@@ -93,7 +93,9 @@ public class LockBench {
     return count.get();
   }
 
-  /** The leader closes its session, and the next in line takes over: each time with a new session in the line. */
+  /**
+   * The leader closes its session, and the next in line takes over: each time with a new session in the line.
+   */
   static int successions(String address, long end) throws Exception {
     CuratorFramework leader = connect(address);
     LeaderLatch latch = new LeaderLatch(leader, "/bench/leader");

@@ -10,8 +10,8 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 
 /**
- * Takes a lock of Curator's again and again until standard input ends. While it has the lock it creates the znode /in for
- * a moment, which fails if somebody else has the lock too. Prints "HOLDS OVERLAPS".
+ * Takes a lock of Curator's again and again until standard input ends. While it has the lock it creates the
+ * znode /in for a moment, which fails if somebody else has the lock too. Prints "HOLDS OVERLAPS".
  *
  * Arguments: kind (mutex, write, semaphore), path, address of the server.
  */

@@ -18,8 +18,8 @@ import org.apache.zookeeper.data.ClientInfo;
 import org.apache.zookeeper.util.ServiceUtils;
 
 /**
- * Connects in several ways. Arguments: client, shell or curator, an address and a properties file of Apache's client, and so
- * on. Prints "WHO FILE ID…", the ids that the server knows, or "WHO FILE failed: why".
+ * Connects in several ways. Arguments: client, shell or curator, an address and a properties file of Apache's
+ * client, and so on. Prints "WHO FILE ID…", the ids that the server knows, or "WHO FILE failed: why".
  */
 public final class Logins {
     private static final ByteArrayOutputStream printedByShell = new ByteArrayOutputStream();

@@ -169,7 +169,8 @@ class Writer(threading.Thread):
             stat = self.client.set(path, wanted.encode(), version=self.counter)
         except LOST:
             self.note("unknown", op="set", path=path, data=wanted)
-            # A later write of the same session comes after the lost one or prevents it. A sync at the leader does neither.
+            # A later write of the same session comes after the lost one or prevents it. A sync at the leader
+            # does neither.
             self.again(lambda: self.client.set(self.root, b"barrier"))
             data, stat = self.again(lambda: self.client.get(path))
             if data.decode() != str(stat.version) or stat.version not in (self.counter, self.counter + 1):

@@ -31,8 +31,8 @@ interface Chain {
   /** In broadcast. Then what it applies is committed. */
   isServing: boolean;
   /**
-   * Zxids in its log or tree, ascending. After the first `length` of them come those that a restart may find again: a crash can
-   * bring back what a failing disk had seemed to lose.
+   * Zxids in its log or tree, ascending. After the first `length` of them come those that a restart may find
+   * again: a crash can bring back what a failing disk had seemed to lose.
    */
   zxids: number[];
   length: number;
@@ -43,8 +43,9 @@ interface Chain {
 }
 
 /**
- * The one history that the ensemble agreed on, derived from the traces of its servers: the proposals, what each server logged,
- * and what was committed. It checks nothing: the checkers compare servers and clients with it.
+ * The one history that the ensemble agreed on, derived from the traces of its servers: the proposals, what
+ * each server logged, and what was committed. It checks nothing: the checkers compare servers and clients
+ * with it.
  */
 export class AgreedHistory {
   readonly znodes = new ZnodeHistory();
@@ -69,8 +70,8 @@ export class AgreedHistory {
   }
 
   /**
-   * Keeps only the present state and the newest txn. For histories that would fill the memory. No client may go on, and no server
-   * may be asked for an earlier state.
+   * Keeps only the present state and the newest txn. For histories that would fill the memory. No client may
+   * go on, and no server may be asked for an earlier state.
    */
   forgetPast(): void {
     const last = this.#committed.at(-1);
@@ -108,7 +109,10 @@ export class AgreedHistory {
     return this.#byZxid.get(zxid);
   }
 
-  /** @returns True if a reply shows a txn that only the log of a read-only server has. The next leader decides about it. */
+  /**
+   * @returns True if a reply shows a txn that only the log of a read-only server has. The next leader decides
+   *   about it.
+   */
   isUndecided({ isReadOnly, zxid }: { readonly isReadOnly: boolean; readonly zxid: number }): boolean {
     return isReadOnly && counterOf(zxid) !== 0 && !this.#byZxid.has(zxid);
   }

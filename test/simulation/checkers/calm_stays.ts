@@ -5,8 +5,9 @@ import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.t
 import { decodeEntry } from "./znode_history.ts";
 
 /**
- * Without faults nothing is lost: a server that serves keeps its leader, and no session ends while its client is connected and
- * wants it. Latency, split packets, names without an address for a moment and clocks that differ are no faults.
+ * Without faults nothing is lost: a server that serves keeps its leader, and no session ends while its client
+ * is connected and wants it. Latency, split packets, names without an address for a moment and clocks that
+ * differ are no faults.
  */
 export class CalmStays implements Checker {
   readonly property = "CalmStays";

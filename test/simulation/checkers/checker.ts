@@ -50,7 +50,10 @@ export interface Checker {
   onClient?(event: ClientEvent): void;
   /** All faults are healed and everything is quiet. */
   onQuiet?(): void;
-  /** All clients have ended. From now on the history has only the present state, and nothing of how it came about. */
+  /**
+   * All clients have ended. From now on the history has only the present state, and nothing of how it came
+   * about.
+   */
   onForgotten?(): void;
 }
 

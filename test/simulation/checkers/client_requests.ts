@@ -6,8 +6,8 @@ import { isWrite, type MultiPart, type Operation, type Request } from "../client
 export interface Origin {
   readonly operation: Operation;
   /**
-   * `again`: an earlier txn carried out this request already. `late`: an earlier txn carried out a request that the
-   * client sent later.
+   * `again`: an earlier txn carried out this request already. `late`: an earlier txn carried out a request
+   * that the client sent later.
    */
   readonly problem: "again" | "late" | null;
   /** With a problem: the zxid of that earlier txn. */
@@ -21,8 +21,8 @@ interface Sent {
 }
 
 /**
- * Finds the request of a txn. The txn's request number does not help: some clients count from 1 again after each reconnect. But
- * clients write each value once, so the content of the txn identifies the request.
+ * Finds the request of a txn. The txn's request number does not help: some clients count from 1 again after
+ * each reconnect. But clients write each value once, so the content of the txn identifies the request.
  */
 export class ClientRequests {
   readonly #bySession = new Map<bigint, { readonly sent: Sent[]; next: number }>();
@@ -92,7 +92,10 @@ export function carriesOut(body: TxnBody, request: Request): boolean {
   }
 }
 
-/** @returns The request as parts. A write of ClickHouse Keeper becomes a multi if it has several changes to make, or none. */
+/**
+ * @returns The request as parts. A write of ClickHouse Keeper becomes a multi if it has several changes to
+ *   make, or none.
+ */
 function partsOf(request: Request): readonly MultiPart[] {
   switch (request.kind) {
     case "multi":

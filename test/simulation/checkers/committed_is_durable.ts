@@ -11,8 +11,8 @@ export interface Voters {
 /**
  * What is committed is on the stable storage of a quorum: no power cut can take it away.
  *
- * A server's log is durable as far as it said so. After a mere kill what it finds on its disk is not durable for
- * being there; after a power cut it is.
+ * A server's log is durable as far as it said so. After a mere kill what it finds on its disk is not durable
+ * for being there; after a power cut it is.
  */
 export class CommittedIsDurable implements Checker {
   readonly property = "CommittedIsDurable";
@@ -21,7 +21,9 @@ export class CommittedIsDurable implements Checker {
   readonly #fail: Fail;
   readonly #durable = new Map<number, number>();
   readonly #leading = new Set<number>();
-  /** Servers that have not started since their disks were damaged. What they acknowledged before still counts. */
+  /**
+   * Servers that have not started since their disks were damaged. What they acknowledged before still counts.
+   */
   readonly #damaged = new Set<number>();
   /** Servers with nothing but durable data on their disks. */
   readonly #clean = new Set<number>();

@@ -2,8 +2,8 @@ import type { TraceEvent } from "../../../src/base/trace.ts";
 import { type Checker, type Fail, zxidText } from "./checker.ts";
 
 /**
- * A server delivers what a leader has committed, and not before: a commit of the leader's own, or its having a quorum
- * for all that it began with.
+ * A server delivers what a leader has committed, and not before: a commit of the leader's own, or its having
+ * a quorum for all that it began with.
  */
 export class DeliveredIsCommitted implements Checker {
   readonly property = "DeliveredIsCommitted";

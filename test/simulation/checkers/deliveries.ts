@@ -52,8 +52,8 @@ export class Deliveries {
   }
 
   /**
-   * @returns The delivery that the event is; null when it is none. What a learner applies while it is synchronized is
-   *   none: its leader may have no quorum for it yet, and it serves no clients.
+   * @returns The delivery that the event is; null when it is none. What a learner applies while it is
+   *   synchronized is none: its leader may have no quorum for it yet, and it serves no clients.
    */
   onTrace(server: number, event: TraceEvent): Delivery | null {
     switch (event.kind) {

@@ -5,8 +5,9 @@ import type { AgreedHistory, Committed } from "./agreed_history.ts";
 import { type Checker, type Fail, zxidText } from "./checker.ts";
 
 /**
- * An ephemeral lives as long as its session. It is created while the session lives, and deleted by the txn that ends the
- * session or by its own delete. A session begins and ends once, and does nothing before or after.
+ * An ephemeral lives as long as its session. It is created while the session lives, and deleted by the txn
+ * that ends the session or by its own delete. A session begins and ends once, and does nothing before or
+ * after.
  */
 export class EphemeralsOnce implements Checker {
   readonly property = "EphemeralsOnce";
@@ -18,7 +19,9 @@ export class EphemeralsOnce implements Checker {
 
   readonly #localSessions: boolean;
 
-  /** @param localSessions A session may write before it begins for all; but it has no ephemerals until then. */
+  /**
+   * @param localSessions A session may write before it begins for all; but it has no ephemerals until then.
+   */
   constructor(history: AgreedHistory, fail: Fail, localSessions = false) {
     this.#fail = fail;
     this.#localSessions = localSessions;

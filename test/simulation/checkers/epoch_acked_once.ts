@@ -1,7 +1,10 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import type { Checker, Fail } from "./checker.ts";
 
-/** A follower's ack of an epoch counts only once. Else a leader could begin an epoch a second time (ZOOKEEPER-1343). */
+/**
+ * A follower's ack of an epoch counts only once. Else a leader could begin an epoch a second time
+ * (ZOOKEEPER-1343).
+ */
 export class EpochAckedOnce implements Checker {
   readonly property = "EpochAckedOnce";
   readonly #fail: Fail;

@@ -4,11 +4,12 @@ import { counterOf } from "../../../src/protocol/zxid.ts";
 import { type Checker, type EndOfProcess, type Fail, zxidText } from "./checker.ts";
 
 /**
- * A server that claims an epoch has everything on its disk that the epoch began with. Elections compare epochs
- * first: with the epoch and without the history it would win, and the others would cut off committed writes
- * (ZOOKEEPER-4643).
+ * A server that claims an epoch has everything on its disk that the epoch began with. Elections compare
+ * epochs first: with the epoch and without the history it would win, and the others would cut off committed
+ * writes (ZOOKEEPER-4643).
  *
- * What an epoch began with is committed only when the epoch is established. Otherwise a later leader may order it to be cut off.
+ * What an epoch began with is committed only when the epoch is established. Otherwise a later leader may
+ * order it to be cut off.
  */
 export class EpochHasHistory implements Checker {
   readonly property = "EpochHasHistory";
@@ -78,7 +79,8 @@ export class EpochHasHistory implements Checker {
       if (counterOf(newest) !== 0) this.#beginnings.set(epoch, newest);
       return;
     }
-    // A server that starts claims the epoch of its files, unless it knows that its data is damaged. Then its vote counts for nobody.
+    // A server that starts claims the epoch of its files, unless it knows that its data is damaged. Then its
+    // vote counts for nobody.
     if (state !== "FOLLOWING" && this.#logged.get(server) === untrustedZxid) return;
     const beginning = this.#beginnings.get(epoch) ?? 0;
     const durable = this.#durable.get(server) ?? 0;

@@ -8,7 +8,10 @@ export class Epochs implements Checker {
   readonly #fail: Fail;
   readonly #accepted = new Map<number, number>();
   readonly #current = new Map<number, number>();
-  /** Servers that have just started with data that they cannot read. The current epoch that they name may be a guess, which is on no disk. */
+  /**
+   * Servers that have just started with data that they cannot read. The current epoch that they name may be a
+   * guess, which is on no disk.
+   */
   readonly #guessing = new Set<number>();
 
   constructor(fail: Fail) {

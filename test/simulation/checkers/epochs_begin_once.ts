@@ -2,10 +2,12 @@ import type { TraceEvent } from "../../../src/base/trace.ts";
 import type { Checker, Fail } from "./checker.ts";
 
 /**
- * Each epoch has one leadership. Else there would be two histories of one epoch, which an election cannot tell apart. Two
- * quorums that accept the epoch have a server in common, whose second acceptance must not count (ZOOKEEPER-1343).
+ * Each epoch has one leadership. Else there would be two histories of one epoch, which an election cannot
+ * tell apart. Two quorums that accept the epoch have a server in common, whose second acceptance must not
+ * count (ZOOKEEPER-1343).
  *
- * The exception: all servers that had accepted the epoch have lost all their files. Then nothing is left of its first history.
+ * The exception: all servers that had accepted the epoch have lost all their files. Then nothing is left of
+ * its first history.
  */
 export class EpochsBeginOnce implements Checker {
   readonly property = "EpochsBeginOnce";

@@ -3,8 +3,8 @@ import { type Checker, type Fail, zxidText } from "./checker.ts";
 import type { ReferenceTree } from "./reference_tree.ts";
 
 /**
- * At each zxid the tree of every server has the digest of a plain tree that got the agreed history and nothing else. A tree that is
- * loaded from disk also has as many sessions.
+ * At each zxid the tree of every server has the digest of a plain tree that got the agreed history and
+ * nothing else. A tree that is loaded from disk also has as many sessions.
  */
 export class EqualDigests implements Checker {
   readonly property = "EqualDigests";

@@ -2,7 +2,10 @@ import type { TraceEvent } from "../../../src/base/trace.ts";
 import { epochOf } from "../../../src/protocol/zxid.ts";
 import { type Checker, type Fail, zxidText } from "./checker.ts";
 
-/** Within one server, txns of a lower epoch are delivered before those of a higher one (TLA+ GlobalPrimaryOrder). */
+/**
+ * Within one server, txns of a lower epoch are delivered before those of a higher one (TLA+
+ * GlobalPrimaryOrder).
+ */
 export class GlobalPrimaryOrder implements Checker {
   readonly property = "GlobalPrimaryOrder";
   readonly #fail: Fail;

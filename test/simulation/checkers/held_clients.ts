@@ -15,12 +15,18 @@ export interface ProcessTime {
 
 export type ProcessTimes = (node: number) => ProcessTime | null;
 
-/** @returns When a held connection is due to be closed, by its server's clock. The guide promises these numbers. */
+/**
+ * @returns When a held connection is due to be closed, by its server's clock. The guide promises these
+ *   numbers.
+ */
 function deadlineOf({ heardMs, timeoutMs }: Extract<TraceEvent, { kind: "hold" }>): number {
   return heardMs + Math.min(2000, 0.3 * timeoutMs);
 }
 
-/** A server that has a role again in time, and has only been sent the txns that it lacked, has not let its clients go. */
+/**
+ * A server that has a role again in time, and has only been sent the txns that it lacked, has not let its
+ * clients go.
+ */
 export class ClientsAreKept implements Checker {
   readonly property = "ClientsAreKept";
   readonly #times: ProcessTimes;

@@ -1,7 +1,9 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import { type Checker, type Fail, zxidText } from "./checker.ts";
 
-/** Every txn that a server delivers was proposed by some leader, under that zxid only once (TLA+ Integrity). */
+/**
+ * Every txn that a server delivers was proposed by some leader, under that zxid only once (TLA+ Integrity).
+ */
 export class Integrity implements Checker {
   readonly property = "Integrity";
   readonly #fail: Fail;

@@ -9,8 +9,8 @@ interface Data {
 }
 
 /**
- * A leader begins its epoch only if no learner that has acked the epoch has newer data. Else it would tell that learner to cut
- * off txns that may be committed.
+ * A leader begins its epoch only if no learner that has acked the epoch has newer data. Else it would tell
+ * that learner to cut off txns that may be committed.
  */
 export class LeaderHasNewestData implements Checker {
   readonly property = "LeaderHasNewestData";

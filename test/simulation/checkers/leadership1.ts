@@ -1,7 +1,10 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import type { Checker, Fail } from "./checker.ts";
 
-/** No two servers lead, in synchronization or broadcast, with the same epoch at the same time (TLA+ Leadership1). */
+/**
+ * No two servers lead, in synchronization or broadcast, with the same epoch at the same time (TLA+
+ * Leadership1).
+ */
 export class Leadership1 implements Checker {
   readonly property = "Leadership1";
   readonly #fail: Fail;

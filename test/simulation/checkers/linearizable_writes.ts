@@ -6,8 +6,8 @@ import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.t
 import type { ZnodeHistory } from "./znode_history.ts";
 
 /**
- * Writes are linearizable: their order is that of their zxids and agrees with real time, each reply fits the state before the
- * write, and each txn can follow those before it.
+ * Writes are linearizable: their order is that of their zxids and agrees with real time, each reply fits the
+ * state before the write, and each txn can follow those before it.
  */
 export class LinearizableWrites implements Checker {
   readonly property = "LinearizableWrites";

@@ -5,7 +5,10 @@ import { type Checker, type Fail, zxidText } from "./checker.ts";
 /** What a mirror may send. The only ACK is that of NEWLEADER, which counts for members alone. */
 const allowed: ReadonlySet<string> = new Set(["ACKEPOCH", "ACK", "PING"]);
 
-/** A mirror (`zoon mirror`) forwards no request and acknowledges no txn, and leaders do not take it for a member. */
+/**
+ * A mirror (`zoon mirror`) forwards no request and acknowledges no txn, and leaders do not take it for a
+ * member.
+ */
 export class MirrorHasNoSay implements Checker {
   readonly property = "MirrorHasNoSay";
   readonly #mirror: number | undefined;

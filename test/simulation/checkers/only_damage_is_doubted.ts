@@ -11,15 +11,18 @@ export interface Disks {
 }
 
 /**
- * A server trusts its data, unless its disk has changed or lost some. A server without trust takes the data of its leader, which
- * would hide that it had written wrong files itself.
+ * A server trusts its data, unless its disk has changed or lost some. A server without trust takes the data
+ * of its leader, which would hide that it had written wrong files itself.
  */
 export class OnlyDamageIsDoubted implements Checker {
   readonly property = "OnlyDamageIsDoubted";
   readonly #disks: Disks;
   readonly #fail: Fail;
   readonly #damaged = new Set<number>();
-  /** Servers that were interrupted while a leader's data replaced their own: by a crash, or by a txn that the disk refused. */
+  /**
+   * Servers that were interrupted while a leader's data replaced their own: by a crash, or by a txn that the
+   * disk refused.
+   */
   readonly #doubtful = new Set<number>();
 
   constructor(disks: Disks, fail: Fail) {

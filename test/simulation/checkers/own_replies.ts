@@ -6,8 +6,8 @@ import type { AgreedHistory } from "./agreed_history.ts";
 import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.ts";
 
 /**
- * No client gets the reply of another request. The reply to a write, also an error, belongs to a txn of the same session that
- * was proposed after the write was sent and that answers no other write.
+ * No client gets the reply of another request. The reply to a write, also an error, belongs to a txn of the
+ * same session that was proposed after the write was sent and that answers no other write.
  */
 export class OwnReplies implements Checker {
   readonly property = "OwnReplies";

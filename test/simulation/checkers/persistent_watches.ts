@@ -24,7 +24,10 @@ interface Watcher {
   nextEvent: number;
 }
 
-/** @returns True if a persistent watch at `watched` has to report an event. A recursive one reports no children events. */
+/**
+ * @returns True if a persistent watch at `watched` has to report an event. A recursive one reports no
+ *   children events.
+ */
 export function tellsOf(
   watched: { readonly path: string; readonly isRecursive: boolean },
   event: { readonly type: number; readonly path: string },
@@ -35,8 +38,8 @@ export function tellsOf(
 }
 
 /**
- * A persistent watch reports every change once, before any state that contains it. It does not report what happened while its
- * client was disconnected.
+ * A persistent watch reports every change once, before any state that contains it. It does not report what
+ * happened while its client was disconnected.
  */
 export class PersistentWatches implements Checker {
   readonly property = "PersistentWatches";

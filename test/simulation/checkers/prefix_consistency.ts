@@ -3,8 +3,8 @@ import { zxidText } from "./checker.ts";
 import { type Delivery, DeliveryChecker } from "./deliveries.ts";
 
 /**
- * The committed txns of any two servers agree up to the shorter list (TLA+ PrefixConsistency): each txn that a server applies
- * is the next one of the agreed history, byte for byte.
+ * The committed txns of any two servers agree up to the shorter list (TLA+ PrefixConsistency): each txn that
+ * a server applies is the next one of the agreed history, byte for byte.
  */
 export class PrefixConsistency extends DeliveryChecker {
   readonly property = "PrefixConsistency";

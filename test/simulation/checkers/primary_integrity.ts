@@ -5,8 +5,8 @@ import { type Checker, type Fail, zxidText } from "./checker.ts";
 import { Deliveries } from "./deliveries.ts";
 
 /**
- * A leader in broadcast has itself delivered every txn of a lower epoch that any of its followers in broadcast has
- * (TLA+ PrimaryIntegrity).
+ * A leader in broadcast has itself delivered every txn of a lower epoch that any of its followers in
+ * broadcast has (TLA+ PrimaryIntegrity).
  */
 export class PrimaryIntegrity implements Checker {
   readonly property = "PrimaryIntegrity";

@@ -17,8 +17,8 @@ const needsQuorum: ReadonlySet<TraceEvent["kind"]> = new Set([
 ]);
 
 /**
- * A read-only server answers reads and nothing else: it refuses every write with NOTREADONLY, and continues no global session.
- * No other server refuses a write with that error.
+ * A read-only server answers reads and nothing else: it refuses every write with NOTREADONLY, and continues
+ * no global session. No other server refuses a write with that error.
  */
 export class ReadOnlyServers implements Checker {
   readonly property = "ReadOnlyServers";

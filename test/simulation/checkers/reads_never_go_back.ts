@@ -2,8 +2,8 @@ import { describe } from "./acknowledged_writes.ts";
 import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.ts";
 
 /**
- * A session never sees an older state than before, on any server: the zxids of its replies do not fall, also when the session
- * of a read-only server becomes another one elsewhere.
+ * A session never sees an older state than before, on any server: the zxids of its replies do not fall, also
+ * when the session of a read-only server becomes another one elsewhere.
  */
 export class ReadsNeverGoBack implements Checker {
   readonly property = "ReadsNeverGoBack";

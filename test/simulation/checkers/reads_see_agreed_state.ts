@@ -7,8 +7,8 @@ import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.t
 import type { ZnodeHistory } from "./znode_history.ts";
 
 /**
- * A read shows the state that the agreed history has at the reply's zxid, and that zxid is committed. Only a read-only server
- * may show txns of its log beyond that.
+ * A read shows the state that the agreed history has at the reply's zxid, and that zxid is committed. Only a
+ * read-only server may show txns of its log beyond that.
  */
 export class ReadsSeeAgreedState implements Checker {
   readonly property = "ReadsSeeAgreedState";

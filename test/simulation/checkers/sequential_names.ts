@@ -2,7 +2,10 @@ import { describe } from "./acknowledged_writes.ts";
 import type { AgreedHistory, Committed } from "./agreed_history.ts";
 import { type Checker, type Fail, zxidText } from "./checker.ts";
 
-/** The numbers of sequential znodes rise with their txns, and none is used twice, also after the znode was deleted. */
+/**
+ * The numbers of sequential znodes rise with their txns, and none is used twice, also after the znode was
+ * deleted.
+ */
 export class SequentialNames implements Checker {
   readonly property = "SequentialNames";
   readonly #history: AgreedHistory;

@@ -5,8 +5,9 @@ import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.t
 export type SyncExcuse = (sync: Operation, missed: Operation) => boolean;
 
 /**
- * After a sync a client sees every write that was acknowledged before the sync was sent. That also holds if there is a new
- * leader that the client's server does not know yet. Apache does not promise that, so it may be excused.
+ * After a sync a client sees every write that was acknowledged before the sync was sent. That also holds if
+ * there is a new leader that the client's server does not know yet. Apache does not promise that, so it may
+ * be excused.
  */
 export class SyncIsFresh implements Checker {
   readonly property = "SyncIsFresh";

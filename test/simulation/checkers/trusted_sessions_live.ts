@@ -11,8 +11,8 @@ export interface Clocks {
 }
 
 /**
- * No client trusts a session whose end is committed, so a lock has one holder. A client trusts its session while
- * it is connected, for two thirds of the timeout from the time when the last reply was sent.
+ * No client trusts a session whose end is committed, so a lock has one holder. A client trusts its session
+ * while it is connected, for two thirds of the timeout from the time when the last reply was sent.
  */
 export class TrustedSessionsLive implements Checker {
   readonly property = "TrustedSessionsLive";

@@ -34,8 +34,8 @@ const kinds: Readonly<Record<number, readonly WatchKind[]>> = {
 };
 
 /**
- * A client gets the event of a watched znode before it sees any state with the change, also after its session moved to another
- * server. It gets no event that it does not watch for.
+ * A client gets the event of a watched znode before it sees any state with the change, also after its session
+ * moved to another server. It gets no event that it does not watch for.
  */
 export class WatchBeforeData implements Checker {
   readonly property = "WatchBeforeData";

@@ -41,8 +41,8 @@ interface Track {
 const text = new TextDecoder();
 
 /**
- * Every znode at every zxid, rebuilt from the txns by separate rules: the right reply to any read. Times, ACLs and everything
- * below `/zookeeper` are left out.
+ * Every znode at every zxid, rebuilt from the txns by separate rules: the right reply to any read. Times,
+ * ACLs and everything below `/zookeeper` are left out.
  */
 export class ZnodeHistory {
   /** Everything that happened, in order. */

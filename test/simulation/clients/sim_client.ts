@@ -73,7 +73,10 @@ export class SimClient implements SessionObserver {
     this.#session?.dropConnection();
   }
 
-  /** Moves to another connection, while a last write is held up on the old one. @param onMoved Gets what lets that write arrive. */
+  /**
+   * Moves to another connection, while a last write is held up on the old one.
+   * @param onMoved Gets what lets that write arrive.
+   */
   moveBeforeWrite(onMoved: (deliver: () => void) => void): void {
     const data = `${this.name} is late ${++this.#lateWrites}`;
     this.#parts.process.take("io", () => {

@@ -32,11 +32,17 @@ export interface Notification {
 
 /** Gets all events of a session, in order. */
 export interface SessionObserver {
-  /** The local session of a read-only server continues as this one, with its watches and the newest zxid it saw. */
+  /**
+   * The local session of a read-only server continues as this one, with its watches and the newest zxid it
+   * saw.
+   */
   onRenewed(session: SimSession, before: bigint): void;
   /** A connection serves the session; the first one has made it. */
   onConnected(session: SimSession, server: number): void;
-  /** The client has a sign that its session lives. @param sentMs When the server sent that, in virtual time. */
+  /**
+   * The client has a sign that its session lives.
+   * @param sentMs When the server sent that, in virtual time.
+   */
   onAssured(session: SimSession, sentMs: number): void;
   /** There is no connection any more. */
   onDisconnected(session: SimSession): void;
@@ -53,8 +59,8 @@ export interface SessionObserver {
 const frameBytesMax = 16 * 1024 * 1024;
 
 /**
- * A client's session. Connections and timeouts are those of the product's client (`SessionMachine`). Requests are recorded one
- * by one, so that checkers see every header and their order.
+ * A client's session. Connections and timeouts are those of the product's client (`SessionMachine`). Requests
+ * are recorded one by one, so that checkers see every header and their order.
  */
 export class SimSession implements SessionEffects, FrameHandler {
   readonly client: string;

@@ -46,8 +46,8 @@ export interface WorkloadSettings {
 }
 
 /**
- * Draws a client's next request: on few znodes, so that clients conflict. Each value is written once, so that a read identifies
- * the write.
+ * Draws a client's next request: on few znodes, so that clients conflict. Each value is written once, so that
+ * a read identifies the write.
  */
 export class Workload {
   readonly #client: string;
@@ -156,7 +156,10 @@ export class Workload {
     }
   }
 
-  /** A write of ClickHouse Keeper, or a multi with some, where other requests create and delete znodes and their children. */
+  /**
+   * A write of ClickHouse Keeper, or a multi with some, where other requests create and delete znodes and
+   * their children.
+   */
   #keeper(): Request {
     const chance = this.#chance;
     const path = () => chance.happens(0.6) ? this.#name() : `${this.#name()}/c`;

@@ -5,7 +5,9 @@ import { isOfDisk, type Sickness } from "./sickness.ts";
 
 /** Longest wait for a write or a read, and greatest age of a read. */
 const usualMs = 1000;
-/** Longest time from the loss of a leader to the next write, for each sick server that may win the election. */
+/**
+ * Longest time from the loss of a leader to the next write, for each sick server that may win the election.
+ */
 const electionMs = 3000;
 /** Longest pause of the client between two rounds of attempts to connect. */
 const backOffMs = 1000;
@@ -43,10 +45,13 @@ export function complaintOf(probe: Probe, course: Course): [property: string, me
   ];
 }
 
-/** A healthy server serves its clients, and so does one with a sick disk, unless a sick leader keeps it out. */
+/**
+ * A healthy server serves its clients, and so does one with a sick disk, unless a sick leader keeps it out.
+ */
 function mustServe(server: SimServer, { sick }: Course): boolean {
   const own = sick.get(server);
-  // Such a leader keeps its quorum. Of two servers, the one with the higher id dials the other's election port.
+  // Such a leader keeps its quorum. Of two servers, the one with the higher id dials the other's election
+  // port.
   const mayStayOut = [...sick].some(([{ id }, sickness]) =>
     sickness === "oneWayLink" || (sickness === "electionPort" && id < server.id)
   );

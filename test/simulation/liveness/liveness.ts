@@ -4,8 +4,10 @@
  *
  * 1. Perhaps ordinary faults happen for a while, and heal.
  * 2. A minority falls sick (`sickness.ts`). The others are a quorum, and stay healthy.
- * 3. Perhaps the sick servers get a chance to lead: by `rqld`, by `preferredLeaders`, or by a restart of the leader.
- * 4. Clients record their waits and the age of their reads (`probe.ts`). These must keep bounds (`bounds.ts`).
+ * 3. Perhaps the sick servers get a chance to lead: by `rqld`, by `preferredLeaders`, or by a restart of the
+ *    leader.
+ * 4. Clients record their waits and the age of their reads (`probe.ts`). These must keep bounds
+ *    (`bounds.ts`).
  *
  * Only then all is healed, and the run ends as any other. All checkers of safety run throughout.
  */

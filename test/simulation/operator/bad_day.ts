@@ -35,7 +35,8 @@ const resumeMs = 600_000;
 type Trace = (line: string) => void;
 
 /**
- * @param scene The result of the plan's steps, if it is known. If all servers are stopped in it, the steps are not played.
+ * @param scene The result of the plan's steps, if it is known. If all servers are stopped in it, the steps
+ *   are not played.
  * @throws {ScenarioFailure} If a property is broken.
  */
 export function playBadDay(plan: Plan, trace?: Trace, scene?: Scene): void {

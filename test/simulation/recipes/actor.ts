@@ -29,8 +29,8 @@ export interface ActorOptions extends ClientOptions {
 }
 
 /**
- * A program with the shipped client and recipes on a machine of its own in the simulation. Promise jobs run to their end
- * within each event, so time moves only between them.
+ * A program with the shipped client and recipes on a machine of its own in the simulation. Promise jobs run
+ * to their end within each event, so time moves only between them.
  */
 export class Actor {
   readonly name: string;

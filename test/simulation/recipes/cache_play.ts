@@ -7,8 +7,8 @@ import type { ChaosWorld, Play } from "./chaos.ts";
 const root = "/cached";
 
 /**
- * One actor changes a subtree, the others keep it in memory. Cache: when all is quiet, each of them holds what the servers
- * hold, and says that it is current.
+ * One actor changes a subtree, the others keep it in memory. Cache: when all is quiet, each of them holds
+ * what the servers hold, and says that it is current.
  */
 export class CachePlay implements Play {
   #isQuiet = false;

@@ -17,7 +17,10 @@ function renew(actor: Actor): void {
   if (actor.zk.state === "expired" || actor.zk.state === "closed") actor.reconnect();
 }
 
-/** Actors add 1 to one counter. Counts: each addition that was acknowledged is in the sum once, any other at most once. */
+/**
+ * Actors add 1 to one counter. Counts: each addition that was acknowledged is in the sum once, any other at
+ * most once.
+ */
 export class CounterPlay implements Play {
   readonly #add: (zk: ZooKeeper) => Promise<unknown>;
   #certain = 0;
@@ -54,8 +57,8 @@ export class CounterPlay implements Play {
 export const counterPath = "/counters/one";
 
 /**
- * Some actors put items in, others take them, and give some back. Items: each that was acknowledged is done in the end, and
- * none comes back once it is done.
+ * Some actors put items in, others take them, and give some back. Items: each that was acknowledged is done
+ * in the end, and none comes back once it is done.
  */
 export class QueuePlay implements Play {
   readonly #put: (zk: ZooKeeper, text: string) => Promise<unknown>;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /**
- * Plays recipes under faults, one seed after another, and stops at the first property that does not hold. A process of its
- * own, as killed servers leave promises behind that `bun test` takes for failures.
+ * Plays recipes under faults, one seed after another, and stops at the first property that does not hold. A
+ * process of its own, as killed servers leave promises behind that `bun test` takes for failures.
  *
  * Usage: bun test/simulation/recipes/run_seeds.ts NAME [--seed 1] [--seeds 8] [--trace]
  */

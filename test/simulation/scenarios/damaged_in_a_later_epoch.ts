@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** One of four servers is lost for good, and one has begun an epoch of which the others know nothing, before its disk was damaged. */
+/**
+ * One of four servers is lost for good, and one has begun an epoch of which the others know nothing, before
+ * its disk was damaged.
+ */
 export const damagedInALaterEpoch: Scenario = {
   name: "damaged-in-a-later-epoch",
   summary:

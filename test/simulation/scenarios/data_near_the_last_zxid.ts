@@ -3,8 +3,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * A standalone server's zxids run over from one epoch into the next at the 2^32nd txn. Three servers start as an ensemble
- * with data from just below that point: they must begin a new epoch instead of counting on.
+ * A standalone server's zxids run over from one epoch into the next at the 2^32nd txn. Three servers start as
+ * an ensemble with data from just below that point: they must begin a new epoch instead of counting on.
  */
 export const dataNearTheLastZxid: Scenario = {
   name: "data-near-the-last-zxid",

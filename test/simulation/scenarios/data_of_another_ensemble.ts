@@ -4,8 +4,8 @@ import { Stage } from "./stage.ts";
 const historyFiles = ["/data/version-2/.zoon.epochs", "/data/version-2/epochHistory"];
 
 /**
- * A server gets the data directory of another ensemble, which is newer than that of its own. All data is from a release that kept no
- * fingerprints of epochs, so they come from the logs.
+ * A server gets the data directory of another ensemble, which is newer than that of its own. All data is from
+ * a release that kept no fingerprints of epochs, so they come from the logs.
  */
 export const dataOfAnotherEnsemble: Scenario = {
   name: "data-of-another-ensemble",

@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** With `db.autocreate=false` a server that has lost its disk joins without a vote until a leader has sent it the data. */
+/**
+ * With `db.autocreate=false` a server that has lost its disk joins without a vote until a leader has sent it
+ * the data.
+ */
 export const emptyDiskWithoutVote: Scenario = {
   name: "empty-disk-without-vote",
   summary:

@@ -9,8 +9,8 @@ import { event, Stage } from "./stage.ts";
 const syncs = 5;
 
 /**
- * A change leaves one old server, the leader, among two new ones: while it is not committed, those of the old and those
- * of the new must elect, and the new are no members yet.
+ * A change leaves one old server, the leader, among two new ones: while it is not committed, those of the old
+ * and those of the new must elect, and the new are no members yet.
  */
 export const joinersNeeded: Scenario = {
   name: "joiners-needed",

@@ -2,8 +2,9 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * A killed process leaves what it wrote in the memory of its machine, and its next start reads it. Such txns are on no disk
- * yet. A server that votes with them must fsync them first, or they are lost after a client has read them.
+ * A killed process leaves what it wrote in the memory of its machine, and its next start reads it. Such txns
+ * are on no disk yet. A server that votes with them must fsync them first, or they are lost after a client
+ * has read them.
  */
 export const killedBeforeItsFsync: Scenario = {
   name: "killed-before-its-fsync",

@@ -3,7 +3,10 @@ import { ports } from "../sim_config.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** With local sessions, a leader takes writes of sessions that it does not know. One that it has closed must not pass for such a one. */
+/**
+ * With local sessions, a leader takes writes of sessions that it does not know. One that it has closed must
+ * not pass for such a one.
+ */
 export const lateWriteOfAClosedSession: Scenario = {
   name: "late-write-of-a-closed-session",
   summary:

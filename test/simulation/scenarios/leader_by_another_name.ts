@@ -4,7 +4,10 @@ import { machineOf } from "../../kit/sim_server.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** A leader steps down when a reconfiguration moves it to another machine, but not when only its host is spelled otherwise. */
+/**
+ * A leader steps down when a reconfiguration moves it to another machine, but not when only its host is
+ * spelled otherwise.
+ */
 export const leaderByAnotherName: Scenario = {
   name: "leader-by-another-name",
   summary: "A reconfiguration that names the leader's host by its address leaves it in place",

@@ -8,8 +8,8 @@ const runs = 120;
 const startMsMax = 400;
 
 /**
- * Server 1 does not list server 3 yet, as in every rolling change. It elected server 2 again and again, each time in a new
- * round, and so kept servers 2 and 3 from agreeing.
+ * Server 1 does not list server 3 yet, as in every rolling change. It elected server 2 again and again, each
+ * time in a new round, and so kept servers 2 and 3 from agreeing.
  */
 export const listsThatDiffer: Scenario = {
   name: "lists-that-differ",

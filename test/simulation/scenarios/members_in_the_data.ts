@@ -2,7 +2,10 @@ import { noFaults } from "../parameters.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** The files beside zoo.cfg are set back to before a reconfiguration, as by a tool that manages them. The txn log still has it. */
+/**
+ * The files beside zoo.cfg are set back to before a reconfiguration, as by a tool that manages them. The txn
+ * log still has it.
+ */
 export const membersInTheData: Scenario = {
   name: "members-in-the-data",
   summary: "The first election after a start needs a quorum of the members that only the data names",

@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** A leader waits 100 ms for its followers here. That is less than a server without data waits before it votes. */
+/**
+ * A leader waits 100 ms for its followers here. That is less than a server without data waits before it
+ * votes.
+ */
 export const mostDisksEmpty: Scenario = {
   name: "most-disks-empty",
   summary: "Servers with empty disks follow the one with data as soon as they have elected it",

@@ -2,8 +2,9 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * An elected leader may lack txns of a server that the voters did not hear. If that server follows before the epoch has begun,
- * it must lead instead. Otherwise its txns would be cut off, and one could have been committed.
+ * An elected leader may lack txns of a server that the voters did not hear. If that server follows before the
+ * epoch has begun, it must lead instead. Otherwise its txns would be cut off, and one could have been
+ * committed.
  */
 export const newerThanItsLeader: Scenario = {
   name: "newer-than-its-leader",

@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** An observer that finds no leader takes part in the election: a change that it has missed may have given it a vote. */
+/**
+ * An observer that finds no leader takes part in the election: a change that it has missed may have given it
+ * a vote.
+ */
 export const observerHelps: Scenario = {
   name: "observer-helps",
   summary: "An observer that took part in an election, and has no vote, serves as an observer",

@@ -37,7 +37,10 @@ const patientFollower: Scenario = {
   },
 };
 
-/** As with Apache, nobody is given up before `syncLimit`. With short ticks, sessions end right at their timeout. */
+/**
+ * As with Apache, nobody is given up before `syncLimit`. With short ticks, sessions end right at their
+ * timeout.
+ */
 const withoutBeats = { tickMs: 200, syncLimit: 50, silentLeaderMs: 0 } satisfies StageOptions;
 
 const cutOffLearner: Scenario = {

@@ -38,7 +38,9 @@ const changes: readonly Change[] = [
 /** Bound of the events that are tried for each change. */
 const pointsMax = 200;
 
-/** After a change was proposed, its old and its new voters are needed to elect a leader until it is committed. */
+/**
+ * After a change was proposed, its old and its new voters are needed to elect a leader until it is committed.
+ */
 export const powerFailsDuringChanges: Scenario = {
   name: "power-fails-during-changes",
   summary:

@@ -2,9 +2,9 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * Two of three servers lose their disks, and an operator lets them start a new history while the third is off. It returns with the old data and
- * a later epoch than theirs. Were it to lead, the two would cut their logs at zxids that mean other txns to it, and no
- * two trees would be equal again.
+ * Two of three servers lose their disks, and an operator lets them start a new history while the third is
+ * off. It returns with the old data and a later epoch than theirs. Were it to lead, the two would cut their
+ * logs at zxids that mean other txns to it, and no two trees would be equal again.
  */
 export const quorumLostItsData: Scenario = {
   name: "quorum-lost-its-data",

@@ -4,8 +4,9 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * A server that was removed comes back by an operator's hand, with its old data and a zoo.cfg that lists it, and meets
- * first the one that has not logged its removal. Together they were a quorum before it, and are none now.
+ * A server that was removed comes back by an operator's hand, with its old data and a zoo.cfg that lists it,
+ * and meets first the one that has not logged its removal. Together they were a quorum before it, and are
+ * none now.
  */
 export const returnedAfterRemoval: Scenario = {
   name: "returned-after-removal",

@@ -233,7 +233,9 @@ const leaderStandsStill: Scenario = {
   },
 };
 
-/** The power fails while a server shows txns that its log does not have. No server may take that for damage. */
+/**
+ * The power fails while a server shows txns that its log does not have. No server may take that for damage.
+ */
 function cutPowerAheadOfDisk(options: StageOptions, whose: "its own" | "all"): void {
   for (const isLeader of [false, true]) {
     // Before and after the server has found that it is sick.

@@ -1,7 +1,9 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** A learner says nothing until it has all that it lacks. Over a slow link that takes longer than initLimit. */
+/**
+ * A learner says nothing until it has all that it lacks. Over a slow link that takes longer than initLimit.
+ */
 export const slowCatchUp: Scenario = {
   name: "slow-catch-up",
   summary: "A follower that lacks many txns gets them over a slow link in one attempt",

@@ -21,8 +21,8 @@ export interface StageOptions extends ParameterChanges {
   /** Changes a server's configuration. */
   readonly tune?: (id: number, config: ServerConfig) => ServerConfig;
   /**
-   * False for a scenario in which a quorum loses its disks (default: true). The checkers would report every txn that is
-   * lost with them, so the scenario compares the servers itself.
+   * False for a scenario in which a quorum loses its disks (default: true). The checkers would report every
+   * txn that is lost with them, so the scenario compares the servers itself.
    */
   readonly hasOneHistory?: boolean;
 }
@@ -31,7 +31,8 @@ export interface StageOptions extends ParameterChanges {
 const untilMsMax = 30_000;
 
 /**
- * An ensemble without random faults: the scenario causes each one. All checkers run, and a broken property ends the scenario.
+ * An ensemble without random faults: the scenario causes each one. All checkers run, and a broken property
+ * ends the scenario.
  */
 export class Stage {
   readonly ensemble: SimEnsemble;
@@ -266,7 +267,10 @@ export function cutPowerInEachCall(play: (calls: number) => boolean): void {
   for (let calls = 0; calls < callsMax; calls++) if (!play(calls)) return;
 }
 
-/** @returns A condition for {@link Stage.at}: this server has an event of that kind, and of that packet if one is named. */
+/**
+ * @returns A condition for {@link Stage.at}: this server has an event of that kind, and of that packet if one
+ *   is named.
+ */
 export function event(
   server: SimServer | null,
   kind: TraceEvent["kind"],

@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** ZooKeeper's guide: "sync is not currently a quorum operation"; Jepsen called sync and a read not linearizable for it. */
+/**
+ * ZooKeeper's guide: "sync is not currently a quorum operation"; Jepsen called sync and a read not
+ * linearizable for it.
+ */
 export const syncAtADeposedLeader: Scenario = {
   name: "sync-at-a-deposed-leader",
   summary:

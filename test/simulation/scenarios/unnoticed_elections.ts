@@ -1,4 +1,7 @@
-/** Clients keep their connections through a change of leader. Each scenario is a way in which that could go wrong. */
+/**
+ * Clients keep their connections through a change of leader. Each scenario is a way in which that could go
+ * wrong.
+ */
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { machineOf, type SimServer } from "../../kit/sim_server.ts";
 import type { Operation } from "../clients/operation.ts";

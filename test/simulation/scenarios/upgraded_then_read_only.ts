@@ -1,7 +1,9 @@
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** A server that has lost its leader does not know what became of a session that it had just made known to it. */
+/**
+ * A server that has lost its leader does not know what became of a session that it had just made known to it.
+ */
 export const upgradedThenReadOnly: Scenario = {
   name: "upgraded-then-read-only",
   summary:

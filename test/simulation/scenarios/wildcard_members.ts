@@ -4,8 +4,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * Each server lists itself as 0.0.0.0, as in many a container. With `reconfigEnabled=true` a leader's list replaces those
- * of the others, which then could not connect to it again.
+ * Each server lists itself as 0.0.0.0, as in many a container. With `reconfigEnabled=true` a leader's list
+ * replaces those of the others, which then could not connect to it again.
  */
 export const wildcardMembers: Scenario = {
   name: "wildcard-members",

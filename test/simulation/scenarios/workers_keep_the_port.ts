@@ -4,7 +4,10 @@ import { machineOf } from "../../kit/sim_server.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** A change of the membership moves a server's clients to another address and leaves them the port, which workers have. */
+/**
+ * A change of the membership moves a server's clients to another address and leaves them the port, which
+ * workers have.
+ */
 export const workersKeepThePort: Scenario = {
   name: "workers-keep-the-port",
   summary: "A server whose workers listen on the port is open to clients at another address with that port",

@@ -8,8 +8,8 @@ const zxidCounterMax = 25;
 const epochsWanted = 4;
 
 /**
- * ZOOKEEPER-1277: a zxid's counter ran over into its epoch, in which nobody was a leader; what followed went lost with the
- * next election.
+ * ZOOKEEPER-1277: a zxid's counter ran over into its epoch, in which nobody was a leader; what followed went
+ * lost with the next election.
  */
 export const zookeeper1277: Scenario = {
   name: "zookeeper-1277",

@@ -4,8 +4,8 @@ import type { Scenario } from "./scenario.ts";
 import { cutPowerInEachCall, event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-1653: a follower had its leader's snapshot on the disk and stopped before it wrote the epoch. It refused to start
- * from then on, as its data was of a later epoch than its epoch file.
+ * ZOOKEEPER-1653: a follower had its leader's snapshot on the disk and stopped before it wrote the epoch. It
+ * refused to start from then on, as its data was of a later epoch than its epoch file.
  */
 export const zookeeper1653: Scenario = {
   name: "zookeeper-1653",

@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** ZOOKEEPER-2355: a follower that failed while it read the proposal that ends a session kept the session's ephemerals. */
+/**
+ * ZOOKEEPER-2355: a follower that failed while it read the proposal that ends a session kept the session's
+ * ephemerals.
+ */
 export const zookeeper2355: Scenario = {
   name: "zookeeper-2355",
   summary:

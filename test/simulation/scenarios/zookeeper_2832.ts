@@ -2,8 +2,9 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-2832: a txn that only one server had logged was never committed, and an epoch without any txn followed. The server
- * kept the txn, as the leader of the next epoch had a lower zxid and sent it nothing to cut off.
+ * ZOOKEEPER-2832: a txn that only one server had logged was never committed, and an epoch without any txn
+ * followed. The server kept the txn, as the leader of the next epoch had a lower zxid and sent it nothing to
+ * cut off.
  */
 export const zookeeper2832: Scenario = {
   name: "zookeeper-2832",

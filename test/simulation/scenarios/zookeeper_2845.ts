@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** ZOOKEEPER-2845: a leader that lost its quorum kept uncommitted txns in memory and followed the next leader with them. */
+/**
+ * ZOOKEEPER-2845: a leader that lost its quorum kept uncommitted txns in memory and followed the next leader
+ * with them.
+ */
 export const zookeeper2845: Scenario = {
   name: "zookeeper-2845",
   summary:

@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-2846: a server that was once sent a snapshot has a hole in its log; as a leader it served a learner from
- * the log, across the hole.
+ * ZOOKEEPER-2846: a server that was once sent a snapshot has a hole in its log; as a leader it served a
+ * learner from the log, across the hole.
  */
 export const zookeeper2846: Scenario = {
   name: "zookeeper-2846",

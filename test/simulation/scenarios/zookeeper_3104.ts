@@ -1,7 +1,9 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** ZOOKEEPER-3104: NEWLEADER was sent before the snapshot's own txns, and a learner served what was not whole. */
+/**
+ * ZOOKEEPER-3104: NEWLEADER was sent before the snapshot's own txns, and a learner served what was not whole.
+ */
 export const zookeeper3104: Scenario = {
   name: "zookeeper-3104",
   summary:

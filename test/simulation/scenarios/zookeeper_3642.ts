@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** ZOOKEEPER-3642: a leader crashed after the snapshot and before NEWLEADER; the learner went on with half a history. */
+/**
+ * ZOOKEEPER-3642: a leader crashed after the snapshot and before NEWLEADER; the learner went on with half a
+ * history.
+ */
 export const zookeeper3642: Scenario = {
   name: "zookeeper-3642",
   summary:

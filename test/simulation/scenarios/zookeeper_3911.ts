@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-3911: a follower acked NEWLEADER before it had synced what the leader had brought it, so that a leader could
- * be established on txns that one disk alone held.
+ * ZOOKEEPER-3911: a follower acked NEWLEADER before it had synced what the leader had brought it, so that a
+ * leader could be established on txns that one disk alone held.
  */
 export const zookeeper3911: Scenario = {
   name: "zookeeper-3911",

@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-3481 and -4040: a follower had accepted an epoch from a leader that never served. The present leader's epoch was
- * earlier, so the follower could not join until somebody restarted the leader.
+ * ZOOKEEPER-3481 and -4040: a follower had accepted an epoch from a leader that never served. The present
+ * leader's epoch was earlier, so the follower could not join until somebody restarted the leader.
  */
 export const zookeeper4040: Scenario = {
   name: "zookeeper-4040",

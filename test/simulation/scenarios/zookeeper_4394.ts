@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-4394: a COMMIT between NEWLEADER and UPTODATE, of a proposal from before NEWLEADER, crashed the learner.
- * ZOOKEEPER-4685: the first ack of a learner is NEWLEADER's, whatever was proposed meanwhile.
+ * ZOOKEEPER-4394: a COMMIT between NEWLEADER and UPTODATE, of a proposal from before NEWLEADER, crashed the
+ * learner. ZOOKEEPER-4685: the first ack of a learner is NEWLEADER's, whatever was proposed meanwhile.
  */
 export const zookeeper4394: Scenario = {
   name: "zookeeper-4394",

@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-4643: a follower made the new epoch current before its txns were on the disk; after a crash between the two
- * it won the next election with the epoch, without the txns, and had them cut off everywhere.
+ * ZOOKEEPER-4643: a follower made the new epoch current before its txns were on the disk; after a crash
+ * between the two it won the next election with the epoch, without the txns, and had them cut off everywhere.
  */
 export const zookeeper4643: Scenario = {
   name: "zookeeper-4643",
@@ -15,7 +15,8 @@ export const zookeeper4643: Scenario = {
     const [stale, other] = stage.others;
     stale.cutPower("everything");
     const last = stage.client(old).create("/a", "1");
-    // The next epoch begins without `other`. So that has the write, but an older epoch than the stale follower.
+    // The next epoch begins without `other`. So that has the write, but an older epoch than the stale
+    // follower.
     other.cutPower("everything");
     old.cutPower("everything");
     stage.at(

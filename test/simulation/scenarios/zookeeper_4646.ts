@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** ZOOKEEPER-4646: followers acked NEWLEADER and crashed before the txns of the synchronization were on their disks. */
+/**
+ * ZOOKEEPER-4646: followers acked NEWLEADER and crashed before the txns of the synchronization were on their
+ * disks.
+ */
 export const zookeeper4646: Scenario = {
   name: "zookeeper-4646",
   summary:
@@ -12,7 +15,8 @@ export const zookeeper4646: Scenario = {
     const [stale, other] = stage.others;
     stale.cutPower("everything");
     const last = stage.client(old).create("/a", "1");
-    // The next epoch begins without `other`. So that has the write, but an older epoch than the stale follower.
+    // The next epoch begins without `other`. So that has the write, but an older epoch than the stale
+    // follower.
     other.cutPower("everything");
     old.cutPower("everything");
     stage.at(event(stale, "send", "ACK"), () => stale.cutPower("everything"));

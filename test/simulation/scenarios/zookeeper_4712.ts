@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-4712 (-4541): a follower that lost its leader voted with what its memory held, while its log still had txns
- * to sync: the vote and the disk told different things.
+ * ZOOKEEPER-4712 (-4541): a follower that lost its leader voted with what its memory held, while its log
+ * still had txns to sync: the vote and the disk told different things.
  */
 export const zookeeper4712: Scenario = {
   name: "zookeeper-4712",

@@ -3,8 +3,8 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-2307 and -4781: the file of the accepted epoch could not be written, and the server went on with the epoch in its
- * memory. Its epoch files contradicted each other at the next start.
+ * ZOOKEEPER-2307 and -4781: the file of the accepted epoch could not be written, and the server went on with
+ * the epoch in its memory. Its epoch files contradicted each other at the next start.
  */
 export const zookeeper4781: Scenario = {
   name: "zookeeper-4781",

@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { cutPowerInEachCall, event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-4785: between a DIFF's txns, the epoch file and the ack there were moments at which a crash lost txns. Power
- * fails in every disk call that a follower makes from NEWLEADER to UPTODATE, one run for each.
+ * ZOOKEEPER-4785: between a DIFF's txns, the epoch file and the ack there were moments at which a crash lost
+ * txns. Power fails in every disk call that a follower makes from NEWLEADER to UPTODATE, one run for each.
  */
 export const zookeeper4785: Scenario = {
   name: "zookeeper-4785",

@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-4925: txns that came with the synchronization were missing from the learner's committed log, and the learners
- * that it led later never got them.
+ * ZOOKEEPER-4925: txns that came with the synchronization were missing from the learner's committed log, and
+ * the learners that it led later never got them.
  */
 export const zookeeper4925: Scenario = {
   name: "zookeeper-4925",

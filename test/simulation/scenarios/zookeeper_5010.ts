@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-5010: the leader crashed while it created an ephemeral. Some followers kept the ephemeral for ever, although its
- * session had ended and the next leader did not have it.
+ * ZOOKEEPER-5010: the leader crashed while it created an ephemeral. Some followers kept the ephemeral for
+ * ever, although its session had ended and the next leader did not have it.
  */
 export const zookeeper5010: Scenario = {
   name: "zookeeper-5010",

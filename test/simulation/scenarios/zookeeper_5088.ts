@@ -2,7 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-5088: a txn that was proposed, but not committed yet, when an observer was synchronized never reached the observer.
+ * ZOOKEEPER-5088: a txn that was proposed, but not committed yet, when an observer was synchronized never
+ * reached the observer.
  */
 export const zookeeper5088: Scenario = {
   name: "zookeeper-5088",

@@ -2,8 +2,8 @@ import type { Scenario } from "./scenario.ts";
 import { cutPowerInEachCall, event, Stage } from "./stage.ts";
 
 /**
- * ZOOKEEPER-5094: a server was told to cut off its log and got committed txns right behind. It kept them in memory alone, and
- * its next start found a log with a hole.
+ * ZOOKEEPER-5094: a server was told to cut off its log and got committed txns right behind. It kept them in
+ * memory alone, and its next start found a log with a hole.
  */
 export const zookeeper5094: Scenario = {
   name: "zookeeper-5094",
@@ -43,7 +43,8 @@ function crashesAt(calls: number, trace: ((line: string) => void) | undefined): 
 }
 
 /**
- * The second way of ZOOKEEPER-2846: the log of such a server lacked the txns, and it passed the hole on when it led.
+ * The second way of ZOOKEEPER-2846: the log of such a server lacked the txns, and it passed the hole on when
+ * it led.
  */
 export const zookeeper2846AfterCut: Scenario = {
   name: "zookeeper-2846-after-cut",

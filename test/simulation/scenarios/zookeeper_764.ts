@@ -1,7 +1,9 @@
 import type { Scenario } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** ZOOKEEPER-764, -769: observers and voters without weight were elected, or kept others from being elected. */
+/**
+ * ZOOKEEPER-764, -769: observers and voters without weight were elected, or kept others from being elected.
+ */
 export const zookeeper764: Scenario = {
   name: "zookeeper-764",
   summary: "Leaders die one after the other among observers with the greatest ids; no observer ever leads",

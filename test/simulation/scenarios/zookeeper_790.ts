@@ -1,7 +1,10 @@
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
 
-/** ZOOKEEPER-790: a leader that never had a quorum counted its new epoch as its newest zxid, and won again by that. */
+/**
+ * ZOOKEEPER-790: a leader that never had a quorum counted its new epoch as its newest zxid, and won again by
+ * that.
+ */
 export const zookeeper790: Scenario = {
   name: "zookeeper-790",
   summary:

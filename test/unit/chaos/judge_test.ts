@@ -1,4 +1,7 @@
-/** Recordings of real clients before the shared checkers: a good round passes, and each falsified one is found. */
+/**
+ * Recordings of real clients before the shared checkers: a good round passes, and each falsified one is
+ * found.
+ */
 import { expect, test } from "bun:test";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";

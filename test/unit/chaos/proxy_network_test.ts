@@ -1,4 +1,6 @@
-/** The proxies of the chaos runs: what is blocked is silent, what heals arrives, and nobody gets past them. */
+/**
+ * The proxies of the chaos runs: what is blocked is silent, what heals arrives, and nobody gets past them.
+ */
 import { afterEach, describe, expect, test } from "bun:test";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { both, link } from "../../../testing/links.ts";

@@ -1,4 +1,7 @@
-/** What the table of keys promises is true: a key that works changes the configuration, and the server reads all of that. */
+/**
+ * What the table of keys promises is true: a key that works changes the configuration, and the server reads
+ * all of that.
+ */
 import { describe, expect, test } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

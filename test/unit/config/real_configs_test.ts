@@ -1,7 +1,7 @@
 /**
- * What configurations that are in wide use come to: container images, distributions, operators, and the guides of
- * programs that need ZooKeeper. Each has the keys that its source sets. No setting may be lost in silence: it works, or is
- * in `unused` or `unknown`, which the server logs, or refuses the start.
+ * What configurations that are in wide use come to: container images, distributions, operators, and the
+ * guides of programs that need ZooKeeper. Each has the keys that its source sets. No setting may be lost in
+ * silence: it works, or is in `unused` or `unknown`, which the server logs, or refuses the start.
  */
 import { expect, test } from "bun:test";
 import { load, refusal } from "../../kit/load_config.ts";

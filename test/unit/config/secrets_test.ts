@@ -1,4 +1,7 @@
-/** A configuration shows no secret, in whatever way its lines are damaged: not in errors, notices or what operators may look at. */
+/**
+ * A configuration shows no secret, in whatever way its lines are damaged: not in errors, notices or what
+ * operators may look at.
+ */
 import { expect, setDefaultTimeout, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";

@@ -56,8 +56,8 @@ class WeightedVoters implements Quorum {
 }
 
 /**
- * Performs the commands of an election script on one server, the way `election.txt` explains, and returns what it
- * did. Time stands still but for `wait`.
+ * Performs the commands of an election script on one server, the way `election.txt` explains, and returns
+ * what it did. Time stands still but for `wait`.
  */
 export class ElectionScript {
   #voter!: Voter;

@@ -234,9 +234,9 @@ test("a leader does what leader_protocol.txt says", () => {
 });
 
 /**
- * Learners connect, disconnect, answer and delay in any order. The test counts by itself that the new epoch is above all
- * that a quorum had accepted, that it begins when a quorum has accepted it, and that the leader serves when a quorum has
- * its history.
+ * Learners connect, disconnect, answer and delay in any order. The test counts by itself that the new epoch
+ * is above all that a quorum had accepted, that it begins when a quorum has accepted it, and that the leader
+ * serves when a quorum has its history.
  */
 test("each step of a protocol waits for its quorum and for nothing else, whatever the learners do", () => {
   for (let seed = 1; seed <= 300; seed++) {

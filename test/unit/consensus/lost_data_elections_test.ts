@@ -11,8 +11,8 @@ const calm: Weather = { latencyMsMax: 5, breaks: 0, crashes: 0, pauses: 0 };
 const committed = 0x200000009;
 
 /**
- * 3 to 7 voters, of which a majority has acknowledged {@link committed}. Then any of them lose their data, and know what they had or
- * not. At least one that has the txn stays whole.
+ * 3 to 7 voters, of which a majority has acknowledged {@link committed}. Then any of them lose their data,
+ * and know what they had or not. At least one that has the txn stays whole.
  */
 function damagedVoters(random: Random): Map<ServerId, Disk> {
   const count = 3 + randomBelow(random, 5);

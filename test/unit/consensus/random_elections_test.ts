@@ -10,7 +10,9 @@ setDefaultTimeout(60_000);
 
 const calm: Weather = { latencyMsMax: 5, breaks: 0, crashes: 0, pauses: 0 };
 
-/** 3 to 7 voters with few different epochs and zxids, so that all three parts of a vote decide now and then. */
+/**
+ * 3 to 7 voters with few different epochs and zxids, so that all three parts of a vote decide now and then.
+ */
 function someVoters(random: Random): Map<ServerId, Disk> {
   const voters = new Map<ServerId, Disk>();
   for (let sid = 1, count = 3 + randomBelow(random, 5); sid <= count; sid++) {

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 
 /**
- * Runs a text script: commands, and below each one, indented, what it did. Lines that begin with `#` are comments. What
- * a command behind `given` does is shown elsewhere. With REWRITE=1 in the environment the file is written anew from what
- * happened, for the difference to be reviewed.
+ * Runs a text script: commands, and below each one, indented, what it did. Lines that begin with `#` are
+ * comments. What a command behind `given` does is shown elsewhere. With REWRITE=1 in the environment the file
+ * is written anew from what happened, for the difference to be reviewed.
  *
  * @param run Performs one command and returns what it did, line by line.
  * @returns For each command that did something else: where it stands, what was expected and what happened.

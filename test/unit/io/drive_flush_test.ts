@@ -1,4 +1,7 @@
-/** Only macOS has F_FULLFSYNC. Elsewhere another command of fcntl shows that calls, answers and errors find their way. */
+/**
+ * Only macOS has F_FULLFSYNC. Elsewhere another command of fcntl shows that calls, answers and errors find
+ * their way.
+ */
 import { expect, test } from "bun:test";
 import { closeSync, openSync } from "node:fs";
 import { DriveFlush, fullFsync } from "../../../src/io/drive_flush.ts";

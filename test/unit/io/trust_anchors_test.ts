@@ -1,6 +1,7 @@
 /**
- * Who is trusted, and by which key a server proves itself, as in Java. The stores `chain_*.pem` are from OpenSSL: a root authority
- * signed an issuing one, which signed a server and a client. `three_keys.p12` is from keytool.
+ * Who is trusted, and by which key a server proves itself, as in Java. The stores `chain_*.pem` are from
+ * OpenSSL: a root authority signed an issuing one, which signed a server and a client. `three_keys.p12` is
+ * from keytool.
  */
 import { describe, expect, test } from "bun:test";
 import { X509Certificate } from "node:crypto";

@@ -31,7 +31,9 @@ export interface Outcome {
   readonly body: JuteReader;
 }
 
-/** A tree with the pipeline in front of it and no log behind: requests in, txns prepared, applied when told. */
+/**
+ * A tree with the pipeline in front of it and no log behind: requests in, txns prepared, applied when told.
+ */
 export class PipelineBench {
   readonly tree: DataTree;
   readonly preparation: Preparation;

@@ -67,7 +67,10 @@ describe("reconfig", () => {
     expect(membershipText(preparation.newMembership!)).toBe(expectedText);
   });
 
-  /** From log.100000001 of an Apache 3.9.5 leader of three, to which server 4 was added; behind the txn header. */
+  /**
+   * From log.100000001 of an Apache 3.9.5 leader of three, to which server 4 was added; behind the txn
+   * header.
+   */
   const apacheTxn = "000000112f7a6f6f6b65657065722f636f6e666967000000fa" + hexOf(
     "server.1=127.0.0.1:28288:28109:participant;127.0.0.1:24546\n" +
       "server.2=127.0.0.1:23493:27653:participant;127.0.0.1:21420\n" +

@@ -1,4 +1,7 @@
-/** What may get into the log: every kind of txn as it is written, and nothing that is cut, padded wrongly or unknown. */
+/**
+ * What may get into the log: every kind of txn as it is written, and nothing that is cut, padded wrongly or
+ * unknown.
+ */
 import { describe, expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { openAcl } from "../../../src/protocol/acl.ts";

@@ -1,4 +1,7 @@
-/** A learner's role without a disk or a leader: the test decides what arrives and when the log is durable. `LearnerBench` has a real leader. */
+/**
+ * A learner's role without a disk or a leader: the test decides what arrives and when the log is durable.
+ * `LearnerBench` has a real leader.
+ */
 import { DiskError } from "../../../src/base/disk.ts";
 import { packetName, type QuorumPacket } from "../../../src/protocol/quorum_packet.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";

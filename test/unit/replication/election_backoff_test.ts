@@ -3,7 +3,10 @@ import { expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
 import { ElectionBackoff } from "../../../src/replication/election/election_backoff.ts";
 
-/** @returns The delay after each of several roles in a row, which serve for these times in ms; null for not at all. */
+/**
+ * @returns The delay after each of several roles in a row, which serve for these times in ms; null for not at
+ *   all.
+ */
 function delaysAfter(servedMs: readonly (number | null)[]): number[] {
   const backoff = new ElectionBackoff(seededRandom(1), 0);
   let nowMs = 0;

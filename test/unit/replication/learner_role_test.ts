@@ -102,7 +102,8 @@ describe("a client's write at a follower", () => {
     };
     commit(desk.propose(create("/theirs"), other, mine));
     commit(desk.propose(create("/before"), session, before));
-    // As written through another server, which has other numbers, or through the leader, which keeps the client's.
+    // As written through another server, which has other numbers, or through the leader, which keeps the
+    // client's.
     commit(desk.propose(create("/elsewhere"), session, 7));
     expect([desk.has("/theirs"), desk.has("/before"), answers(client)]).toEqual([true, true, []]);
     commit(desk.propose(create("/mine"), session, mine));

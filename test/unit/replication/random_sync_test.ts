@@ -1,6 +1,6 @@
 /**
- * Leaders come and go, synchronize followers in every way, and lose them half-way. Servers that are up to date have the leader's
- * tree, and no committed write is ever missing. A failure names its seed.
+ * Leaders come and go, synchronize followers in every way, and lose them half-way. Servers that are up to
+ * date have the leader's tree, and no committed write is ever missing. A failure names its seed.
  */
 import { expect, test } from "bun:test";
 import { randomBelow, seededRandom } from "../../../src/base/random.ts";

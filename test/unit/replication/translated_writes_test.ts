@@ -39,7 +39,10 @@ class OldLeaderBench extends LearnerBench {
   }
 }
 
-/** @returns The error of the oldest reply; without one, the path that a create returns, or the results of a multi. */
+/**
+ * @returns The error of the oldest reply; without one, the path that a create returns, or the results of a
+ *   multi.
+ */
 function outcomeOf(client: BenchClient, code: number): unknown {
   const [{ error, body }] = client.take();
   if (error !== ErrorCode.ok) return error;

@@ -1,9 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join, posix } from "node:path";
+import { posix } from "node:path";
 import { checkImports } from "../../../scripts/floors.ts";
-import { bin, root, runCommand } from "../../../scripts/suites.ts";
 
 /** Checks files that each import some others. */
 function found(files: Record<string, readonly string[]>): string[] {
@@ -93,49 +90,4 @@ test("a circle of imports is reported once, with all its files", () => {
     "src/tree/c.ts:1 imports itself by way of src/tree/d.ts",
     "src/tree/e.ts:1 imports itself by way of nothing",
   ]);
-});
-
-test("the linter finds clocks, randomness, timers and globals of the runtime, but in io/", async () => {
-  const effects = [
-    "Date.now();",
-    'Date["now"]();',
-    "export const { now } = Date;",
-    "new Date();",
-    "Date();",
-    "Math.random();",
-    "setTimeout(() => {}, 5);",
-    "export const later = queueMicrotask;",
-    "f({ process });",
-    "export let b: Buffer;",
-    "f(`at ${Date.now()} ms`);",
-  ];
-  const harmless = [
-    "clock.setTimeout(f, 5); this.process.now(); a?.console;",
-    "interface A { setTimeout(f: () => void): Timer; fetch?: number; process: string }",
-    "class B { fetch() { return 1; } }",
-    "f({ process: 1, console: 2 }, new Date(ms), Math.floor(1), Date.parse(x));",
-    "// Date.now()",
-    "f('console' + `Math.random`);",
-  ];
-  const directory = mkdtempSync(join(tmpdir(), "zoon-lint-"));
-  try {
-    const plugins = [join(root, "scripts", "lint_plugin.ts")];
-    const rules = { tags: [], include: ["zoon/only-io-has-effects"] };
-    writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
-    for (const folder of ["tree", "io"]) {
-      mkdirSync(join(directory, "src", folder), { recursive: true });
-      writeFileSync(join(directory, "src", folder, "a.ts"), [...effects, ...harmless].join("\n"));
-    }
-    let out = "";
-    await runCommand(bin("deno"), ["lint", "--json", "--config", join(directory, "deno.json"), directory], {
-      print: (text) => out += text,
-    });
-    const { diagnostics } = JSON.parse(out.slice(out.indexOf("{")));
-    const places = diagnostics.map((each: { filename: string; range: { start: { line: number } } }) =>
-      `${posix.basename(posix.dirname(each.filename))}:${each.range.start.line}`
-    );
-    expect([...new Set(places)]).toEqual(effects.map((_, index) => `tree:${index + 1}`));
-  } finally {
-    rmSync(directory, { recursive: true });
-  }
 });

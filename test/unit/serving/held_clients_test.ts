@@ -19,7 +19,10 @@ function following() {
   return { desk, client: desk.client(session) };
 }
 
-/** The leader of `epoch` has this server up to date, and answers its sync. @returns The requests that it gets after that. */
+/**
+ * The leader of `epoch` has this server up to date, and answers its sync.
+ * @returns The requests that it gets after that.
+ */
 function rejoin(desk: LearnerDesk, epoch: number) {
   desk.follow(epoch);
   desk.packets();

@@ -1,6 +1,6 @@
 /**
- * Lives of a server's storage, each ended by a crash: what comes back is, znode by znode and session by session,
- * what the txns up to its zxid make of an empty tree, and nothing acknowledged is missing.
+ * Lives of a server's storage, each ended by a crash: what comes back is, znode by znode and session by
+ * session, what the txns up to its zxid make of an empty tree, and nothing acknowledged is missing.
  *
  * A failure names its seed.
  */

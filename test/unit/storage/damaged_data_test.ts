@@ -1,4 +1,7 @@
-/** What a server makes of damaged and missing files: a member waits for a leader's data, and a standalone server does not start. */
+/**
+ * What a server makes of damaged and missing files: a member waits for a leader's data, and a standalone
+ * server does not start.
+ */
 import { describe, expect, test } from "bun:test";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { answerOf } from "../../../src/consensus/history.ts";

@@ -1,6 +1,6 @@
 /**
- * A server's state and its disk, and what a crash at any call to the disk leaves of them: the state before or the one
- * after, never some of each.
+ * A server's state and its disk, and what a crash at any call to the disk leaves of them: the state before or
+ * the one after, never some of each.
  */
 import { describe, expect, test } from "bun:test";
 import { DiskError } from "../../../src/base/disk.ts";

@@ -1,4 +1,7 @@
-/** The log file that is made ahead of its first txn, what remains of it if the disk fails, and how it takes up the disk. */
+/**
+ * The log file that is made ahead of its first txn, what remains of it if the disk fails, and how it takes up
+ * the disk.
+ */
 import { expect, test } from "bun:test";
 import { DiskError } from "../../../src/base/disk.ts";
 import { NextLogFile } from "../../../src/storage/log/log_file.ts";

@@ -30,7 +30,10 @@ function setUp(): { disk: MemoryDisk; effects: RecordedEffects } {
   return { disk, effects: new RecordedEffects() };
 }
 
-/** Writes the first txn of a log. The fsyncs of the new file and of its name end; that of the txn is in flight. */
+/**
+ * Writes the first txn of a log. The fsyncs of the new file and of its name end; that of the txn is in
+ * flight.
+ */
 function beginFsync(log: LogWriter, disk: MemoryDisk, zxid: number): void {
   append(log, zxid);
   log.flush();

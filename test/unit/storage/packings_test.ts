@@ -1,4 +1,6 @@
-/** Unpacking snapshots: in pieces of any size, every kind of block, and damage that must not hold a start up. */
+/**
+ * Unpacking snapshots: in pieces of any size, every kind of block, and damage that must not hold a start up.
+ */
 import { describe, expect, test } from "bun:test";
 import { gzipSync } from "node:zlib";
 import { compress } from "snappyjs";

@@ -229,8 +229,8 @@ describe("recovery", () => {
 });
 
 /*
- * A leader's snapshot makes up for txns that the log does not have: in these directories for those between `held` and
- * the newest of `sent`.
+ * A leader's snapshot makes up for txns that the log does not have: in these directories for those between
+ * `held` and the newest of `sent`.
  */
 describe("an unusable snapshot without a log that leads up to it", () => {
   /** The txns of an ensemble, with their digests, and what a server has of them. */

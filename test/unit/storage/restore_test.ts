@@ -1,4 +1,7 @@
-/** Restoring a backup over old data: whichever call is the last before a crash, a server finds the old data or the new. */
+/**
+ * Restoring a backup over old data: whichever call is the last before a crash, a server finds the old data or
+ * the new.
+ */
 import { afterAll, expect, test } from "bun:test";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -5,8 +5,8 @@ import { zxidOf } from "../../kit/histories.ts";
 import { show } from "../../kit/zab.ts";
 
 /**
- * Findings, and the verdict on them. Unless a row says otherwise, a member has loaded a snapshot and a readable log up to txn 4.5, and both
- * epoch files hold 4. In an epoch file `-` is missing and `?` damaged.
+ * Findings, and the verdict on them. Unless a row says otherwise, a member has loaded a snapshot and a
+ * readable log up to txn 4.5, and both epoch files hold 4. In an epoch file `-` is missing and `?` damaged.
  */
 const table = `
                                                | whole 4.5, epochs 4 4

@@ -1,6 +1,6 @@
 /**
- * Stores that OpenSSL 3 and keytool 17 wrote, in `stores/`: all with the key and certificate of one server (CN=srv, O=Zoon), which
- * `ca.pem` signed, and with the password "changeit".
+ * Stores that OpenSSL 3 and keytool 17 wrote, in `stores/`: all with the key and certificate of one server
+ * (CN=srv, O=Zoon), which `ca.pem` signed, and with the password "changeit".
  */
 import { describe, expect, test } from "bun:test";
 import { createPrivateKey, X509Certificate } from "node:crypto";

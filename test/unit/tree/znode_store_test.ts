@@ -418,7 +418,8 @@ describe("memory", () => {
   });
 
   test("paths with equal hash tags and neighbours in the table do not hide each other", () => {
-    // Every key of the hash gives other collisions; a few hundred tables of a few hundred paths meet all cases.
+    // Every key of the hash gives other collisions; a few hundred tables of a few hundred paths meet all
+    // cases.
     for (let key = 0; key < 100; key++) {
       const store = makeStore(key);
       for (let index = 0; index < 190; index++) put(store, `/${index}`);

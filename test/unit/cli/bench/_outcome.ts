@@ -29,7 +29,9 @@ export const end: WorkerEnd = {
   problem: null,
 };
 
-/** One second with this number of gets and sets, each with this latency in ms, and of sets that were refused. */
+/**
+ * One second with this number of gets and sets, each with this latency in ms, and of sets that were refused.
+ */
 export function outcomeOf(
   { gets = 0, sets = 0, ms = 1, failed = 0 },
   { plan = {}, ends = [{}] }: { plan?: Partial<LoadPlan>; ends?: Partial<WorkerEnd>[] } = {},

@@ -204,7 +204,9 @@ describe("the verdict on a simulated machine", () => {
     return compare(speeds.map((speed) => [measure(speed, 10)]), sets, false)!.verdict;
   }
 
-  /** @returns In how many of 20 runs the verdict has a property. Two processes of one program differ by 1 %. */
+  /**
+   * @returns In how many of 20 runs the verdict has a property. Two processes of one program differ by 1 %.
+   */
   function of20(way: typeof saved, noise: number, speed: number, has: (verdict: Verdict) => boolean): number {
     const verdicts = Array.from({ length: 400 }, () => way(noise, [1, speed * Math.exp(0.01 * normal())]));
     return verdicts.filter(has).length / 20;

@@ -1,7 +1,7 @@
 /**
- * Stands in for `zoon server CFG --exit-with-parent`: listens for clients where its zoo.cfg says and answers `srvr`
- * with what the file `mode` beside that says, anew for each question. A file `fail` there has it end at once with an error, and
- * one `quit` without a word. One `slow` keeps it from stopping while it is there.
+ * Stands in for `zoon server CFG --exit-with-parent`: listens for clients where its zoo.cfg says and answers
+ * `srvr` with what the file `mode` beside that says, anew for each question. A file `fail` there has it end
+ * at once with an error, and one `quit` without a word. One `slow` keeps it from stopping while it is there.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";

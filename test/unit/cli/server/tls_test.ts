@@ -1,4 +1,7 @@
-/** A server with TLS for clients, and the commands that connect to it. The stores are those of `test/unit/tls`. */
+/**
+ * A server with TLS for clients, and the commands that connect to it. The stores are those of
+ * `test/unit/tls`.
+ */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

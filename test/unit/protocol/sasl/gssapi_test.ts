@@ -11,7 +11,10 @@ import {
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
-/** Stands in for the Kerberos library. It accepts fixed tokens, and wraps a message by putting a mark in front. */
+/**
+ * Stands in for the Kerberos library. It accepts fixed tokens, and wraps a message by putting a mark in
+ * front.
+ */
 class FakeContext implements GssContext {
   readonly peer = "ada/laptop@ZOON.TEST";
   readonly ownRealm = "ZOON.TEST";

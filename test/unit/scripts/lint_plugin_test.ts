@@ -1,0 +1,69 @@
+import { expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, posix } from "node:path";
+import { bin, root, runCommand } from "../../../scripts/suites.ts";
+
+/** Lints a file with these lines in src/tree/ and in src/io/. @returns The findings, as `folder:line`. */
+async function findings(rule: string, lines: readonly string[]): Promise<string[]> {
+  const directory = mkdtempSync(join(tmpdir(), "zoon-lint-"));
+  try {
+    const plugins = [join(root, "scripts", "lint_plugin.ts")];
+    const rules = { tags: [], include: [`zoon/${rule}`] };
+    writeFileSync(join(directory, "deno.json"), JSON.stringify({ lint: { plugins, rules } }));
+    for (const folder of ["tree", "io"]) {
+      mkdirSync(join(directory, "src", folder), { recursive: true });
+      writeFileSync(join(directory, "src", folder, "a.ts"), lines.join("\n"));
+    }
+    let out = "";
+    await runCommand(bin("deno"), ["lint", "--json", "--config", join(directory, "deno.json"), directory], {
+      print: (text) => out += text,
+    });
+    const { diagnostics } = JSON.parse(out.slice(out.indexOf("{")));
+    const places = diagnostics.map((each: { filename: string; range: { start: { line: number } } }) =>
+      `${posix.basename(posix.dirname(each.filename))}:${each.range.start.line}`
+    );
+    return [...new Set<string>(places)];
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+}
+
+test("the linter finds clocks, randomness, timers and globals of the runtime, but in io/", async () => {
+  const effects = [
+    "Date.now();",
+    'Date["now"]();',
+    "export const { now } = Date;",
+    "new Date();",
+    "Date();",
+    "Math.random();",
+    "setTimeout(() => {}, 5);",
+    "export const later = queueMicrotask;",
+    "f({ process });",
+    "export let b: Buffer;",
+    "f(`at ${Date.now()} ms`);",
+  ];
+  const harmless = [
+    "clock.setTimeout(f, 5); this.process.now(); a?.console;",
+    "interface A { setTimeout(f: () => void): Timer; fetch?: number; process: string }",
+    "class B { fetch() { return 1; } }",
+    "f({ process: 1, console: 2 }, new Date(ms), Math.floor(1), Date.parse(x));",
+    "// Date.now()",
+    "f('console' + `Math.random`);",
+  ];
+  expect(await findings("only-io-has-effects", [...effects, ...harmless]))
+    .toEqual(effects.map((_, index) => `tree:${index + 1}`));
+});
+
+test("the linter finds comment lines wider than 110 columns, except table rows and URLs", async () => {
+  const line = (width: number, start: string, end = "") => start.padEnd(width - end.length, "é x") + end;
+  const tooWide = [line(111, "// ", "."), line(111, "/** ", " */"), line(111, "f(); // ", ".")];
+  const block = ["/**", line(111, " * ", "."), line(110, " * ", "."), line(130, " * | ", " |"), " */"];
+  const harmless = [
+    line(110, "// ", "."),
+    `// https://example.com/${"a".repeat(110)}`,
+    line(130, "f('// ", "');"),
+  ];
+  const found = await findings("comment-width", [...tooWide, ...block, ...harmless]);
+  expect(found.filter((place) => place.startsWith("io:"))).toEqual(["io:1", "io:2", "io:3", "io:5"]);
+});
