@@ -26,12 +26,12 @@ import { ConnectionTable } from "./connection_table.ts";
 import { EventFrames } from "./event_frames.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
 import { FlowControl } from "./flow_control.ts";
-import { HeldClients, type HoldOrReason } from "./held_clients.ts";
+import { HeldConnections, type HoldOrReason } from "./held_connections.ts";
 import { LongReadMemory } from "./long_read.ts";
 import { OutBuffers } from "./out_buffers.ts";
 import type { HubWorkers, Role } from "./role.ts";
 import { SessionLeases } from "./session_leases.ts";
-import { WaitingClients } from "./waiting_clients.ts";
+import { PendingHandshakes } from "./pending_handshakes.ts";
 import { WordAnswers } from "./word_answers.ts";
 import { WriteBodies } from "./write_bodies.ts";
 
@@ -73,7 +73,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly flow: FlowControl;
   readonly admission: Admission;
   readonly clients: ClientSessions;
-  readonly held: HeldClients;
+  readonly held: HeldConnections;
   readonly leases: SessionLeases;
   readonly words: WordAnswers;
   readonly audit: AuditLog | null;
@@ -91,7 +91,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #parts: ClientHubParts;
   readonly #watchSweep: Alarm;
-  readonly #waiting: WaitingClients;
+  readonly #pendingHandshakes: PendingHandshakes;
   #role: Role | null = null;
   #servesClients = true;
 
@@ -119,7 +119,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.connections = new ConnectionTable(config.limits);
     this.admission = new Admission(parts, this.connections);
     this.clients = new ClientSessions(parts, this.turn);
-    this.held = new HeldClients(parts, this.clients);
+    this.held = new HeldConnections(parts, this.clients);
     this.leases = new SessionLeases(parts, this);
     this.audit = config.audit ? new AuditLog(parts.logger, parts.access) : null;
     this.flow = new FlowControl(parts, (connection) => this.admission.onTooSlow(connection as Connection));
@@ -128,7 +128,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       this.watches.sweep(sweptAtOnce);
       this.#sweepSoon();
     });
-    this.#waiting = new WaitingClients(clock, (connection, request) => {
+    this.#pendingHandshakes = new PendingHandshakes(clock, (connection, request) => {
       this.turn.begin();
       this.#connect(connection, request);
     });
@@ -163,7 +163,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     if (servesClients && !this.isReadOnly) this.held.onServing(role);
     else this.held.closeAll("the new role does not serve them");
     if (servesClients) this.workers?.onServing(role);
-    this.#waiting.end();
+    this.#pendingHandshakes.end();
   }
 
   /**
@@ -174,7 +174,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   becomeIdle(held: HoldOrReason = { reason: "the server has left its role" }): void {
     this.turn.send();
     if (this.#role !== null) {
-      this.#waiting.begin(this.#parts.config.tickMs * electionWaitTicks);
+      this.#pendingHandshakes.begin(this.#parts.config.tickMs * electionWaitTicks);
       this.held.hold(this.connections.all(), held);
     }
     this.#role = this.clients.role = null;
@@ -240,12 +240,12 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       connection.end();
       connection.flush();
     }
-    this.#waiting.end();
+    this.#pendingHandshakes.end();
   }
 
   onConnectRequest(connection: Connection, request: ConnectRequest): void {
     this.metrics.connectionRequests.add(1);
-    if (!this.#waiting.add(connection, request)) this.#connect(connection, request);
+    if (!this.#pendingHandshakes.add(connection, request)) this.#connect(connection, request);
   }
 
   #connect(connection: Connection, request: ConnectRequest): void {

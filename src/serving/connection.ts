@@ -83,7 +83,7 @@ export class Connection
   readonly openedMs: number;
   unsentBytes = 0;
   isClickHouse = false;
-  /** True while nothing is read or sent, because the server has no leader: see `HeldClients`. */
+  /** True while nothing is read or sent, because the server has no leader: see `HeldConnections`. */
   isHeld = false;
   /** See `SessionLeases`. A connection without a session needs no lease. */
   leaseUntilMs = Infinity;

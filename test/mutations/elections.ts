@@ -1,6 +1,6 @@
 import type { Mutation } from "./mutation.ts";
 
-const held = "src/serving/held_clients.ts";
+const held = "src/serving/held_connections.ts";
 const followerPeer = "src/replication/learner/follower_peer.ts";
 
 /** Clients that stay through a change of leader, hand-overs, and silent leaders. */
@@ -31,7 +31,7 @@ export const elections: readonly Mutation[] = [
     file: held,
     from: "epoch !== this.#epoch && epoch !== this.#epoch + 1",
     to: "epoch < 0",
-    noticedBy: ["test/unit/serving/held_clients_test.ts"],
+    noticedBy: ["test/unit/serving/held_connections_test.ts"],
   },
   {
     bug: "writes are sent again while the same leader may still commit them",
@@ -101,14 +101,14 @@ export const elections: readonly Mutation[] = [
     file: "src/serving/connection_requests.ts",
     from: "      connection.authIds = request.authIds;\n      const error",
     to: "      const error",
-    noticedBy: ["test/unit/serving/held_clients_test.ts"],
+    noticedBy: ["test/unit/serving/held_connections_test.ts"],
   },
   {
     bug: "an addauth behind a write that is sent again is forgotten",
     file: "src/serving/connection_requests.ts",
     from: "      connection.authIds = authIds;\n      if (error === ErrorCode.ok) continue;",
     to: "      if (error === ErrorCode.ok) continue;",
-    noticedBy: ["test/unit/serving/held_clients_test.ts"],
+    noticedBy: ["test/unit/serving/held_connections_test.ts"],
   },
   {
     bug: "a buffer of write bodies is freed while one body in it is in use",

@@ -63,7 +63,7 @@ export const sessions: readonly Mutation[] = [
   },
   {
     bug: "a local session stays global here although its upgrade was lost",
-    file: "src/serving/held_clients.ts",
+    file: "src/serving/held_connections.ts",
     from: "      this.#clients.undoLostUpgrade(connection);\n",
     to: "",
     noticedBy: ["upgrade-in-an-election"],

@@ -11,7 +11,7 @@ import { abstains, type Vote } from "../../consensus/vote.ts";
 import { encodeLeaderInfo, LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
-import type { HoldOrReason } from "../../serving/held_clients.ts";
+import type { HoldOrReason } from "../../serving/held_connections.ts";
 import type { Database } from "../../storage/database.ts";
 import type { EpochName } from "../../storage/recovery/epoch_files.ts";
 import { LeaderFollowers } from "./leader_followers.ts";

@@ -11,7 +11,7 @@ import {
 } from "../../protocol/quorum_packet.ts";
 import { counterOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { HoldOrReason } from "../../serving/held_clients.ts";
+import type { HoldOrReason } from "../../serving/held_connections.ts";
 import { CorruptLogError, RecoveryError } from "../../storage/errors.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";

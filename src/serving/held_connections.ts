@@ -36,7 +36,7 @@ const timeoutPart = 0.3;
 /** When the leader, or a leader's quorum, was last heard, monotonic ms; or why clients cannot be held. */
 export type HoldOrReason = { readonly heardMs: number } | { readonly reason: string };
 
-export class HeldClients {
+export class HeldConnections {
   readonly #parts: ClientHubParts;
   readonly #clients: ClientSessions;
   /** Each held connection, and when it is closed, monotonic ms. */

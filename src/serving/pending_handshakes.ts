@@ -7,10 +7,10 @@ import type { Connection } from "./connection.ts";
  * refused may pause for a second. So for a short time after a server has lost its role, connect requests wait
  * for the next one. (Apache refuses them.)
  */
-export class WaitingClients {
+export class PendingHandshakes {
   readonly #clock: Clock;
   readonly #answer: (connection: Connection, request: ConnectRequest) => void;
-  readonly #waiting: [Connection, ConnectRequest][] = [];
+  readonly #pending: [Connection, ConnectRequest][] = [];
   /** Null while no client may wait. */
   #timer: Timer | null = null;
 
@@ -28,7 +28,7 @@ export class WaitingClients {
   /** @returns False if the client may not wait. */
   add(connection: Connection, request: ConnectRequest): boolean {
     if (this.#timer === null) return false;
-    this.#waiting.push([connection, request]);
+    this.#pending.push([connection, request]);
     return true;
   }
 
@@ -36,10 +36,10 @@ export class WaitingClients {
   end(): void {
     this.#timer?.cancel();
     this.#timer = null;
-    const waiting = this.#waiting.splice(0);
-    if (waiting.length === 0) return;
+    const pending = this.#pending.splice(0);
+    if (pending.length === 0) return;
     this.#clock.endOfTurn(() => {
-      for (const [connection, request] of waiting) {
+      for (const [connection, request] of pending) {
         if (connection.isConnecting) this.#answer(connection, request);
       }
     });
