@@ -4,7 +4,7 @@ import { type ClientOptions, NoAuthError, ZkError } from "../../mod.ts";
 import { type ConnectionTarget, withChroot } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../servers/control_client.ts";
 import type { askWord } from "../kit/connect/four_letter_word.ts";
-import { CommandError } from "../kit/command_error.ts";
+import { CliError } from "../kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
@@ -82,7 +82,7 @@ export class ConsoleService {
       if (error instanceof ZkError) {
         return problem(error instanceof NoAuthError ? 403 : 409, await this.#textOf(error));
       }
-      if (error instanceof CommandError) return problem(409, error.message);
+      if (error instanceof CliError) return problem(409, error.message);
       throw error;
     }
   }

@@ -8,7 +8,6 @@ import { storageOf } from "../server_files/server_storage.ts";
 import { failure } from "../kit/errors.ts";
 import { LineOutput } from "../kit/output.ts";
 import { selfCommand } from "../kit/self.ts";
-import { CommandError } from "../kit/command_error.ts";
 import { loadBeforeDeletion } from "../znodes/before_deletion.ts";
 import { znodesOf } from "../znodes/tree_znodes.ts";
 import { messagesOf } from "./log_search.ts";
@@ -50,7 +49,7 @@ export function printDeleted(path: string, { logs, snapshots }: ServerFiles): vo
  * Starts the other process and reads what it prints.
  *
  * @returns Parents before their children.
- * @throws {CommandError} It cannot be found, or is too large; says why.
+ * @throws {CliError} It cannot be found, or is too large; says why.
  */
 export async function readDeletedSubtree(
   path: string,
@@ -76,14 +75,14 @@ export async function readDeletedSubtree(
     }
     if (znodes.length > znodesMax) {
       load.kill();
-      throw new CommandError(`It had more than ${znodesMax} znodes. Put it back with zoon undelete.`);
+      throw failure(`It had more than ${znodesMax} znodes. Put it back with zoon undelete.`);
     }
   }
   const problem = await messagesOf(load.stderr);
   await load.exited;
   if (load.signalCode !== null) {
-    throw new CommandError(`The files were not read within ${timeMaxMs / 1000} s. Use zoon undelete.`);
+    throw failure(`The files were not read within ${timeMaxMs / 1000} s. Use zoon undelete.`);
   }
-  if (load.exitCode !== 0) throw new CommandError(problem);
+  if (load.exitCode !== 0) throw failure(problem);
   return znodes;
 }

@@ -1,6 +1,6 @@
 /** Completes a path that somebody types. */
 import { ZkError } from "../../mod.ts";
-import { CommandError } from "../kit/command_error.ts";
+import { CliError } from "../kit/errors.ts";
 import { checkPath } from "../kit/path_check.ts";
 import type { ChildLists } from "./child_lists.ts";
 import { placeOf } from "./visible_rows.ts";
@@ -20,7 +20,7 @@ export async function pathsLike(lists: Pick<ChildLists, "names">, text: string):
     return names.slice(first, first + shownMax).filter((name) => name.startsWith(start))
       .map((name) => childPath(parent, name));
   } catch (error) {
-    if (error instanceof ZkError || error instanceof CommandError) return [];
+    if (error instanceof ZkError || error instanceof CliError) return [];
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 /** What the page says if the servers refuse a request: the shell's sentences, with remedies for the page. */
 import { BadVersionError, ErrorCode, MultiError, type ZkError, type ZooKeeper } from "../../mod.ts";
 import { zkErrorSentence } from "../kit/error_text.ts";
-import { CommandError } from "../kit/command_error.ts";
+import { CliError } from "../kit/errors.ts";
 import { explainRefusal, forbiddenText } from "../kit/explain_refusal.ts";
 import { parentPath } from "../../src/protocol/path.ts";
 
@@ -47,5 +47,5 @@ export async function refusalText(
   }
   if (plain.has(code)) return zkErrorSentence(error);
   const explained = await explainRefusal(error, client);
-  return `${explained instanceof CommandError ? explained.message : zkErrorSentence(error)}.`;
+  return `${explained instanceof CliError ? explained.message : zkErrorSentence(error)}.`;
 }

@@ -4,8 +4,7 @@
  */
 import type { ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
-import { CliError } from "../kit/errors.ts";
-import { CommandError } from "../kit/command_error.ts";
+import { CliError, failure } from "../kit/errors.ts";
 import { type RestoreStep, restoreSubtree } from "../znodes/restore_subtree.ts";
 import { readDeletedSubtree } from "./deleted_subtree.ts";
 import type { UndeletePlan } from "./messages.ts";
@@ -17,7 +16,7 @@ const shownMax = 12;
 /**
  * @returns What {@link undelete} would do.
  * @throws {ZkError}
- * @throws {CommandError} It cannot be put back; says why.
+ * @throws {CliError} It cannot be put back; says why.
  */
 export async function planUndelete(
   client: ZooKeeper,
@@ -30,7 +29,7 @@ export async function planUndelete(
 
 /**
  * @param znodes Number of znodes that the user has confirmed.
- * @throws {ZkError} @throws {CommandError} Says what is done and what is not.
+ * @throws {ZkError} @throws {CliError} Says what is done and what is not.
  */
 export async function undelete(
   client: ZooKeeper,
@@ -41,7 +40,7 @@ export async function undelete(
   const subtree = await subtreeOf(place, path, signal);
   const plan = await planOf(client, path, subtree, signal);
   if (plan.znodes !== znodes) {
-    throw new CommandError(`It would create ${plan.znodes} znodes now, not ${znodes}. Nothing was written.`);
+    throw failure(`It would create ${plan.znodes} znodes now, not ${znodes}. Nothing was written.`);
   }
   await restore(client, path, subtree, false, signal);
 }
@@ -53,7 +52,7 @@ async function subtreeOf(
 ): Promise<readonly ZnodeContent[]> {
   const znodes = await readDeletedSubtree(withChroot(chroot, path), files, signal);
   if (znodes.every(({ acl }) => mayRead(acl))) return znodes;
-  throw new CommandError(
+  throw failure(
     "You may not read all that was there. Somebody who may can put it back, or zoon undelete on a server's machine.",
   );
 }
@@ -80,6 +79,6 @@ async function restore(
   try {
     return await Array.fromAsync(restoreSubtree(client, znodes, path, { dryRun, existing: "keep", signal }));
   } catch (error) {
-    throw error instanceof CliError ? new CommandError(`${error.message}.`) : error;
+    throw error instanceof CliError ? failure(`${error.message}.`) : error;
   }
 }

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { Acl, ZooKeeper } from "../../mod.ts";
 import { parseAclEntry } from "../kit/text/acl_text.ts";
-import { CommandError } from "../kit/command_error.ts";
+import { failure } from "../kit/errors.ts";
 import { checkPath } from "../kit/path_check.ts";
 import { createSubtree, lastingZnodes, moveSubtree, readSubtree } from "../znodes/subtree_copy.ts";
 import { deleteSubtree } from "../znodes/subtree_delete.ts";
@@ -48,7 +48,7 @@ type Write = z.infer<typeof writeRequest>;
 
 /**
  * @param findLogs Finds the logs from which deleted znodes come back.
- * @throws {ZkError} @throws {CommandError} It was refused; the message says what is done and what is not.
+ * @throws {ZkError} @throws {CliError} It was refused; the message says what is done and what is not.
  */
 export async function write(
   client: ZooKeeper,
@@ -82,7 +82,7 @@ export async function write(
 function aclEntry(text: string): Acl {
   const complaints: string[] = [];
   const entry = parseAclEntry(text, complaints);
-  if (entry === null || complaints.length > 0) throw new CommandError(complaints.join("; "));
+  if (entry === null || complaints.length > 0) throw failure(complaints.join("; "));
   return entry;
 }
 
@@ -92,12 +92,12 @@ async function deleteAll(
   { paths, znodes }: Extract<Write, { op: "deleteAll" }>,
   signal: AbortSignal,
 ): Promise<void> {
-  if (paths.includes("/")) throw new CommandError("The root cannot be deleted, only what is below it.");
+  if (paths.includes("/")) throw failure("The root cannot be deleted, only what is below it.");
   // Counts znodes that were just created through another server, too.
   await client.sync("/");
   const now = await sizeOf(client, paths);
   if (now.znodes > znodes) {
-    throw new CommandError(
+    throw failure(
       `There are ${now.znodes} znodes now, not ${znodes}: somebody has created more. Nothing was deleted.`,
     );
   }
@@ -127,13 +127,13 @@ async function copy(
   { op, path: from, to }: Extract<Write, { op: "copy" | "move" }>,
   signal: AbortSignal,
 ): Promise<void> {
-  if (from === "/") throw new CommandError("The root cannot be copied or moved, only what is below it.");
-  if (to === from || to.startsWith(`${from}/`)) throw new CommandError(`${to} is part of ${from} itself.`);
+  if (from === "/") throw failure("The root cannot be copied or moved, only what is below it.");
+  if (to === from || to.startsWith(`${from}/`)) throw failure(`${to} is part of ${from} itself.`);
   // Includes znodes that were just created through another server.
   await client.sync("/");
   const { znodes } = await sizeOf(client, [from]);
   if (znodes > copyMax) {
-    throw new CommandError(
+    throw failure(
       `${from} has ${znodes} znodes, and the console copies at most ${copyMax}. Use zoon shell.`,
     );
   }
@@ -141,7 +141,7 @@ async function copy(
   const lasting = lastingZnodes(nodes);
   if (op === "copy") return void await createSubtree(client, to, lasting, signal);
   if (lasting.length < nodes.length) {
-    throw new CommandError(`A part of ${from} belongs to sessions or has a time to live. Nothing was moved.`);
+    throw failure(`A part of ${from} belongs to sessions or has a time to live. Nothing was moved.`);
   }
   await moveSubtree(client, { from, to, nodes: lasting }, signal);
 }

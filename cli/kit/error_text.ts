@@ -1,12 +1,12 @@
 import { ConnectionLossError, ErrorCode, errorName, ZkError } from "../../mod.ts";
-import { CommandError, UsageError } from "./command_error.ts";
+import { CliError, ExitCode, failure } from "./errors.ts";
 
 /** A failure as text, exit code and JSON. */
 export interface Failure {
   /** Apache's sentence, then the advice if there is any. */
   readonly message: string;
   /** 1 refused or failed, 2 wrong usage, 3 a write may have been done or not. */
-  readonly exitCode: 1 | 2 | 3;
+  readonly exitCode: ExitCode;
   readonly json: {
     readonly code: string;
     readonly path: string | null;
@@ -105,8 +105,8 @@ export function zkErrorSentence(error: ZkError): string {
 }
 
 /** @returns The error for a missing znode, for commands with requests that do not fail then. */
-export function noNode(path: string): CommandError {
-  return new CommandError(`Node does not exist: ${path}`, { code: "NONODE", path });
+export function noNode(path: string): CliError {
+  return failure(`Node does not exist: ${path}`, { code: "NONODE", path });
 }
 
 /** @returns True if the error, or one that caused it, is that of a write whose reply was lost. */
@@ -117,23 +117,23 @@ export function isFateUnknown(error: unknown): boolean {
 
 /** Describes anything that a command threw. */
 export function failureOf(error: unknown): Failure {
-  const failure = plainFailureOf(error);
+  const plain = plainFailureOf(error);
   return isFateUnknown(error)
-    ? { ...failure, exitCode: 3, json: { ...failure.json, mayHaveHappened: true } }
-    : failure;
+    ? { ...plain, exitCode: ExitCode.unknown, json: { ...plain.json, mayHaveHappened: true } }
+    : plain;
 }
 
 function plainFailureOf(error: unknown): Failure {
-  if (error instanceof CommandError) {
+  if (error instanceof CliError) {
     const { message, code, path, sentence } = error;
     return {
       message: sentence === message ? message : `${sentence.split("\n")[0]}\n${message}`,
-      exitCode: error instanceof UsageError ? 2 : 1,
+      exitCode: error.exitCode,
       json: { code, path, message: sentence },
     };
   }
   const json = error instanceof ZkError
     ? { code: errorName(error.code), path: error.path, message: zkErrorSentence(error) }
     : { code: "FAILED", path: null, message: error instanceof Error ? error.message : String(error) };
-  return { message: json.message, exitCode: 1, json };
+  return { message: json.message, exitCode: ExitCode.failed, json };
 }

@@ -20,21 +20,46 @@ export const ExitCode = {
 
 export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
-/**
- * Ends the program with a message and no stack trace. The message names what failed, the value and the
- * remedy.
- */
+interface ErrorDetails {
+  readonly code?: string;
+  readonly path?: string;
+  readonly sentence?: string;
+  readonly cause?: unknown;
+}
+
+/** Ends a command with a message and no stack trace. The message names what failed, and the remedy. */
 export class CliError extends Error {
   override name = "CliError";
   readonly exitCode: ExitCode;
+  /** Name of the error for programs, such as `NONODE`. The shell prints it with `--json`. */
+  readonly code: string;
+  readonly path: string | null;
+  /** Apache's wording, which scripts may look for. The shell prints it first. Default: the message. */
+  readonly sentence: string;
 
-  constructor(exitCode: ExitCode, message: string) {
-    super(message);
+  constructor(exitCode: ExitCode, message: string, { code, path, sentence, cause }: ErrorDetails = {}) {
+    super(message, { cause });
     this.exitCode = exitCode;
+    this.code = code ?? (exitCode === ExitCode.usage ? "USAGE" : "FAILED");
+    this.path = path ?? null;
+    this.sentence = sentence ?? message;
   }
 }
 
-export const failure = (message: string): CliError => new CliError(ExitCode.failed, message);
+/** @returns The error for a command that was refused or has failed. */
+export function failure(message: string, details?: ErrorDetails): CliError {
+  return new CliError(ExitCode.failed, message, details);
+}
 
 /** @returns The error for a wrong command line or configuration. */
-export const wrongUsage = (message: string): CliError => new CliError(ExitCode.usage, message);
+export function wrongUsage(message: string, sentence?: string): CliError {
+  return new CliError(ExitCode.usage, message, { sentence });
+}
+
+export function isWrongUsage(error: unknown): error is CliError {
+  return error instanceof CliError && error.exitCode === ExitCode.usage;
+}
+
+export function interrupted(): CliError {
+  return failure("Interrupted", { code: "INTERRUPTED" });
+}

@@ -6,7 +6,7 @@
 import { ErrorCode, errorName, MultiError, ZkError, type ZooKeeper } from "../../mod.ts";
 import { keeperPaths } from "../../src/protocol/keeper_features.ts";
 import { parentPath } from "../../src/protocol/path.ts";
-import { CommandError } from "./command_error.ts";
+import { failure } from "./errors.ts";
 import { zkErrorSentence } from "./error_text.ts";
 import { within } from "./within.ts";
 
@@ -23,7 +23,7 @@ export async function explainRefusal(error: unknown, client: ZooKeeper | null): 
   const look = client === null ? null : lookAtServer(error, client).catch(() => null);
   const sentence = await within(look, lookTimeoutMs) ?? sentenceFor(error);
   if (sentence === null) return error;
-  return new CommandError(sentence, {
+  return failure(sentence, {
     code: errorName(error.code),
     path: error.path ?? undefined,
     sentence: zkErrorSentence(error),

@@ -1,15 +1,15 @@
-import { UsageError } from "./command_error.ts";
+import { wrongUsage } from "./errors.ts";
 
 /**
  * Checks a path before anything is sent.
  *
  * @param sequential The server appends a number, so a trailing "/" is valid.
- * @throws {UsageError} Says what is wrong and which path may have been meant.
+ * @throws {CliError} Says what is wrong and which path may have been meant.
  */
 export function checkPath(path: string, sequential = false): string {
   const apacheSentence = pathSentence(sequential ? `${path}1` : path);
   if (apacheSentence === null) return path;
-  throw new UsageError(problemText(path) ?? apacheSentence, apacheSentence);
+  throw wrongUsage(problemText(path) ?? apacheSentence, apacheSentence);
 }
 
 /** @returns What is wrong with a path in the most common cases. */

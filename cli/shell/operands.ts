@@ -1,7 +1,7 @@
 /** Flags and operands that several commands share, and the readers of their values. */
 import type { Json } from "../kit/text/json.ts";
 import type { FlagSpec, FlagTable } from "./shell_command.ts";
-import { UsageError } from "../kit/command_error.ts";
+import { wrongUsage } from "../kit/errors.ts";
 import { parseDuration } from "../kit/flags.ts";
 import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
 import type { Word } from "./words.ts";
@@ -14,18 +14,18 @@ export function wholeNumber(what: string, least = -0x80000000): (word: Word) => 
   return ({ text }) => {
     const value = /^[+-]?\d{1,10}$/.test(text) ? Number(text) : Number.NaN;
     if (value >= least && value <= 0x7fffffff) return value;
-    throw new UsageError(
+    throw wrongUsage(
       `${what} takes a whole number${least >= 0 ? ` from ${least}` : ""}, not ${JSON.stringify(text)}`,
       least < 0 ? `${what} argument must be an int value` : undefined,
     );
   };
 }
 
-/** Reads a time to wait. A number alone means seconds. @returns Milliseconds. @throws {UsageError} */
+/** Reads a time to wait. A number alone means seconds. @returns Milliseconds. @throws {CliError} */
 export function waitMs({ text }: Word): number {
   const ms = parseDuration(text, "s");
   if (ms !== null && ms <= waitMsMax) return ms;
-  throw new UsageError(`${JSON.stringify(text)} is not a time such as 500ms, 5s or 2m, of 24 days at most`);
+  throw wrongUsage(`${JSON.stringify(text)} is not a time such as 500ms, 5s or 2m, of 24 days at most`);
 }
 
 /** @param of What has the version, such as "its data". */
@@ -48,10 +48,10 @@ export const dataFlags = {
   file: { short: "f", value: "file", about: "Take the data from this file, or from standard input for -" },
 } as const satisfies FlagTable;
 
-/** @throws {UsageError} */
+/** @throws {CliError} */
 export function decodeBase64(text: string): Uint8Array {
   const bytes = fromBase64(text);
-  if (bytes === null) throw new UsageError(`${JSON.stringify(text.slice(0, 60))} is not base64`);
+  if (bytes === null) throw wrongUsage(`${JSON.stringify(text.slice(0, 60))} is not base64`);
   return bytes;
 }
 

@@ -1,5 +1,5 @@
 import { nearest } from "../../src/base/nearest.ts";
-import { UsageError } from "../kit/command_error.ts";
+import { type CliError, wrongUsage } from "../kit/errors.ts";
 import { decodeBase64 } from "./operands.ts";
 import { pathWarnings, refuseEmptyPart, resolvePath } from "./place.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";
@@ -41,7 +41,7 @@ export interface ParsedCall {
  * `-t 5` are the same. Beyond that, flags have long names, and `--` precedes operands that begin with `-`.
  * Negative numbers, quoted words and values of variables are never flags.
  *
- * @throws {CommandError} In most cases a {@linkcode UsageError}.
+ * @throws {CliError} In most cases with the exit code for wrong usage.
  */
 export function parseCall(
   command: ShellCommand,
@@ -49,7 +49,7 @@ export function parseCall(
   context: CallContext = {},
 ): ParsedCall {
   const { given, operands, words } = sortWords(command, all, context.isLine === true);
-  for (const { source } of words) if (source.problem !== null) throw new UsageError(source.problem);
+  for (const { source } of words) if (source.problem !== null) throw wrongUsage(source.problem);
   const json = context.json === true || given.has("json");
   if (given.has("help")) {
     if (operands.length > 0) throw helpWithOperands(command, words);
@@ -72,7 +72,7 @@ export function parseCall(
   return { call, help: false, words, warnings };
 }
 
-/** @returns The call with the content of its `--file` as data. @throws {UsageError} */
+/** @returns The call with the content of its `--file` as data. @throws {CliError} */
 export function withFileData({ flags, operands, json, pending }: Call, bytes: Uint8Array): Call {
   const data = flags.base64 === true
     ? decodeBase64(new TextDecoder().decode(bytes).replace(/\s/g, ""))
@@ -264,7 +264,7 @@ function placeOperands(
   }
   const next = command.operands[operands.length];
   if (next?.here === true && place !== null) operands.push(new Word(place));
-  else if (next !== undefined && next.optional !== true) throw new UsageError(usageLine(command));
+  else if (next !== undefined && next.optional !== true) throw wrongUsage(usageLine(command));
   const excess = operands.find((_, at) => operandAt(command, at) === undefined);
   if (excess === undefined) return operands;
   throw usage(
@@ -312,11 +312,11 @@ export function hashHint(data: Word | undefined): string {
 }
 
 /** `set /a "$V"` in a script, with `-h` in V, must not end as if it had written. */
-function helpWithOperands({ name, operands }: ShellCommand, words: readonly Word[]): UsageError {
+function helpWithOperands({ name, operands }: ShellCommand, words: readonly Word[]): CliError {
   const asData = operands.some(({ kind }) => kind === "data") ? `; for -h as data: ${name} -- PATH -h` : "";
   const hasValue = words.slice(0, -1).some(({ text }) => text === "-h");
   const asHost = hasValue ? `\nTo name a server: zoon shell -s HOST ${name} …` : "";
-  return new UsageError(
+  return wrongUsage(
     `Nothing was done, since -h asks for help. For the help: help ${name}${asData}${asHost}`,
   );
 }
@@ -332,6 +332,6 @@ function unknownFlag(command: ShellCommand, text: string): never {
   throw usage(command, `${command.name} has no flag ${text}${advice}`);
 }
 
-function usage(command: ShellCommand, problem: string): UsageError {
-  return new UsageError(`${problem}\n${usageLine(command)}`);
+function usage(command: ShellCommand, problem: string): CliError {
+  return wrongUsage(`${problem}\n${usageLine(command)}`);
 }

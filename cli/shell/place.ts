@@ -1,5 +1,5 @@
 import { childPath, parentPath } from "../../src/protocol/path.ts";
-import { UsageError } from "../kit/command_error.ts";
+import { wrongUsage } from "../kit/errors.ts";
 import { checkPath } from "../kit/path_check.ts";
 import type { Use, Word } from "./words.ts";
 
@@ -11,7 +11,7 @@ import type { Use, Word } from "./words.ts";
  *
  * @param place Where relative paths begin; null if only absolute ones are allowed.
  * @param sequential The server appends a number, so a slash at the end is meant.
- * @throws {UsageError} The result is not a valid path.
+ * @throws {CliError} The result is not a valid path.
  */
 export function resolvePath(word: Word, place: string | null, sequential = false): string {
   refuseEmptyPart(word);
@@ -29,10 +29,10 @@ export function resolvePath(word: Word, place: string | null, sequential = false
   return checkPath(childPath(place, rest), sequential);
 }
 
-/** @throws {UsageError} The word has an empty value, and so would name another znode, such as the parent. */
+/** @throws {CliError} The word has an empty value, and so would name another znode, such as the parent. */
 export function refuseEmptyPart({ emptyPart }: Word): void {
   if (emptyPart === undefined) return;
-  throw new UsageError(
+  throw wrongUsage(
     `$${emptyPart} is empty or blank, so the path would name another znode; give it a value`,
   );
 }

@@ -17,7 +17,7 @@ export interface FlagSpec {
   readonly short?: string;
   /** Name of its value in the help. Absent: the flag takes no value. */
   readonly value?: string;
-  /** Turns the value into what the command needs (default: its text). @throws {CommandError} */
+  /** Turns the value into what the command needs (default: its text). @throws {CliError} */
   readonly read?: (word: Word) => unknown;
   readonly about: string;
   /** Values to offer at Tab. */
@@ -52,7 +52,7 @@ export interface OperandSpec {
   readonly here?: boolean;
   /** The last operand may be given several times. */
   readonly repeats?: boolean;
-  /** @throws {CommandError} The operand is wrong. */
+  /** @throws {CliError} The operand is wrong. */
   readonly check?: (word: Word) => unknown;
   /** @returns Why the operand may not do what its writer meant; undefined if it is fine. */
   readonly warning?: (word: Word) => string | undefined;
@@ -129,10 +129,10 @@ export interface RunnerSession {
   readonly ready: ZooKeeper | null;
   /**
    * @returns The client, connected.
-   * @throws {CommandError} The session is closed, or no server can be reached.
+   * @throws {CliError} The session is closed, or no server can be reached.
    */
   client(): Promise<ZooKeeper>;
-  /** Closes the session and opens another; null: with the same servers. @throws {CommandError} */
+  /** Closes the session and opens another; null: with the same servers. @throws {CliError} */
   connect(servers: string | null): Promise<void>;
   close(): Promise<void>;
   /** Adds an id to this session and, if it expires, to the next ones. @throws {AuthFailedError} */
@@ -170,7 +170,7 @@ export interface Shell {
 
   /**
    * Makes {@link client} a connected one. The shell does so itself for a command that needs a session.
-   * @throws {CommandError}
+   * @throws {CliError}
    */
   connect(): Promise<void>;
   /**
@@ -181,7 +181,7 @@ export interface Shell {
   /** To be called when the session has created an ephemeral znode. */
   onEphemeral(path: string): void;
   /**
-   * @throws {CommandError} Once, if a script's session has expired with ephemeral znodes: the script relies
+   * @throws {CliError} Once, if a script's session has expired with ephemeral znodes: the script relies
    *   on them.
    */
   checkEphemerals(): void;
@@ -193,7 +193,7 @@ export interface Shell {
    * any more.
    */
   printAll(pieces: Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>): Promise<void>;
-  /** Reads a local file, or standard input for `-`. @throws {UsageError} It cannot be read. */
+  /** Reads a local file, or standard input for `-`. @throws {CliError} It cannot be read. */
   readInput(file: string): Promise<Uint8Array>;
   /** Lets another program use the terminal while `work` runs. */
   lendTerminal<T>(work: () => Promise<T>): Promise<T>;
@@ -210,10 +210,10 @@ export interface Shell {
 export interface Rehearsal extends Shell {
   /**
    * @returns What a line will read from a local file; null if that is not known before it runs.
-   * @throws {UsageError} The file cannot be read.
+   * @throws {CliError} The file cannot be read.
    */
   peekInput(file: string): Promise<Uint8Array | null>;
-  /** A line will write this local file. @throws {CommandError} It cannot be written. */
+  /** A line will write this local file. @throws {CliError} It cannot be written. */
   willWrite(file: string): void;
   /** A line will wait, and other programs may write files meanwhile. */
   willWait(): void;
@@ -257,7 +257,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * there.
    */
   readonly inTransaction?: StepSpec<F> | "runs";
-  /** Finds flags and operands that do not go together, before anything is sent. @throws {CommandError} */
+  /** Finds flags and operands that do not go together, before anything is sent. @throws {CliError} */
   check?(call: Call<F>): void;
   /**
    * What the check of a script does in place of `run`. "runs" is `run` itself, for a command that needs no
@@ -274,7 +274,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   /**
    * Absent for the words of the language, such as `begin`, which the interpreter runs itself.
    *
-   * @returns The result; null if the command has printed it. @throws {CommandError} @throws {ZkError}
+   * @returns The result; null if the command has printed it. @throws {CliError} @throws {ZkError}
    */
   run?(call: Call<F>, shell: Shell): Promise<Answer | null> | Answer | null;
 }

@@ -7,7 +7,7 @@ import {
   type StateChange,
   type ZooKeeper,
 } from "../../mod.ts";
-import { CommandError, UsageError } from "../kit/command_error.ts";
+import { failure, isWrongUsage, wrongUsage } from "../kit/errors.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
 import { diagnose } from "../kit/connect/diagnosis.ts";
 import { hex } from "../kit/text/hex.ts";
@@ -94,7 +94,7 @@ export class ShellSession {
   /**
    * Starts to connect and waits up to `waitMs`. Then it keeps connecting in the background.
    *
-   * @throws {UsageError} The connection string is not valid.
+   * @throws {CliError} The connection string is not valid.
    */
   async start(waitMs: number): Promise<void> {
     const client = this.#open();
@@ -104,11 +104,11 @@ export class ShellSession {
   /**
    * @returns The client, connected.
    *
-   * @throws {CommandError} No server could be reached in time, or the session was closed.
-   * @throws {UsageError} The connection string is not valid.
+   * @throws {CliError} No server answered in time, the session was closed, or the connection string is
+   *   not valid.
    */
   async client(): Promise<ZooKeeper> {
-    if (this.#closed) throw new CommandError("Not connected", { code: "NOTCONNECTED" });
+    if (this.#closed) throw failure("Not connected", { code: "NOTCONNECTED" });
     const client = this.#client ?? this.#open();
     if (this.ready !== client) await this.#waitFor(client);
     return client;
@@ -118,7 +118,7 @@ export class ShellSession {
    * Closes the session and opens another, without the ids of `addauth`, as in Apache's shell.
    *
    * @param servers Null: the same ones.
-   * @throws {CommandError} No server could be reached in time.
+   * @throws {CliError} No server could be reached in time.
    */
   async connect(servers: string | null): Promise<void> {
     const old = this.#client;
@@ -139,7 +139,7 @@ export class ShellSession {
     await this.#client?.close();
   }
 
-  /** @throws {AuthFailedError} The session has ended. @throws {CommandError} */
+  /** @throws {AuthFailedError} The session has ended. @throws {CliError} */
   async addAuth(scheme: string, auth: Uint8Array): Promise<void> {
     const client = await this.client();
     await client.addAuth(scheme, auth);
@@ -151,7 +151,7 @@ export class ShellSession {
       timeoutMs: this.#waitMs,
       evenIfRefused: this.#options.waitForConnection,
     });
-    if (findings !== null) throw new CommandError(noSessionText(findings), { code: "CONNECTIONLOSS" });
+    if (findings !== null) throw failure(noSessionText(findings), { code: "CONNECTIONLOSS" });
   }
 
   /** How long a command waits for a connection. */
@@ -172,8 +172,9 @@ export class ShellSession {
         tls: clientTls(),
       });
     } catch (error) {
-      if (error instanceof BadArgumentsError) throw new UsageError(capital(error.reason), error.message);
-      throw error;
+      if (error instanceof BadArgumentsError) throw wrongUsage(capital(error.reason), error.message);
+      // In the shell, a bad TLS file counts as a failed connection, not as wrong usage.
+      throw isWrongUsage(error) ? failure(error.message) : error;
     }
     this.#client = client;
     this.#served = false;

@@ -1,7 +1,6 @@
 import type { AddWatchMode, WatchEvent, WatchListener, ZooKeeper } from "../../mod.ts";
-import { CommandError, interrupted, UsageError } from "../kit/command_error.ts";
+import { ExitCode, failure, interrupted, wrongUsage } from "../kit/errors.ts";
 import type { Failure } from "../kit/error_text.ts";
-import { ExitCode } from "../kit/errors.ts";
 import { explainRefusal } from "../kit/explain_refusal.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 import { pause } from "../kit/pause.ts";
@@ -101,7 +100,7 @@ export class ShellState implements Shell {
     this.#abort.abort();
   }
 
-  /** Runs a command, and waits for it until it is interrupted. @throws {CommandError} @throws {ZkError} */
+  /** Runs a command, and waits for it until it is interrupted. @throws {CliError} @throws {ZkError} */
   run(command: ShellCommand, call: Call): Promise<Answer | null> {
     return this.perform(async () => {
       const loaded = await this.withInput(command, call);
@@ -118,7 +117,7 @@ export class ShellState implements Shell {
     });
   }
 
-  /** Begins a command at once, on the connection of this moment. @throws {CommandError} @throws {ZkError} */
+  /** Begins a command at once, on the connection of this moment. @throws {CliError} @throws {ZkError} */
   async send(command: ShellCommand, call: Call): Promise<Answer | null> {
     this.#use(this.session.ready);
     if (command.writes === true) this.#writesSent++;
@@ -152,7 +151,7 @@ export class ShellState implements Shell {
     this.checkEphemerals();
   }
 
-  /** @returns The call with the data of its `--file`, if it has one. @throws {UsageError} */
+  /** @returns The call with the data of its `--file`, if it has one. @throws {CliError} */
   async withInput({ operands }: ShellCommand, call: Call): Promise<Call> {
     const { file } = call.flags;
     if (typeof file !== "string" || !operands.some(({ kind }) => kind === "data")) return call;
@@ -182,7 +181,7 @@ export class ShellState implements Shell {
     if (this.#ephemeral?.owner.state !== "expired") return;
     const { path } = this.#ephemeral;
     this.#ephemeral = null;
-    throw new CommandError(
+    throw failure(
       `The session has expired, so this script has lost its ephemeral znodes, such as ${path}`,
       {
         code: "SESSIONEXPIRED",
@@ -230,19 +229,19 @@ export class ShellState implements Shell {
     try {
       return await (file === "-" ? Bun.stdin : Bun.file(file)).bytes();
     } catch (error) {
-      throw new UsageError(`Cannot read ${file}: ${fileReason(error)}`);
+      throw wrongUsage(`Cannot read ${file}: ${fileReason(error)}`);
     }
   }
 
-  /** @throws {UsageError} Standard input has no data for this line. */
+  /** @throws {CliError} Standard input has no data for this line. */
   protected takeStdin(): void {
     if (this.host.source === "stdin" || this.isPrompt) {
-      throw new UsageError(
+      throw wrongUsage(
         "Standard input holds the commands, so it cannot hold data; run the script with -f",
       );
     }
     if (this.#hasTakenStdin) {
-      throw new UsageError("An earlier line has read all of standard input; put the data into a file");
+      throw wrongUsage("An earlier line has read all of standard input; put the data into a file");
     }
     this.#hasTakenStdin = true;
   }

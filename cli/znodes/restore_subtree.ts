@@ -81,8 +81,7 @@ interface PlacedZnode {
  * @param znodes Each is followed by all that is below it. They are consumed batch by batch, so there may be
  *   millions.
  * @returns Each step, once it is done. The caller must consume them to the end.
- * @throws {CliError} The server refused a request. The message names it, and how to continue.
- * @throws {CommandError} Interrupted.
+ * @throws {CliError} The server refused a request, or the signal was aborted.
  */
 export async function* restoreSubtree(
   client: ZooKeeper,

@@ -1,6 +1,6 @@
 /** Works on all znodes of a subtree, with many requests in flight. */
 import type { ZooKeeper } from "../../mod.ts";
-import { interrupted } from "../kit/command_error.ts";
+import { interrupted } from "../kit/errors.ts";
 import { walk, type WalkOptions } from "./walk.ts";
 
 export { walkRequestsMax } from "./walk.ts";
@@ -8,7 +8,7 @@ export { walkRequestsMax } from "./walk.ts";
 /**
  * Lists a subtree with parents before their children. In reverse order the znodes can be deleted one by one.
  *
- * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CommandError} Interrupted.
+ * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
  */
 export async function listSubtree(client: ZooKeeper, root: string, options: WalkOptions): Promise<string[]> {
   const paths: string[] = [];
@@ -19,7 +19,7 @@ export async function listSubtree(client: ZooKeeper, root: string, options: Walk
 /**
  * Calls `work` for each item in order, with up to `atOnce` calls in flight.
  *
- * @throws The first error of `work`. No further call is started after it. @throws {CommandError} Interrupted.
+ * @throws The first error of `work`. No further call is started after it. @throws {CliError} Interrupted.
  */
 export async function forEachPipelined<T>(
   items: readonly T[],

@@ -16,7 +16,7 @@ import {
   type ZooKeeper,
 } from "../../mod.ts";
 import { batchesInFlight, batchesOf, batchOperationsMax } from "../kit/txn_batches.ts";
-import { CommandError } from "../kit/command_error.ts";
+import { failure } from "../kit/errors.ts";
 import { zkErrorSentence } from "../kit/error_text.ts";
 import { isServersOwn } from "../kit/explain_refusal.ts";
 import { LimitedParents } from "./limited_parents.ts";
@@ -44,7 +44,7 @@ export interface ZnodeCopy extends ZnodeContent {
  * Reads a znode and all below it. Below `/`, the server's own `/zookeeper` is left out.
  *
  * @returns Parents before their children.
- * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CommandError} Interrupted.
+ * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
  */
 export async function readSubtree(
   client: ZooKeeper,
@@ -109,7 +109,7 @@ export function countersOf(root: string, nodes: readonly ZnodeContent[]): Counte
  *
  * @param nodes Parents before their children.
  * @returns What the copy has lost, in sentences.
- * @throws {CommandError} Something was refused; if the subtree is large, a part of it may exist now.
+ * @throws {CliError} Something was refused; if the subtree is large, a part of it may exist now.
  */
 export async function createSubtree(
   client: ZooKeeper,
@@ -176,7 +176,7 @@ export async function openParents<T extends ZnodeContent>(
  *
  * @param nodes The subtree at `from`, as {@link readSubtree} gave it.
  * @returns What the copy has lost, in sentences.
- * @throws {CommandError} Somebody changed it meanwhile, or something was refused.
+ * @throws {CliError} Somebody changed it meanwhile, or something was refused.
  */
 export async function moveSubtree(
   client: ZooKeeper,
@@ -235,7 +235,7 @@ function relativeTo(root: string, path: string): string {
 export function lostWith(error: unknown, state: string): unknown {
   if (!(error instanceof ConnectionLossError)) return error;
   const sentence = zkErrorSentence(error);
-  return new CommandError(`The connection broke. ${state}`, {
+  return failure(`The connection broke. ${state}`, {
     code: "CONNECTIONLOSS",
     sentence,
     cause: error,
@@ -251,7 +251,7 @@ function explainedCreate(error: unknown, root: string, isPartial: boolean): unkn
   const reason = error.cause instanceof NodeExistsError
     ? `${path} already exists`
     : `${path}: ${error.cause.reason}`;
-  return new CommandError(isPartial ? `${reason}. A part of ${root} was created` : reason, {
+  return failure(isPartial ? `${reason}. A part of ${root} was created` : reason, {
     code: error.cause instanceof NodeExistsError ? "NODEEXISTS" : "PARTIAL",
     path: path ?? root,
     cause: error,
@@ -262,9 +262,9 @@ function explainedMove(error: unknown, from: string, to: string, state: string):
   if (!(error instanceof MultiError)) return error;
   const { path, reason } = error.cause;
   if (path !== null && path.startsWith(to) && error.cause instanceof NodeExistsError) {
-    return new CommandError(`${path} already exists; ${state}`, { code: "NODEEXISTS", path, cause: error });
+    return failure(`${path} already exists; ${state}`, { code: "NODEEXISTS", path, cause: error });
   }
-  return new CommandError(`Cannot move ${from} to ${to}: ${path}: ${reason}; ${state}`, {
+  return failure(`Cannot move ${from} to ${to}: ${path}: ${reason}; ${state}`, {
     code: "PARTIAL",
     path: from,
     cause: error,

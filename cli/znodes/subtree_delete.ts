@@ -1,6 +1,6 @@
 /** Deletes whole subtrees, although others may change them meanwhile. */
 import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../mod.ts";
-import { CommandError } from "../kit/command_error.ts";
+import { failure } from "../kit/errors.ts";
 import { zkErrorSentence } from "../kit/error_text.ts";
 import { isServersOwn } from "../kit/explain_refusal.ts";
 import { grouped } from "../kit/text/progress.ts";
@@ -38,7 +38,7 @@ export interface DeleteOptions {
  * Deletes a znode and all below it.
  *
  * @returns How many znodes were deleted.
- * @throws {CommandError} Some were not deleted, or it was interrupted. @throws {ZkError}
+ * @throws {CliError} Some were not deleted, or it was interrupted. @throws {ZkError}
  */
 export async function deleteSubtree(
   client: ZooKeeper,
@@ -156,7 +156,7 @@ function failed(root: string, error: unknown, deleted: number): unknown {
     const message = `Only ${
       grouped(deleted)
     } znodes below ${root} were deleted: ${error.path}: ${error.reason}`;
-    return new CommandError(message, {
+    return failure(message, {
       code: "NOAUTH",
       path: error.path ?? root,
       sentence: zkErrorSentence(error),
@@ -166,7 +166,7 @@ function failed(root: string, error: unknown, deleted: number): unknown {
   if (!(error instanceof MultiError)) return error;
   const { path, reason } = error.cause;
   const why = path !== null && isServersOwn(path) ? "it belongs to the server" : reason;
-  return new CommandError(`Some znodes below ${root} were not deleted: ${path}: ${why}`, {
+  return failure(`Some znodes below ${root} were not deleted: ${path}: ${why}`, {
     code: "PARTIAL",
     path: root,
     sentence: `Failed to delete some node(s) in the subtree!\n${error.cause.message}`,

@@ -27,7 +27,7 @@ import { nearest } from "../../src/base/nearest.ts";
 import { ttlMsMax } from "../../src/protocol/create_mode.ts";
 import { pathProblem } from "../../src/protocol/path.ts";
 import { parseAclEntry, permsText } from "../kit/text/acl_text.ts";
-import { UsageError } from "../kit/command_error.ts";
+import { wrongUsage } from "../kit/errors.ts";
 import { lineOfKeys, parseJson } from "../kit/text/json_lines.ts";
 import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
 import { childCounts, type ZnodeContent } from "./subtree_copy.ts";
@@ -103,19 +103,19 @@ function isOpen(acl: readonly Acl[]): boolean {
 /**
  * Reads what {@link subtreeToJson} wrote.
  * @returns Parents before their children.
- * @throws {UsageError} Says what is wrong, and where.
+ * @throws {CliError} Says what is wrong, and where.
  */
 export function subtreeFromJson(text: string): ZnodeContent[] {
   try {
     return znodesOf(checked(fileSchema, parseJson(text), []).znode);
   } catch (error) {
     if (error instanceof LineError) {
-      throw new UsageError(`This is not JSON: line ${error.line}: ${error.message}`);
+      throw wrongUsage(`This is not JSON: line ${error.line}: ${error.message}`);
     }
     if (!(error instanceof WrongValue)) throw error;
     const place = error.keys.length === 0 ? "" : `${error.keys.join(".")}: `;
     const line = lineOfKeys(text, error.keys);
-    throw new UsageError(
+    throw wrongUsage(
       `This is not a subtree that "export" wrote: ${place}${error.message} (line ${line})`,
     );
   }

@@ -23,7 +23,7 @@ export interface Merged {
  * Creates the znodes that are missing, and replaces the data of the others. Those keep their ACL.
  *
  * @param nodes Parents before their children.
- * @throws {ZkError} @throws {CommandError}
+ * @throws {ZkError} @throws {CliError}
  */
 export async function mergeSubtree(
   client: ZooKeeper,

@@ -7,7 +7,7 @@
  */
 import { NoAuthError, NoNodeError, type Stat, type WatchListener, type ZooKeeper } from "../../mod.ts";
 import { childPath } from "../../src/protocol/path.ts";
-import { interrupted } from "../kit/command_error.ts";
+import { interrupted } from "../kit/errors.ts";
 import { collectIfLarge, pause } from "../kit/pause.ts";
 import { ChildList } from "./child_list.ts";
 import { StatBatches } from "./stat_batches.ts";
@@ -63,7 +63,7 @@ export interface Visited {
 /**
  * @returns Batches of znodes. Each znode comes before the subtrees of its children, and those are sorted by
  *   name.
- * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CommandError} Interrupted.
+ * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
  */
 export async function* walk(
   client: ZooKeeper,

@@ -1,7 +1,7 @@
 import { ConnectionLossError, ZkError } from "../../../mod.ts";
 import { aclJson, aclText, parseAcl } from "../../kit/text/acl_text.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
-import { CommandError } from "../../kit/command_error.ts";
+import { failure } from "../../kit/errors.ts";
 import { versionFlag } from "../operands.ts";
 import { grouped } from "../../kit/text/progress.ts";
 import { statJson, statText } from "../stat_text.ts";
@@ -55,7 +55,7 @@ export const setAclCommand = defineCommand({
     const { acl, complaints } = parseAcl(call.text(1));
     if (acl.length > 0) return;
     const path = call.text(0);
-    throw new CommandError(complaints.join("\n"), {
+    throw failure(complaints.join("\n"), {
       code: "INVALIDACL",
       path,
       sentence: `Acl is not valid : ${path}`,
@@ -88,7 +88,7 @@ export const setAclCommand = defineCommand({
       progress.update(() => `${grouped(changed + refused)} of ${grouped(paths.length)} ACLs set`);
     });
     if (refused > 0) {
-      throw new CommandError(`${grouped(refused)} of ${grouped(changed + refused)} ACLs were not set`, {
+      throw failure(`${grouped(refused)} of ${grouped(changed + refused)} ACLs were not set`, {
         code: "PARTIAL",
         path,
       });

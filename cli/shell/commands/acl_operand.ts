@@ -1,5 +1,5 @@
 import { impossibleId } from "../../../src/protocol/acl.ts";
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 import { parseAcl } from "../../kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
 
@@ -12,7 +12,7 @@ export const aclOperand: OperandSpec = {
   check({ text }) {
     const { acl, complaints } = parseAcl(text);
     if (acl.length === 0 || complaints.length === 0) return;
-    throw new UsageError(
+    throw wrongUsage(
       `${
         complaints.join("\n")
       }\nAn ACL is scheme:id:perms, several joined by commas; perms are letters of cdrwa`,

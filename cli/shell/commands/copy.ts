@@ -1,5 +1,5 @@
 import { ConnectionLossError, ZkError, type ZooKeeper } from "../../../mod.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { CliError, failure, wrongUsage } from "../../kit/errors.ts";
 import { grouped } from "../../kit/text/progress.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import { findQuotas } from "../../znodes/find_quotas.ts";
@@ -38,7 +38,7 @@ export const copyCommand = defineCommand({
     const all = await readWithProgress(client, from, shell);
     const lasting = lastingZnodes(all);
     if (lasting.length === 0) {
-      throw new CommandError(`${from} is ephemeral and cannot be copied`, { path: from });
+      throw failure(`${from} is ephemeral and cannot be copied`, { path: from });
     }
     const skipped = all.length - lasting.length;
     refuseHiddenAcl(from, lasting);
@@ -69,7 +69,7 @@ export const moveCommand = defineCommand({
   check(call) {
     const [from, to] = [call.text(0), call.text(1)];
     if (to === from || to.startsWith(`${from}/`) || from === "/") {
-      throw new UsageError(`${from} cannot be moved to ${to}, which is a part of it`);
+      throw wrongUsage(`${from} cannot be moved to ${to}, which is a part of it`);
     }
   },
   async run(call, shell): Promise<Answer> {
@@ -79,7 +79,7 @@ export const moveCommand = defineCommand({
     const ephemeral = nodes.find(({ stat }) => stat.ephemeralOwner !== 0n);
     if (ephemeral !== undefined) {
       const path = `${from}${ephemeral.relativePath}`;
-      throw new CommandError(`${path} is ephemeral: it belongs to a session and cannot be moved`, { path });
+      throw failure(`${path} is ephemeral: it belongs to a session and cannot be moved`, { path });
     }
     refuseHiddenAcl(from, nodes);
     const quotas = await findQuotas(client, from);
@@ -98,7 +98,7 @@ async function takeQuota(from: string, to: string, shell: Shell): Promise<void> 
   try {
     await moveQuota(shell, from, to);
   } catch (error) {
-    if (error instanceof CommandError) return notMoved(error.message);
+    if (error instanceof CliError) return notMoved(error.message);
     if (!(error instanceof ZkError) || error instanceof ConnectionLossError) {
       throw lostWith(error, `All znodes were moved, but maybe not the quota of ${from}`);
     }
@@ -164,6 +164,6 @@ export function hiddenAclText(root: string, nodes: readonly ZnodeContent[]): str
 function refuseHiddenAcl(root: string, nodes: readonly ZnodeContent[]): void {
   const problem = hiddenAclText(root, nodes);
   if (problem !== null) {
-    throw new CommandError(`${problem}. Nothing was changed`, { code: "NOAUTH", path: root });
+    throw failure(`${problem}. Nothing was changed`, { code: "NOAUTH", path: root });
   }
 }

@@ -7,7 +7,7 @@ import {
 } from "../../../mod.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { parseAcl } from "../../kit/text/acl_text.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { type CliError, failure, wrongUsage } from "../../kit/errors.ts";
 import { zkErrorSentence } from "../../kit/error_text.ts";
 import { parseDuration } from "../../kit/flags.ts";
 import { dataFlags } from "../operands.ts";
@@ -59,18 +59,18 @@ export const createCommand = defineCommand({
   check(call) {
     const { sequential, ephemeral, container, ttl } = call.flags;
     if (container && (ephemeral || sequential)) {
-      throw new UsageError(
+      throw wrongUsage(
         "-c cannot be combined with -s or -e. Containers cannot be ephemeral or sequential.",
       );
     }
     if (ttl !== undefined && (ephemeral || container)) {
-      throw new UsageError(`TTLs cannot be used with ${ephemeral ? "Ephemeral" : "Container"} znodes`);
+      throw wrongUsage(`TTLs cannot be used with ${ephemeral ? "Ephemeral" : "Container"} znodes`);
     }
     if (ttl !== undefined && (ttl <= 0 || ttl > ttlMsMax)) {
-      throw new UsageError(`ttl must be positive and cannot be larger than: ${ttlMsMax}`);
+      throw wrongUsage(`ttl must be positive and cannot be larger than: ${ttlMsMax}`);
     }
     if (sequential && call.flags["if-missing"]) {
-      throw new UsageError("--if-missing cannot be combined with -s, which always makes a new name");
+      throw wrongUsage("--if-missing cannot be combined with -s, which always makes a new name");
     }
     if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw noAcl(call);
   },
@@ -125,17 +125,17 @@ function optionsOf(call: CreateCall): CreateOptions {
 }
 
 /** The ACL has no valid entry. In most cases data with blanks was typed without quotes. */
-function noAcl(call: CreateCall): CommandError {
+function noAcl(call: CreateCall): CliError {
   const [path, data, acl] = [0, 1, 2].map((index) => call.text(index));
   const problem = acl.includes(":") || call.flags.file !== undefined
     ? parseAcl(acl).complaints.join("\n")
     : `${JSON.stringify(acl)} is read as an ACL; put data with blanks in quotes: ` +
       `create ${typeWord(path)} ${JSON.stringify(`${data} ${acl}`)}${hashHint(call.operands[1])}`;
-  return new CommandError(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
+  return failure(problem, { code: "INVALIDACL", path, sentence: `Acl is not valid : ${path}` });
 }
 
-function ttlIsOff(error: UnimplementedError, path: string): CommandError {
-  return new CommandError(
+function ttlIsOff(error: UnimplementedError, path: string): CliError {
+  return failure(
     "TTL znodes are off on this server; extendedTypesEnabled=true in its zoo.cfg turns them on",
     { code: "UNIMPLEMENTED", path, sentence: zkErrorSentence(error), cause: error },
   );
@@ -145,7 +145,7 @@ function ttlIsOff(error: UnimplementedError, path: string): CommandError {
 function readTtl({ text }: Word): number {
   const ttlMs = /^[+-]?\d{1,19}$/.test(text) ? Number(text) : parseDuration(text, "ms");
   if (ttlMs !== null) return ttlMs;
-  throw new UsageError(
+  throw wrongUsage(
     `-t takes a whole number of milliseconds, or a time such as 5s, not ${JSON.stringify(text)}`,
     "-t argument must be a long value",
   );

@@ -1,6 +1,6 @@
 import { NoNodeError } from "../../../mod.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
-import { CommandError, interrupted } from "../../kit/command_error.ts";
+import { type CliError, failure, interrupted } from "../../kit/errors.ts";
 import { zkErrorSentence } from "../../kit/error_text.ts";
 import { grouped } from "../../kit/text/progress.ts";
 import { shellWord } from "../../kit/text/shell_word.ts";
@@ -109,8 +109,8 @@ function outermost(paths: readonly string[]): string[] {
   return [...all].filter((path) => !isCovered(path));
 }
 
-function rootStays(): CommandError {
-  return new CommandError("/ cannot be deleted, only what is below it", {
+function rootStays(): CliError {
+  return failure("/ cannot be deleted, only what is below it", {
     code: "BADARGUMENTS",
     path: "/",
     sentence: "Arguments are not valid : / (the root cannot be deleted)",

@@ -1,4 +1,4 @@
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 import { defineCommand } from "../shell_command.ts";
 
 /** Not in Apache's shell, which has a Java class for it (DigestAuthenticationProvider.main). */
@@ -17,7 +17,7 @@ export const digestCommand = defineCommand({
   run(call) {
     const credentials = call.text(0);
     const colon = credentials.indexOf(":");
-    if (colon <= 0) throw new UsageError("digest takes user:password");
+    if (colon <= 0) throw wrongUsage("digest takes user:password");
     // Loaded at the first use, as it makes the start of every command slower.
     const { createHash } = process.getBuiltinModule("node:crypto");
     const hash = createHash("sha1").update(credentials).digest("base64");

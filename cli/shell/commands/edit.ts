@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BadVersionError } from "../../../mod.ts";
 import { nodeName } from "../../../src/protocol/path.ts";
-import { CommandError } from "../../kit/command_error.ts";
+import { failure } from "../../kit/errors.ts";
 import { failureOf } from "../../kit/error_text.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
@@ -41,7 +41,7 @@ export const editCommand = defineCommand({
         const problem = error instanceof BadVersionError
           ? `Somebody else changed ${path} meanwhile`
           : message;
-        throw new CommandError(`${problem}. Your text is in ${file}`, {
+        throw failure(`${problem}. Your text is in ${file}`, {
           code: json.code,
           path,
           cause: error,
@@ -71,6 +71,6 @@ async function runEditor(file: string): Promise<void> {
     child.once("close", done);
   });
   if (code !== 0) {
-    throw new CommandError(`The editor "${editor}" failed with exit code ${code}; nothing was written`);
+    throw failure(`The editor "${editor}" failed with exit code ${code}; nothing was written`);
   }
 }

@@ -15,7 +15,7 @@ import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { clientTls } from "../../kit/connect/client_tls.ts";
 import { clientConfigText, membersOf, reconfigProblem } from "../config_text.ts";
 import { defineCommand } from "../shell_command.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { failure, wrongUsage } from "../../kit/errors.ts";
 import { zkErrorSentence } from "../../kit/error_text.ts";
 import { showText } from "../../kit/text/show.ts";
 import { within } from "../../kit/within.ts";
@@ -37,7 +37,7 @@ export const syncCommand = defineCommand({
     const path = call.text(0);
     const { client } = shell;
     const isSynced = await within(client.sync(path).then(() => true), syncTimeoutMs);
-    if (!isSynced) throw new CommandError("Sync has failed. No answer in 30 s", { code: "TIMEOUT", path });
+    if (!isSynced) throw failure("Sync has failed. No answer in 30 s", { code: "TIMEOUT", path });
     return { text: "Sync is OK", json: () => ({ path, synced: true }) };
   },
 });
@@ -141,12 +141,12 @@ export const versionCommand = defineCommand({
   },
 });
 
-/** @throws {CommandError} With the reason if it can be found out, else the server's error. */
+/** @throws {CliError} With the reason if it can be found out, else the server's error. */
 async function explain(error: unknown, request: ReconfigRequest, client: ZooKeeper): Promise<never> {
   if (!(error instanceof ZkError)) throw error;
   const problem = await problemOf(error, request, client);
   if (problem === undefined) throw error;
-  throw new CommandError(`${zkErrorSentence(error)}${problem}`, {
+  throw failure(`${zkErrorSentence(error)}${problem}`, {
     code: errorName(error.code),
     cause: error,
   });
@@ -176,23 +176,23 @@ interface ReconfigFlags {
   readonly remove: string | undefined;
 }
 
-/** @throws {UsageError} In Apache's words. */
+/** @throws {CliError} In Apache's words. */
 function checkReconfig(flags: ReconfigFlags): void {
   const { file, members, add, remove } = flags;
   const whole = file !== undefined || members !== undefined;
   const parts = add !== undefined || remove !== undefined;
-  if (!whole && !parts) throw new UsageError(`reconfig ${reconfigCommand.usage}`);
+  if (!whole && !parts) throw wrongUsage(`reconfig ${reconfigCommand.usage}`);
   if (flags.version !== undefined && !/^-?[0-9a-fA-F]{1,13}$/.test(flags.version)) {
-    throw new UsageError("-v must be followed by a long (configuration version)");
+    throw wrongUsage("-v must be followed by a long (configuration version)");
   }
   if (whole && parts) {
-    throw new UsageError(
+    throw wrongUsage(
       "Can't use -file or -members together with -add or -remove (mixing incremental" +
         " and non-incremental modes is not allowed)",
     );
   }
   if (file !== undefined && members !== undefined) {
-    throw new UsageError("Can't use -file and -members together (conflicting non-incremental modes)");
+    throw wrongUsage("Can't use -file and -members together (conflicting non-incremental modes)");
   }
 }
 
@@ -211,6 +211,6 @@ async function readMembers(file: string): Promise<string> {
   try {
     return membersOf(decodeText(await readFile(file)));
   } catch (error) {
-    throw new UsageError(`Error processing ${file}: ${error instanceof Error ? error.message : error}`);
+    throw wrongUsage(`Error processing ${file}: ${error instanceof Error ? error.message : error}`);
   }
 }

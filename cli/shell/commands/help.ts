@@ -1,5 +1,5 @@
 import { type Answer, defineCommand, families, type ShellCommand } from "../shell_command.ts";
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 import { findCommand, unknownCommand } from "../find_command.ts";
 import { commandHelp } from "../help_text.ts";
 
@@ -51,7 +51,7 @@ export const quitCommand = defineCommand({
 
 function commandNamed(name: string, commands: readonly ShellCommand[]): ShellCommand {
   const command = findCommand(commands, name);
-  if (command === null) throw new UsageError(unknownCommand(commands, name));
+  if (command === null) throw wrongUsage(unknownCommand(commands, name));
   return command;
 }
 

@@ -1,6 +1,6 @@
 import { defineCommand } from "../shell_command.ts";
 import { withoutSecret } from "../find_command.ts";
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 
 /** Lines that `history` prints, including its own. */
 const shownLines = 11;
@@ -38,6 +38,6 @@ export const redoCommand = defineCommand({
   needsSession: false,
   check(call) {
     const text = call.text(0);
-    if (!/^\d+$/.test(text)) throw new UsageError(`redo takes a number of the history, not ${text}`);
+    if (!/^\d+$/.test(text)) throw wrongUsage(`redo takes a number of the history, not ${text}`);
   },
 });

@@ -1,6 +1,6 @@
 import type { WatchListener } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 import { pause } from "../../kit/pause.ts";
 import { grouped } from "../../kit/text/progress.ts";
 import { showText } from "../../kit/text/show.ts";
@@ -31,7 +31,7 @@ export const lsCommand = defineCommand({
   examples: ["ls /", "ls -l /a", "ls -s -w /a", "ls -R /a"],
   check({ flags }) {
     if (flags.long && flags.recursive) {
-      throw new UsageError("-l cannot be combined with -R; du shows the sizes in a subtree");
+      throw wrongUsage("-l cannot be combined with -R; du shows the sizes in a subtree");
     }
   },
   async run(call, shell) {

@@ -1,4 +1,4 @@
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 import { noNode } from "../../kit/error_text.ts";
 import { resolvePath } from "../place.ts";
 import { type Call, defineCommand, type Shell } from "../shell_command.ts";
@@ -28,7 +28,7 @@ function targetOf({ operands: [word] }: Call, { place, formerPlace }: Shell): st
     : word.bare === "-" && word.text === "-"
     ? formerPlace
     : resolvePath(word, place ?? "/");
-  if (path === null) throw new UsageError("There is no place before this one");
+  if (path === null) throw wrongUsage("There is no place before this one");
   return path;
 }
 

@@ -1,6 +1,6 @@
 import { NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { type Answer, defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { failure, wrongUsage } from "../../kit/errors.ts";
 import { checkPath } from "../../kit/path_check.ts";
 import { limitsName, limitsOf, quotaRoot } from "../../kit/explain_refusal.ts";
 import { listSubtree } from "../../znodes/subtree.ts";
@@ -41,14 +41,14 @@ export const setQuotaCommand = defineCommand({
     const limit = readLimit(call.flags);
     const path = call.text(0);
     if (path.startsWith(quotaRoot)) {
-      throw new CommandError(`cannot set a quota under the path: ${quotaRoot}`, {
+      throw failure(`cannot set a quota under the path: ${quotaRoot}`, {
         code: "BADARGUMENTS",
         path,
       });
     }
     const { client } = shell;
     if (await client.exists(path) === null) {
-      throw new CommandError(`${path} does not exist.`, { code: "NONODE", path });
+      throw failure(`${path} does not exist.`, { code: "NONODE", path });
     }
     checkPath(`${quotaRoot}${path}`);
     await checkBelow(client, path, shell);
@@ -86,7 +86,7 @@ export const listQuotaCommand = defineCommand({
       };
     } catch (error) {
       if (!(error instanceof NoNodeError)) throw error;
-      throw new CommandError(`quota for ${path} does not exist.`, { code: "NONODE", path });
+      throw failure(`quota for ${path} does not exist.`, { code: "NONODE", path });
     }
   },
 });
@@ -107,7 +107,7 @@ export const delQuotaCommand = defineCommand({
   examples: ["delquota /a", "delquota -n /a"],
   check({ flags }) {
     if (Object.values(flags).filter(Boolean).length > 1) {
-      throw new UsageError("only one of -n, -b, -N and -B can be given");
+      throw wrongUsage("only one of -n, -b, -N and -B can be given");
     }
   },
   async run(call, shell) {
@@ -131,7 +131,7 @@ interface Limit {
 
 function readLimit(flags: FlagValues<typeof limitFlags>): Limit {
   const given = Object.entries(keys).filter(([flag]) => flags[flag as keyof typeof keys] !== undefined);
-  if (given.length !== 1) throw new UsageError("exactly one of -n, -b, -N and -B must be given");
+  if (given.length !== 1) throw wrongUsage("exactly one of -n, -b, -N and -B must be given");
   const [flag, key] = given[0];
   const counts = key === "count" || key === "countHardLimit";
   const text = flags[flag as keyof typeof keys] ?? "";
@@ -141,14 +141,14 @@ function readLimit(flags: FlagValues<typeof limitFlags>): Limit {
     const problem = `-${limitFlags[flag as keyof typeof keys].short} takes a whole number, not ${
       JSON.stringify(text)
     }`;
-    throw new UsageError(problem, "NumberFormatException happens when parsing the option value");
+    throw wrongUsage(problem, "NumberFormatException happens when parsing the option value");
   }
-  if (counts && value <= 0n) throw new UsageError("the num quota must be greater than zero");
-  if (value < 0n) throw new UsageError("the bytes quota must be greater than or equal to zero");
+  if (counts && value <= 0n) throw wrongUsage("the num quota must be greater than zero");
+  if (value < 0n) throw wrongUsage("the bytes quota must be greater than or equal to zero");
   return { key, value };
 }
 
-/** @throws {CommandError} A znode below has a quota. */
+/** @throws {CliError} A znode below has a quota. */
 async function checkBelow(client: ZooKeeper, path: string, shell: Shell): Promise<void> {
   const own = `${quotaRoot}${path}`;
   let paths: string[];
@@ -161,16 +161,16 @@ async function checkBelow(client: ZooKeeper, path: string, shell: Shell): Promis
   const other = paths.find((each) => each.endsWith(`/${limitsName}`) && each !== limitsOf(path));
   if (other === undefined) return;
   const child = other.slice(quotaRoot.length, -limitsName.length - 1);
-  throw new CommandError(`${path} has a child ${child} which has a quota`, { code: "QUOTAEXISTS", path });
+  throw failure(`${path} has a child ${child} which has a quota`, { code: "QUOTAEXISTS", path });
 }
 
-/** @throws {CommandError} A znode above has a quota. */
+/** @throws {CliError} A znode above has a quota. */
 async function checkAbove(client: ZooKeeper, path: string): Promise<void> {
   const parents = ancestorsOf(path);
   const found = await Promise.all(parents.map((parent) => client.exists(limitsOf(parent))));
   const at = found.findIndex((stat) => stat !== null);
   if (at >= 0) {
-    throw new CommandError(`${path} has a parent ${parents[at]} which has a quota`, {
+    throw failure(`${path} has a parent ${parents[at]} which has a quota`, {
       code: "QUOTAEXISTS",
       path,
     });
@@ -207,7 +207,7 @@ async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack):
 /**
  * Gives the quota of a znode that was moved to its new path.
  *
- * @throws {CommandError} A znode above or below that has a quota. The old one is removed all the same.
+ * @throws {CliError} A znode above or below that has a quota. The old one is removed all the same.
  * @throws {ZkError}
  */
 export async function moveQuota(shell: Shell, from: string, to: string): Promise<void> {

@@ -1,5 +1,5 @@
 import { hex } from "../../kit/text/hex.ts";
-import { CommandError } from "../../kit/command_error.ts";
+import { failure } from "../../kit/errors.ts";
 import { readConnectionString } from "../../kit/connect/server_addresses.ts";
 import { type Call, defineCommand, type Shell } from "../shell_command.ts";
 
@@ -19,7 +19,7 @@ export const addAuthCommand = defineCommand({
   async run(call, shell) {
     const scheme = call.text(0);
     if (scheme.includes(":")) {
-      throw new CommandError("addauth takes the scheme first: addauth digest user:password", {
+      throw failure("addauth takes the scheme first: addauth digest user:password", {
         code: "AUTHFAILED",
         sentence: "KeeperErrorCode = AuthFailed",
       });
@@ -81,7 +81,7 @@ export const closeCommand = defineCommand({
   needsSession: false,
   rehearse: "runs",
   async run(_call, shell) {
-    if (shell.session.closed) throw new CommandError("Not connected", { code: "NOTCONNECTED" });
+    if (shell.session.closed) throw failure("Not connected", { code: "NOTCONNECTED" });
     await shell.session.close();
     return { text: null, json: () => ({ closed: true }) };
   },

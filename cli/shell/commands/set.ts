@@ -1,5 +1,5 @@
 import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 import { hasData } from "../../znodes/has_data.ts";
 import { dataFlags, ifDifferentFlag, versionFlag } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
@@ -34,7 +34,7 @@ export const setCommand = defineCommand({
   keeps: "path",
   check({ flags }) {
     if (flags.parents && flags.version !== undefined) {
-      throw new UsageError("-p cannot be combined with -v: a znode that is missing has no version");
+      throw wrongUsage("-p cannot be combined with -v: a znode that is missing has no version");
     }
   },
   // The advice after a wrong version names the right one, which later lines would have changed.

@@ -1,5 +1,5 @@
 import { decodeText } from "../../../src/base/text.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { failure, wrongUsage } from "../../kit/errors.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { findQuotas } from "../../znodes/find_quotas.ts";
 import { lastingZnodes } from "../../znodes/subtree_copy.ts";
@@ -36,7 +36,7 @@ export const exportCommand = defineCommand({
     // Sorted, so that two exports can be compared line by line.
     const nodes = lastingZnodes(all)
       .sort((one, other) => one.relativePath < other.relativePath ? -1 : 1);
-    if (nodes.length === 0) throw new CommandError(`${path} is ephemeral and cannot be exported`, { path });
+    if (nodes.length === 0) throw failure(`${path} is ephemeral and cannot be exported`, { path });
     const text = (await subtreeJson()).subtreeToJson(path, nodes);
     const file = call.text(1);
     noteEphemerals(all.length - nodes.length, shell);
@@ -47,7 +47,7 @@ export const exportCommand = defineCommand({
       // An ACL holds hashes of passwords, and data may be secret.
       replaceFile(file, `${text}\n`, 0o600);
     } catch (error) {
-      throw new CommandError(`Cannot write ${file}: ${fileReason(error)}`);
+      throw failure(`Cannot write ${file}: ${fileReason(error)}`);
     }
     return { text: null, json: () => ({ path, file, exported: nodes.length }), incomplete };
   },
@@ -73,7 +73,7 @@ export const importCommand = defineCommand({
   examples: ["import /app app.json", "import -f --if-different /app app.json"],
   check({ flags }) {
     if (flags["if-different"] && !flags.force) {
-      throw new UsageError("--if-different needs -f, since only that replaces data");
+      throw wrongUsage("--if-different needs -f, since only that replaces data");
     }
   },
   // It connects after it has read the file, which may take long.

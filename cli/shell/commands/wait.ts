@@ -11,7 +11,7 @@ import {
   type WatchEvent,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { CliError, failure, wrongUsage } from "../../kit/errors.ts";
 import { dataExcerpt } from "../../kit/text/data_excerpt.ts";
 import { within } from "../../kit/within.ts";
 import { sameData, waitMs, wholeNumber } from "../operands.ts";
@@ -61,7 +61,7 @@ export const waitCommand = defineCommand({
   isQuestion: true,
   check({ flags: { gone, change, data, children } }) {
     if ([gone, change, data !== undefined || children !== undefined].filter(Boolean).length > 1) {
-      throw new UsageError("--gone and --change cannot be combined with another condition");
+      throw wrongUsage("--gone and --change cannot be combined with another condition");
     }
   },
   rehearse: (_call, shell) => shell.willWait(),
@@ -98,7 +98,7 @@ class Waiting {
 
   /**
    * @returns What is lacking at the timeout; null if the znode is as asked.
-   * @throws {CommandError}
+   * @throws {CliError}
    * @throws {ZkError}
    */
   async untilTimeout(): Promise<string | null> {
@@ -110,7 +110,7 @@ class Waiting {
     this.#wake();
     const last = await within(waiting, lastLookMs);
     if (last !== undefined) return last;
-    throw new CommandError(`Timed out: no server of ${this.#shell.session.servers} answers`, {
+    throw failure(`Timed out: no server of ${this.#shell.session.servers} answers`, {
       code: "CONNECTIONLOSS",
       path: this.#path,
     });
@@ -136,7 +136,7 @@ class Waiting {
   #goesOnAfter(error: unknown): boolean {
     if (this.#isLate || this.#signal.aborted) return false;
     if (error instanceof ConnectionLossError || error instanceof SessionExpiredError) return true;
-    if (!(error instanceof CommandError) || error.code !== "CONNECTIONLOSS") return false;
+    if (!(error instanceof CliError) || error.code !== "CONNECTIONLOSS") return false;
     // The server may not be up yet, or the address may be wrong.
     if (!this.#hasToldOfServers) this.#shell.warn(`${error.message}\nWaiting for a server`);
     return this.#hasToldOfServers = true;

@@ -1,6 +1,6 @@
 import type { AddWatchMode, WatcherType } from "../../../mod.ts";
 import { defineCommand } from "../shell_command.ts";
-import { UsageError } from "../../kit/command_error.ts";
+import { wrongUsage } from "../../kit/errors.ts";
 import type { Word } from "../words.ts";
 
 /** Apache's names of the modes. */
@@ -12,7 +12,7 @@ const modes: Readonly<Record<string, AddWatchMode>> = {
 function readMode({ text }: Word): AddWatchMode {
   const mode = modes[text.toUpperCase()];
   if (mode === undefined) {
-    throw new UsageError(`The mode is one of ${Object.keys(modes).join(", ")}, not ${text}`);
+    throw wrongUsage(`The mode is one of ${Object.keys(modes).join(", ")}, not ${text}`);
   }
   return mode;
 }
@@ -62,7 +62,7 @@ export const removeWatchesCommand = defineCommand({
   examples: ["removewatches /a", "removewatches /a -d"],
   check({ flags: { children, data, persistent, recursive, any } }) {
     if ([children, data, persistent, recursive, any].filter(Boolean).length > 1) {
-      throw new UsageError("only one of -c, -d, -a, -p and -r can be given");
+      throw wrongUsage("only one of -c, -d, -a, -p and -r can be given");
     }
   },
   async run(call, shell) {

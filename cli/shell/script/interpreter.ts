@@ -1,6 +1,5 @@
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { ExitCode, failure, wrongUsage } from "../../kit/errors.ts";
 import { failureOf } from "../../kit/error_text.ts";
-import { ExitCode } from "../../kit/errors.ts";
 import { printedWarnings } from "../../kit/output.ts";
 import { commandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
@@ -129,7 +128,7 @@ export class Interpreter implements LineRunner {
       this.shell.checkEphemerals();
       if (this.#transaction !== null) {
         const { number } = this.#transaction.begin;
-        throw new CommandError(`The begin in line ${number} has no commit, so the transaction wrote nothing`);
+        throw failure(`The begin in line ${number} has no commit, so the transaction wrote nothing`);
       }
     } catch (error) {
       this.shell.warn(failureOf(error).message);
@@ -150,10 +149,10 @@ export class Interpreter implements LineRunner {
     };
   }
 
-  /** @throws {UsageError} With `--strict`. */
+  /** @throws {CliError} With `--strict`. */
   #warn({ warnings }: Statement, line: Line): void {
     if (warnings.length > 0 && this.#isStrict) {
-      throw new UsageError(`${warnings.join("\n")}\n--strict refuses a line with a warning`);
+      throw wrongUsage(`${warnings.join("\n")}\n--strict refuses a line with a warning`);
     }
     for (const message of warnings) {
       printedWarnings.add(message);
@@ -192,7 +191,7 @@ export class Interpreter implements LineRunner {
     const { shell } = this;
     const transaction = this.#transaction;
     if (shell.host.source === "words") {
-      throw new UsageError(
+      throw wrongUsage(
         "A transaction takes several lines: put them into a script, and run it with -f FILE",
       );
     }
@@ -211,9 +210,9 @@ export class Interpreter implements LineRunner {
   /** Runs a line of the history, which takes the place of the `redo` there. */
   async #redo(index: number, line: Line): Promise<Outcome> {
     const { history } = this.shell;
-    if (index >= history.length - 1) throw new UsageError("Command index out of range");
+    if (index >= history.length - 1) throw wrongUsage("Command index out of range");
     const statement = readLine(history[index], this.#variables.lookup, this.#scope(true))!;
-    if (statement.command?.name === "redo") throw new UsageError("No redoing redos");
+    if (statement.command?.name === "redo") throw wrongUsage("No redoing redos");
     history[history.length - 1] = history[index];
     return await this.run(statement, line);
   }
@@ -235,11 +234,11 @@ export class Interpreter implements LineRunner {
     const { shell } = this;
     const isStep = error instanceof StepError;
     const line = isStep ? error.line : ownLine;
-    const failure = failureOf(isStep ? error.cause : error);
-    const { message, exitCode, json } = failure;
+    const described = failureOf(isStep ? error.cause : error);
+    const { message, exitCode, json } = described;
     shell.warn(isStep ? `${message}\n${error.message}` : message);
     if (statement.name !== null) this.#variables.set(statement.name, failedAt(line));
-    if (statement.command !== null) shell.onFailure(statement.command, failure);
+    if (statement.command !== null) shell.onFailure(statement.command, described);
     // With --keep-going, the lines after a begin with a mistake must not be written one by one.
     if (statement.command?.name === "begin" && shell.isScript) {
       this.#transaction ??= new OpenTransaction(line);
@@ -253,7 +252,7 @@ export class Interpreter implements LineRunner {
       shell.printLine(JSON.stringify({ error: hasLine ? { ...json, line: line.number } : json }));
     }
     const isUnanswered = statement.command?.isQuestion === true && exitCode === 1;
-    return { exitCode: isUnanswered ? ExitCode.unknown : exitCode, line, failure };
+    return { exitCode: isUnanswered ? ExitCode.unknown : exitCode, line, failure: described };
   }
 
   /** Says once that results could not be written. @returns True if it did so now. */

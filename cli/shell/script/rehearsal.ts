@@ -5,7 +5,7 @@
  */
 import { accessSync, constants, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { failure, wrongUsage } from "../../kit/errors.ts";
 import { fileReason } from "../../kit/files/file_reason.ts";
 import { withFileData } from "../parse_call.ts";
 import type { Answer, Call, Kept, Rehearsal, RunnerSession, ShellCommand } from "../shell_command.ts";
@@ -36,7 +36,7 @@ export class RehearsalShell extends ShellState implements Rehearsal {
   override async run(command: ShellCommand, call: Call): Promise<Answer | null> {
     await this.withInput(command, call);
     if (command.needsSession && this.session.closed) {
-      throw new CommandError("Not connected: an earlier line closes the session, and connect opens another");
+      throw failure("Not connected: an earlier line closes the session, and connect opens another");
     }
     if (command.rehearse === "runs") return await command.run!(call, this);
     await command.rehearse?.(call, this);
@@ -100,7 +100,7 @@ export class RehearsalShell extends ShellState implements Rehearsal {
   }
 
   #onFileProblem(problem: string): void {
-    if (!this.#hasWaited) throw new UsageError(problem);
+    if (!this.#hasWaited) throw wrongUsage(problem);
     this.warnings.push(`${problem}. The script fails here unless that changes while it runs`);
   }
 

@@ -2,7 +2,7 @@
  * A line of a script: `[name =] command [word…] [# comment]`. Checking a script and running it read its lines
  * by this same code.
  */
-import { UsageError } from "../../kit/command_error.ts";
+import { type CliError, wrongUsage } from "../../kit/errors.ts";
 import { findCommand, unknownCommand } from "../find_command.ts";
 import { type CallContext, parseCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";
@@ -61,9 +61,9 @@ export function readWords(
 ): Statement | Mistake {
   const command = first === undefined || first.hasValue ? null : findCommand(scope.commands, first.text);
   try {
-    if (command === null) throw new UsageError(noCommand(first, name, scope));
+    if (command === null) throw wrongUsage(noCommand(first, name, scope));
     if (openQuote !== null && !endsInComment(command, rest, scope)) {
-      throw new UsageError(`The ${openQuote} is never closed`);
+      throw wrongUsage(`The ${openQuote} is never closed`);
     }
     const { call, help, words, warnings } = parseCall(command, rest, scope);
     if (name !== null && (command.keeps === undefined || help)) throw nothingToKeep(command, scope);
@@ -92,22 +92,22 @@ function endsInComment(command: ShellCommand, words: readonly Word[], scope: Sco
   }
 }
 
-function nothingToKeep({ name }: ShellCommand, { commands }: Scope): UsageError {
+function nothingToKeep({ name }: ShellCommand, { commands }: Scope): CliError {
   const others = commands.filter(({ keeps }) => keeps !== undefined).map((command) => command.name);
-  return new UsageError(`${name} has no result to keep; these have one: ${others.join(", ")}`);
+  return wrongUsage(`${name} has no result to keep; these have one: ${others.join(", ")}`);
 }
 
 function checkTransaction({ name, inTransaction }: ShellCommand, call: Call, isOpen: boolean): void {
   if (!isOpen) {
-    if (name === "commit" || name === "rollback") throw new UsageError(`${name} needs a begin before it`);
+    if (name === "commit" || name === "rollback") throw wrongUsage(`${name} needs a begin before it`);
   } else if (inTransaction === undefined) {
-    throw new UsageError(
+    throw wrongUsage(
       `${name} cannot stand between begin and commit; only create, set, delete and check can`,
     );
   } else if (inTransaction !== "runs") {
     const flag = inTransaction.without?.find((each) => call.flags[each] === true);
     if (flag !== undefined) {
-      throw new UsageError(
+      throw wrongUsage(
         `${name} --${flag} takes several requests, so it cannot stand between begin and commit`,
       );
     }

@@ -1,5 +1,5 @@
 import { ErrorCode, MultiError } from "../../../mod.ts";
-import { CommandError } from "../../kit/command_error.ts";
+import { failure } from "../../kit/errors.ts";
 import { explainRefusal } from "../../kit/explain_refusal.ts";
 import type { Line } from "../line_runner.ts";
 import type { Answer, FlagTable, Shell, StepSpec } from "../shell_command.ts";
@@ -40,7 +40,7 @@ export class OpenTransaction {
   /** @returns The steps to send. @throws {StepError} One is missing. */
   complete(): readonly Step[] {
     if (this.#firstMistake === null) return this.steps;
-    throw new StepError(this.#firstMistake, new CommandError("A line of the transaction could not be used"));
+    throw new StepError(this.#firstMistake, failure("A line of the transaction could not be used"));
   }
 }
 

@@ -1,6 +1,6 @@
 /** Turns the words of a line for Apache's shell into a call of our command of the same name. */
 import { parseAcl, permsText } from "../../kit/text/acl_text.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { CliError, ExitCode, failure, wrongUsage } from "../../kit/errors.ts";
 import { checkPath } from "../../kit/path_check.ts";
 import { fromBase64 } from "../../kit/text/show.ts";
 import { oldVersionWarning } from "../commands/delete.ts";
@@ -12,14 +12,14 @@ import type { ApacheCommand } from "./apache_commands.ts";
 import { type ApacheCall, readApacheFlags, UnknownFlagError } from "./apache_syntax.ts";
 
 /** An exception that Apache's shell does not catch. It ends a script. */
-export class Uncaught extends UsageError {
+export class Uncaught extends CliError {
   constructor(exception: string, advice?: string) {
     const sentence = `Exception in thread "main" ${exception}`;
-    super(advice ?? sentence, sentence);
+    super(ExitCode.usage, advice ?? sentence, { sentence });
   }
 }
 
-/** @param words Those after the command's name. @throws {CommandError} In Apache's words. */
+/** @param words Those after the command's name. @throws {CliError} In Apache's words. */
 export function apacheCall(
   command: ShellCommand,
   apache: ApacheCommand,
@@ -79,7 +79,7 @@ function checkAsApache(
   const isExact = name === "addWatch" || name === "version";
   const hasWrongMode = !/^persistent(?:_recursive)?$/i.test(flags.get("m") ?? "persistent");
   if (operands.length < least || (isExact && operands.length > most) || hasWrongMode) {
-    throw new UsageError(`${name} ${usage}${flagsHelp === undefined ? "" : `\n${flagsHelp}`}`);
+    throw wrongUsage(`${name} ${usage}${flagsHelp === undefined ? "" : `\n${flagsHelp}`}`);
   }
   if (name === "set" && flags.has("b") && fromBase64(operands[1]) === null) {
     throw new Uncaught("java.lang.IllegalArgumentException: Illegal base64 data");
@@ -95,7 +95,7 @@ function checkAsApache(
 /**
  * Prints what is wrong with an ACL, as Apache's shell does before it looks at the path.
  *
- * @returns The valid entries. @throws {CommandError} There are none.
+ * @returns The valid entries. @throws {CliError} There are none.
  */
 function validAcl(name: string, { flags, operands }: ApacheCall, text: string, shell: Shell): string {
   const { acl, complaints } = parseAcl(text);
@@ -104,15 +104,15 @@ function validAcl(name: string, { flags, operands }: ApacheCall, text: string, s
     return acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permsText(perms)}`).join(",");
   }
   checkPath(operands[0], name === "create" && flags.has("s"));
-  throw new CommandError(
+  throw failure(
     `${name === "create" ? "KeeperErrorCode = InvalidACL\n" : ""}Acl is not valid : null`,
   );
 }
 
-/** Reads words by the rules of `zoon shell`. @throws {CommandError} */
+/** Reads words by the rules of `zoon shell`. @throws {CliError} */
 export function ownCall(command: ShellCommand, words: readonly string[]): Call {
   const { call, help } = parseCall(command, words.map((word) => new Word(word)));
-  if (help) throw new UsageError(`${command.name} ${command.usage}`);
+  if (help) throw wrongUsage(`${command.name} ${command.usage}`);
   return call;
 }
 

@@ -2,7 +2,7 @@
 import { NoNodeError, ZkError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { parseAcl } from "../../kit/text/acl_text.ts";
-import { CommandError } from "../../kit/command_error.ts";
+import { failure } from "../../kit/errors.ts";
 import { keeperSentence } from "../../kit/error_text.ts";
 import { listSubtree } from "../../znodes/subtree.ts";
 import { deleteAllCommand } from "../commands/delete_all.ts";
@@ -122,7 +122,7 @@ async function listUntilForbidden(call: Call, shell: Shell): Promise<null> {
 async function deleteRoot(call: Call, shell: Shell): Promise<Answer | null> {
   if (shell.client.chroot !== "") return await deleteAllCommand.run!(call, shell);
   await listSubtree(shell.client, "/", { signal: shell.signal });
-  throw new CommandError("/ cannot be deleted, only what is below it", {
+  throw failure("/ cannot be deleted, only what is below it", {
     sentence: "Failed to delete some node(s) in the subtree!",
   });
 }

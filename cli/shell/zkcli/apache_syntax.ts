@@ -4,7 +4,7 @@
  *
  * @see Apache's ZooKeeperMain.MyCommandOptions.parseCommand; DefaultParser of Commons CLI
  */
-import { UsageError } from "../../kit/command_error.ts";
+import { CliError, ExitCode, wrongUsage } from "../../kit/errors.ts";
 
 /**
  * A word is in quotes, or runs from a character that is no quote to the next blank. A quote that is not
@@ -23,11 +23,11 @@ export interface ApacheCall {
 }
 
 /** Apache's shell has no such flag. */
-export class UnknownFlagError extends UsageError {
+export class UnknownFlagError extends CliError {
   readonly word: string;
 
   constructor(word: string) {
-    super(`org.apache.commons.cli.UnrecognizedOptionException: Unrecognized option: ${word}`);
+    super(ExitCode.usage, `org.apache.commons.cli.UnrecognizedOptionException: Unrecognized option: ${word}`);
     this.word = word;
   }
 }
@@ -37,7 +37,7 @@ export class UnknownFlagError extends UsageError {
  * flag that is given twice, the first value counts.
  *
  * @param letters The flags; a colon follows each that takes a value.
- * @throws {UsageError} In Java's words.
+ * @throws {CliError} In Java's words.
  */
 export function readApacheFlags(words: readonly string[], letters: string): ApacheCall {
   const call: ApacheCall = { flags: new Map(), operands: [] };
@@ -68,7 +68,7 @@ export function readApacheFlags(words: readonly string[], letters: string): Apac
         if (
           value === undefined || (!isAttached && (value === "--" || (value[0] === "-" && isFlag(value[1]))))
         ) {
-          throw new UsageError(
+          throw wrongUsage(
             `org.apache.commons.cli.MissingArgumentException: Missing argument for option: ${letter}`,
           );
         }

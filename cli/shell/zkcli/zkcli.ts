@@ -5,7 +5,7 @@
  * ours has still work, except those of the script language.
  */
 import type { ClientState } from "../../../mod.ts";
-import { CommandError, UsageError } from "../../kit/command_error.ts";
+import { CliError, failure, isWrongUsage, wrongUsage } from "../../kit/errors.ts";
 import { failureOf } from "../../kit/error_text.ts";
 import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
@@ -107,16 +107,16 @@ export class ZkCli implements LineRunner {
     else if (isPlainGet && value?.data instanceof Uint8Array) {
       shell.printLine(decoder.decode(value.data) + (flags.stat === true ? `\n${statText(value.stat!)}` : ""));
     } else shell.printText(answer);
-    if (incomplete !== undefined) throw new CommandError(incomplete);
+    if (incomplete !== undefined) throw failure(incomplete);
   }
 
   async #redo(index: string | undefined): Promise<void> {
     if (index === undefined) return;
     const { history } = this.shell;
     const number = javaInt(index);
-    if (number < 0 || number >= history.length - 1) throw new UsageError("Command index out of range");
+    if (number < 0 || number >= history.length - 1) throw wrongUsage("Command index out of range");
     const words = splitAsApache(history[number]);
-    if (words[0] === "redo") throw new UsageError("No redoing redos");
+    if (words[0] === "redo") throw wrongUsage("No redoing redos");
     history[history.length - 1] = history[number];
     await this.runWords(words);
   }
@@ -132,7 +132,7 @@ export class ZkCli implements LineRunner {
     try {
       await connecting;
     } catch (error) {
-      if (error instanceof UsageError) {
+      if (isWrongUsage(error)) {
         throw new Uncaught(`java.lang.IllegalArgumentException: ${error.message}`);
       }
       if (!this.#waitsForConnection) return;
@@ -153,7 +153,7 @@ export class ZkCli implements LineRunner {
       this.exitCode = 0;
     } catch (error) {
       const { message, json } = failureOf(error);
-      const sentence = json.message === message && error instanceof CommandError
+      const sentence = json.message === message && error instanceof CliError
         ? message
         : message.split("\n")[0];
       // Advice is for a person. A script may compare all of stderr.
@@ -173,10 +173,10 @@ function inApachesWords(name: string, call: Call, error: unknown): unknown {
   const { message, json: { code, path } } = failureOf(error);
   if (code === "CONNECTIONLOSS" && path === null) {
     const where = call.text(0).startsWith("/") ? ` for ${call.text(0)}` : "";
-    return new CommandError(message, { sentence: `KeeperErrorCode = ConnectionLoss${where}` });
+    return failure(message, { sentence: `KeeperErrorCode = ConnectionLoss${where}` });
   }
   if (name === "create" && code === "INVALIDACL") {
-    return new CommandError(`KeeperErrorCode = InvalidACL for ${path}\nAcl is not valid : ${path}`);
+    return failure(`KeeperErrorCode = InvalidACL for ${path}\nAcl is not valid : ${path}`);
   }
   return error;
 }

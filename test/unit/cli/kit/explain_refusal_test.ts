@@ -13,13 +13,13 @@ import {
   type ZkError,
   type ZooKeeper,
 } from "../../../../mod.ts";
-import { CommandError } from "../../../../cli/kit/command_error.ts";
+import { CliError } from "../../../../cli/kit/errors.ts";
 import { explainRefusal, isServersOwn } from "../../../../cli/kit/explain_refusal.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
 
-async function explained(error: ZkError, client: ZooKeeper | null = null): Promise<CommandError> {
+async function explained(error: ZkError, client: ZooKeeper | null = null): Promise<CliError> {
   const result = await explainRefusal(error, client);
-  if (!(result instanceof CommandError)) throw new Error(`not explained: ${result}`);
+  if (!(result instanceof CliError)) throw new Error(`not explained: ${result}`);
   return result;
 }
 

@@ -2,7 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { UsageError } from "../../../../cli/kit/command_error.ts";
+import { isWrongUsage } from "../../../../cli/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
 import { linesOf } from "../../../../cli/kit/text/lines.ts";
 import { Output } from "../../../../cli/shell/output.ts";
@@ -27,7 +27,7 @@ describe("checkPath()", () => {
     try {
       checkPath(path);
     } catch (error) {
-      if (error instanceof UsageError) return error;
+      if (isWrongUsage(error)) return error;
       throw error;
     }
     throw new Error(`${path} was accepted`);

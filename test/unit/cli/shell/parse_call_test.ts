@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
-import { UsageError } from "../../../../cli/kit/command_error.ts";
+import { ExitCode } from "../../../../cli/kit/errors.ts";
 import { findCommand, unknownCommand } from "../../../../cli/shell/find_command.ts";
 import { commandHelp } from "../../../../cli/shell/help_text.ts";
 import { nearest } from "../../../../src/base/nearest.ts";
@@ -44,7 +44,7 @@ describe("parseCall()", () => {
   test("refuses an unknown flag, and suggests", () => {
     expect(() => parse("get --stta /a")).toThrow("get has no flag --stta; did you mean --stat?");
     expect(() => parse("get -q /a")).toThrow("get has no flag -q");
-    expect(() => parse("get -sq /a")).toThrow(UsageError);
+    expect(() => parse("get -sq /a")).toThrow(expect.objectContaining({ exitCode: ExitCode.usage }));
   });
 
   test("refuses a missing or extra value and a repeated flag", () => {

@@ -1,6 +1,6 @@
 /** Seeded properties of the shell's parser. A failure names its seed. */
 import { describe, expect, test } from "bun:test";
-import { CommandError } from "../../../../cli/kit/command_error.ts";
+import { CliError } from "../../../../cli/kit/errors.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { checkScript } from "../../../../cli/shell/script/check_script.ts";
 import { readLine, type Statement } from "../../../../cli/shell/script/statement.ts";
@@ -150,7 +150,7 @@ describe("whatever a line holds", () => {
       const findings = await checkScript([line], commandTable, new Map([["v", "5"]]));
       const mistakes = findings.filter(({ isMistake }) => isMistake).length;
       if ("error" in result) {
-        expect([result.error instanceof CommandError, mistakes], line).toEqual([true, 1]);
+        expect([result.error instanceof CliError, mistakes], line).toEqual([true, 1]);
       } // The check also finds what a line needs beyond its words, such as a file.
       else if (
         command.rehearse === undefined && result.call.flags.file === undefined && command.name !== "redo"
