@@ -5,8 +5,9 @@ import type { DeletedReply, RecentChange, RecipeView } from "../cli/console/mess
 import { get } from "./api.ts";
 import { quorumText, summaryOf } from "./ensemble_state.ts";
 import { hrefOf } from "./place.ts";
-import { ago, counted, duration, visible } from "./text.ts";
+import { ago, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
+import { counted } from "../cli/kit/text/quantities.ts";
 
 const refreshMs = 10_000;
 /** The tree comes first. */

@@ -2,8 +2,9 @@
 import type { RecipeKind, RecipeMember, RecipeView } from "../cli/console/messages.ts";
 import { hrefOf } from "./place.ts";
 import { Session } from "./session.tsx";
-import { amount, counted, duration, visible } from "./text.ts";
+import { amount, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
+import { counted } from "../cli/kit/text/quantities.ts";
 
 const refreshMs = 2_000;
 

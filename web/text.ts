@@ -68,8 +68,3 @@ export function size(bytes: number): string {
 export function amount(value: number): string {
   return value.toLocaleString("en");
 }
-
-/** @returns `1 child`, `2 children` */
-export function counted(value: number, one: string, many = `${one}s`): string {
-  return `${amount(value)} ${value === 1 ? one : many}`;
-}

@@ -2,9 +2,10 @@
 import { type Condition, rateMax } from "./flags.ts";
 import { isWrite, type OperationName } from "./load/operations.ts";
 import { type Outcome, rounded } from "./outcome.ts";
-import { countText, milliseconds, plural } from "./report/numbers.ts";
+import { countText, milliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
 import { maxOf } from "./statistics.ts";
+import { counted } from "../kit/text/quantities.ts";
 
 /**
  * Limits for latencies. Beside them a goal demands that the rate is kept, and that no request or connection
@@ -45,11 +46,11 @@ export function judge(outcome: Outcome, { conditions, rateMin = keptShare }: Goa
     ...conditions.map((condition) => judgeLatency(outcome, condition)),
     {
       passed: all.failed === 0,
-      text: all.failed === 0 ? "No request failed" : `${plural(all.failed, "request")} failed (${names})`,
+      text: all.failed === 0 ? "No request failed" : `${counted(all.failed, "request")} failed (${names})`,
     },
     {
       passed: lost === 0,
-      text: lost === 0 ? "No connection was lost" : `Clients lost ${plural(lost, "connection")}`,
+      text: lost === 0 ? "No connection was lost" : `Clients lost ${counted(lost, "connection")}`,
     },
   ];
   return { passed: !outcome.isStopped && lines.every(({ passed }) => passed), lines };

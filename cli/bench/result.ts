@@ -1,9 +1,10 @@
 /** The figures of a round, as `--json` prints them. All other formats are made from these. */
 import type { LoadPlan } from "./load/plan.ts";
 import { type Outcome, rounded, type Tally } from "./outcome.ts";
-import { countText, plural, secondsText } from "./report/numbers.ts";
+import { countText, secondsText } from "./report/numbers.ts";
 import { sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
+import { counted } from "../kit/text/quantities.ts";
 
 /** If a worker uses this share of a core, it may have been the limit. */
 const saturatedShare = 0.9;
@@ -127,7 +128,7 @@ function problemOf(outcome: Outcome, all: Tally): string | null {
     return `no request succeeded in its last ${secondsText(silenceMs)}`;
   }
   const { NOTANSWERED: unanswered } = all.errors;
-  return unanswered === undefined ? null : `${plural(unanswered, "request")} got no reply`;
+  return unanswered === undefined ? null : `${counted(unanswered, "request")} got no reply`;
 }
 
 function serviceRemarks(outcome: Outcome, all: Tally): string[] {
@@ -143,7 +144,7 @@ function serviceRemarks(outcome: Outcome, all: Tally): string[] {
   if (refusals.length > 0) {
     const count = sumOf(refusals.map((name) => all.errors[name]));
     remarks.push(
-      `The servers refused ${plural(count, "request")} (${
+      `The servers refused ${counted(count, "request")} (${
         refusals.join(", ")
       }). Rates and latencies leave those out.`,
     );
@@ -158,8 +159,8 @@ function serviceRemarks(outcome: Outcome, all: Tally): string[] {
     remarks.push(`The load asked for ${countText(rate)}/s, and ${countText(reached)}/s succeeded.${hint}`);
   }
   const [lost, expired] = [outcome.sum((end) => end.lostConnections), outcome.sum((end) => end.lostSessions)];
-  if (lost > 0) remarks.push(`${plural(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`);
-  if (expired > 0) remarks.push(`${plural(expired, "session")} expired.`);
+  if (lost > 0) remarks.push(`${counted(lost, "connection")} ${lost === 1 ? "was" : "were"} lost.`);
+  if (expired > 0) remarks.push(`${counted(expired, "session")} expired.`);
   return remarks;
 }
 

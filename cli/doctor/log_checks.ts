@@ -5,6 +5,7 @@ import { foreignProtocol } from "../../src/serving/foreign_protocol.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import type { Finding } from "../servers/finding.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
+import { nounFor } from "../kit/text/quantities.ts";
 
 /** Bytes of a log that are read, from its end. */
 const logBytesMax = 64 * 1024 * 1024;
@@ -102,7 +103,7 @@ export function checkLog(path: string): Finding[] {
   return [...counts.values()].map(({ severity, where, seen, advice, count, line }) => ({
     severity,
     where,
-    seen: `${seen} (${count} ${count === 1 ? "line" : "lines"}, such as "${line.trim().slice(0, 200)}")`,
+    seen: `${seen} (${count} ${nounFor(count, "line")}, such as "${line.trim().slice(0, 200)}")`,
     advice,
   }));
 }

@@ -2,8 +2,7 @@ import type { MirrorStatus, StatusView } from "../../src/admin/status_view.ts";
 import { mirrorText } from "../../src/admin/words/mirror.ts";
 import { reasonOf } from "../../src/base/disk.ts";
 import { zxidToHex } from "../../src/protocol/zxid.ts";
-import { grouped } from "../kit/text/progress.ts";
-import { durationText } from "../kit/text/quantities.ts";
+import { durationText, grouped } from "../kit/text/quantities.ts";
 
 /** The state of a mirror at one moment. */
 export interface MirrorReport extends MirrorStatus {

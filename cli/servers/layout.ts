@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { observersMax, portStride, votersMax } from "./ensemble_limits.ts";
+import { counted } from "../kit/text/quantities.ts";
 
 /** The address of all nodes: other machines cannot connect. */
 export const nodeHost = "127.0.0.1";
@@ -79,8 +80,6 @@ export function connectionString(layout: Layout): string {
 export function sizeText(layout: Layout): string {
   const voters = votersOf(layout);
   const observers = layout.nodes.length - voters;
-  const voting = `${voters} ${voters === 1 ? "server" : "servers"}`;
-  return observers === 0
-    ? voting
-    : `${voting} and ${observers} ${observers === 1 ? "observer" : "observers"}`;
+  const voting = counted(voters, "server");
+  return observers === 0 ? voting : `${voting} and ${counted(observers, "observer")}`;
 }

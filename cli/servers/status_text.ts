@@ -1,5 +1,5 @@
 import { hasFallenBehind } from "../../src/admin/sickness_text.ts";
-import { durationText } from "../kit/text/quantities.ts";
+import { counted, durationText, nounFor } from "../kit/text/quantities.ts";
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
@@ -80,7 +80,7 @@ export function statusText(servers: readonly ServerStatus[], paint: Paint, width
     }
     const count = monitor?.digestMismatches ?? 0;
     if (count === 0) continue;
-    const found = `${counted(count, "digest mismatch", "es")} since its start`;
+    const found = `${count} digest ${nounFor(count, "mismatch", "mismatches")} since its start`;
     say(`${server}: its data did not match the digests of its txns (${found}). See its log.`, "red");
   }
   const silent = servers.filter((each) => reportOf(each) !== null && each.monitor === null);
@@ -121,7 +121,7 @@ function verdict(servers: readonly ServerStatus[]): { text: string; style: Style
   const [{ server, monitor }] = servers;
   if (servers.length === 1 && monitor?.mirror !== undefined) {
     const { mirror, mirrorBehindTxns: count } = monitor;
-    const behind = count === undefined ? "" : `, ${counted(count, "txn")} behind`;
+    const behind = count === undefined ? "" : `, ${count} ${nounFor(count, "txn")} behind`;
     return { text: `${server} is a copy that zoon mirror makes. ${showText(mirror)}${behind}.`, style: null };
   }
   if (leaders.length === 0) return { text: noLeaderText(servers), style: "red" };
@@ -198,8 +198,4 @@ function learnersText(monitor: MonitorReport | null): string | null {
     : ` (${syncedNonVotingFollowers} of them without a vote)`;
   const observers = syncedObservers === 0 ? "" : ` and ${counted(syncedObservers, "observer")}`;
   return counted(syncedFollowers, "follower") + voteless + observers;
-}
-
-function counted(count: number, what: string, ending = "s"): string {
-  return `${count} ${what}${count === 1 ? "" : ending}`;
 }

@@ -15,9 +15,9 @@ import {
   type ZooKeeper,
 } from "../../mod.ts";
 import { childPath } from "../../src/protocol/path.ts";
-import { grouped } from "../kit/text/progress.ts";
 import { batchesInFlight, batchesOf } from "../kit/txn_batches.ts";
 import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
+import { grouped } from "../kit/text/quantities.ts";
 
 /** How far one command advances all counters together. */
 const stepsMax = 200_000;

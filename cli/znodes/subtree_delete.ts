@@ -3,10 +3,10 @@ import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } f
 import { failure } from "../kit/errors.ts";
 import { zkErrorSentence } from "../kit/error_text.ts";
 import { isServersOwn } from "../kit/explain_refusal.ts";
-import { grouped } from "../kit/text/progress.ts";
 import { deleteAtOnce } from "./keeper_server.ts";
 import { forEachPipelined } from "./subtree.ts";
 import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";
+import { grouped } from "../kit/text/quantities.ts";
 
 /** Transactions in flight, as in Apache's shell. */
 const multisMax = 10;

@@ -3,12 +3,13 @@ import { useEffect, useState } from "preact/hooks";
 import { base64Of, readData } from "../data_view.ts";
 import { DiffText } from "../diff_text.tsx";
 import { Path } from "../path.tsx";
-import { counted, size } from "../text.ts";
+import { size } from "../text.ts";
 import { childOf, type FormProps } from "./change.ts";
 import { dataDraft, DataField, type Draft } from "./data_field.tsx";
 import { draftOf, forgetDrafts, isTyped, keepDraft, useDraft } from "./drafts.ts";
 import { mergeDraft } from "./merge_draft.ts";
 import { Steps } from "./steps.tsx";
+import { counted } from "../../cli/kit/text/quantities.ts";
 
 type Bytes = Uint8Array<ArrayBuffer>;
 const nothing: Bytes = new Uint8Array();

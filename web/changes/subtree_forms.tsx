@@ -4,11 +4,12 @@ import type { SubtreeSize } from "../../cli/console/messages.ts";
 import { post } from "../api.ts";
 import { Path } from "../path.tsx";
 import { parentOf } from "../place.ts";
-import { amount, counted } from "../text.ts";
+import { amount } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { useDraft } from "./drafts.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
+import { counted } from "../../cli/kit/text/quantities.ts";
 
 const listed = 12;
 

@@ -2,10 +2,11 @@
 import { useEffect, useState } from "preact/hooks";
 import type { UndeletePlan } from "../../cli/console/messages.ts";
 import { get } from "../api.ts";
-import { amount, counted } from "../text.ts";
+import { amount } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
+import { counted } from "../../cli/kit/text/quantities.ts";
 
 export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<"undelete">) {
   const [refusals, setRefusals] = useState(0);

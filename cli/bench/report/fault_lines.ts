@@ -2,8 +2,9 @@
 import { type FaultEvent, type FaultReport, remedies } from "../faults.ts";
 import type { Writes } from "../missing_writes.ts";
 import type { LoadParameters } from "../result.ts";
-import { countText, plural, secondsText } from "./numbers.ts";
+import { countText, secondsText } from "./numbers.ts";
 import type { Line } from "./presentation.ts";
+import { counted } from "../../kit/text/quantities.ts";
 
 const pastTense = {
   kill: "killed",
@@ -37,10 +38,10 @@ export function faultLines(faults: FaultReport, { durationMs }: LoadParameters):
       },
     ];
   });
-  const lost = `Clients lost ${plural(lostConnections, "connection")} and ${
-    plural(lostSessions, "session")
+  const lost = `Clients lost ${counted(lostConnections, "connection")} and ${
+    counted(lostSessions, "session")
   }.`;
-  const unknown = writes.unknown === 0 ? "" : ` The fate of ${plural(writes.unknown, "write")} is unknown.`;
+  const unknown = writes.unknown === 0 ? "" : ` The fate of ${counted(writes.unknown, "write")} is unknown.`;
   return [...lines, { text: lost + unknown }, writesLine(writes)];
 }
 
@@ -57,7 +58,7 @@ function eventText({ fault, action, node, state, atMs, endedAtMs }: FaultEvent, 
 
 function writesLine({ acknowledged, missing, servers }: Writes): Line {
   if (acknowledged === 0) return { text: "No write was acknowledged, so none can be missing." };
-  const all = plural(acknowledged, "acknowledged write");
+  const all = counted(acknowledged, "acknowledged write");
   if (missing === null) {
     return { style: "red", text: `The ${all} could not be checked: no server answered after the run.` };
   }

@@ -4,8 +4,9 @@ import { Progress } from "../../kit/text/progress.ts";
 import { cut } from "../../kit/text/table.ts";
 import type { LoadPlan } from "../load/plan.ts";
 import { type Interval, Tally } from "../outcome.ts";
-import { countText, milliseconds, plural, secondsText } from "./numbers.ts";
+import { countText, milliseconds, secondsText } from "./numbers.ts";
 import { bar } from "./plots.ts";
+import { counted } from "../../kit/text/quantities.ts";
 
 const barRoom = 20;
 /** Rate and percentile cover this time. A request that has waited longer is shown. */
@@ -57,7 +58,7 @@ export class LiveLine {
         tally.waitingMs >= recentMs
           ? `no reply for ${secondsText(tally.waitingMs)}`
           : `p99 ${milliseconds(recent.quantileMs(0.99))} ms`,
-        ...this.#errors > 0 ? [plural(this.#errors, "error")] : [],
+        ...this.#errors > 0 ? [counted(this.#errors, "error")] : [],
       ];
       return cut(parts.join("  "), this.#columns() - 1);
     });

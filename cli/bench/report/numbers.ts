@@ -1,14 +1,9 @@
 /** Numbers in reports. */
-import { grouped } from "../../kit/text/progress.ts";
+import { grouped } from "../../kit/text/quantities.ts";
 
 /** @returns A whole number with its thousands in groups. */
 export function countText(value: number): string {
   return grouped(Math.round(value));
-}
-
-/** @returns `1 request`, `1,200 requests`. */
-export function plural(count: number, noun: string): string {
-  return `${countText(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** @returns 0.125 as `12.5 %`. */

@@ -12,7 +12,7 @@ import type { Decision } from "../decision.ts";
 import type { SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import { chartsOfRuns } from "./charts.ts";
-import { countText, milliseconds, percentText, plural, ratioText } from "./numbers.ts";
+import { countText, milliseconds, percentText, ratioText } from "./numbers.ts";
 import {
   decisionLine,
   lengthText,
@@ -26,6 +26,7 @@ import {
   writtenFacts,
 } from "./presentation.ts";
 import { errorsText } from "./report.ts";
+import { counted } from "../../kit/text/quantities.ts";
 
 /** An interval that is wider than this factor on each side may hide that B is 20 % slower. */
 const hidingFactor = 1.2;
@@ -128,8 +129,8 @@ function failuresOf({ results, faults }: SavedRun, name: string): string[] {
   const errors = errorsText(results.flatMap(({ operations }) => operations));
   const missing = faults?.writes?.missing ?? 0;
   return [
-    ...failed > 0 ? [`${plural(failed, "request")} to ${name} failed${errors && `: ${errors}`}`] : [],
-    ...missing > 0 ? [`${name} has lost ${plural(missing, "acknowledged write")}`] : [],
+    ...failed > 0 ? [`${counted(failed, "request")} to ${name} failed${errors && `: ${errors}`}`] : [],
+    ...missing > 0 ? [`${name} has lost ${counted(missing, "acknowledged write")}`] : [],
   ];
 }
 

@@ -5,7 +5,7 @@ import { wentWell } from "../faults.ts";
 import type { Result } from "../result.ts";
 import { chartsOfRuns, chartsOfSeries } from "./charts.ts";
 import { faultLines } from "./fault_lines.ts";
-import { countText, milliseconds, plural } from "./numbers.ts";
+import { countText, milliseconds } from "./numbers.ts";
 import { histogramLines, rateLine, seriesLines } from "./plots.ts";
 import { presentComparison } from "./present_comparison.ts";
 import {
@@ -22,6 +22,7 @@ import {
   writtenFacts,
 } from "./presentation.ts";
 import { errorsText, type Report, type ReportedResult, stepOf } from "./report.ts";
+import { counted } from "../../kit/text/quantities.ts";
 
 /** @param slowerMax The value of `--fail-if-slower`. */
 export function present(report: Report, slowerMax?: number): Presentation {
@@ -80,7 +81,7 @@ export function present(report: Report, slowerMax?: number): Presentation {
     plot: (width) => [...histogramLines(result.histogram, width), "", rateLine(result.ratesPerSecond, width)],
     charts: chartsOfRuns([{ name: "all", results }], marks),
     remarks: result.remarks,
-    summary: `${rate} requests a second; the 99th percentile is ${p99} ms; ${plural(all.failed, "error")}.`,
+    summary: `${rate} requests a second; the 99th percentile is ${p99} ms; ${counted(all.failed, "error")}.`,
     answer: [
       ...faults ? faultLines(faults, parameters) : [],
       ...judged,

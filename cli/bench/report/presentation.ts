@@ -1,12 +1,12 @@
 /** What a report means, in parts that text, Markdown and HTML all can show. */
-import { bytesText } from "../../kit/text/quantities.ts";
+import { bytesText, counted } from "../../kit/text/quantities.ts";
 import type { Cell, Column } from "../../kit/text/table.ts";
 import type { Decision } from "../decision.ts";
 import type { Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import type { Chart } from "./charts.ts";
-import { milliseconds, plural, secondsText } from "./numbers.ts";
+import { milliseconds, secondsText } from "./numbers.ts";
 import type { SeriesFlag } from "./report.ts";
 
 /** A sentence of the answer. */
@@ -71,9 +71,9 @@ export function loadText(load: SavedRun["parameters"], flag?: SeriesFlag, isSear
  *   `stopped after 2.0 s of 60 s`.
  */
 export function lengthText({ parameters: { ops, durationMs }, results, stopped, series }: SavedRun): string {
-  const planned = ops === null ? `${durationMs! / 1000} s` : plural(ops, "request");
+  const planned = ops === null ? `${durationMs! / 1000} s` : counted(ops, "request");
   const whole = results.filter((result) => !result.stopped).length;
-  const rounds = `${plural(whole, series === undefined ? "round" : "step")} of ${planned}`;
+  const rounds = `${counted(whole, series === undefined ? "round" : "step")} of ${planned}`;
   if (!stopped) return whole > 1 ? rounds : planned;
   return `stopped after ${whole > 0 ? rounds : `${secondsText(results[0]?.measuredMs ?? 0)} of ${planned}`}`;
 }
@@ -92,7 +92,7 @@ export function serverFacts({ clusters: [{ servers }], results }: SavedRun, labe
 export function writtenFacts({ clusters: [{ written }] }: SavedRun, label: string): Fact[] {
   if (written === undefined) return [];
   const log = `about ${bytesText(written.bytes)} of log on each server`;
-  return [[label, `${plural(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`]];
+  return [[label, `${counted(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`]];
 }
 
 export function cpuFacts([result, ...others]: readonly Result[]): Fact[] {
@@ -108,7 +108,7 @@ export function machineFacts({ machine, date }: SavedRun, side = ""): Fact[] {
   if (machine === undefined || date === undefined) return [[`machine${side}`, "not saved"]];
   const { cores, cpu, memoryBytes, system, generator } = machine;
   return [
-    [`machine${side}`, `${plural(cores, "core")} (${cpu}), ${bytesText(memoryBytes)}, ${system}`],
+    [`machine${side}`, `${counted(cores, "core")} (${cpu}), ${bytesText(memoryBytes)}, ${system}`],
     [`date${side}`, `${date.slice(0, 16).replace("T", " ")} UTC, by ${generator.split(" (")[0]}`],
   ];
 }
@@ -118,6 +118,6 @@ export function remarksOf(runs: readonly { name: string; result: SavedResult }[]
   const all = runs.flatMap(({ name, result }) => (result.remarks ?? []).map((text) => ({ name, text })));
   const kinds = Map.groupBy(all, ({ text }) => text.replace(/(?<= )[\d.,]+/g, ""));
   return [...kinds.values()].map(([{ name, text }, ...more]) =>
-    `${name}${more.length > 0 ? ` (similar in ${plural(more.length, "other run")})` : ""}: ${text}`
+    `${name}${more.length > 0 ? ` (similar in ${counted(more.length, "other run")})` : ""}: ${text}`
   );
 }

@@ -42,8 +42,3 @@ export class Progress {
     this.#hasEnded = true;
   }
 }
-
-/** @returns `12,345`. */
-export function grouped(count: number): string {
-  return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
-}

@@ -22,3 +22,18 @@ export function durationText(ms: number): string {
   const rest = nextSize === 0 ? 0 : Math.floor((seconds % size) / nextSize);
   return rest === 0 ? head : `${head} ${rest} ${nextName}`;
 }
+
+/** @returns `12,345`. */
+export function grouped(count: number): string {
+  return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
+}
+
+/** @returns The form of a noun that fits the count. */
+export function nounFor(count: number, one: string, many = `${one}s`): string {
+  return count === 1 ? one : many;
+}
+
+/** @returns `1 child`, `1,200 children`. */
+export function counted(count: number, one: string, many?: string): string {
+  return `${grouped(count)} ${nounFor(count, one, many)}`;
+}

@@ -3,11 +3,11 @@ import { aclJson, aclText, parseAcl } from "../../kit/text/acl_text.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { failure } from "../../kit/errors.ts";
 import { versionFlag } from "../operands.ts";
-import { grouped } from "../../kit/text/progress.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { keeperSentence } from "../../kit/error_text.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../znodes/subtree.ts";
 import { aclOperand } from "./acl_operand.ts";
+import { grouped } from "../../kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */
 export const getAclCommand = defineCommand({

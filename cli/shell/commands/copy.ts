@@ -1,6 +1,5 @@
 import { ConnectionLossError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { CliError, failure, wrongUsage } from "../../kit/errors.ts";
-import { grouped } from "../../kit/text/progress.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import { findQuotas } from "../../znodes/find_quotas.ts";
 import {
@@ -14,6 +13,7 @@ import {
   type ZnodeCopy,
 } from "../../znodes/subtree_copy.ts";
 import { moveQuota } from "./quota.ts";
+import { grouped } from "../../kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
 export const copyCommand = defineCommand({

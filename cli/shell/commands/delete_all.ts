@@ -2,12 +2,12 @@ import { NoNodeError } from "../../../mod.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
 import { type CliError, failure, interrupted } from "../../kit/errors.ts";
 import { zkErrorSentence } from "../../kit/error_text.ts";
-import { grouped } from "../../kit/text/progress.ts";
 import { shellWord } from "../../kit/text/shell_word.ts";
 import { deleteSubtree } from "../../znodes/subtree_delete.ts";
 import { walk } from "../../znodes/walk.ts";
 import { ifExistsFlag, wholeNumber } from "../operands.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
+import { counted, grouped } from "../../kit/text/quantities.ts";
 
 /** @see Apache's DeleteAllCommand, ZKUtil.deleteRecursive */
 export const deleteAllCommand = defineCommand({
@@ -92,7 +92,7 @@ function summary(
   done: readonly { readonly path: string }[],
   shell: Shell,
 ): string {
-  const znodes = `${grouped(count)} znode${count === 1 ? "" : "s"}`;
+  const znodes = counted(count, "znode");
   if (isDry) return `${znodes} would be deleted`;
   const servers = shellWord(shell.session.servers);
   return [

@@ -1,5 +1,4 @@
-import { grouped } from "../../kit/text/progress.ts";
-import { bytesText } from "../../kit/text/quantities.ts";
+import { bytesText, grouped } from "../../kit/text/quantities.ts";
 import { showText } from "../../kit/text/show.ts";
 import { tableLines } from "../../kit/text/table.ts";
 import { walk } from "../../znodes/walk.ts";

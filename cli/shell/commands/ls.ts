@@ -2,7 +2,6 @@ import type { WatchListener } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
 import { wrongUsage } from "../../kit/errors.ts";
 import { pause } from "../../kit/pause.ts";
-import { grouped } from "../../kit/text/progress.ts";
 import { showText } from "../../kit/text/show.ts";
 import { ChildList } from "../../znodes/child_list.ts";
 import { childrenWithStatsMax, type Visited, walk, type WalkOptions } from "../../znodes/walk.ts";
@@ -11,6 +10,7 @@ import { statJson, statText } from "../stat_text.ts";
 import { inColumns, joined } from "./list_text.ts";
 import { longList } from "./ls_long.ts";
 import { oldWatchOperand, watchOf } from "./old_watch.ts";
+import { grouped } from "../../kit/text/quantities.ts";
 
 /** @see Apache's LsCommand */
 export const lsCommand = defineCommand({

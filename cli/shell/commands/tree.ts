@@ -1,10 +1,10 @@
 import { childPath } from "../../../src/protocol/path.ts";
 import { wholeNumber } from "../operands.ts";
-import { grouped } from "../../kit/text/progress.ts";
 import { defineCommand } from "../shell_command.ts";
 import { showText } from "../../kit/text/show.ts";
 import { forbiddenText } from "./ls.ts";
 import { listSubtree } from "../../znodes/subtree.ts";
+import { counted } from "../../kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
 export const treeCommand = defineCommand({
@@ -35,7 +35,7 @@ export const treeCommand = defineCommand({
     const below = childrenByParent(paths.slice(1));
     const lines = [showText(path)];
     draw(path, "", below, lines);
-    lines.push("", `${grouped(paths.length)} znode${paths.length === 1 ? "" : "s"}`);
+    lines.push("", counted(paths.length, "znode"));
     return {
       text: lines.join("\n"),
       json: () => ({

@@ -17,6 +17,7 @@ import { within } from "../../kit/within.ts";
 import { sameData, waitMs, wholeNumber } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";
+import { nounFor } from "../../kit/text/quantities.ts";
 
 /** At the timeout, the server has this long to confirm that the answer is no, in ms. */
 const lastLookMs = 1_000;
@@ -157,7 +158,7 @@ class Waiting {
       if (change) return isSameState(stat, this.#first) ? "did not change" : null;
       if (stat === null) return children === 0 && data === undefined ? null : "does not exist";
       if (children !== undefined && (children === 0 ? stat.numChildren > 0 : stat.numChildren < children)) {
-        return `has ${stat.numChildren} ${stat.numChildren === 1 ? "child" : "children"}, not ${children}`;
+        return `has ${stat.numChildren} ${nounFor(stat.numChildren, "child", "children")}, not ${children}`;
       }
       if (data === undefined) return null;
       const found = (await client.getData(path)).data ?? new Uint8Array();

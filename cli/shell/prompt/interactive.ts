@@ -2,7 +2,6 @@ import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor 
 import { isatty } from "node:tty";
 import { failureOf } from "../../kit/error_text.ts";
 import { isInForeground } from "../../kit/process/job_control.ts";
-import { grouped } from "../../kit/text/progress.ts";
 import { showText } from "../../kit/text/show.ts";
 import { within } from "../../kit/within.ts";
 import { commandTable } from "../command_table.ts";
@@ -18,6 +17,7 @@ import { ZkCli } from "../zkcli/zkcli.ts";
 import { complete, type Completion } from "./completion.ts";
 import { ExtraKeys } from "./extra_keys.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "./history_file.ts";
+import { grouped } from "../../kit/text/quantities.ts";
 
 /** How long Tab waits for a reply, in ms. */
 const completionTimeoutMs = 2_000;

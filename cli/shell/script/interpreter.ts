@@ -9,6 +9,7 @@ import { Word } from "../words.ts";
 import { type Mistake, readLine, readWords, type Scope, type Statement } from "./statement.ts";
 import { OpenTransaction, StepError } from "./transaction.ts";
 import { Variables } from "./variables.ts";
+import { nounFor } from "../../kit/text/quantities.ts";
 
 export interface InterpreterOptions {
   /** The values of `--var`. */
@@ -201,9 +202,7 @@ export class Interpreter implements LineRunner {
     if (word === "rollback") return { text: null, json: () => ({ discarded: steps.length }) };
     const answers = await shell.commit(transaction.complete());
     for (const [index, step] of steps.entries()) this.#answer(step, step.line, answers[index]);
-    const text = shell.screen === null
-      ? null
-      : `Committed ${steps.length} step${steps.length === 1 ? "" : "s"}`;
+    const text = shell.screen === null ? null : `Committed ${steps.length} ${nounFor(steps.length, "step")}`;
     return { text, json: () => ({ committed: steps.length }) };
   }
 

@@ -2,9 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { aclText, parseAcl, permsText } from "../../../../cli/kit/text/acl_text.ts";
 import { clientConfigText } from "../../../../cli/shell/config_text.ts";
 import { javaDate } from "../../../../cli/kit/text/java_date.ts";
-import { grouped } from "../../../../cli/kit/text/progress.ts";
 import { statJson, statText } from "../../../../cli/shell/stat_text.ts";
 import { watchJson, watchText } from "../../../../cli/shell/watch_text.ts";
+import { grouped } from "../../../../cli/kit/text/quantities.ts";
 
 const stat = {
   czxid: 2,
