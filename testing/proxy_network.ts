@@ -120,7 +120,6 @@ interface Pipe {
   readonly sockets: readonly Socket[];
 }
 
-/** See the head of this file. */
 export class ProxyNetwork {
   readonly #ports: readonly ServerPorts[];
   readonly #proxies = new Map<string, number>();

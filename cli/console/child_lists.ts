@@ -25,7 +25,7 @@ interface ChildList {
   readonly isFollowed: boolean;
 }
 
-/** See the head of this file. Belongs to one session: its watches end with it. */
+/** Belongs to one session: its watches end with it. */
 export class ChildLists {
   readonly #client: ZooKeeper;
   readonly #onChange: () => void;

@@ -10,7 +10,6 @@ const intervalMs = 250;
 const shownAfterMs = 100;
 const probesMax = 720;
 
-/** See the head of this file. */
 export class ClientProbe {
   readonly #request: () => Promise<void>;
   readonly #onChange: () => void;

@@ -64,7 +64,7 @@ class RequestError extends Error {
   }
 }
 
-/** See the head of this file. The guard has checked the requests before. */
+/** Expects requests that the guard has let through. */
 export class ConsoleService {
   readonly #parts: ServiceParts;
 

@@ -12,7 +12,6 @@ export interface SessionEvents {
   onTree(): void;
 }
 
-/** See the head of this file. */
 export class ConsoleSession {
   readonly #servers: string;
   readonly #options: ClientOptions;

@@ -42,7 +42,6 @@ export interface SiteOptions {
   readonly findFiles: (() => Promise<ServerFiles | null>) | null;
 }
 
-/** See the head of this file. */
 export class ConsoleSite {
   readonly #session: ConsoleSession;
   readonly #ensemble: EnsembleWatch;

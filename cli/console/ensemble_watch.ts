@@ -43,7 +43,6 @@ const noFigures: Figures = {
   sessions: null,
 };
 
-/** See the head of this file. */
 export class EnsembleWatch {
   readonly #launcher: string | null;
   readonly #ask: typeof askWord;

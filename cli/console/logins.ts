@@ -25,7 +25,6 @@ interface Visitor {
   checkedMs: number;
 }
 
-/** See the head of this file. */
 export class Logins {
   readonly #mayEnter: (login: Login) => Promise<boolean>;
   readonly #open: (login: Login) => ConsoleSite;

@@ -10,7 +10,6 @@ const unreadMax = 200;
 
 const encoder = new TextEncoder();
 
-/** See the head of this file. */
 export class PageStreams {
   readonly #streams = new Set<ReadableStreamDefaultController<Uint8Array>>();
   readonly #pending = new Map<string, () => string>();

@@ -35,7 +35,7 @@ export interface BuiltInConsole {
   close(): void;
 }
 
-/** See the head of this file. @throws {Error} The port cannot be opened. */
+/** @throws {Error} The port cannot be opened. */
 export async function openBuiltInConsole(options: BuiltInConsoleOptions): Promise<BuiltInConsole> {
   const console = new ConsoleProcess(options);
   const listener = createServer({ allowHalfOpen: true, pauseOnConnect: true }, async (socket) => {

@@ -44,7 +44,6 @@ export interface LoginOwner {
   onBrokenLogin(reason: string): void;
 }
 
-/** See the head of this file. */
 export class SaslLogin {
   readonly #owner: LoginOwner;
   #exchange: LoginExchange | null = null;

@@ -51,7 +51,6 @@ const removedEvent: Record<WatchKind, WatchEventType> = {
   recursive: "PersistentWatchRemoved",
 };
 
-/** See the head of this file. */
 export class WatchRegistry {
   readonly #lists: Record<WatchKind, Listeners> = {
     data: new Map(),

@@ -40,7 +40,6 @@ export interface OwnNodeOptions {
 
 const watchDelayMs = 50;
 
-/** See the head of this file. */
 export class OwnNode implements EndingNode, Disposable {
   readonly #session: RecipeSession;
   readonly #parent: string;

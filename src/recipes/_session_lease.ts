@@ -51,7 +51,6 @@ export interface LeaseUser {
   onLeaseEnd(why: LossReason): void;
 }
 
-/** See the head of this file. */
 export class SessionLease {
   readonly #zk: ZooKeeper;
   readonly #clock: Clock;

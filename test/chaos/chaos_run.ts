@@ -79,7 +79,6 @@ const healSlackMs = 40_000;
 /** Messages that are kept for each property of a round. */
 const messagesMax = 5;
 
-/** See the head of this file. */
 export class ChaosRun {
   readonly #options: ChaosOptions;
   readonly #chance: Chance;

@@ -30,7 +30,6 @@ export interface FaultWorld {
   say(text: string): void;
 }
 
-/** See the head of this file. */
 export interface Fault {
   readonly name: string;
   /** Weight for drawing it. */

@@ -11,7 +11,6 @@ export interface Gap {
   readonly ms: number;
 }
 
-/** See the head of this file. */
 export class GapMeter {
   readonly gaps: Gap[] = [];
   #lastMs: number | null = null;

@@ -48,7 +48,6 @@ const everyServer = 0;
  */
 const anyLeader = -1;
 
-/** See the head of this file. */
 export class Judge {
   /** Stale syncs that were excused. */
   syncsExcused = 0;

@@ -55,7 +55,6 @@ export const folders: readonly string[] = [
   "multi",
 ];
 
-/** See the head of this file. */
 export class LoadClient {
   readonly #options: LoadOptions;
   #session: Session | null = null;

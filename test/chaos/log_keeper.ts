@@ -50,7 +50,6 @@ interface KeptLog {
  */
 const lookEveryMs = 20;
 
-/** See the head of this file. */
 export class LogKeeper {
   readonly #places: readonly LogPlace[];
   readonly #txnLogs = new TxnLogs();

@@ -28,7 +28,6 @@ const thisMachine: ClientEnvironment = {
   random: systemRandom(),
 };
 
-/** See the head of this file. */
 export class RecordedClient {
   readonly zk: ZooKeeper;
   readonly #recording: Recording;

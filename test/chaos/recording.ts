@@ -39,7 +39,6 @@ const endings = {
   abandoned: "abandoned",
 } as const;
 
-/** See the head of this file. */
 export class Recording {
   readonly events: RecordedEvent[] = [];
   readonly sessions = new Map<bigint, SessionRecord>();

@@ -22,7 +22,6 @@ export async function enterMountNamespace(): Promise<void> {
   process.exit(await new Promise<number>((done) => child.on("exit", (code) => done(code ?? 130))));
 }
 
-/** See the head of this file. */
 export class SmallDisk {
   readonly #dir: string;
 

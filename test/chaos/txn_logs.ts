@@ -24,7 +24,6 @@ export interface TakenTxns {
   readonly dropped: readonly LoggedTxn[];
 }
 
-/** See the head of this file. */
 export class TxnLogs {
   readonly #entries = new Map<number, Uint8Array>();
   /** First txn of an epoch → the txn before it. */

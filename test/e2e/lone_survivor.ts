@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 
-/** See the head of this file. */
 export class LoneSurvivor {
   private constructor(readonly ensemble: Ensemble, readonly member: Member) {}
 

@@ -27,7 +27,6 @@ const timeoutMs = 40_000;
 /** The fuzzer forwards requests of sessions that nobody opened, so this property cannot hold. */
 const brokenByFuzzer = "EphemeralsOnce";
 
-/** See the beginning of this file. */
 export class EnsembleLoad {
   readonly gaps = new GapMeter();
   readonly #options: EnsembleLoadOptions;

@@ -11,7 +11,6 @@ import { until } from "../wire/until.ts";
 const lanes = 16;
 let count = 0;
 
-/** See the head of this file. */
 export class SteadyClient {
   readonly #session: WireSession;
   /** Only this client writes it, so write number n must make version n. */
