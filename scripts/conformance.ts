@@ -18,7 +18,7 @@ Tests a ZooKeeper server over TCP. Without a server it starts dist/zoon on a fre
   --prepared           the server at --server has the settings of test/conformance/settings.ts
   -t PATTERN           only tests whose title matches
 
-Example: bun scripts/conformance.ts --apache 3.9.5 -t "#7 "`;
+Example: bun scripts/conformance.ts --apache 3.9.5 -t renegotiated`;
 
 const { values } = parseArgs({
   options: {

@@ -180,7 +180,7 @@ conform("super opens everything and asks no scheme", async (t) => {
   expect(users).toEqual(["digest:super", "ip:127.0.0.1", "super:"]);
 }, { needsPrepared: true });
 
-conform("#12 a failed auth answers AUTHFAILED with zxid 0 and closes", async (t) => {
+conform("a failed auth answers AUTHFAILED with zxid 0 and closes", async (t) => {
   for (const scheme of ["nobody", "world", "", "sasl", "auth", "super"]) {
     const session = await t.open();
     const answers = Promise.all([session.auth(scheme, "x:y", 77), session.exists(t.root)]);
@@ -191,7 +191,7 @@ conform("#12 a failed auth answers AUTHFAILED with zxid 0 and closes", async (t)
   }
 });
 
-conform("#11 auth is known by its opcode, its xid is echoed and its zxid is 0", async (t) => {
+conform("auth is known by its opcode, its xid is echoed and its zxid is 0", async (t) => {
   for (const xid of [-4, 4711, 0]) {
     const reply = await t.c.request(opcode.auth, "none", bodies.auth("digest", "u:p"), xid);
     expect([reply.xid, reply.name, reply.zxid, reply.rest.length]).toEqual([xid, "OK", 0n, 0]);

@@ -35,7 +35,7 @@ conform("the Stats of the built-in znodes are all zero, but for what their child
 });
 
 conform(
-  "#37 /zookeeper/config is there, world-readable, watchable, and not to be changed by anyone but super",
+  "/zookeeper/config is there, world-readable, watchable, and not to be changed by anyone but super",
   async (t) => {
     const { acl, stat } = (await t.c.getACL("/zookeeper/config")).body;
     expect(acl).toEqual([{ perms: 1, scheme: "world", id: "anyone" }]);
@@ -48,7 +48,7 @@ conform(
   },
 );
 
-conform("#37 super may set /zookeeper/config, and its watchers are told", async (t) => {
+conform("super may set /zookeeper/config, and its watchers are told", async (t) => {
   const boss = await t.open();
   await boss.auth("digest", superCredentials);
   const before = (await t.c.getData("/zookeeper/config", true)).body.stat;

@@ -20,7 +20,7 @@ const gone = (session: WireSession, path: string) =>
 /** Waits until the server has looked for expired znodes a few times. */
 const reaperRounds = (count: number) => Bun.sleep(count * reaperIntervalMs);
 
-conform("#20 createContainer and createTTL answer path and Stat", async (t) => {
+conform("createContainer and createTTL answer path and Stat", async (t) => {
   const container = await t.c.createContainer(t.at("c"), { data: "x" });
   expect(container.body).toMatchObject({
     path: t.at("c"),
@@ -35,7 +35,7 @@ conform("#20 createContainer and createTTL answer path and Stat", async (t) => {
   expect(sequential.body.path).toBe(t.at("t0000000002"));
 }, { needsPrepared: true });
 
-conform("#36 containers and TTL znodes report ephemeralOwner 0 and outlive their session", async (t) => {
+conform("containers and TTL znodes report ephemeralOwner 0 and outlive their session", async (t) => {
   const session = await t.open();
   await session.createContainer(t.at("c"));
   await session.createTTL(t.at("t"), 100_000n);
@@ -49,7 +49,7 @@ conform("#36 containers and TTL znodes report ephemeralOwner 0 and outlive their
   expect(await name(t.c.exists(t.at("t")))).toBe("OK");
 }, { needsPrepared: true });
 
-conform("#21 being a container comes from the opcode, not from the flags", async (t) => {
+conform("being a container comes from the opcode, not from the flags", async (t) => {
   const byFlags = t.at("flags");
   const byOpcode = t.at("opcode");
   await t.c.create(byFlags, { flags: createFlags.container });

@@ -13,7 +13,7 @@ const statOf = async (session: WireSession, path: string): Promise<Stat> =>
   (await session.exists(path)).body.stat;
 
 conform(
-  "#22 cversion counts creates and deletes of children: twice the creates less the children there are",
+  "cversion counts both creates and deletes of children",
   async (t) => {
     expect((await statOf(t.c, t.root)).cversion).toBe(0);
     await t.c.create(t.at("a"));
@@ -33,7 +33,7 @@ conform(
   },
 );
 
-conform("#22 / counts its children from -1, as its built-in child was never created", async (t) => {
+conform("/ counts its children from -1, as its built-in child was never created", async (t) => {
   const before = await statOf(t.c, "/");
   await t.c.create(`${t.root}-sibling`);
   await t.c.delete(`${t.root}-sibling`);
@@ -64,7 +64,7 @@ conform("setData with the same data is a change all the same", async (t) => {
   expect((await t.c.setData(t.root, "x")).body.stat.version).toBe(2);
 });
 
-conform("#27 setACL compares and bumps aversion and nothing else", async (t) => {
+conform("setACL compares and bumps aversion and nothing else", async (t) => {
   const before = await statOf(t.c, t.root);
   expect(await name(t.c.setACL(t.root, openAcl, 1))).toBe("BADVERSION");
   expect((await t.c.setACL(t.root, openAcl, 0)).body.stat).toEqual({ ...before, aversion: 1 });

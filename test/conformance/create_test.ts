@@ -150,7 +150,7 @@ conform("create knows no children of ephemerals", async (t) => {
 });
 
 conform(
-  "#23 the sequence number is the parent's create counter, moved by every create and never by a delete",
+  "the sequence number is the parent's create counter, moved by every create and never by a delete",
   async (t) => {
     const sequential = async (flags = 2) => (await t.c.create(t.at("s"), { flags })).body.path;
     expect(await sequential()).toBe(t.at("s0000000000"));
@@ -182,7 +182,7 @@ conform("a sequential create meets NODEEXISTS when its name is taken", async (t)
   expect((await t.c.create(t.at("x"), { flags: 2 })).body.path).toBe(t.at("x0000000001"));
 });
 
-conform("#24 a sequential create may end in a slash: the name is the number alone", async (t) => {
+conform("a sequential create may end in a slash: the name is the number alone", async (t) => {
   expect((await t.c.create(`${t.root}/`, { flags: 2 })).body.path).toBe(t.at("0000000000"));
   expect((await t.c.create2(`${t.root}/`, { flags: 3 })).body.path).toBe(t.at("0000000001"));
   expect(await name(t.c.create(`${t.root}/`))).toBe("BADARGUMENTS");
@@ -196,7 +196,7 @@ conform("a path is validated after the number was appended", async (t) => {
   expect(await name(t.c.create(t.at("\u0001"), { flags: 2 }))).toBe("BADARGUMENTS");
 });
 
-conform("#19 a failed write consumes a zxid, and its reply carries it", async (t) => {
+conform("a failed write consumes a zxid, and its reply carries it", async (t) => {
   const first = await t.c.create(t.at("a"));
   const failed = await t.c.create(t.at("a"));
   expect([failed.name, failed.zxid]).toEqual(["NODEEXISTS", first.zxid + 1n]);

@@ -41,7 +41,7 @@ conform("create: flags, path, ACL, parent, CREATE, whole path, absence, ephemera
 });
 
 conform(
-  "#25 InvalidACL comes before NoNode, NoAuth before BadVersion, NodeExists before NoChildrenForEphemerals",
+  "InvalidACL comes before NoNode, NoAuth before BadVersion, NodeExists before NoChildrenForEphemerals",
   async (t) => {
     const { c } = t;
     expect(await name(c.create(t.at("none/a"), { acl: [] }))).toBe("INVALIDACL");
@@ -55,7 +55,7 @@ conform(
   },
 );
 
-conform("#26 CREATE and DELETE are judged on the parent, even when the child is missing", async (t) => {
+conform("CREATE and DELETE are judged on the parent, even when the child is missing", async (t) => {
   const { c } = t;
   const parent = await barred(t, t.at("p"), perms.create, perms.delete);
   expect(await name(c.create(`${parent}/a`))).toBe("NOAUTH");

@@ -12,7 +12,7 @@ import { conform, target } from "./harness.ts";
 const ask = (word: string) => fourLetterWord(target, word);
 
 conform(
-  "#8 a four-letter word is answered as text and the connection closes, and only as the first four bytes",
+  "a four-letter word is answered as text and the connection closes, and only as the first four bytes",
   async (t) => {
     const connection = await t.connect();
     connection.send(new TextEncoder().encode("ruok"));

@@ -150,7 +150,7 @@ conform("a null password opens a new session", async (t) => {
 });
 
 conform(
-  "#14 an undecodable body answers MARSHALLINGERROR, keeps the connection, and trailing bytes are ignored",
+  "an undecodable body answers MARSHALLINGERROR, keeps the connection, and trailing bytes are ignored",
   async (t) => {
     expect(await name(t.c.raw(opcode.getData, cutString))).toBe("MARSHALLINGERROR");
     expect(await name(t.c.raw(opcode.create, cutString))).toBe("MARSHALLINGERROR");
@@ -238,7 +238,7 @@ conform("malformed UTF-8 in a path reads as U+FFFD, which no path may hold", asy
   );
 });
 
-conform("#38 null data stays null, empty data stays empty", async (t) => {
+conform("null data stays null, empty data stays empty", async (t) => {
   await t.c.create(t.at("null"), { data: null });
   await t.c.create(t.at("empty"), { data: "" });
   expect((await t.c.getData(t.at("null"))).body).toMatchObject({ data: null, stat: { dataLength: 0 } });
@@ -252,7 +252,7 @@ conform("#38 null data stays null, empty data stays empty", async (t) => {
   expect((await t.c.getData(t.at("null"))).body.data).toEqual(new Uint8Array(0));
 });
 
-conform("#13 an unknown opcode answers UNIMPLEMENTED with zxid -1 and closes", async (t) => {
+conform("an unknown opcode answers UNIMPLEMENTED with zxid -1 and closes", async (t) => {
   for (const type of [0, 10, 23, 99, 108, 999, -2, -12, 0x7fffffff]) {
     const session = await t.open();
     const reply = await session.raw(type, bodies.exists(t.root, false));

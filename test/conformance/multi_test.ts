@@ -54,7 +54,7 @@ conform("the Stat that create2 answers in a multi is as of its operation", async
 }, { except: { "apache-3.8": oldCreate2 } });
 
 conform(
-  "#15 a failed multi has header error 0, zeros before the culprit, its code, and -2 after it",
+  "a failed multi has header error 0, and result codes 0 before the failed step, its error, and -2 after it",
   async (t) => {
     const reply = await t.c.multi([
       subOps.create(t.at("a")),
@@ -88,7 +88,7 @@ conform("a failed multi leaves no trace in versions, counters or sequence number
 });
 
 conform(
-  "#16 a multi answers create with type 1, and create2, createContainer and createTTL with type 15 and a Stat",
+  "a multi answers create with type 1, and create2, createContainer and createTTL with type 15 and a Stat",
   async (t) => {
     const { entries } = (await t.c.multi([
       subOps.create(t.at("a")),
@@ -111,19 +111,22 @@ conform(
   },
 );
 
-conform("#18 a multi ends in -1, 1, -1 both ways, and without that it is undecodable", async (t) => {
-  const whole = bodies.multi([subOps.create(t.at("a"))]);
-  expect(await name(t.c.raw(opcode.multi, whole.slice(0, -9)))).toBe("MARSHALLINGERROR");
-  expect(await name(t.c.exists(t.at("a")))).toBe("NONODE");
-  const reply = await t.c.raw(opcode.multi, whole);
-  expect([...reply.rest.slice(-9)]).toEqual([255, 255, 255, 255, 1, 255, 255, 255, 255]);
-  // Bytes after the terminator are ignored.
-  const trailing = await t.c.raw(
-    opcode.multi,
-    concat(bodies.multi([subOps.create(t.at("b"))]), Uint8Array.of(1, 2, 3)),
-  );
-  expect(trailing.name).toBe("OK");
-});
+conform(
+  "request and reply of a multi end in the header -1, true, -1; a request without it is undecodable",
+  async (t) => {
+    const whole = bodies.multi([subOps.create(t.at("a"))]);
+    expect(await name(t.c.raw(opcode.multi, whole.slice(0, -9)))).toBe("MARSHALLINGERROR");
+    expect(await name(t.c.exists(t.at("a")))).toBe("NONODE");
+    const reply = await t.c.raw(opcode.multi, whole);
+    expect([...reply.rest.slice(-9)]).toEqual([255, 255, 255, 255, 1, 255, 255, 255, 255]);
+    // Bytes after the terminator are ignored.
+    const trailing = await t.c.raw(
+      opcode.multi,
+      concat(bodies.multi([subOps.create(t.at("b"))]), Uint8Array.of(1, 2, 3)),
+    );
+    expect(trailing.name).toBe("OK");
+  },
+);
 
 conform("an empty multi is legal, consumes a zxid and answers the terminator alone", async (t) => {
   const before = (await t.c.ping()).zxid;
@@ -248,7 +251,7 @@ conform("a multi of a thousand creates works", async (t) => {
   await t.c.multi(Array.from({ length: 1_000 }, (_, i) => subOps.delete(t.at(`n${i}`))));
 });
 
-conform("#17 multiRead drops watch flags and fails entry by entry", async (t) => {
+conform("multiRead drops watch flags and fails entry by entry", async (t) => {
   await t.c.create(t.at("a"), { data: "x" });
   const reply = await t.c.multiRead([
     subOps.getData(t.at("a"), true),

@@ -37,7 +37,7 @@ conform(
   },
 );
 
-conform("#33 a recursive watch tells of its znode and all below it, without children events", async (t) => {
+conform("a recursive watch tells of its znode and all below it, without children events", async (t) => {
   await t.c.addWatch(t.root, recursive);
   await t.c.create(t.at("a"));
   await t.c.create(t.at("a/b"));
@@ -55,7 +55,7 @@ conform("#33 a recursive watch tells of its znode and all below it, without chil
   ]);
 });
 
-conform("#33 / works as the base of a recursive watch", async (t) => {
+conform("/ works as the base of a recursive watch", async (t) => {
   const watcher = await t.open();
   await watcher.addWatch("/", recursive);
   await t.c.create(t.at("a"));
@@ -74,7 +74,7 @@ conform("a recursive watch knows whole components only", async (t) => {
   expect(await t.events()).toEqual(["created /a", "created /a/b"]);
 });
 
-conform("#33 a children event reaches a recursive watcher that also holds a child watch there", async (t) => {
+conform("a children event reaches a recursive watcher that also holds a child watch there", async (t) => {
   await t.c.addWatch(t.root, recursive);
   await t.c.create(t.at("a"));
   await t.c.getChildren(t.at("a"), true);
@@ -93,7 +93,7 @@ conform("several recursive watches along a path tell of a change once", async (t
   expect(await t.events()).toEqual(["created /a/b", "data /a/b"]);
 });
 
-conform("#32 standard, persistent and recursive watches live side by side on one path", async (t) => {
+conform("standard, persistent and recursive watches live side by side on one path", async (t) => {
   await t.c.addWatch(t.root, persistent);
   await t.c.getData(t.root, true);
   await t.c.getChildren(t.root, true);
@@ -110,7 +110,7 @@ conform("#32 standard, persistent and recursive watches live side by side on one
   expect(await t.events()).toEqual(["data .", "created /b", "children ."]);
 }, { except: { "apache-3.8": oldModes } });
 
-conform("#32 removal takes the named kind of watch and leaves the others", async (t) => {
+conform("removal takes the named kind of watch and leaves the others", async (t) => {
   const set = async () => {
     await t.c.getData(t.root, true);
     await t.c.getChildren(t.root, true);

@@ -34,7 +34,7 @@ function passwordOf(sessionId: bigint): Uint8Array {
   return out;
 }
 
-conform("#1 readOnly is in the connect response only when the request had it", async (t) => {
+conform("readOnly is in the connect response only when the request had it", async (t) => {
   const plain = await t.open({ readOnly: "absent" });
   expect([plain.answer.readOnly, plain.answer.bytes]).toEqual(["absent", 36]);
   const flagged = await t.open({ readOnly: false });
@@ -77,7 +77,7 @@ conform("a wrong password is answered like an unknown session, and the session l
   expect((await again.exists(t.at("mine"))).body.stat.ephemeralOwner).toBe(session.id);
 });
 
-conform("#3 a lastZxidSeen ahead of the server closes the connection without a byte", async (t) => {
+conform("a lastZxidSeen ahead of the server closes the connection without a byte", async (t) => {
   const now = (await t.c.ping()).zxid;
   for (const lastZxidSeen of [now + 100_000n, 0x7fffffffffffffffn]) {
     const connection = await t.connect();
@@ -104,7 +104,7 @@ conform(
   },
 );
 
-conform("#4 opening a session is a transaction, reattaching one is not", async (t) => {
+conform("opening a session is a transaction, reattaching one is not", async (t) => {
   const before = (await t.c.ping()).zxid;
   const session = await t.open();
   const opened = (await session.ping()).zxid;
@@ -114,7 +114,7 @@ conform("#4 opening a session is a transaction, reattaching one is not", async (
   expect((await again.ping()).zxid).toBe(opened);
 }, { needsOneProcess: true });
 
-conform("#5 the password follows from the session id as in Apache's generator", async (t) => {
+conform("the password follows from the session id as in Apache's generator", async (t) => {
   expect(Buffer.from(passwordOf(0x0100001335490000n)).toString("hex")).toBe(
     "5dbb080e26865efe030ece81dff1b87f",
   );
@@ -133,7 +133,7 @@ conform("session ids are given out in sequence and are never zero", async (t) =>
 });
 
 conform(
-  "#6 a reattach closes the older connection of the session, its watches and auth with it",
+  "a reattach closes the older connection of the session, its watches and auth with it",
   async (t) => {
     const session = await t.open();
     await session.auth("digest", "u:p");
@@ -178,7 +178,7 @@ conform("the timeout a server grants is the wish moved to the nearest edge of it
   }
 });
 
-conform("#7 the timeout is renegotiated on every reattach", async (t) => {
+conform("the timeout is renegotiated on every reattach", async (t) => {
   const { minMs, maxMs } = await timeLimits();
   const session = await t.open({ timeoutMs: 30_000 });
   expect(session.answer.timeoutMs).toBe(30_000);
@@ -215,7 +215,7 @@ conform(
   },
 );
 
-conform("#9 every packet keeps a session alive, pings included, and silence does not", async (t) => {
+conform("every packet keeps a session alive, pings included, and silence does not", async (t) => {
   const { minMs } = await timeLimits();
   const pinging = await t.open({ timeoutMs: minMs });
   const reading = await t.open({ timeoutMs: minMs });
@@ -233,7 +233,7 @@ conform("#9 every packet keeps a session alive, pings included, and silence does
 });
 
 conform(
-  "#10 a ping is answered with xid -2, no body and the current zxid, whatever xid it had",
+  "a ping is answered with xid -2, no body and the current zxid, whatever xid it had",
   async (t) => {
     const written = await t.c.setData(t.root, "x");
     for (const xid of [-2, 5, 0]) {
@@ -255,7 +255,7 @@ conform("a ping is answered in its turn behind earlier requests", async (t) => {
   expect(order).toEqual([opcode.create, opcode.ping, opcode.create, opcode.ping]);
 });
 
-conform("#39 what a client has seen, another connection with that lastZxidSeen sees too", async (t) => {
+conform("what a client has seen, another connection with that lastZxidSeen sees too", async (t) => {
   const session = await t.open();
   const { zxid } = await session.create(t.at("seen"));
   await session.vanish();
@@ -263,7 +263,7 @@ conform("#39 what a client has seen, another connection with that lastZxidSeen s
   expect(await name(again.exists(t.at("seen")))).toBe("OK");
 });
 
-conform("#39 names come back from getChildren exactly as created, sequence suffix included", async (t) => {
+conform("names come back from getChildren exactly as created, sequence suffix included", async (t) => {
   const guid = "_c_6a0a7c7c-5f3b-4d0a-9b58-1f0c2f5a7f10-lock-";
   const created = (await t.c.create(t.at(guid), { flags: 3 })).body.path;
   expect(created).toBe(`${t.at(guid)}0000000000`);
@@ -271,7 +271,7 @@ conform("#39 names come back from getChildren exactly as created, sequence suffi
 });
 
 conform(
-  "#40 closing a session: its deletions are seen first, then the reply with their zxid, then the end",
+  "closing a session sends the deletion events, then the reply with their zxid, then closes the connection",
   async (t) => {
     const session = await t.open();
     const other = await t.open();

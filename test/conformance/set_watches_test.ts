@@ -9,7 +9,7 @@ import { bodies } from "../wire/frames.ts";
 import { conform, name } from "./harness.ts";
 
 conform(
-  "#34 setWatches compares mzxid and pzxid strictly, and catches up before its reply with zxid -1",
+  "setWatches compares mzxid and pzxid strictly, and catches up before its reply with zxid -1",
   async (t) => {
     await t.c.create(t.at("a"));
     const changed = (await t.c.setData(t.at("a"), "x")).zxid;
@@ -36,7 +36,7 @@ conform(
   },
 );
 
-conform("#35 setWatches on a deleted znode fires NodeDeleted for the data and the child list", async (t) => {
+conform("setWatches on a deleted znode fires NodeDeleted for the data and the child list", async (t) => {
   const { zxid } = await t.c.ping();
   await t.c.setWatches({ relativeZxid: zxid, data: [t.at("gone")] });
   expect(await t.events()).toEqual(["deleted /gone"]);
@@ -107,7 +107,7 @@ conform("setWatches2 serves the first three lists as setWatches does", async (t)
   expect(await name(t.c.checkWatches(t.at("a"), watcherType.data))).toBe("OK");
 });
 
-conform("#11 setWatches is known by its opcode, and its xid is echoed", async (t) => {
+conform("setWatches is known by its opcode, and its xid is echoed", async (t) => {
   for (const xid of [-8, 4711, 0]) {
     const reply = await t.c.request(opcode.setWatches, "none", bodies.setWatches({ relativeZxid: 0n }), xid);
     expect([reply.xid, reply.name, reply.rest.length]).toEqual([xid, "OK", 0]);

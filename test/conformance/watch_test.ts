@@ -29,7 +29,7 @@ conform(
   },
 );
 
-conform("#28 getData on an absent znode sets no watch, exists does", async (t) => {
+conform("getData on an absent znode sets no watch, exists does", async (t) => {
   expect(await name(t.c.getData(t.at("a"), true))).toBe("NONODE");
   expect(await name(t.c.getChildren(t.at("a"), true))).toBe("NONODE");
   await t.c.create(t.at("a"));
@@ -71,7 +71,7 @@ conform(
   },
 );
 
-conform("#29 one NodeDeleted per connection, though data and child watches both match", async (t) => {
+conform("one NodeDeleted per connection, though data and child watches both match", async (t) => {
   await t.c.create(t.at("a"));
   await t.c.getData(t.at("a"), true);
   await t.c.exists(t.at("a"), true);
@@ -127,7 +127,7 @@ conform("setACL, sync, checks and failed writes fire nothing", async (t) => {
   expect(await t.events()).toEqual([]);
 });
 
-conform("#30 the notification comes before the reply of the write that caused it", async (t) => {
+conform("the notification comes before the reply of the write that caused it", async (t) => {
   await t.c.create(t.at("a"));
   await t.c.getData(t.at("a"), true);
   await t.c.getChildren(t.root, true);
@@ -196,7 +196,7 @@ conform("a multi fires per operation as applied, and a one-shot watch tells the 
   expect(await t.events()).toEqual(["data /a", "created /b", "children ."]);
 });
 
-conform("#31 an unreadable znode's event is withheld, and the one-shot watch is spent", async (t) => {
+conform("an unreadable znode's event is withheld, and the one-shot watch is spent", async (t) => {
   const watcher = await t.open();
   await t.c.create(t.at("a"));
   await watcher.getData(t.at("a"), true);

@@ -11,7 +11,14 @@ import { createEnsemble, type Ensemble, startLedByLast } from "../kit/ensemble.t
 import { type Flavor, target } from "./target.ts";
 
 /** Tests that hold for a standalone server only: of its mode, its configuration and its own sessions. */
-const standaloneOnly = ["srvr has", "stat is srvr", "conf has", "mntr has", "dump lists", "#37 "];
+const standaloneOnly = [
+  "srvr has",
+  "stat is srvr",
+  "conf has",
+  "mntr has",
+  "dump lists",
+  "/zookeeper/config",
+];
 /**
  * Left out: a quota takes effect once the leader has applied it, which may be a moment after its followers.
  */
@@ -20,7 +27,13 @@ const late = ["hard limit", "limit changed"];
  * Left out with an Apache leader. It hangs for good when a learner forwards a request that it cannot decode,
  * because the error reuses a zxid. Renegotiated session timeouts may also differ.
  */
-const notThroughApache = ["undecodable", "MARSHALLINGERROR", "of TTL flags", "that are not TTL", "#7 "];
+const notThroughApache = [
+  "undecodable",
+  "MARSHALLINGERROR",
+  "of TTL flags",
+  "that are not TTL",
+  "timeout is renegotiated",
+];
 /** Apache 3.8 acknowledges a create2 in a multi and then drops it. */
 const notThroughApache38 = ["create2"];
 
