@@ -2,10 +2,12 @@
  * Runs `zoon shell` as a process: the compiled binary where there is one, else from source. The server is the
  * one named by `ZOON_TEST_SERVER=host:port`, else Zoon's own binary, else an installed Apache 3.8.
  */
+import { afterAll, beforeAll } from "bun:test";
 import { type ChildProcess, spawn } from "node:child_process";
-import { existsSync } from "node:fs";
-import { constants } from "node:os";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { connect, type ZooKeeper } from "../../mod.ts";
 import { type RunningServer, startApache, startZoon, zoonBinary } from "../interop/apache_server.ts";
 
 const root = resolve(import.meta.dir, "../..");
@@ -50,6 +52,31 @@ export function startOwnServer(
   if (existsSync(zoonBinary)) return startZoon({ cfg, ...options });
   if (haveApache) return startApache({ version: "3.8", cfg, ...options });
   return Promise.reject(new Error(`There is no executable at ${zoonBinary}; run "npm run build" first`));
+}
+
+/** What the tests of a file share. `server` and `zk` are set once its tests run. */
+export interface ShellFixture {
+  readonly server: RunningServer;
+  readonly zk: ZooKeeper;
+  /** An empty directory for scripts and exports. */
+  readonly directory: string;
+}
+
+/** Starts a server and a client before the tests of the calling file, and removes them afterwards. */
+export function useShellFixture(): ShellFixture {
+  const fixture: { server?: RunningServer; zk?: ZooKeeper; directory: string } = {
+    directory: mkdtempSync(join(tmpdir(), "zoon-shell-")),
+  };
+  beforeAll(async () => {
+    fixture.server = await startOwnServer();
+    fixture.zk = await connect(fixture.server.address);
+  });
+  afterAll(async () => {
+    await fixture.zk?.close();
+    await fixture.server?.stop();
+    rmSync(fixture.directory, { recursive: true });
+  });
+  return fixture as ShellFixture;
 }
 
 /** What a process left behind. */

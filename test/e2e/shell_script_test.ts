@@ -1,11 +1,10 @@
 /** Scripts of `zoon shell`, and what their exit codes promise. The guide's examples run in docs_test.ts. */
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { shellWord } from "../../cli/kit/text/shell_word.ts";
-import { connect, type ZooKeeper } from "../../mod.ts";
+import { connect } from "../../mod.ts";
 import { freePort } from "../../testing/free_port.ts";
 import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts";
 import { Chance } from "../kit/chance.ts";
@@ -16,36 +15,25 @@ import {
   runShell,
   shellCommand,
   startOwnServer,
+  useShellFixture,
   zoonCommand,
 } from "./shell_harness.ts";
 
 setDefaultTimeout(60_000);
 
-let server: RunningServer;
-let zk: ZooKeeper;
-const directory = mkdtempSync(join(tmpdir(), "zoon-shell-scripts-"));
-
-beforeAll(async () => {
-  server = await startOwnServer();
-  zk = await connect(server.address);
-});
-
-afterAll(async () => {
-  await zk?.close();
-  await server?.stop();
-  rmSync(directory, { recursive: true });
-});
+const fixture = useShellFixture();
+const { directory } = fixture;
 
 const run = (words: readonly string[], options?: RunOptions) =>
-  runShell(["-s", server.address, ...words], options);
-const textOf = async (path: string) => (await zk.getData(path)).text;
+  runShell(["-s", fixture.server.address, ...words], options);
+const textOf = async (path: string) => (await fixture.zk.getData(path)).text;
 
 /**
  * Runs a line of sh, in which `zoon` is the program under test and the server is named by the environment.
  */
 const sh = (line: string) =>
   runProcess(["sh", "-c", `zoon() { ${zoonCommand.map(shellWord).join(" ")} "$@"; }; ${line}`], {
-    env: { ZOON_SERVER: server.address },
+    env: { ZOON_SERVER: fixture.server.address },
   });
 
 let files = 0;
@@ -58,20 +46,20 @@ function fileOf(content: string | Uint8Array): string {
 
 describe("output that nobody takes", () => {
   test.each(["", "--keep-going"])("a closed pipe cancels no write %s", async (flag) => {
-    const { path } = await zk.create("/piped", null, { sequential: true });
+    const { path } = await fixture.zk.create("/piped", null, { sequential: true });
     const { out } = await sh(`seq 200 | sed 's#^#create ${path}/#' | zoon shell ${flag} | head -1`);
-    expect([out, (await zk.exists(path))?.numChildren]).toEqual([`Created ${path}/1\n`, 200]);
+    expect([out, (await fixture.zk.exists(path))?.numChildren]).toEqual([`Created ${path}/1\n`, 200]);
   });
 
   test("a closed pipe does not stop an undelete", async () => {
-    await zk.create("/lost");
-    await Promise.all(Array.from({ length: 6_000 }, (_, at) => zk.create(`/lost/${at}`)));
-    await sh(`zoon shell deleteall /lost && zoon undelete /lost --data-dir ${server.dataDir} | true`);
-    expect((await zk.exists("/lost"))?.numChildren).toBe(6_000);
+    await fixture.zk.create("/lost");
+    await Promise.all(Array.from({ length: 6_000 }, (_, at) => fixture.zk.create(`/lost/${at}`)));
+    await sh(`zoon shell deleteall /lost && zoon undelete /lost --data-dir ${fixture.server.dataDir} | true`);
+    expect((await fixture.zk.exists("/lost"))?.numChildren).toBe(6_000);
   });
 
   test.skipIf(!existsSync("/dev/full"))("a full disk gives the cause and 1, and stops a script", async () => {
-    await zk.create("/kept", "x");
+    await fixture.zk.create("/kept", "x");
     const commands = ["shell export /kept", "shell ls -R /", "status", "--version", "watch /kept --help"];
     for (
       const line of [
@@ -89,18 +77,18 @@ describe("output that nobody takes", () => {
 });
 
 describe("words that would be misread", () => {
-  beforeAll(() => zk.create("/word", "old"));
+  beforeAll(() => fixture.zk.create("/word", "old"));
 
   test("-s HOST after the command is refused with both spellings, and --server works there", async () => {
     for (const command of ["get", "set"]) {
-      const { code, err } = await runShell([command, "/word", "-s", server.address], {
+      const { code, err } = await runShell([command, "/word", "-s", fixture.server.address], {
         env: { ZOON_SERVER: "" },
       });
       expect(code).toBe(2);
-      expect(err).toContain(`zoon shell -s ${server.address} ${command} /word\n`);
-      expect(err).toContain(`zoon shell ${command} /word --server ${server.address}\n`);
+      expect(err).toContain(`zoon shell -s ${fixture.server.address} ${command} /word\n`);
+      expect(err).toContain(`zoon shell ${command} /word --server ${fixture.server.address}\n`);
     }
-    expect((await runShell(["get", "/word", "--server", server.address])).out).toBe("old\n");
+    expect((await runShell(["get", "/word", "--server", fixture.server.address])).out).toBe("old\n");
   });
 
   test("-h in place of data writes nothing and says so", async () => {
@@ -120,7 +108,7 @@ describe("words that would be misread", () => {
 });
 
 test("exists, expect and wait end with 1 for no, and with 3 if they could not ask", async () => {
-  await zk.create("/closed", "x", { acl: [{ scheme: "world", id: "anyone", perms: 2 }] });
+  await fixture.zk.create("/closed", "x", { acl: [{ scheme: "world", id: "anyone", perms: 2 }] });
   const dead = `127.0.0.1:${await freePort()}`;
   const codes = await Promise.all(
     [["exists"], ["expect", "x"], ["wait", "--timeout", "10ms"]].map(([name, ...rest]) =>
@@ -140,9 +128,9 @@ test("a server that is silent does not keep a command from the others", async ()
   await new Promise<void>((done) => silent.listen(0, "127.0.0.1", done));
   const address = `127.0.0.1:${(silent.address() as { port: number }).port}`;
   // Without overlapping attempts, each of the silent ones would take 40 minutes.
-  const hosts = `${address},${address.replace("127.0.0.1", "localhost")},${server.address}`;
+  const hosts = `${address},${address.replace("127.0.0.1", "localhost")},${fixture.server.address}`;
   const clients = await Promise.all([1, 2, 3, 4].map(() => connect(hosts, { sessionTimeoutMs: 7_200_000 })));
-  expect(clients.map((client) => client.server)).toEqual(clients.map(() => server.address));
+  expect(clients.map((client) => client.server)).toEqual(clients.map(() => fixture.server.address));
   await Promise.all(clients.map((client) => client.close()));
   silent.close();
 });
@@ -151,7 +139,7 @@ describe("a file", () => {
   test("with a mistake in line 3 writes nothing", async () => {
     const file = fileOf("create /one\ncreate /two\ncraete /three\n");
     const { code, err } = await run(["-f", file]);
-    expect([code, await zk.exists("/one")]).toEqual([2, null]);
+    expect([code, await fixture.zk.exists("/one")]).toEqual([2, null]);
     expect(err).toStartWith(`${file}, line 3: Command not found craete`);
   });
 
@@ -174,11 +162,11 @@ describe("a file", () => {
 
   test("carries any bytes from one znode to another", async () => {
     const bytes = Uint8Array.from({ length: 100_000 }, (_, at) => at * 7);
-    await zk.create("/bytes", bytes);
+    await fixture.zk.create("/bytes", bytes);
     expect((await run(["--var", "to=/bytes/a b", "-f", fileOf("v = get /bytes\ncreate $to $v")])).code).toBe(
       0,
     );
-    expect((await zk.getData("/bytes/a b")).data).toEqual(bytes);
+    expect((await fixture.zk.getData("/bytes/a b")).data).toEqual(bytes);
   });
 });
 
@@ -188,19 +176,22 @@ describe("a transaction", () => {
       input: "begin\ncreate /t\nx = create -s /t/n-\nset /t v\ncommit\necho $x ${x.version}\n",
     });
     expect(out).toBe("Created /t\n/t/n-0000000000 0\n");
-    expect((await zk.exists("/t/n-0000000000"))?.czxid).toBe((await zk.exists("/t"))!.mzxid);
+    expect((await fixture.zk.exists("/t/n-0000000000"))?.czxid).toBe((await fixture.zk.exists("/t"))!.mzxid);
   });
 
   test("names the line at fault, and writes nothing", async () => {
     const { code, out, err } = await run(["--json"], { input: "begin\ncreate /u\ncheck /t 7\ncommit\n" });
-    expect([code, await zk.exists("/u")]).toEqual([1, null]);
+    expect([code, await fixture.zk.exists("/u")]).toEqual([1, null]);
     expect(err).toStartWith("version No is not valid : /t\n");
     expect(err).toEndWith("Stopped at line 3: check /t 7\n");
     expect(JSON.parse(out.split("\n")[1]).error).toMatchObject({ code: "BADVERSION", line: 3 });
   });
 
   test("without a commit is a failure", async () => {
-    expect([(await run([], { input: "begin\ncreate /u\n" })).code, await zk.exists("/u")]).toEqual([1, null]);
+    expect([(await run([], { input: "begin\ncreate /u\n" })).code, await fixture.zk.exists("/u")]).toEqual([
+      1,
+      null,
+    ]);
   });
 });
 
@@ -233,9 +224,9 @@ test("--keep-going prints and writes the same as if each line waited for the one
   );
   // Once a watch is set, no line is sent ahead.
   const results = await Promise.all(["stat /", "stat -w /never"].map(async (first, side) => {
-    await zk.create(`/side${side}`, null);
+    await fixture.zk.create(`/side${side}`, null);
     const file = fileOf([first, "echo start", ...lines, "ls -R /"].join("\n"));
-    const { out } = await sh(`zoon shell -k -s ${server.address}/side${side} < ${file} 2>&1`);
+    const { out } = await sh(`zoon shell -k -s ${fixture.server.address}/side${side} < ${file} 2>&1`);
     return out.slice(out.indexOf("start\n")).split("\n");
   }));
   expect(results[0].length).toBeGreaterThan(300);
@@ -249,7 +240,7 @@ describe("wait", () => {
   /** Starts a script, and waits until it has set a watch. */
   async function waiting(
     script: string,
-    at = server,
+    at = fixture.server,
     flags: readonly string[] = [],
   ): Promise<RunningProcess> {
     const child = new RunningProcess([...shellCommand, "-s", at.address, ...flags, "-f", fileOf(script)]);
@@ -261,22 +252,25 @@ describe("wait", () => {
   }
 
   test.each<[string, (path: string) => Promise<unknown>]>([
-    ["/new", (path) => zk.multi().create(path).delete(path).commit()],
-    [" --gone", (path) => zk.delete(path)],
-    [" --data done", (path) => zk.setData(path, "not yet").then(() => zk.setData(path, "done"))],
-    [" --children 2", (path) => zk.create(`${path}/a`).then(() => zk.create(`${path}/b`))],
-    [" --change", (path) => zk.setData(path, "")],
+    ["/new", (path) => fixture.zk.multi().create(path).delete(path).commit()],
+    [" --gone", (path) => fixture.zk.delete(path)],
+    [
+      " --data done",
+      (path) => fixture.zk.setData(path, "not yet").then(() => fixture.zk.setData(path, "done")),
+    ],
+    [" --children 2", (path) => fixture.zk.create(`${path}/a`).then(() => fixture.zk.create(`${path}/b`))],
+    [" --change", (path) => fixture.zk.setData(path, "")],
   ])("PATH%s ends at the change", async (condition, change) => {
-    const { path } = await zk.create("/w", "", { sequential: true });
+    const { path } = await fixture.zk.create("/w", "", { sequential: true });
     const child = await waiting(`wait ${path}${condition}`);
     await change(`${path}${condition}`.split(" ")[0]);
     expect([await child.ended, child.err]).toEqual([0, ""]);
   });
 
   test("does not poll", async () => {
-    const before = await received(server);
+    const before = await received(fixture.server);
     expect((await run(["wait", "/never", "--timeout", "700ms"])).code).toBe(1);
-    expect(await received(server) - before).toBeLessThan(8);
+    expect(await received(fixture.server) - before).toBeLessThan(8);
   });
 
   test("goes on over a restart and an expiry, unless the script has lost ephemeral znodes", async () => {
@@ -327,15 +321,21 @@ test("set -p, create --if-missing, ls -1, du and deleteall of several paths", as
     out: "Created /du/b\na\nb\n10\t4\t/du\n7\t1\t/du/b\n3\t2\t/du/a\n/du/a\n/du/a/x\n/du/b\n",
     err: "Node does not exist: /du/nope\n",
   });
-  expect((await zk.getChildren("/du")).children).toEqual([]);
+  expect((await fixture.zk.getChildren("/du")).children).toEqual([]);
 });
 
 test("the library creates parents and deletes subtrees, also while others do the same", async () => {
   await Promise.all(
-    Array.from({ length: 1_500 }, (_, at) => zk.create(`/lib/${at % 3}/deep/${at}`, "x", { parents: true })),
+    Array.from(
+      { length: 1_500 },
+      (_, at) => fixture.zk.create(`/lib/${at % 3}/deep/${at}`, "x", { parents: true }),
+    ),
   );
-  expect(await zk.getAllChildrenNumber("/lib")).toBe(1_506);
-  await Promise.all([zk.delete("/lib", { recursive: true }), zk.delete("/lib/1", { recursive: true })]);
-  expect(await zk.exists("/lib")).toBeNull();
-  await expect(zk.delete("/lib", { recursive: true })).rejects.toThrow("NONODE");
+  expect(await fixture.zk.getAllChildrenNumber("/lib")).toBe(1_506);
+  await Promise.all([
+    fixture.zk.delete("/lib", { recursive: true }),
+    fixture.zk.delete("/lib/1", { recursive: true }),
+  ]);
+  expect(await fixture.zk.exists("/lib")).toBeNull();
+  await expect(fixture.zk.delete("/lib", { recursive: true })).rejects.toThrow("NONODE");
 });

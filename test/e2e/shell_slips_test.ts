@@ -1,45 +1,32 @@
 /** `zoon shell` with slips, lost replies, copies and scripts that run twice. */
-import { afterAll, beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { symlinkSync, writeFileSync } from "node:fs";
 import { connect as dial, createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { connect, type ZooKeeper } from "../../mod.ts";
 import { freePort } from "../../testing/free_port.ts";
-import { type RunningServer, zoonBinary } from "../interop/apache_server.ts";
+import { zoonBinary } from "../interop/apache_server.ts";
 import {
   RunningProcess,
   runProcess,
   runShell,
   shellCommand,
   startOwnServer,
+  useShellFixture,
   zoonCommand,
 } from "./shell_harness.ts";
 
 setDefaultTimeout(60_000);
 
-let server: RunningServer;
-let zk: ZooKeeper;
-const directory = mkdtempSync(join(tmpdir(), "zoon-shell-slips-"));
-
-beforeAll(async () => {
-  server = await startOwnServer();
-  zk = await connect(server.address);
-});
-
-afterAll(async () => {
-  await zk?.close();
-  await server?.stop();
-  rmSync(directory, { recursive: true });
-});
+const fixture = useShellFixture();
+const { directory } = fixture;
 
 const run = (script: string, ...flags: string[]) =>
-  runShell(["-s", server.address, ...flags], { input: script.replaceAll("DIR", directory) });
+  runShell(["-s", fixture.server.address, ...flags], { input: script.replaceAll("DIR", directory) });
 
 test("a warning is printed once with its line, and --strict runs nothing", async () => {
   const script = "create /shop\ncreate /shop/$env";
   const strict = await run(script, "--strict", "--var", "ENV=prod");
-  expect([strict.code, await zk.exists("/shop")]).toEqual([2, null]);
+  expect([strict.code, await fixture.zk.exists("/shop")]).toEqual([2, null]);
   expect(await run(script, "-f", "-", "--var", "ENV=prod")).toEqual({
     code: 0,
     out: "Created /shop\nCreated /shop/$env\n",
@@ -58,29 +45,32 @@ test("a seed script writes nothing when it runs again", async () => {
     delete --if-exists /older
     deleteall --if-exists /old /never`;
   const stats = () =>
-    Promise.all(["/", "/seed/port", "/seed/model/a", "/seed/model/b"].map((path) => zk.exists(path)));
+    Promise.all(["/", "/seed/port", "/seed/model/a", "/seed/model/b"].map((path) => fixture.zk.exists(path)));
   expect((await run(seed, "--strict")).code).toBe(0);
   const first = await stats();
   expect(await run(seed, "--strict")).toEqual({ code: 0, out: "", err: "" });
   expect(await stats()).toEqual(first);
   await run(`set /seed/port 81\nset /seed/model/b ""\n${seed}`);
-  expect([(await zk.getData("/seed/port")).text, (await zk.getData("/seed/model/b")).data]).toEqual([
-    "80",
-    null,
-  ]);
+  expect([(await fixture.zk.getData("/seed/port")).text, (await fixture.zk.getData("/seed/model/b")).data])
+    .toEqual([
+      "80",
+      null,
+    ]);
 });
 
 describe("a copy", () => {
   /** Makes a queue that has given out 1,200 numbers, and has two of them left. */
   async function queue(path: string): Promise<void> {
-    await zk.create(path, null, { parents: true });
+    await fixture.zk.create(path, null, { parents: true });
     const made = await Promise.all(
-      Array.from({ length: 1_200 }, () => zk.create(`${path}/n-`, null, { sequential: true })),
+      Array.from({ length: 1_200 }, () => fixture.zk.create(`${path}/n-`, null, { sequential: true })),
     );
-    await Promise.all(made.filter((_, at) => at !== 2 && at !== 700).map(({ path }) => zk.delete(path)));
+    await Promise.all(
+      made.filter((_, at) => at !== 2 && at !== 700).map(({ path }) => fixture.zk.delete(path)),
+    );
   }
   const next = async (path: string) =>
-    (await zk.create(`${path}/n-`, null, { sequential: true })).path.slice(-4);
+    (await fixture.zk.create(`${path}/n-`, null, { sequential: true })).path.slice(-4);
 
   test("numbers its children as the original would", async () => {
     await queue("/queue/q");
@@ -96,9 +86,9 @@ describe("a copy", () => {
       "undelete",
       "/lost",
       "-s",
-      server.address,
+      fixture.server.address,
       "--data-dir",
-      server.dataDir,
+      fixture.server.dataDir,
     ]);
     for (const copy of ["/cp", "/import", "/force", "/mv", "/lost"]) {
       expect(await next(`${copy}/q`), copy).toBe("1200");
@@ -121,9 +111,9 @@ describe("a copy", () => {
       "create -p /limited/a\nsetquota -N 2 /limited/a\nmv /limited /renamed\ncp /renamed /free",
     );
     expect(err).toStartWith("The quota of /renamed/a was left out");
-    expect((await zk.getChildren("/zookeeper/quota")).children).toEqual(["renamed"]);
-    await zk.create("/renamed/a/1");
-    await expect(zk.create("/renamed/a/2")).rejects.toThrow("QUOTAEXCEEDED");
+    expect((await fixture.zk.getChildren("/zookeeper/quota")).children).toEqual(["renamed"]);
+    await fixture.zk.create("/renamed/a/1");
+    await expect(fixture.zk.create("/renamed/a/2")).rejects.toThrow("QUOTAEXCEEDED");
   });
 
   test("by import -f works below a parent that may only be read, also twice", async () => {
@@ -131,9 +121,11 @@ describe("a copy", () => {
     const script = "set /sealed/a 2\nimport -f /sealed DIR/sealed.json\nexpect /sealed/a 1\n" +
       "import -f /sealed2 DIR/sealed.json\n".repeat(2);
     const env = { XDG_STATE_HOME: directory };
-    expect(await runShell(["-s", server.address], { input: script.replaceAll("DIR", directory), env }))
+    expect(
+      await runShell(["-s", fixture.server.address], { input: script.replaceAll("DIR", directory), env }),
+    )
       .toMatchObject({ code: 0, err: "" });
-    expect((await zk.getAcl("/sealed2")).acl).toEqual((await zk.getAcl("/sealed")).acl);
+    expect((await fixture.zk.getAcl("/sealed2")).acl).toEqual((await fixture.zk.getAcl("/sealed")).acl);
   });
 });
 
@@ -145,7 +137,7 @@ describe("a lost reply", () => {
   async function runCut(script: string, ...flags: string[]) {
     let state = "waiting" as "waiting" | "armed" | "done";
     const proxy = createServer((client) => {
-      const upstream = dial(server.port, "127.0.0.1");
+      const upstream = dial(fixture.server.port, "127.0.0.1");
       client.on("data", (bytes) => {
         if (state === "waiting" && bytes.includes("/cut")) state = "armed";
         upstream.write(bytes);
@@ -221,12 +213,12 @@ test("wait waits for a server that is not up yet", async () => {
 test("as zkCli.sh, a script with a Latin-1 byte runs and ends", async () => {
   const link = join(directory, "zkCli.sh");
   symlinkSync(zoonBinary, link);
-  const child = Bun.spawn([link, "-server", server.address], {
+  const child = Bun.spawn([link, "-server", fixture.server.address], {
     stdin: Buffer.from("create /latin caf\xe9\n", "latin1"),
     stdout: "ignore",
     stderr: "ignore",
   });
-  expect([await child.exited, (await zk.getData("/latin")).text]).toEqual([0, "caf\ufffd"]);
+  expect([await child.exited, (await fixture.zk.getData("/latin")).text]).toEqual([0, "caf\ufffd"]);
 });
 
 test.each([
