@@ -1,6 +1,4 @@
-import { expect } from "bun:test";
 import type { LogFields, Logger } from "../../src/base/log.ts";
-import type { Socket, SocketEvents } from "../../src/base/network.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import type { QuorumSaslConfig } from "../../src/config/quorum_sasl.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
@@ -8,15 +6,14 @@ import { type ElectionAddress, encodeHandshake } from "../../src/protocol/notifi
 import type { ServerId } from "../../src/quorum/quorum.ts";
 import { ElectionPort } from "../../src/replication/election/election_port.ts";
 import { PeerLogins } from "../../src/replication/peer_logins.ts";
-import { ManualClock } from "./manual_clock.ts";
-import { MemoryNetwork, type MemorySocket } from "./memory_network.ts";
+import type { World } from "./world.ts";
 
 /** Where server N listens. */
 export const portOf = (sid: ServerId) => 3000 + sid;
 export const bytes = (text: string) => new TextEncoder().encode(text);
 export const text = (data: Uint8Array) => new TextDecoder().decode(data);
 
-/** An election port and all that it says. */
+/** An election port that records its events and log lines. */
 export class Station {
   readonly port: ElectionPort;
   /** "up 1", "down 1", "1: message". */
@@ -74,72 +71,14 @@ export class Station {
   }
 }
 
-/** A server without manners: a socket, and what came out of it. */
-export class Raw implements SocketEvents {
-  readonly socket: MemorySocket;
-  received: Uint8Array[] = [];
-  closed = false;
-
-  constructor(socket: Socket) {
-    this.socket = socket as MemorySocket;
-  }
-  onData(data: Uint8Array): void {
-    this.received.push(data);
-  }
-  onDrain(): void {}
-  onClose(): void {
-    this.closed = true;
-  }
-  /** All bytes so far, in hexadecimal. */
-  get hex(): string {
-    return Buffer.concat(this.received).toString("hex");
-  }
+/** @returns The station of server `self`, listening on its port. */
+export async function openStation(world: World, self: ServerId, sasl?: QuorumSaslConfig): Promise<Station> {
+  const station = new Station(world, self, { sasl });
+  await station.port.listen([{ host: `host${self}`, port: portOf(self) }]);
+  return station;
 }
 
-/** Election ports, other programs and time, in memory. */
-export class World {
-  readonly network = new MemoryNetwork();
-  readonly clock = new ManualClock();
-
-  async station(self: ServerId, sasl?: QuorumSaslConfig): Promise<Station> {
-    const station = new Station(this, self, { sasl });
-    await station.port.listen([{ host: `host${self}`, port: portOf(self) }]);
-    return station;
-  }
-
-  /** Time passes, and everything that follows from it happens. */
-  async pass(ms: number): Promise<void> {
-    const endMs = this.clock.nowMs + ms;
-    await this.network.settle();
-    while (this.clock.fireNext(endMs)) await this.network.settle();
-    this.clock.nowMs = endMs;
-    expect(this.clock.uncaught).toEqual([]);
-  }
-
-  /** Dials a port and sends these bytes. */
-  async raw(port: number, first: Uint8Array): Promise<Raw> {
-    let raw!: Raw;
-    const dialled = this.network.dial("anywhere", port, 1000, (socket) => raw = new Raw(socket));
-    await this.network.settle();
-    await dialled;
-    raw.socket.write(first);
-    await this.network.settle();
-    return raw;
-  }
-
-  /** Takes connections on a port. */
-  async takes(port: number): Promise<Raw[]> {
-    const raws: Raw[] = [];
-    await this.network.listen("", port, (socket) => {
-      const raw = new Raw(socket);
-      raws.push(raw);
-      return raw;
-    });
-    return raws;
-  }
-}
-
-/** What server `sid` says when it has dialled. */
+/** The first bytes that server `sid` sends on a connection that it has dialled. */
 export function handshake(
   sid: ServerId,
   address: ElectionAddress = { host: `host${sid}`, port: portOf(sid) },
@@ -147,7 +86,7 @@ export function handshake(
   return encodeHandshake(sid, [address]);
 }
 
-/** Bytes behind a length, which need not be theirs. */
+/** A length field and a body. The length may be wrong on purpose. */
 export function frame(length: number, body = new Uint8Array(0)): Uint8Array {
   const framed = new Uint8Array(4 + body.length);
   new DataView(framed.buffer).setInt32(0, length);

@@ -1,6 +1,6 @@
 /**
- * Servers that lead and follow each other in memory: databases, hubs, links and group are real; disks, the
- * network and the time are the test's.
+ * Servers that lead and follow each other in memory: databases, hubs, links and peers are real; the test
+ * controls disks, network and time.
  */
 import type { LeaveCause } from "../../src/consensus/learner_protocol.ts";
 import { silentLogger } from "../../src/base/log.ts";
@@ -31,18 +31,15 @@ import { load } from "./load_config.ts";
 import { dirs } from "./log_files.ts";
 import { show } from "./zab.ts";
 import { emptyDisk } from "./databases.ts";
-import { ManualClock } from "./manual_clock.ts";
-import { MemoryNetwork } from "./memory_network.ts";
 import { makeEnvironment } from "./server_environment.ts";
+import { World } from "./world.ts";
 
 const tickMs = 1000;
 /** Names are no addresses in this network: each server has a port of its own. */
 export const quorumPortOf = (id: ServerId) => 2880 + id;
 
-/** Where servers meet. */
-export class PeerGroup {
-  readonly clock = new ManualClock();
-  readonly network = new MemoryNetwork();
+/** A world with servers that lead and follow when the test tells them to. */
+export class PeerGroup extends World {
   /** Lines of every server's zoo.cfg, besides those that all have. */
   readonly cfg: readonly string[];
   /** The newest counter of an epoch. */
@@ -52,11 +49,12 @@ export class PeerGroup {
   readonly #servers: PeerServer[] = [];
 
   constructor(cfg: readonly string[] = []) {
+    super();
     this.cfg = cfg;
   }
 
-  /** What a server on that disk runs in: this network and clock, and chance of its own. */
-  world(disk: MemoryDisk, seed: number): ServerEnvironment {
+  /** The environment of a server on that disk: this network and clock, and its own random numbers. */
+  environment(disk: MemoryDisk, seed: number): ServerEnvironment {
     disk.onLater ??= (run) => this.network.later(run);
     return makeEnvironment({ clock: this.clock, disk, network: this.network, seed });
   }
@@ -68,23 +66,17 @@ export class PeerGroup {
     return server;
   }
 
-  /**
-   * What is on its way arrives, and each server's turn ends once.
-   * @returns True if anything was left to do.
-   */
-  async turn(): Promise<boolean> {
-    await this.network.settle();
-    return this.clock.endTurn();
+  /** Server 1 leads and server 2 follows it. Their epoch is 10, as the disks have accepted 9. */
+  async leaderAndFollower(): Promise<{ leader: PeerServer; follower: PeerServer }> {
+    const [leader, follower] = [this.server(1), this.server(2)];
+    await leader.lead();
+    follower.follow(1);
+    await this.settle();
+    return { leader, follower };
   }
 
-  /** Turns until nothing moves. */
-  async settle(): Promise<void> {
-    while (await this.turn());
-    await this.network.settle();
-  }
-
-  /** Time passes, a quarter of a tick at a time, and the group look at it. */
-  async pass(ms: number): Promise<void> {
+  /** Lets time pass in quarters of a tick. After each, the servers check their deadlines. */
+  override async pass(ms: number): Promise<void> {
     const endMs = this.clock.nowMs + ms;
     while (this.clock.nowMs < endMs) {
       this.clock.nowMs = Math.min(endMs, this.clock.nowMs + tickMs / 4);
@@ -121,7 +113,7 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
     this.core = new ServerCore({
       config: load({ cfg, serverId: id }).config,
       world: {
-        ...group.world(disk, id),
+        ...group.environment(disk, id),
         trace: (event) => this.#onTrace(event),
         // Each proposal goes out at once: tests that want batches say so.
         batchWritesFrom: Infinity,

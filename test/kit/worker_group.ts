@@ -53,7 +53,7 @@ export class Group {
       listen: (accept) => network.listen("", doorPort, accept),
       onSilent: (index) => this.silent.push(index),
     });
-    this.main = new StandaloneServer(this.#config, { ...this.peers.world(disk, 1), workers }, dirs);
+    this.main = new StandaloneServer(this.#config, { ...this.peers.environment(disk, 1), workers }, dirs);
   }
 
   /** Starts the main process and this number of workers. */
@@ -78,7 +78,7 @@ export class Group {
         return socket;
       },
     };
-    const world = { ...this.peers.world(emptyDisk(), 1), network: ports };
+    const world = { ...this.peers.environment(emptyDisk(), 1), network: ports };
     const worker = new WorkerServer({ index, config: this.#config, world });
     this.workers[index] = worker;
     worker.start();

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from "bun:test";
-import { bytes, frame, handshake, portOf, Raw, Station, World } from "../../kit/election_station.ts";
+import { bytes, frame, handshake, openStation, portOf, Station } from "../../kit/election_station.ts";
+import { Raw, World } from "../../kit/world.ts";
 
 let world = new World();
 afterEach(() => {
@@ -9,7 +10,7 @@ afterEach(() => {
 
 describe("while a leader is looked for", () => {
   test("a server that refuses is dialled soon and then ever more rarely, at most once a second", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     two.port.connect([1]);
     await world.pass(0);
     expect(two.seen()).toEqual(["down 1"]);
@@ -23,7 +24,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("dials are frequent again after each link, and in each election", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const dialsWithin = async (ms: number) => {
       const before = world.network.dials.length;
       await world.pass(ms);
@@ -46,7 +47,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a server that ends each link at once is dialled ever more rarely, and the log says so once", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     await world.network.listen("", portOf(1), (socket) => {
       socket.end();
       return new Raw(socket);
@@ -58,7 +59,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("each call of connect() dials at once, but no server twice at the same time", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     world.network.silent.add(portOf(1));
     two.port.connect([1]);
     await world.pass(3000);
@@ -74,7 +75,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a link that breaks is made anew", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     two.port.send(1, bytes("a"));
@@ -86,7 +87,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a link without input is replaced, less and less often, until the server sends something", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     two.port.send(1, bytes("a"));
@@ -112,7 +113,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a silent server with a greater id is asked to dial back, and counts as disconnected if it does not", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const taken = await world.takes(portOf(2));
     const link = await world.raw(portOf(1), handshake(2));
     one.port.connect([2]);
@@ -133,7 +134,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a silent server that was asked to dial back is dialled again when the old link breaks meanwhile", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const taken = await world.takes(portOf(2));
     const link = await world.raw(portOf(1), handshake(2));
     one.port.connect([2]);
@@ -149,7 +150,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a link that was only slow stays, even if a new one fails", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const listener = await world.network.listen("", portOf(1), (socket) => new Raw(socket));
     two.port.connect([1]);
     two.port.send(1, bytes("a"));
@@ -165,7 +166,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("silent links are not replaced after the election", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     two.port.send(1, bytes("a"));
@@ -177,7 +178,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("only those that are looked for are dialled", async () => {
-    const five = await world.station(5);
+    const five = await openStation(world, 5);
     five.port.connect([1, 2]);
     five.port.connect([2]);
     await world.pass(0);
@@ -187,7 +188,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("names are asked for anew at each dial", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     two.port.connect([1]);
     await world.pass(0);
     two.addresses.set(1, [{ host: "elsewhere", electionPort: 5 }]);
@@ -196,7 +197,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("of several addresses each is tried", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     await world.takes(6);
     two.addresses.set(1, [{ host: "a", electionPort: 5 }, { host: "b", electionPort: 6 }]);
     two.port.connect([1]);
@@ -205,7 +206,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a server that cannot be reached, or has no address yet, is one line until it is reached", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     world.network.unresolved.add("host1");
     two.port.connect([1]);
     await world.pass(20_000);
@@ -222,7 +223,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a dial that fails late does not end the link that was made meanwhile", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     world.network.silent.add(portOf(2));
     one.port.connect([2]);
     await world.pass(10);
@@ -234,7 +235,7 @@ describe("while a leader is looked for", () => {
   });
 
   test("a dial that succeeds late hangs up without a handshake, which would cut that link", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     world.network.silent.add(portOf(2));
     one.port.connect([2]);
     await world.pass(10);
@@ -249,7 +250,7 @@ describe("while a leader is looked for", () => {
 
 describe("when the election is over", () => {
   test("no server is dialled", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     two.port.connect([1]);
     await world.pass(5);
     two.port.rest();
@@ -259,7 +260,7 @@ describe("when the election is over", () => {
   });
 
   test("links stay; a broken one is made again when there is a message to send", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     await world.pass(5);
@@ -355,7 +356,7 @@ describe("listening", () => {
   });
 
   test("moves to other addresses and leaves links alone", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const raw = await world.raw(portOf(1), handshake(2));
     await one.port.listen([{ host: "host1", port: 888 }]);
     expect(one.port.ports).toEqual([888]);
@@ -366,7 +367,7 @@ describe("listening", () => {
 });
 
 test("a closed port closes all links and does nothing more", async () => {
-  const one = await world.station(1);
+  const one = await openStation(world, 1);
   one.port.connect([2, 3]);
   const linked = await world.raw(portOf(1), handshake(4));
   const silent = await world.raw(portOf(1), new Uint8Array(0));

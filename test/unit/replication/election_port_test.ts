@@ -2,16 +2,8 @@ import { afterEach, describe, expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { encodeHandshake } from "../../../src/protocol/notification.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
-import {
-  bytes,
-  frame,
-  handshake,
-  portOf,
-  type Raw,
-  Station,
-  text,
-  World,
-} from "../../kit/election_station.ts";
+import { bytes, frame, handshake, openStation, portOf, Station, text } from "../../kit/election_station.ts";
+import { Raw, World } from "../../kit/world.ts";
 
 let world = new World();
 afterEach(() => {
@@ -24,7 +16,7 @@ describe("between two servers there is one link", () => {
     test(`when the ${how} id starts first`, async () => {
       const stations = new Map<ServerId, Station>();
       for (const sid of starts) {
-        stations.set(sid, await world.station(sid));
+        stations.set(sid, await openStation(world, sid));
         stations.get(sid)!.port.connect([3 - sid]);
         await world.pass(100);
       }
@@ -37,7 +29,7 @@ describe("between two servers there is one link", () => {
   }
 
   test("when both dial at the same moment", async () => {
-    const [one, two] = [await world.station(1), await world.station(2)];
+    const [one, two] = [await openStation(world, 1), await openStation(world, 2)];
     one.port.connect([2]);
     two.port.connect([1]);
     await world.pass(3000);
@@ -48,7 +40,7 @@ describe("between two servers there is one link", () => {
   test("when only one of them looks for the other, whichever it is", async () => {
     for (const seeker of [1, 2]) {
       world = new World();
-      const [one, two] = [await world.station(1), await world.station(2)];
+      const [one, two] = [await openStation(world, 1), await openStation(world, 2)];
       (seeker === 1 ? one : two).port.send(3 - seeker, bytes("hello"));
       await world.pass(3000);
       expect([one.port.linked, two.port.linked]).toEqual([[2], [1]]);
@@ -60,7 +52,7 @@ describe("between two servers there is one link", () => {
   test("and among five, ten links", async () => {
     const stations: Station[] = [];
     for (const sid of [3, 1, 5, 2, 4]) {
-      const station = await world.station(sid);
+      const station = await openStation(world, sid);
       station.port.connect([1, 2, 3, 4, 5].filter((other) => other !== sid));
       stations.push(station);
       await world.pass(7);
@@ -73,7 +65,7 @@ describe("between two servers there is one link", () => {
 
 describe("messages", () => {
   test("go both ways, each behind its length", async () => {
-    const [one, two] = [await world.station(1), await world.station(2)];
+    const [one, two] = [await openStation(world, 1), await openStation(world, 2)];
     two.port.connect([1]);
     await world.pass(10);
     one.port.send(2, bytes("from one"));
@@ -88,7 +80,7 @@ describe("messages", () => {
 
   test("and handshakes arrive whole when they come byte by byte", async () => {
     world.network.chunkBytes = 1;
-    const [one, two] = [await world.station(1), await world.station(2)];
+    const [one, two] = [await openStation(world, 1), await openStation(world, 2)];
     one.port.send(2, bytes("from one"));
     two.port.send(1, bytes("from two"));
     await world.pass(2000);
@@ -97,7 +89,7 @@ describe("messages", () => {
   });
 
   test("that come in one piece with the handshake are not lost", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     await world.raw(
       portOf(1),
       Uint8Array.from([...handshake(2), ...frame(2, bytes("hi")), ...frame(3, bytes("you"))]),
@@ -106,18 +98,18 @@ describe("messages", () => {
   });
 
   test("wait for the link, and only the newest does", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     two.port.send(1, bytes("old"));
     two.port.send(1, bytes("new"));
     await world.pass(100);
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     one.port.connect([2]);
     await world.pass(100);
     expect(one.seen()).toEqual(["up 2", "2: new"]);
   });
 
   test("are sent again over a new link, since the old one may have broken before they arrived", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const first = await world.raw(portOf(1), handshake(2));
     one.port.send(2, bytes("a"));
     one.port.send(2, bytes("b"));
@@ -128,7 +120,7 @@ describe("messages", () => {
   });
 
   test("of an election that is over are not", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     await world.raw(portOf(1), handshake(2));
     one.port.send(2, bytes("a"));
     one.port.rest();
@@ -138,7 +130,7 @@ describe("messages", () => {
   });
 
   test("to a server that does not read do not pile up: the newest goes when it reads again", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const two = await world.raw(portOf(1), handshake(2));
     const socket = two.socket.other;
     socket.stalled = true;
@@ -153,7 +145,7 @@ describe("messages", () => {
   });
 
   test("to a server of no configuration go nowhere", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     one.port.send(99, bytes("a"));
     await world.pass(5000);
     expect(world.network.dials).toEqual([]);
@@ -164,7 +156,7 @@ describe("messages", () => {
 describe("the handshake", () => {
   test("goes out in a single write, with this server's own address", async () => {
     const taken = await world.takes(portOf(1));
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     two.port.send(1, bytes("a"));
     await world.pass(10);
     expect(taken[0].received.map((part) => Buffer.from(part).toString("hex"))).toEqual([
@@ -175,7 +167,7 @@ describe("the handshake", () => {
 
   test("names all addresses where several are configured", async () => {
     const taken = await world.takes(portOf(1));
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     two.addresses.set(2, [{ host: "here", electionPort: 1 }, { host: "there", electionPort: 2 }]);
     two.port.connect([1]);
     await world.pass(10);
@@ -185,7 +177,7 @@ describe("the handshake", () => {
 
   test("to a greater id is followed by closing the connection", async () => {
     const taken = await world.takes(portOf(2));
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     one.port.connect([2]);
     await world.pass(10);
     expect(taken[0].hex).toBe(Buffer.from(handshake(1)).toString("hex"));
@@ -202,7 +194,7 @@ describe("the handshake", () => {
   });
 
   test("is taken in all its forms", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     await world.raw(portOf(1), handshake(2));
     await world.raw(portOf(1), encodeHandshake(3, [{ host: "a", port: 1 }, { host: "b", port: 2 }]));
     await world.raw(portOf(1), Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 4));
@@ -210,7 +202,7 @@ describe("the handshake", () => {
   });
 
   test("of a smaller id is answered by dialling back, where it says it is, even if it is of no configuration", async () => {
-    const six = await world.station(6);
+    const six = await openStation(world, 6);
     const taken = await world.takes(777);
     const raw = await world.raw(portOf(6), handshake(0, { host: "elsewhere", port: 777 }));
     await world.pass(10);
@@ -223,7 +215,7 @@ describe("the handshake", () => {
   });
 
   test("of a smaller id with an address that nobody can dial is answered at the configured one", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     await world.takes(portOf(1));
     await world.raw(portOf(2), handshake(1, { host: "0.0.0.0", port: 777 }));
     await world.pass(10);
@@ -232,7 +224,7 @@ describe("the handshake", () => {
   });
 
   test("of an observer that gives no id gets it a number of its own", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     await world.takes(777);
     const anonymous = handshake(0, { host: "elsewhere", port: 777 });
     anonymous.set([0x7f, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff], 8);
@@ -243,7 +235,7 @@ describe("the handshake", () => {
   });
 
   test("of a smaller id that has a link replaces it: it would not dial if the link were good", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     await world.pass(1000);
@@ -255,7 +247,7 @@ describe("the handshake", () => {
   });
 
   test("of a smaller id that cannot be dialled back ends its link", async () => {
-    const two = await world.station(2);
+    const two = await openStation(world, 2);
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     await world.pass(1000);
@@ -268,7 +260,7 @@ describe("the handshake", () => {
   });
 
   test("with this server's own id is refused", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const raw = await world.raw(portOf(1), handshake(1));
     expect(raw.closed).toBe(true);
     expect(one.seen()).toEqual([]);
@@ -278,7 +270,7 @@ describe("the handshake", () => {
 
 describe("invalid input closes one connection", () => {
   test("when it comes in place of a handshake", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const good = await world.raw(portOf(1), handshake(2));
     for (
       const nonsense of [
@@ -299,7 +291,7 @@ describe("invalid input closes one connection", () => {
   });
 
   test("when it comes in place of a length", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     await world.raw(portOf(1), handshake(3));
     for (const length of [0, -1, -0x80000000, limits.electionMessageBytesMax + 1, 0x7fffffff]) {
       const raw = await world.raw(portOf(1), handshake(2));
@@ -312,7 +304,7 @@ describe("invalid input closes one connection", () => {
   });
 
   test("but the longest allowed message is valid", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const raw = await world.raw(portOf(1), handshake(2));
     const longest = bytes("x".repeat(limits.electionMessageBytesMax));
     raw.socket.write(frame(longest.length, longest));
@@ -321,7 +313,7 @@ describe("invalid input closes one connection", () => {
   });
 
   test("when nothing comes at all for the time of a handshake", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const raw = await world.raw(portOf(1), handshake(2).subarray(0, 29));
     await world.pass(9_999);
     expect(raw.closed).toBe(false);
@@ -331,7 +323,7 @@ describe("invalid input closes one connection", () => {
   });
 
   test("when too many are silent: the one that has been silent for longest", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const raws: Raw[] = [];
     for (let count = 0; count < limits.electionGreetingsMax; count++) {
       raws.push(await world.raw(portOf(1), new Uint8Array(0)));
@@ -346,7 +338,7 @@ describe("invalid input closes one connection", () => {
   });
 
   test("when a server of no configuration sends a message as long as only others may", async () => {
-    const one = await world.station(1);
+    const one = await openStation(world, 1);
     const raw = await world.raw(portOf(1), handshake(99));
     raw.socket.write(
       frame(limits.electionNonMemberBytesMax, new Uint8Array(limits.electionNonMemberBytesMax)),
@@ -361,7 +353,7 @@ describe("invalid input closes one connection", () => {
 });
 
 test("servers of no configuration are known as long as they are connected, and not more of them than allowed", async () => {
-  const one = await world.station(1);
+  const one = await openStation(world, 1);
   const raws: Raw[] = [];
   const comeAndStay = async (from: ServerId, count: number) => {
     for (let sid = from; sid < from + count; sid++) raws.push(await world.raw(portOf(1), handshake(sid)));

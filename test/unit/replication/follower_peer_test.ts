@@ -8,16 +8,11 @@ import { dirs } from "../../kit/log_files.ts";
 import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
 import { packetsIn } from "../../kit/zab.ts";
 
-const others = [2, 3] as const;
-
 /** Three servers, of which the first leads. */
 async function ensemble(writes = 0) {
   const group = new PeerGroup();
-  const leader = group.server(1);
-  const [follower, third] = others.map((id) => group.server(id));
-  await leader.lead();
-  follower.follow(1);
-  await group.settle();
+  const { leader, follower } = await group.leaderAndFollower();
+  const third = group.server(3);
   for (let count = 1; count <= writes; count++) leader.write(`/n${count}`);
   await group.settle();
   return { group, leader, follower, third };

@@ -19,51 +19,39 @@ import type { LeaderPeer } from "../../../src/replication/leader/leader_peer.ts"
 import { packetsIn, showPacket, zxid } from "../../kit/zab.ts";
 import { MemorySocket } from "../../kit/memory_network.ts";
 import { PeerGroup, type PeerServer, quorumPortOf } from "../../kit/peer_group.ts";
+import type { Raw } from "../../kit/world.ts";
 
-/** The first of three servers leads, the second follows; epoch 10, as the disks have accepted 9. */
 async function ensemble(cfg: readonly string[] = []) {
   const group = new PeerGroup(cfg);
-  const leader = group.server(1);
-  const follower = group.server(2);
-  await leader.lead();
-  follower.follow(1);
-  await group.settle();
-  return { group, leader, follower };
+  return { group, ...await group.leaderAndFollower() };
 }
 
 /** A learner whose packets a test writes itself. */
 class RawLearner {
   readonly group: PeerGroup;
-  closed = false;
-  #socket!: MemorySocket;
-  #bytes: Uint8Array[] = [];
+  #raw!: Raw;
 
   constructor(group: PeerGroup) {
     this.group = group;
   }
 
   async connect(): Promise<this> {
-    const dialled = this.group.network.dial("h1", quorumPortOf(1), 1000, (socket) => {
-      this.#socket = socket as MemorySocket;
-      return {
-        onData: (bytes) => this.#bytes.push(bytes),
-        onDrain: () => {},
-        onClose: () => this.closed = true,
-      };
-    });
-    await this.group.settle();
-    await dialled;
+    this.#raw = await this.group.raw(quorumPortOf(1));
     return this;
   }
 
+  get closed(): boolean {
+    return this.#raw.closed;
+  }
+
   close(): void {
-    this.#socket.destroy();
+    this.#raw.socket.destroy();
   }
 
   async send(write: (out: JuteWriter) => void): Promise<void> {
     const out = new JuteWriter();
     write(out);
-    this.#socket.write(out.view());
+    this.#raw.socket.write(out.view());
     await this.group.settle();
   }
 
@@ -90,7 +78,7 @@ class RawLearner {
   }
 
   packets(): QuorumPacket[] {
-    return packetsIn(Uint8Array.from(Buffer.concat(this.#bytes.splice(0))));
+    return packetsIn(Uint8Array.from(Buffer.concat(this.#raw.received.splice(0))));
   }
 
   received(): string[] {

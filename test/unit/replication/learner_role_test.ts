@@ -7,7 +7,7 @@ import { PacketType, type QuorumPacket } from "../../../src/protocol/quorum_pack
 import { moveMarkCxid } from "../../../src/protocol/session_move.ts";
 import { create, setData } from "../../kit/txns.ts";
 import { show } from "../../kit/zab.ts";
-import { LearnerDesk } from "./_learner_desk.ts";
+import { LearnerDesk } from "../../kit/learner_desk.ts";
 import { type BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
 
 const session = 0x300000000000001n;

@@ -11,7 +11,8 @@ import {
 } from "../../../src/protocol/sasl/quorum_auth_packet.ts";
 import type { GssContext } from "../../../src/protocol/sasl/gssapi.ts";
 import { PeerLogins } from "../../../src/replication/peer_logins.ts";
-import { bytes, handshake, portOf, Raw, text, World } from "../../kit/election_station.ts";
+import { bytes, handshake, openStation, portOf, text } from "../../kit/election_station.ts";
+import { Raw, World } from "../../kit/world.ts";
 
 let world = new World();
 afterEach(() => {
@@ -75,7 +76,10 @@ describe("on the election port", () => {
       for (const [first, second] of [[left, right], [right, left]]) {
         for (const seeker of [1, 2]) {
           world = new World();
-          const stations = [await world.station(1, steps[first]), await world.station(2, steps[second])];
+          const stations = [
+            await openStation(world, 1, steps[first]),
+            await openStation(world, 2, steps[second]),
+          ];
           stations[seeker - 1].port.send(3 - seeker, bytes("hello"));
           await world.pass(3000);
           expect(stations.map(({ port }) => port.linked)).toEqual([[2], [1]]);
@@ -88,7 +92,7 @@ describe("on the election port", () => {
   );
 
   test("a wrong password keeps a server out, and both logs say why", async () => {
-    const [one, two] = [await world.station(1, secured), await world.station(2, wrong)];
+    const [one, two] = [await openStation(world, 1, secured), await openStation(world, 2, wrong)];
     two.port.connect([1]);
     await world.pass(3000);
     expect([one.port.linked, two.port.linked]).toEqual([[], []]);
@@ -97,7 +101,7 @@ describe("on the election port", () => {
   });
 
   test("a server without a login is refused if one is required", async () => {
-    const [one, two] = [await world.station(1, secured), await world.station(2)];
+    const [one, two] = [await openStation(world, 1, secured), await openStation(world, 2)];
     two.port.send(1, bytes("hello"));
     await world.pass(3000);
     expect(one.port.linked).toEqual([]);
@@ -235,7 +239,7 @@ describe("on the quorum port", () => {
 
 test("an election handshake is followed by the login, as Apache's servers expect it", async () => {
   const [raws] = [await world.takes(portOf(1))];
-  const two = await world.station(2, secured);
+  const two = await openStation(world, 2, secured);
   two.port.connect([1]);
   await world.pass(10);
   const greeting = Buffer.from(handshake(2)).toString("hex");

@@ -7,7 +7,7 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { TreeSnapshotCursor } from "../../../src/tree/tree_snapshot.ts";
 import { create, entryOf, makeTree } from "../../kit/txns.ts";
 import { packetsIn, showPacket, zxid } from "../../kit/zab.ts";
-import { FakeHub, FakeOwner, FakeSocket, openLink } from "./_link_bench.ts";
+import { FakeHub, FakeOwner, FakeSocket, openLink } from "../../kit/fake_link.ts";
 
 const packetBytes = (type: PacketType, at: string, data: Uint8Array | null = null) => {
   const out = new JuteWriter();

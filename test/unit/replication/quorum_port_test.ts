@@ -4,16 +4,13 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import { learnerProtocolVersion, PacketType, writeLearnerInfo } from "../../../src/protocol/quorum_packet.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { QuorumPort } from "../../../src/replication/leader/quorum_port.ts";
-import { ManualClock } from "../../kit/manual_clock.ts";
-import { FakeHub } from "./_link_bench.ts";
-import { MemoryNetwork } from "../../kit/memory_network.ts";
+import { FakeHub } from "../../kit/fake_link.ts";
+import { World } from "../../kit/world.ts";
 
 const port = 2888;
 
 /** A quorum port whose server does not know yet whether it leads. */
-class Doorway {
-  readonly network = new MemoryNetwork();
-  readonly clock = new ManualClock();
+class Doorway extends World {
   fate: "taken" | "early" | "refused" = "early";
   readonly #port = new QuorumPort({
     network: this.network,
@@ -31,18 +28,13 @@ class Doorway {
 
   /** A learner connects and says who it is, or nothing. */
   async connect(id?: ServerId): Promise<{ isClosed(): boolean }> {
-    const dialled = this.network.dial("h", port, 1000, () => ({ onData() {}, onDrain() {}, onClose() {} }));
-    await this.network.settle();
-    const socket = await dialled;
+    const out = new JuteWriter();
     if (id !== undefined) {
-      const out = new JuteWriter();
       const info = { serverId: id, protocolVersion: learnerProtocolVersion, configVersion: 0 };
       writeLearnerInfo(out, PacketType.followerInfo, 0, info);
-      socket.write(out.view());
-      await this.network.settle();
     }
-    const there = this.network.sockets.at(-1)!;
-    return { isClosed: () => !there.open };
+    const { socket } = await this.raw(port, out.view());
+    return { isClosed: () => !socket.other.open };
   }
 
   async fill(count: number, id?: (index: number) => ServerId | undefined) {

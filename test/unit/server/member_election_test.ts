@@ -6,7 +6,7 @@ import { MemberElection, type MemberElectionHost } from "../../../src/server/mem
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { emptyDisk, openDatabase } from "../../kit/databases.ts";
 import { load } from "../../kit/load_config.ts";
-import { World } from "../../kit/election_station.ts";
+import { World } from "../../kit/world.ts";
 
 const host: MemberElectionHost = {
   wantsSnapshot: false,

@@ -10,7 +10,7 @@ import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { limits } from "../../../src/base/limits.ts";
 import { QuorumLink } from "../../../src/replication/quorum_link.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
-import { FakeSocket } from "../replication/_link_bench.ts";
+import { FakeSocket } from "../../kit/fake_link.ts";
 import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
 import { frame } from "../../kit/frame.ts";
 

@@ -6,7 +6,7 @@ import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { PacketType } from "../../../src/protocol/quorum_packet.ts";
 import { createBody, readBody } from "../../kit/hub_bench.ts";
 import { create } from "../../kit/txns.ts";
-import { LearnerDesk } from "../replication/_learner_desk.ts";
+import { LearnerDesk } from "../../kit/learner_desk.ts";
 
 const session = 0x300000000000001n;
 

@@ -103,7 +103,7 @@ class Members {
   #makeEnvironment(id: number): ServerEnvironment {
     const { network } = this.group;
     return {
-      ...this.group.world(new MemoryDisk(id), id),
+      ...this.group.environment(new MemoryDisk(id), id),
       workers: workersBehind({
         listen: (accept) => network.listen("", doorPortOf(id), accept),
         onSilent() {},

@@ -2,21 +2,21 @@
  * A learner's role without a disk or a leader: the test decides what arrives and when the log is durable.
  * `LearnerBench` has a real leader.
  */
-import { DiskError } from "../../../src/base/disk.ts";
-import { packetName, type QuorumPacket } from "../../../src/protocol/quorum_packet.ts";
-import { sessionPassword } from "../../../src/protocol/session_id.ts";
-import type { TxnBody } from "../../../src/protocol/txn.ts";
-import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
-import { QuorumLink } from "../../../src/replication/quorum_link.ts";
-import { RequestNumbers } from "../../../src/replication/request_numbers.ts";
-import type { LearnerRole } from "../../../src/replication/learner/learner_role.ts";
-import { noZnode } from "../../../src/tree/znode_store.ts";
-import { CommittedLog, type LoggedEntry } from "../../../src/consensus/committed_log.ts";
-import { entryOf } from "../../kit/txns.ts";
-import { packetsIn, show } from "../../kit/zab.ts";
-import { FakeOwner, FakeSocket } from "./_link_bench.ts";
-import type { BenchClient } from "../../kit/hub_bench.ts";
-import { becomeLearner, secondServer } from "../../kit/learner_bench.ts";
+import { DiskError } from "../../src/base/disk.ts";
+import { packetName, type QuorumPacket } from "../../src/protocol/quorum_packet.ts";
+import { sessionPassword } from "../../src/protocol/session_id.ts";
+import type { TxnBody } from "../../src/protocol/txn.ts";
+import { makeZxid, type Zxid } from "../../src/protocol/zxid.ts";
+import { QuorumLink } from "../../src/replication/quorum_link.ts";
+import { RequestNumbers } from "../../src/replication/request_numbers.ts";
+import type { LearnerRole } from "../../src/replication/learner/learner_role.ts";
+import { noZnode } from "../../src/tree/znode_store.ts";
+import { CommittedLog, type LoggedEntry } from "../../src/consensus/committed_log.ts";
+import { entryOf } from "./txns.ts";
+import { packetsIn, show } from "./zab.ts";
+import { FakeOwner, FakeSocket } from "./fake_link.ts";
+import type { BenchClient } from "./hub_bench.ts";
+import { becomeLearner, secondServer } from "./learner_bench.ts";
 
 class NotedNumbers extends RequestNumbers {
   readonly given: number[] = [];

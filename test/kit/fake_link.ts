@@ -1,15 +1,11 @@
 /** One end of a quorum connection over a socket that does what the test says. */
-import { limits } from "../../../src/base/limits.ts";
-import type { Flushable } from "../../../src/serving/event_loop_turn.ts";
-import type { Socket } from "../../../src/base/network.ts";
-import type { QuorumPacket } from "../../../src/protocol/quorum_packet.ts";
-import { packetName } from "../../../src/protocol/quorum_packet.ts";
-import {
-  QuorumLink,
-  type QuorumLinkHost,
-  type QuorumLinkOwner,
-} from "../../../src/replication/quorum_link.ts";
-import { show } from "../../kit/zab.ts";
+import { limits } from "../../src/base/limits.ts";
+import type { Flushable } from "../../src/serving/event_loop_turn.ts";
+import type { Socket } from "../../src/base/network.ts";
+import type { QuorumPacket } from "../../src/protocol/quorum_packet.ts";
+import { packetName } from "../../src/protocol/quorum_packet.ts";
+import { QuorumLink, type QuorumLinkHost, type QuorumLinkOwner } from "../../src/replication/quorum_link.ts";
+import { show } from "./zab.ts";
 
 /** A socket that keeps what is written. */
 export class FakeSocket implements Socket {
