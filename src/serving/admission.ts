@@ -24,7 +24,7 @@ export class Admission {
   /** For what clients can cause at will. */
   readonly #log: LimitedLog;
   #wasFull = false;
-  /** Bytes of requests without a reply that count as large. */
+  /** Total bytes of the large requests that are pending. */
   #largeBytes = 0;
   readonly #enforcedSchemes: readonly string[] | undefined;
   /** Larger requests count as large (`largeRequestThreshold`). */
@@ -43,7 +43,7 @@ export class Admission {
     const { metrics } = this.#parts;
     if (this.#isOutOfDescriptors()) {
       metrics.connectionsRejected.add(1);
-      // At once: an orderly end would keep the descriptor.
+      // Destroy it: a graceful close would keep the file descriptor in use.
       socket.destroy();
       return true;
     }
@@ -103,7 +103,7 @@ export class Admission {
     return false;
   }
 
-  /** A request was taken (1) or answered (-1). Only large ones count (`largeRequestThreshold`). */
+  /** A request was received (1) or answered (-1). Only large ones count (`largeRequestThreshold`). */
   onPendingBytes(bytes: number, sign: 1 | -1): void {
     if (bytes > this.#largeFrom) this.#largeBytes += sign * bytes;
   }
@@ -127,7 +127,7 @@ export class Admission {
     );
   }
 
-  /** A request of ClickHouse gets an error for its size, or for that of its reply. */
+  /** A request from ClickHouse is refused because it, or its reply, is too large. */
   onTooLarge(client: RefusedClient, reason: string): void {
     this.#parts.metrics.largeRequestsRejected.add(1);
     this.#warn("A request of ClickHouse is refused: it is too large", client, { reason });
@@ -151,7 +151,7 @@ export class Admission {
     this.#warn("Client failed to authenticate", client, { reason });
   }
 
-  /** Replies that the client does not take use too much memory. */
+  /** The client does not read its replies, and they use too much memory. */
   onTooSlow(client: RefusedClient): void {
     this.#warn("Client disconnected: it does not read its replies", client, {
       unsentBytes: client.unsentBytes,

@@ -1,6 +1,6 @@
 import type { Clock, Timer } from "../base/clock.ts";
 
-/** Runs something after a fixed delay, once however often it is asked for meanwhile. */
+/** Runs a function after a fixed delay. Further requests during the delay do not cause further runs. */
 export class Alarm {
   readonly #start: () => Timer;
   #timer: Timer | null = null;

@@ -7,8 +7,8 @@ import { statBytes } from "../protocol/stat.ts";
 import { OpCode } from "../protocol/op_code.ts";
 
 /**
- * A change as its request tells it. Keys, values and their order are those of Apache's audit log
- * (AuditHelper, AuditEvent), so that what reads that one reads ours.
+ * A change that a request asked for. Keys, values and their order are those of Apache's audit log
+ * (AuditHelper, AuditEvent), so that tools for that log can read Zoon's.
  */
 export type AuditedChange = Readonly<Record<string, string>>;
 
@@ -26,7 +26,7 @@ const operations: ReadonlyMap<number, string> = new Map([
   [OpCode.reconfig, "reconfig"],
 ]);
 
-/** Requests that change nothing and stand in a multi: their bytes after the path. */
+/** The parts of a multi that only check a condition, each with the number of bytes that follow its path. */
 const conditionBytes: ReadonlyMap<number, number> = new Map([
   [OpCode.check, 4],
   [OpCode.checkNotExists, 4],
@@ -43,20 +43,16 @@ const znodeTypes: ReadonlyMap<number, string> = new Map([
   [CreateFlag.persistentSequentialWithTtl, "persistent_sequential_with_ttl"],
 ]);
 
-/**
- * @returns True if a request was done. A multi that fails is answered without an error, by the errors of its
- *   parts.
- */
+/** @returns True if a request succeeded. A failed multi has no error in its header, only in its results. */
 export function wasDone(code: number, error: number, reply: Uint8Array): boolean {
   if (error !== ErrorCode.ok || code !== OpCode.multi) return error === ErrorCode.ok;
   return new JuteReader(reply).int() !== OpCode.error;
 }
 
 /**
- * @param body The request behind its header.
+ * @param body The request after its header.
  * @param isDone See {@link wasDone}.
- * @param reply The result behind the reply's header: a sequential znode has a number behind the path that was
- *   asked for.
+ * @param reply The reply after its header. It has the real path of a sequential znode.
  * @returns The changes that the request asked for; none for a request that changes no znode, such as
  *   closeSession.
  */
@@ -70,7 +66,7 @@ export function auditedChanges(
     const reader = new JuteReader(body);
     const created = isDone ? createdPaths(code, reply) : [];
     if (code !== OpCode.multi) return readChange(code, reader, created[0]);
-    // As a whole it failed: which parts there were does not matter any more.
+    // A failed multi gets one line, without its parts.
     if (!isDone) return [{ operation: "multiOperation" }];
     const changes: AuditedChange[] = [];
     for (let type = readMultiHeader(reader); type !== null; type = readMultiHeader(reader)) {

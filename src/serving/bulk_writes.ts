@@ -4,31 +4,32 @@ import { AckWindow, windowBytesMin } from "../base/ack_window.ts";
 const shareBytesMin = 1024;
 
 /**
- * Slows down clients that write more bytes than the ensemble carries, and only those.
+ * Slows down the clients that write more bytes than the ensemble can replicate. Others are not affected.
  *
  * The links between servers keep their order: an ack, a ping or a small write waits for all that was sent
- * before it. So large writes must wait at their client's socket, not on a link. The way is closed while
+ * before it. So large writes must wait at their client's socket, not on a link. Large writes are blocked
+ * while
  *
  * - the pending writes of this server's clients fill an {@link AckWindow}, or
- * - the leader says that a follower lacks too much (`FollowerBacklog`).
+ * - the leader says that a follower is too far behind (`FollowerBacklog`).
  *
- * Then each client may still write its share of {@link windowBytesMin}. Those that want more queue up.
- * Whenever the way opens, the first of them sends one write, and the shares are renewed.
+ * During a block each client may still write its share of {@link windowBytesMin}. Clients that want more join
+ * a queue. When the block ends, the first of them sends one write, and the shares are renewed.
  */
 export class BulkWrites {
   readonly window: AckWindow = new AckWindow();
   #isBackedUp = false;
   /**
-   * The backlog was gone for a moment. One write passes even if it is back: else another server's clients
-   * would always be first.
+   * True if the backlog has cleared since the last large write. Then one write passes even if the backlog has
+   * returned. Otherwise another server's clients could always come first.
    */
   #isOneOwed = false;
   /** Longest waiting first. */
   readonly #waiting = new Set<unknown>();
-  /** Bytes that clients wrote since the way was last open. */
+  /** Bytes that clients wrote since the current block began. */
   readonly #shares = new Map<unknown, number>();
 
-  /** The leader says whether a follower lacks too much. */
+  /** The leader says whether a follower is too far behind. */
   onBacklog(isFull: boolean): void {
     this.#isBackedUp = isFull;
     if (!isFull) this.#isOneOwed = this.#waiting.size > 0;

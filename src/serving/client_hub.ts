@@ -35,7 +35,7 @@ import { PendingHandshakes } from "./pending_handshakes.ts";
 import { WordAnswers } from "./word_answers.ts";
 import { WriteBodies } from "./write_bodies.ts";
 
-/** If `tick` comes this much too late, ms, the process did not run: it was stopped, or the machine slept. */
+/** If `tick` is late by this many ms, the process did not run: it was stopped, or the machine slept. */
 const standstillMs = 1000;
 
 /**
@@ -44,8 +44,8 @@ const standstillMs = 1000;
 const electionWaitTicks = 0.1;
 
 /**
- * Watches of a disconnected client that are removed in one go, and ms until the next: 100,000 at once would
- * take 57 ms.
+ * The watches of a disconnected client are removed in batches of this size, with this pause between them.
+ * Removing 100,000 at once would take 57 ms.
  */
 const sweptAtOnce = 2000;
 const sweepPauseMs = 2;
@@ -84,10 +84,12 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
   workers: HubWorkers | undefined = undefined;
-  /** Concurrent writes from which on they are batched, see `ProposalBatching`; Infinity for never. */
+  /** Writes are batched once this many are in flight (`ProposalBatching`); Infinity for never. */
   batchWritesFrom = Infinity;
   writeBodies: WriteBodies | null = null;
-  /** Is told the newest zxid that a client has seen, if the client is refused because there is no role. */
+  /**
+   * Called when a client is refused because the server has no role. Gets the newest zxid that it has seen.
+   */
   onClientRefused: ((seenZxid: Zxid) => void) | undefined = undefined;
   readonly #parts: ClientHubParts;
   readonly #watchSweep: Alarm;
@@ -302,8 +304,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   }
 
   /**
-   * True if clients' reads must have their turn before more txns are applied; the role's `onTurnEnd` follows
-   * then.
+   * True if the role must stop applying txns, so that reads are served. It continues in its `onTurnEnd`.
    *
    * @param sinceMs When the first of these txns was applied.
    */
@@ -314,7 +315,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     return this.flow.isSliceOver(this.turn.nowMs - sinceMs);
   }
 
-  /** A follower lacks too much, or does no longer; see `BulkWrites`. */
+  /** A follower has fallen too far behind, or has caught up; see `BulkWrites`. */
   onBacklog(isFull: boolean): void {
     this.flow.bulk.onBacklog(isFull);
     this.workers?.onBacklog(isFull);

@@ -7,7 +7,10 @@ import type { AuthId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { idsFitPacket } from "../protocol/quorum_packet.ts";
 
-/** SASL requests of one connection that a server without SASL answers with an empty token, as Apache does. */
+/**
+ * A server without SASL answers SASL requests with an empty token, as Apache does, but only this often per
+ * connection.
+ */
 const saslRoundsMax = 3;
 
 /** The answer to a SASL request. */
@@ -21,7 +24,7 @@ export interface LoginConnection {
   readonly access: Access;
   readonly socket: Socket;
   authIds: readonly AuthId[];
-  /** True if the server serves a client with the present ids. */
+  /** True if the client's identities satisfy `enforce.auth.schemes`. */
   readonly mayBeServed: boolean;
   onLoginRefused(reason: string): void;
 }
@@ -29,7 +32,7 @@ export interface LoginConnection {
 /** Logs one connection's client in, by `auth` requests and by SASL. */
 export class ClientLogin {
   readonly #connection: LoginConnection;
-  /** SASL requests while this server does not offer it. */
+  /** Number of SASL requests so far, if this server does not offer SASL. */
   #saslRounds = 0;
   #sasl: SaslLogin | null = null;
 

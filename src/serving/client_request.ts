@@ -11,7 +11,7 @@ import type { BodyBuffer } from "./write_bodies.ts";
 export class ClientRequest {
   readonly xid: number;
   readonly code: number;
-  /** Null for what the connection answers itself: ping, auth, sasl, and a request that is refused. */
+  /** Null if the connection answers it without an operation: ping, auth, sasl, or a refused request. */
   op: Op | null;
   /** A read's body, kept until its turn, or the token that answers a SASL request. */
   body: Uint8Array | null;
@@ -54,7 +54,7 @@ export class ClientRequest {
     return this.keptIn!.out.bytes.subarray(this.keptAt, this.keptAt + this.keptBytes);
   }
 
-  /** A write that was pending gets this error when its turn comes. */
+  /** Fails a pending write. The error is sent after the replies to earlier requests. */
   refuse(error: number): void {
     this.op = null;
     this.error = error;

@@ -13,8 +13,8 @@ import type { Role } from "./role.ts";
 import { isSessionOwner, type SessionClaimant } from "./session_claimant.ts";
 
 /**
- * Sessions that expire in one go, and ms until the next go: 10,000 at once would keep others waiting for
- * 50 ms.
+ * Sessions expire in batches of this size, with this pause between them. Expiring 10,000 at once would block
+ * other clients for 50 ms.
  */
 const expiriesAtOnceMax = 500;
 const expiryPauseMs = 2;
@@ -71,8 +71,9 @@ export class ClientSessions {
   }
 
   /**
-   * The server begins to serve clients. Local sessions count as heard now, since nobody could be heard
-   * before. When a read-only server stops being one, they end, unless `localSessionsEnabled` is set.
+   * The server begins to serve clients. The timeouts of local sessions start anew, since their clients could
+   * not reach it. When a server leaves read-only mode, its local sessions end, unless `localSessionsEnabled`
+   * is set.
    */
   onServing(isReadOnly: boolean): void {
     if (isReadOnly || this.opensLocal) return this.local.touchAll(this.#turn.nowMs);
@@ -85,8 +86,8 @@ export class ClientSessions {
   }
 
   /**
-   * @returns A global session. One that a worker has kept through an election is in the tree only, and is
-   *   listed from now on.
+   * @returns A global session. If a worker has kept it through an election, only the tree knows it, and this
+   *   call adds it to the tracker.
    */
   recall(id: SessionId): Session | undefined {
     const known = this.global.get(id);
@@ -110,7 +111,7 @@ export class ClientSessions {
       return;
     }
     metrics.connectionRevalidations.add(1);
-    // The password comes first: nobody else may disturb the session's client.
+    // Check the password first, so that a wrong one cannot disconnect the session's client.
     if (!sameBytes(request.password, sessionPassword(request.sessionId))) {
       return this.refuseSession(connection, request.sessionId, "wrong password");
     }
@@ -125,7 +126,7 @@ export class ClientSessions {
     this.#attach(claimant, this.global.add(id, timeoutMs, this.#turn.nowMs));
   }
 
-  /** Gives a connection from before the present role its session again. */
+  /** Attaches a held connection to its session again, under the new role. */
   adopt(connection: Connection): void {
     if (!connection.isConnected || connection.session!.isLocal) return;
     const { id, timeoutMs } = connection.session!;
@@ -211,16 +212,16 @@ export class ClientSessions {
   }
 
   /**
-   * @returns True if this server gave out the session since its start and it has certainly ended. Of a
-   *   session from before the present role this is not certain: its first or last txn may still be decided by
-   *   others.
+   * @returns True if this server gave out the session since its start and it has certainly ended. That is
+   *   never certain for a session from an earlier role: other servers may still decide on its createSession
+   *   or closeSession.
    */
   hasEnded(id: SessionId): boolean {
     const { sessionIds, tree } = this.#parts;
     return sessionIds.gaveOut(id) && !tree.sessions.has(id) && this.global.get(id) === undefined;
   }
 
-  /** Ends expired global sessions, as the leader decides: up to 500 now and the others in some ms. */
+  /** Ends expired global sessions, as the leader decides: up to 500 now, and the rest a few ms later. */
   expireSessions(): void {
     const areMore = this.global.expire(this.#turn.nowMs, (session) => {
       // On a full disk it expires at each tick.
@@ -283,7 +284,7 @@ export class ClientSessions {
     this.global.remove(session.id);
     const connection = session.owner;
     if (!(connection instanceof Connection)) return;
-    // With pending requests it is not the client that ended the session: they get no replies.
+    // If requests are pending, the client did not close the session itself. They get no replies.
     if (connection.pendingCount === 0) connection.end();
     else connection.close();
   }
@@ -293,7 +294,7 @@ export class ClientSessions {
     this.global.retryClosing(session, this.#turn.nowMs);
   }
 
-  /** For some time the process could not hear its clients: their sessions count as heard now. */
+  /** Restarts the timeouts of all sessions, after a time in which the process could not read its clients. */
   touchAll(): void {
     const { nowMs } = this.#turn;
     this.global.touchAll(nowMs);

@@ -100,7 +100,7 @@ export class Connection
   #inConnectFrame = false;
   /** The request that is arriving, if it is larger than a frame may be. */
   #longRequest: LongRequest | null = null;
-  /** A write that waits until the ensemble carries more; see `BulkWrites`. */
+  /** A large write that waits until the ensemble has room for it; see `BulkWrites`. */
   #bulkWrite: Uint8Array | null = null;
 
   constructor(host: ConnectionHost<Connection>, socket: Socket) {
@@ -181,7 +181,8 @@ export class Connection
   }
 
   /**
-   * False if the session is another's, or if requests may have been dropped because the leader was ending it.
+   * False if the session has moved to another connection. Also false if the leader was ending it, since
+   * requests may have been dropped then.
    */
   get mayBeHeld(): boolean {
     if (this.isHeld || !this.isConnected || this.session!.owner !== this) return false;
@@ -428,7 +429,7 @@ export class Connection
     else if (this.unsentBytes > 0 && this.host.flow.isSlow(this.unsentBytes)) this.#pause();
   }
 
-  /** Output right before the end of the connection makes no client trust its session. */
+  /** The last output before a disconnect needs no lease: a disconnected client does not trust its session. */
   #lacksLease(): boolean {
     if (this.#phase !== "connected" || this.#output.length === 0) return false;
     return !this.host.leases.maySend(this, this.#output.hasBuffer);

@@ -45,7 +45,7 @@ export interface ConnectionHost<Connection> {
   readonly isReadOnly: boolean;
   /** See `Role.asksForSync`. */
   readonly asksForSync: boolean;
-  /** Null for a standalone server without `audit.enable`, which never needs them again. */
+  /** Null on a standalone server without `audit.enable`: it never reads the body of a write again. */
   readonly writeBodies: WriteBodies | null;
   /** Null without `audit.enable`. */
   readonly audit: AuditLog | null;

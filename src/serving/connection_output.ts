@@ -91,7 +91,7 @@ export class ConnectionOutput {
     this.#buffer = null;
   }
 
-  /** Has the connection flushed at the end of the event-loop turn. */
+  /** Schedules a flush for the end of the event-loop turn. */
   queue(): void {
     if (this.isQueued) return;
     this.isQueued = true;

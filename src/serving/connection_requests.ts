@@ -28,7 +28,7 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
   /** False before the client has a session, and once the connection ends. */
   readonly isConnected: boolean;
   readonly isHeld: boolean;
-  /** A request gets an error for its size, or for that of its reply. */
+  /** A request is refused because it, or its reply, is too large. */
   onTooLarge(reason: string): void;
   /** No request is pending any more. */
   onAllAnswered(): void;
@@ -58,7 +58,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   /** Size of the present request. */
   #requestBytes = 0;
   #login: ClientLogin | null = null;
-  /** When the last reply was sent that Apache's clients do not accept by default. */
+  /** Time of the last reply that was over the default size limit of Apache's clients. */
   #largeReplyMs = -Infinity;
   /** No request for an operation has come. */
   #isNew = true;
@@ -73,8 +73,8 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   }
 
   /**
-   * True if a large reply was sent within the last second. Apache's clients disconnect at the length of a
-   * reply over their `jute.maxbuffer`, and ask again when they are connected.
+   * True if a large reply was sent within the last second. Apache's clients disconnect if a reply is over
+   * their `jute.maxbuffer`, and repeat the request after they reconnect.
    */
   get hasJustSentMuch(): boolean {
     return this.#host.flow.nowMs() - this.#largeReplyMs < 1000;
@@ -104,7 +104,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
       this.#pendingReads >= limits.connectionReadsPendingMax;
   }
 
-  /** True if a client that had to wait is read again. */
+  /** True if few enough requests are pending to resume reading from a paused client. */
   get hasRoom(): boolean {
     return this.#long === null && this.pendingCount <= limits.connectionRequestsPendingMax / 2 &&
       this.#pendingReads <= limits.connectionReadsPendingMax / 2;
@@ -200,7 +200,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
    */
   onWriteDone(request: ClientRequest, zxid: Zxid, error: number, body: JuteWriter): void {
     const connection = this.#connection;
-    // Before the next line: the change counts even if the client has disconnected.
+    // Audit first: the change counts even if the client has disconnected.
     this.#host.audit?.onWriteDone(connection, request, error, body.view());
     this.#host.writeBodies?.release(request);
     // The connection ends. Replies must not skip a request.
@@ -226,8 +226,8 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   }
 
   /**
-   * The txn `zxid` of the oldest write is about to be applied. Syncs before that write are done, even if
-   * their leader was lost before it answered them: it had them before the write.
+   * The txn `zxid` of the oldest write is about to be applied. So the syncs before that write are done, even
+   * if the leader was lost before it answered them: it received them before the write.
    */
   answerBefore(write: ClientRequest, zxid: Zxid): void {
     if (this.#pending?.peek() === write || !this.#connection.isConnected) return;
@@ -321,7 +321,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     this.#host.submitSync(this.#connection, request);
   }
 
-  /** Answers ping, auth and sasl, which are no operations. */
+  /** Answers ping, auth and sasl, which are not in the table of operations. */
   #onOwnRequest(xid: number, code: number): void {
     if (code === OpCode.ping) return this.#answer(Xid.ping, code, ErrorCode.ok);
     if (code !== OpCode.auth && code !== OpCode.sasl) return this.#answer(xid, code, ErrorCode.unimplemented);
@@ -430,7 +430,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     this.#host.metrics.readLatency.record(latencyMs);
   }
 
-  /** @returns An error to send instead: at MARSHALLINGERROR ClickHouse ends its session. */
+  /** @returns An error to send instead. Not MARSHALLINGERROR, which makes ClickHouse end its session. */
   #onNoReply(): ErrorCode {
     this.#connection.onTooLarge(
       `its reply would exceed ${limits.replyBytesMax} bytes, or it cannot be decoded`,

@@ -2,11 +2,11 @@ import type { Clock } from "../base/clock.ts";
 import { Deque } from "../base/deque.ts";
 import { Alarm } from "./alarm.ts";
 
-/** A turn that is longer than this serves only reads, of clients that ask for little. */
+/** After this time an event-loop turn serves only reads, and only of clients with cheap requests. */
 const longTurnMs = 20;
 const soonMs = 1;
 /**
- * Watch events are sent for this time at a stretch, ms. The clock is read after this number of connections.
+ * Watch events are sent for at most this many ms per turn. The clock is read once per this many connections.
  */
 const eventsMs = 5;
 const sendsPerClockRead = 64;
@@ -18,7 +18,7 @@ export interface Flushable {
 
 /**
  * The server's event-loop turns. In one turn all input that is ready is handled; then each connection gets
- * its output in one piece, and the log is fsynced once. That makes one packet and one fsync out of many.
+ * its output in one piece, and the log is fsynced once. So many requests share one packet and one fsync.
  */
 export class EventLoopTurn {
   /** Monotonic time, read whenever input comes. */
@@ -58,7 +58,7 @@ export class EventLoopTurn {
     this.nowMs = this.#clock.monotonicMs();
   }
 
-  /** Makes sure that a turn is running, for work that no input began. */
+  /** Makes sure that a turn is running. For work that does not come from a socket. */
   continue(): void {
     if (this.#isRunning) return;
     this.#isRunning = true;

@@ -7,7 +7,7 @@ const sliceMs = 10;
 
 /** What flow control needs of a connection. */
 export interface FlowControlled {
-  /** Bytes of replies that the client has not taken. */
+  /** Bytes of replies that the client has not read. */
   readonly unsentBytes: number;
   /** Reads and answers requests again, unless the connection itself has a reason not to. */
   continueReading(): void;
@@ -19,8 +19,8 @@ export interface FlowControlled {
  *
  * - the time that one client is served at a stretch: 10 ms;
  * - requests without a reply, of all clients together (`globalOutstandingLimit`);
- * - bytes of writes, to what the ensemble carries ({@link BulkWrites});
- * - replies that clients do not take, of all clients together.
+ * - bytes of writes, to what the ensemble can replicate ({@link BulkWrites});
+ * - replies that clients have not read, of all clients together.
  *
  * A connection that reaches a bound is no longer read, and joins a queue. The queue is served at the end of
  * each event-loop turn, again for 10 ms, so that new requests of other clients come first.
@@ -33,10 +33,10 @@ export class FlowControl {
   readonly #onOutOfMemory: (connection: FlowControlled) => void;
   /** Longest waiting first. */
   readonly #queue = new Set<FlowControlled>();
-  /** Somebody in the queue waits for nothing but time. */
+  /** True if a queued connection has reached no limit and only waits for its next time slice. */
   #isTimeNeeded = false;
   #pendingCount = 0;
-  /** As it was when the last event-loop turn ended. */
+  /** The number of pending requests at the end of the last event-loop turn. */
   #pendingBefore = 0;
   /** Pending requests that each connection may have while the queue is served. */
   #share = Infinity;
@@ -44,8 +44,8 @@ export class FlowControl {
   #unsentBytes = 0;
 
   /**
-   * @param onOutOfMemory Replies to slow clients fill the memory: this one holds most of it and must be
-   *   closed.
+   * @param onOutOfMemory Called when unread replies use too much memory. Gets the connection with the most,
+   *   and must close it.
    */
   constructor(parts: ClientHubParts, onOutOfMemory: (connection: FlowControlled) => void) {
     this.#parts = parts;
@@ -58,7 +58,7 @@ export class FlowControl {
     return this.#pendingCount;
   }
 
-  /** Bytes of replies that clients have not taken. */
+  /** Bytes of replies that clients have not read. */
   get unsentBytes(): number {
     return this.#unsentBytes;
   }
@@ -67,7 +67,7 @@ export class FlowControl {
     this.#pendingBefore = this.#pendingCount;
   }
 
-  /** Reads the clock, which the hub otherwise does once for all that came together. */
+  /** Reads the clock, which the hub otherwise does only once for requests that arrive together. */
   nowMs(): number {
     return this.#parts.clock.monotonicMs();
   }
@@ -91,8 +91,8 @@ export class FlowControl {
   }
 
   /**
-   * Requests of this event-loop turn do not count yet, up to a bound: a quick disk lets all of them be
-   * answered at its end, and to stop reading and start again would cost more.
+   * Up to a bound, requests of this event-loop turn do not count yet. With a fast disk they are all answered
+   * at the end of the turn, and pausing the sockets would cost more than it saves.
    */
   get #isFull(): boolean {
     if (this.#pendingCount <= this.#pendingMax) return false;
@@ -101,15 +101,15 @@ export class FlowControl {
   }
 
   /**
-   * True if a client has to take its replies before it is read again.
-   * @param unsentBytes Bytes that it has not taken.
+   * True if a client must read its replies before the server reads more of its requests.
+   * @param unsentBytes Bytes that it has not read.
    */
   isSlow(unsentBytes: number): boolean {
     return unsentBytes > limits.outboundBytesPause ||
       (unsentBytes > 0 && this.#unsentBytes > limits.allOutboundBytesPause);
   }
 
-  /** The bytes that a client has not taken were `before` and are {@link FlowControlled.unsentBytes} now. */
+  /** A connection's {@link FlowControlled.unsentBytes} has changed. `before` is the old value. */
   onUnsent(connection: FlowControlled, before: number): void {
     const { unsentBytes } = connection;
     this.#unsentBytes += unsentBytes - before;
@@ -127,21 +127,20 @@ export class FlowControl {
     this.#queue.add(connection);
   }
 
-  /** As {@link queue}, for a connection that could go on if others did not wait. */
+  /** As {@link queue}, for a connection that has only used up its time slice. */
   queueForTime(connection: FlowControlled): void {
     this.queue(connection);
     this.#isTimeNeeded = true;
   }
 
-  /** The connection is read again, or waits for its client alone. */
+  /** The connection is read again, or only waits for its client to read replies. */
   leaveQueue(connection: FlowControlled): void {
     this.#queue.delete(connection);
   }
 
   /**
-   * Lets queued connections go on, longest waiting first, each with an equal share of the free places for
-   * requests. With all of them the first few would fill the places with what they sent meanwhile, and be
-   * first again the next time.
+   * Resumes queued connections, longest waiting first. Each gets an equal share of the room below the request
+   * limit. Without shares the first few would use up that room, and be first again the next time.
    *
    * @returns True if some have to go on in the next event-loop turn.
    */

@@ -41,7 +41,7 @@ export class HeldConnections {
   readonly #clients: ClientSessions;
   /** Each held connection, and when it is closed, monotonic ms. */
   readonly #held = new Map<Connection, number>();
-  /** Of the role that ended last. Its leader marked every move of a session. */
+  /** Epoch of the role that ended last. Its leader marked every move of a session. */
   #epoch = 0;
   /** The role whose `sync` is awaited. */
   #syncing: Role | null = null;
@@ -94,7 +94,7 @@ export class HeldConnections {
     role.sync({ sessionId: noSession, authIds: [], onSyncDone }, ownSync());
   }
 
-  /** Closes all held connections. What their buffers have is not sent. */
+  /** Closes all held connections, and discards their buffered output. */
   closeAll(reason: string): void {
     this.#close(this.#takeAll(), reason);
   }

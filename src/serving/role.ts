@@ -16,7 +16,7 @@ import type { WordRelay } from "./word_answers.ts";
 /** What the hub and the role tell the worker processes of their server (`--workers`). */
 export interface HubWorkers {
   readonly words: WordRelay & {
-    /** Calls back with what all processes of this server know that a four-letter word tells. */
+    /** Collects the data for a four-letter word from all processes of this server. */
     collect(word: FourLetterWord, done: (view: StatusView) => void): void;
     /** Makes each worker disconnect this percentage of its clients. Calls back with their number. */
     shed(percentage: number, done: (count: number) => void): void;

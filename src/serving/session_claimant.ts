@@ -5,7 +5,7 @@ import type { ClientRequest } from "./client_request.ts";
 
 /** Owner of a session at this server: its client's connection, or the worker process with that connection. */
 export interface SessionOwner {
-  /** The client continues the session on another connection: this one is closed. */
+  /** The client has moved the session to another connection. Closes this one. */
   onSessionTaken(session: Session): void;
 }
 

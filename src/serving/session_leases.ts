@@ -66,10 +66,12 @@ export interface LeaseHost {
   readonly connections: { all(): Iterable<Leaseholder> };
 }
 
-/** Parts of a session's timeout: a lease, and the time between two pings of an idle client. */
+/** As fractions of the session timeout: the length of a lease, and the ping interval of an idle client. */
 const leasePart = 0.3;
 const pingPart = 1 / 3;
-/** Renewals in one tick, and in the shortest timeout of this process's sessions. The higher rate holds. */
+/**
+ * Renewals per tick, and per shortest session timeout in this process. The higher of the two rates is used.
+ */
 const renewalsPerTick = 4;
 const renewalsPerTimeout = 10;
 /**
@@ -130,7 +132,7 @@ export class SessionLeases {
   }
 
   /**
-   * Judges the output of a connection whose lease has run out.
+   * Decides whether a connection with an expired lease may send its output.
    *
    * @param hasReplies False if the output has only watch events.
    * @returns False if the output has to wait; `onLeaseAnswered` follows then.
@@ -145,7 +147,7 @@ export class SessionLeases {
       const followedMs = session.isLocal ? Infinity : this.#followedMs;
       if (leads || session.isLocal) this.#extend(connection, Math.min(session.heardMs, followedMs));
       if (nowMs <= connection.leaseUntilMs) return true;
-      // A client that does not ping has only itself to blame, and gets its watch events as from Apache.
+      // A client that does not ping still gets its watch events, as it would from Apache.
       const isSilent = leaseEnd(session, session.heardMs) <= connection.leaseUntilMs;
       if (isSilent && nowMs <= leaseEnd(session, followedMs)) return true;
       if (this.#askedMs === null) this.#queueRenewal();

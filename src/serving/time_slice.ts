@@ -2,14 +2,11 @@ import type { FlowControl } from "./flow_control.ts";
 
 /**
  * The clock is read once per this much work: bytes of requests and replies, plus {@link requestWork} per
- * request. These are some 150 small requests, or one with a large reply.
+ * request. That is about 150 small requests, or one with a large reply.
  */
 const workPerClockRead = 64 * 1024;
 const requestWork = 256;
-/**
- * A client whose requests take longer than this, in ms, asks for much. In a long event-loop turn it has to
- * wait.
- */
+/** A client counts as expensive if its requests take more than this many ms. It must wait in a long turn. */
 const muchMs = 1;
 
 /**
