@@ -12,7 +12,7 @@ import {
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
 import type { RequestPath } from "./request_path.ts";
 
-/** What {@link KeeperZnodes} tell of their server. */
+/** The facts about a server that its {@link KeeperZnodes} show. */
 export interface KeeperZnodesParts {
   abilities(): KeeperAbilities;
   /** Largest write from a client, in bytes. */
@@ -38,12 +38,11 @@ const textEncoder = new TextEncoder();
 const folder = textEncoder.encode("/keeper/");
 
 /**
- * Znodes by which ClickHouse finds out what its server can do. Each server makes them up, and no tree has
- * them. If they were stored, an Apache server of the same ensemble would show them, too, and could not do
- * what they promise.
+ * Virtual znodes from which ClickHouse reads the features of its server. They are not in the tree: there an
+ * Apache server of the same ensemble would show them too, without having those features.
  *
  * A tree may have real znodes at these paths, copied from ClickHouse Keeper or created by a program. Clients
- * see those, except ClickHouse when it connects.
+ * see the real ones. Only ClickHouse gets the virtual ones, while it connects.
  */
 export class KeeperZnodes {
   readonly #parts: KeeperZnodesParts;
@@ -52,15 +51,15 @@ export class KeeperZnodes {
     this.#parts = parts;
   }
 
-  /** @returns Each feature's name, and if this server has it. */
+  /** @returns Each feature's name, and whether this server has it. */
   features(): [name: string, isOn: boolean][] {
     return keeperFeatures(this.#parts.abilities());
   }
 
   /**
-   * @param isStored The tree has a znode at this path. Only those that ClickHouse reads when it connects are
-   *   made up then.
-   * @returns The znode's data; null if this server makes none up.
+   * @param isStored The tree has a znode at this path. It hides the virtual one, unless ClickHouse reads that
+   *   while it connects.
+   * @returns The znode's data; null if there is no virtual znode at this path.
    */
   dataAt(bytes: Uint8Array, start: number, length: number, isStored: boolean): Uint8Array | null {
     const name = pathBelowKeeper(bytes, start, length);
@@ -89,7 +88,7 @@ export function missing(path: PathBytes): ErrorCode {
   return isReserved(path) ? ErrorCode.badArguments : ErrorCode.noNode;
 }
 
-/** @returns Null for other paths. The first bytes tell most of them. */
+/** @returns Null for other paths. Most are ruled out by their first bytes. */
 function pathBelowKeeper(bytes: Uint8Array, start: number, length: number): string | null {
   return hasPrefix(bytes, start, length, folder) ? decodeText(bytes, start, length) : null;
 }

@@ -22,13 +22,13 @@ export interface ReadContext {
   readonly authIds: readonly AuthId[];
   readonly sessionId: SessionId;
   readonly keeperZnodes: KeeperZnodes;
-  /** The client is a ClickHouse server, which knows multiRead as ClickHouse Keeper answers it. */
+  /** True if the client is a ClickHouse server. It expects multiRead replies in Keeper's format. */
   readonly isClickHouse: boolean;
   /**
    * Reports work that the size of the reply does not show. The connection then pauses earlier, and other
    * clients are served.
    *
-   * @param bytes Size of a reply that takes as long.
+   * @param bytes The work, given as the size of a reply that would take the same time.
    */
   addWork(bytes: number): void;
   /** Sends a watch event before the reply: one that the client missed while it was disconnected. */

@@ -40,7 +40,7 @@ export class PendingChanges {
   readonly #queuedZxids = new Deque<Zxid>(bucketsAtFirst);
   /** Ephemerals that pending txns create, by session: closeSession has to delete them. */
   readonly #createdBy = new Map<SessionId, Set<PendingZnode>>();
-  /** Znodes that were read from the tree for the present txn. It may not change them. */
+  /** Znodes that were read from the tree for the present txn, whether it changes them or not. */
   readonly #loaded: PendingZnode[] = [];
   readonly #removed = new RemovedSubtrees();
   #undoRemoved = 0;
@@ -97,7 +97,7 @@ export class PendingChanges {
 
   /**
    * @param ref A znode in the tree.
-   * @returns What pending txns make of it: the changed znode; "deleted"; or "same".
+   * @returns Its state after all pending txns: the changed znode; "deleted"; or "same".
    */
   changeOf(ref: ZnodeRef): PendingZnode | "deleted" | "same" {
     const path = this.#refPath;
@@ -201,7 +201,8 @@ export class PendingChanges {
   }
 
   /**
-   * @returns At least the number of ephemerals that `session` will own once everything pending is applied.
+   * @returns An upper bound on the number of ephemerals that `session` will own once everything pending is
+   *   applied.
    */
   ephemeralCountOf(session: SessionId): number {
     return this.#tree.ephemerals.of(session).size + (this.#createdBy.get(session)?.size ?? 0);

@@ -15,7 +15,7 @@ import { multi, opInMulti, skimParts } from "./ops/multi.ts";
 import type { Preparation, WriteOp, WriteOrigin } from "./preparation.ts";
 import { partHeaderBytes } from "./txn_parts.ts";
 
-/** A part of a request, and how many parts of the plain multi stand for it. */
+/** A part of a request, and the number of parts that it becomes in the plain multi. */
 interface Part {
   readonly type: number;
   readonly path: string;
@@ -32,9 +32,9 @@ export interface Failure {
  * A write of ClickHouse Keeper (protocol/keeper_requests.ts), translated for a leader that knows only
  * ZooKeeper's requests.
  *
- * The tree of this server tells what there is to do: a removeRecursive becomes a delete for each znode. Where
- * there is nothing to do, the plain multi checks that this is still so when the leader gets it. ZooKeeper
- * cannot check that a znode is absent: so it is created and deleted again, which lets watches fire.
+ * The translation uses this server's tree: for example, a removeRecursive becomes one delete per znode. If a
+ * write has nothing to do, the plain multi checks that this is still true at the leader. ZooKeeper cannot
+ * check that a znode is absent, so the multi creates and deletes it. That fires watches.
  */
 export class PlainMulti {
   /** The body of the plain multi. */
@@ -124,7 +124,7 @@ export class PlainMulti {
     }
   }
 
-  /** Tries one part on the tree, with the changes of those before it, and writes what stands for it. */
+  /** Tries one part on the tree, with the changes of those before it, and writes its translation. */
   #translate(preparation: Preparation, op: WriteOp, request: JuteReader): void {
     const { parts, txn, path } = preparation;
     const type = op.code;
@@ -139,7 +139,7 @@ export class PlainMulti {
       parts.endPart(preparation.txnType);
       if (error !== ErrorCode.ok) this.#failure = { part: this.#parts.length, error };
       else if (isKeeperWrite(type) && preparation.txnType === OpCode.check) {
-        // Alone there is nothing that could change in between.
+        // A single write that changes nothing needs no guards: no other part depends on it.
         count = this.#isMulti ? this.#writeGuards(preparation, type) : 0;
       } else if (type === OpCode.removeRecursive) count = this.#writeDeletes(txn, txnStart);
       else {
@@ -175,7 +175,7 @@ export class PlainMulti {
       this.#writeVersioned(OpCode.check, znode.path, type === OpCode.createIfNotExists ? -1 : znode.version);
       return 1;
     }
-    // If its parent is missing, too: the first one on the way to it.
+    // If its parent is missing too, use the topmost missing ancestor.
     let text = path.text;
     let parent = pending.findParent(path);
     for (; parent === null; parent = pending.findParent(path)) {

@@ -70,7 +70,7 @@ export interface PreparationSettings {
   readonly containerNeverUsedMs: number;
   /** Bytes of the largest entry that logs and learners take (`jute.maxbuffer` and its extra size). */
   readonly entryBytesMax: number;
-  /** Is told of refusals that an operator has to act on. Clients can cause any number of them. */
+  /** Gets the refusals that an operator has to act on. Clients can cause any number of them. */
   readonly log: Pick<Logger, "warn">;
   /** `maxTreeBytes`; Infinity for no limit. */
   readonly treeBytesMax: number;
@@ -275,8 +275,8 @@ export class Preparation {
   /**
    * Refuses a write that does not fit into the tree.
    *
-   * @returns The error for the client. It is that of a full disk: older clients fail on a code that they do
-   *   not know.
+   * @returns The error for the client. It is the same as for a full disk, because older clients fail on
+   *   unknown codes.
    */
   refuseGrowth(): number {
     this.settings.onTreeFull(this.path.text);

@@ -53,7 +53,7 @@ export class TreeLimit {
     this.#ceilings = {
       limit: bytesMax,
       parents: 1.05 * bytesMax,
-      // Locks also work on data that is above the limit when the leader begins.
+      // Keep locks working even if the tree is already over the limit when the leader starts.
       ephemerals: Math.max(bytesMax, tree.bytes) + 0.1 * bytesMax,
     };
   }

@@ -38,7 +38,7 @@ export class TxnCopies {
 
   /**
    * All txns up to `zxid` are applied.
-   * @param kept Still needs some of them. A standalone server has none.
+   * @param kept The committed log, which still needs some of them. A standalone server has none.
    */
   onApplied(zxid: Zxid, kept: CommittedLog | undefined): void {
     this.#unusedUpTo = Math.min(zxid, kept?.base ?? zxid);

@@ -11,7 +11,10 @@ export class TxnParts {
   #countAt = 0;
   /** Where the present part begins. */
   #partAt = 0;
-  /** Where the first part for the present part of the request begins, and the number of those before it. */
+  /**
+   * One part of the request may become several parts of the txn. These are the offset of the first, and the
+   * number of txn parts before it.
+   */
   #firstAt = 0;
   #countBefore = 0;
 
@@ -30,14 +33,14 @@ export class TxnParts {
     this.#txn.int(0);
   }
 
-  /** Begins what stands for the next part of the request. The caller writes the body. */
+  /** Begins the first txn part for the next part of the request. The caller writes the body. */
   beginPart(): void {
     this.#firstAt = this.#txn.length;
     this.#countBefore = this.#count;
     this.#beginNext();
   }
 
-  /** Ends a part, and begins another one that stands for the same part of the request. */
+  /** Ends a txn part, and begins another for the same part of the request. */
   nextPart(type: number): void {
     this.endPart(type);
     this.#beginNext();
@@ -50,7 +53,7 @@ export class TxnParts {
     this.#count++;
   }
 
-  /** Removes all that stands for the present part of the request. */
+  /** Removes all txn parts of the present part of the request. */
   dropPart(): void {
     this.#txn.rewind(this.#firstAt);
     this.#count = this.#countBefore;

@@ -21,7 +21,7 @@ const nobodyAcl: readonly Acl[] = [{ perms: 0, scheme: "world", id: "anyone" }];
 
 interface AclEntry {
   readonly key: number;
-  /** The ACL as a jute vector. Equal bytes are the same entry. */
+  /** The ACL as a jute vector. ACLs with equal bytes share one entry. */
   readonly bytes: Uint8Array;
   readonly hash: number;
   /** Decoded when it is first read. */
@@ -31,7 +31,7 @@ interface AclEntry {
 }
 
 /**
- * ACLs by key. A znode stores the key, and equal ACLs have one.
+ * ACLs by key. A znode stores the key, and equal ACLs share a key.
  *
  * An ACL is removed with the last znode that has it. Keys are not reused, so that a snapshot that is being
  * written can tell old ACLs from new ones.

@@ -51,7 +51,7 @@ interface SizeClass {
 export class CellPages {
   /** By page. A page that was freed has an empty buffer. */
   readonly #bytes: Uint8Array[] = [];
-  /** The same buffers, to read and write numbers in. */
+  /** DataViews of the same buffers. */
   readonly #views: DataView[] = [];
   /** Size of each page's cells. */
   #cellBytes = new Int32Array(64);
@@ -88,7 +88,7 @@ export class CellPages {
     return this.#bytes[address >>> cellBits];
   }
 
-  /** The same, to read and write numbers in. */
+  /** A DataView of the same page. */
   viewAt(address: CellAddress): DataView {
     return this.#views[address >>> cellBits];
   }

@@ -118,8 +118,8 @@ export class DataTree {
   /**
    * Applies the txn in `bytes[start, end)`; see protocol/txn.ts for the format.
    *
-   * @param results Is told the outcome, for the reply; null if no client of this server waits for it.
-   * @param events Is told the changes, for watches; null in replay.
+   * @param results Receives the outcome, for the reply; null if no client of this server waits for it.
+   * @param events Receives the changes, for watches; null in replay.
    * @throws {UnknownTxnError} If its type is unknown. Nothing has changed then.
    * @throws {JuteError} If it is malformed. Parts of a multi may be applied then, so the tree must not be
    *   used any more.

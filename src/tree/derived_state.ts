@@ -99,7 +99,7 @@ export class DerivedState {
     if (this.#digestEnabled) this.digest.onChanged(ref);
   }
 
-  /** Data of a znode have changed. @param growth Bytes that it has more than before; may be negative. */
+  /** The data of a znode has changed. @param growth Change of its length in bytes; may be negative. */
   onDataChanged(ref: ZnodeRef, growth: number): void {
     this.onChanged(ref);
     if (this.quotas.active) this.quotas.account(this.#store.pathOf(ref), 0, growth);

@@ -9,7 +9,7 @@ import type { TreeDigest } from "./tree_digest.ts";
 /** The tree digest after a txn. */
 export interface ZxidDigest {
   readonly zxid: Zxid;
-  /** Of the algorithm. Only digests of {@link digestVersion} can be compared. */
+  /** Version of the algorithm. Only digests of {@link digestVersion} can be compared. */
   readonly version: number;
   /** Signed 64 bits. */
   readonly digest: bigint;
@@ -22,8 +22,8 @@ const historyLength = 1024;
  * Compares the tree's digest with those in txns and snapshots. Differences are counted and logged
  * (DataTree.compareDigest).
  *
- * The digest is compared once a second, not after each txn. That is enough: a tree that differs goes on to
- * differ, unless the wrong znode is overwritten or deleted.
+ * The digest is compared once a second, not after each txn. That is enough: a difference persists, unless the
+ * wrong znode is overwritten or deleted.
  *
  * A snapshot is written while the tree changes. So a tree that was loaded from one is complete only when
  * replay has reached the zxid that the snapshot gives for its digest. Before that nothing is compared or
@@ -56,8 +56,8 @@ export class DigestAudit {
   #isLookedAt = true;
   readonly #history = new Deque<ZxidDigest>(historyLength);
   /**
-   * How many of the newest entries of the history were taken from txns. They are right if a later txn's
-   * digest matches.
+   * How many of the newest history entries were copied from txns without a comparison. A later match confirms
+   * them.
    */
   #unproven = 0;
 
@@ -106,8 +106,8 @@ export class DigestAudit {
   /**
    * A snapshot was loaded that has this digest.
    *
-   * @param snapshotZxid Of the snapshot. If the digest is older, or has zxid 0 as in a new database, the tree
-   *   counts as complete, and txns are compared from now on.
+   * @param snapshotZxid The snapshot's own zxid. If the digest is older, or has zxid 0 as in a new database,
+   *   the tree counts as complete, and txns are compared from now on.
    */
   expect(digest: ZxidDigest, snapshotZxid: Zxid): void {
     this.#awaited = digest.zxid > 0 && digest.zxid >= snapshotZxid ? digest : null;

@@ -5,7 +5,7 @@ const none: ReadonlySet<string> = new Set();
 
 /** The ephemeral znodes of each session, by path. */
 export class EphemeralIndex {
-  /** Is told the number of a session's ephemerals before they are all deleted at once. That may take long. */
+  /** Called with the number of a session's ephemerals before they are all deleted, which may take long. */
   beforeRemoval: ((count: number) => void) | undefined = undefined;
   readonly #bySession = new Map<SessionId, Set<string>>();
   #count = 0;

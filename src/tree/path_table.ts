@@ -15,7 +15,7 @@ export interface PathRecords {
  * begins. The tag is the low 6 bits of the hash: a search reads the record only where the tag matches, which
  * is one in 64 of the wrong entries. Removing an entry closes the gap.
  *
- * Capacities are 2^k and 3 * 2^(k-1). Growing and shrinking take no pause: each insert and remove moves some
+ * Capacities are 2^k and 3 * 2^(k-1). Growing and shrinking cause no pause: each insert and remove moves some
  * entries from the old table to the new one, and until all are moved, a look-up that misses in the new table
  * searches the old one too.
  */
@@ -53,7 +53,7 @@ export class PathTable {
   #old: Int32Array | null = null;
   #oldScale = 0;
   #oldNext = 0;
-  /** Of no meaning. Without it the compiler would leave out the reads of {@link prefetch}. */
+  /** Never used. It keeps the compiler from removing the reads of {@link prefetch}. */
   #prefetched = 0;
 
   constructor(records: PathRecords) {
@@ -145,7 +145,7 @@ export class PathTable {
     table[place] = (ref << tagBits) | (hash & tagMask);
   }
 
-  /** Moves entries into the gap that a look-up would no longer reach. */
+  /** Closes the gap that a removal left, so that look-ups still reach the entries after it. */
   #closeGap(table: Int32Array, place: number): void {
     const capacity = table.length;
     let gap = place;

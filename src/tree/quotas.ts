@@ -24,7 +24,7 @@ export function isQuotaPath(bytes: Uint8Array, start: number, length: number): b
  * A znode counts for the deepest limited path at or above it. Each server writes the usage by itself, without
  * a txn, so version and mzxid do not change, and the tree digest does not include these znodes.
  *
- * There are two differences from Apache. A limit on / is ignored, which stops Apache's server. If the limit
+ * There are two differences from Apache. A limit on / is ignored; it would stop Apache's server. If the limit
  * of a path is deleted, those of paths below it stay; Apache drops them until its next start
  * (PathTrie.deletePath).
  */

@@ -2,7 +2,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { ZnodeRef } from "./znode_store.ts";
 
 /**
- * Is told each change of a znode while a txn is applied, in the order in which watches fire (DataTree). The
+ * Receives each change of a znode while a txn is applied, in the order in which watches fire (DataTree). The
  * ACLs, given by key, decide who may see the watch event.
  */
 export interface TreeEvents {
@@ -18,7 +18,7 @@ export interface TreeEvents {
   onDataChanged(path: string, aclKey: number, zxid: Zxid): void;
 }
 
-/** Is told the outcome of a txn, for the reply to the client. */
+/** Receives the outcome of a txn, for the reply to the client. */
 export interface TxnResults {
   /**
    * Called once for a txn, or for each part of a multi before the next part is applied.

@@ -141,8 +141,8 @@ export class TreeSnapshotCursor implements TreeWalker {
     else store.writePath(ref, writer);
     store.writeData(ref, writer);
     const aclKey = store.aclKeyOf(ref);
-    // The map of ACLs lacks one that was set since the start, and in replay Apache may use its key for
-    // another. Replaying that setACL sets it.
+    // An ACL that was set since the start is not in the snapshot's map, and in replay Apache may give its key
+    // to another ACL. Replaying the setACL txn restores it.
     writer.longNumber(aclKey > this.#lastAclKey ? unknownAclKey : aclKey);
     store.writeStatPersisted(ref, writer);
   }
@@ -158,7 +158,10 @@ export class TreeSnapshotCursor implements TreeWalker {
   }
 }
 
-/** Chooses the znodes of a snapshot that a tree gets. The others count in its digest, and keep their ACLs. */
+/**
+ * Chooses which znodes of a snapshot are loaded into the tree. The others count in its digest, and keep their
+ * ACLs.
+ */
 export interface ZnodeChoice {
   /**
    * @returns True for the znode at the path in `bytes[start, start + length)`. It must also be true for all
@@ -261,8 +264,8 @@ export class TreeSnapshotLoader {
   }
 
   /**
-   * Prepares the store for the next znodes. Each has its place somewhere in a large table, and the processor
-   * can wait for the memory of many places at once.
+   * Prefetches the hash table entries of the next znodes. Each is a cache miss, and the processor can wait
+   * for many misses at once.
    *
    * @returns The number of znodes, all of them complete. 0 if the end comes next, or more bytes are needed.
    */

@@ -40,7 +40,7 @@ export class TxnApplier {
   readonly #acls: AclCache;
   readonly #sessions: Map<SessionId, number>;
   readonly #derived: DerivedState;
-  /** Is told the digest of each txn; null while digests are off. */
+  /** Receives the digest of each txn; null while digests are off. */
   readonly #digestAudit: DigestAudit | null;
   readonly #reader = new JuteReader();
   /** The stat of a new znode. */

@@ -88,7 +88,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     return this.#pages.bytesAt(this.#slots[ref]);
   }
 
-  /** The same page, to read and write numbers in. */
+  /** A DataView of the same page. */
   viewOf(ref: ZnodeRef): DataView {
     return this.#pages.viewAt(this.#slots[ref]);
   }
@@ -197,7 +197,7 @@ export class ZnodeRecords implements CellMover, PathRecords {
     if (isMoving) this.#slots[ref] = this.#pages.allocate(wanted);
     const newBytes = this.bytesOf(ref);
     const newAt = this.atOf(ref);
-    // What follows the group moves first: in the same cell, that makes the room.
+    // Move the bytes after the group first. Within the same cell, that makes room for the group.
     newBytes.set(bytes.subarray(tail, tailEnd), newAt + tail - at + bytesOfGroup(group));
     if (isMoving) newBytes.set(bytes.subarray(at, tail), newAt);
     beginGroup(this.viewOf(ref), newAt, group);

@@ -251,7 +251,7 @@ export class ZnodeStore {
     const path = at + pathAt;
     let end = path + pathLengthIn(view, at) - 1;
     while (view.getUint8(end) !== slash) end--;
-    // Not by the bytes: for them the store would have to make a view each time.
+    // Use the view: a look-up by bytes would have to create one each time.
     return end === path ? this.root : this.#records.findIn(view, path, end - path);
   }
 

@@ -136,7 +136,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
 
   pending.touch(parent, zxid);
   parent.numChildren++;
-  // Servers, Apache's too, move pzxid only together with the counter.
+  // As in Apache, pzxid changes only if cversion rises.
   if (cversion > parent.cversion) parent.pzxid = zxid;
   parent.cversion = cversion;
   pending.updateDigest(parent);

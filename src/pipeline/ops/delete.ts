@@ -9,9 +9,7 @@ import type { Preparation } from "../preparation.ts";
 import type { RequestPath } from "../request_path.ts";
 import { skimPath } from "./_skim.ts";
 
-/**
- * delete: needs DELETE permission for the parent, which is checked before it is known if the znode exists.
- */
+/** delete: needs DELETE permission for the parent, which is checked before the znode's existence. */
 export const deleteOp: WriteOp = {
   kind: "write",
   code: OpCode.delete,

@@ -24,7 +24,7 @@ export const listWithStatAndData: ReadOp = {
   execute: (context, body, reply) => list(context, body, reply, true),
 };
 
-/** What a request tells of each child, beside the name. */
+/** Which children a request asks for, and which fields besides their names. */
 interface ChildFields {
   readonly kind: ChildKind;
   readonly stats: boolean;
@@ -75,8 +75,8 @@ function childrenOf(context: ReadContext, parent: ZnodeRef, { kind }: ChildField
 }
 
 /**
- * @returns Size of the reply, without the names. To reserve it at once refuses a reply over the limit before
- *   it is built.
+ * @returns Size of the reply, without the names. Reserving it first refuses an oversized reply before it is
+ *   built.
  */
 function bytesOf(
   { tree: { store } }: ReadContext,

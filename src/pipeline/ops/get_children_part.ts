@@ -11,9 +11,8 @@ import { countRead, openForRead, visitWork } from "./_read.ts";
  *   request  path string, watch bool, part 4, parts 4
  *   reply    children [string], Stat
  *
- * A child belongs to the part `CRC32 of its path % parts`. So each child that exists all the time is in
- * exactly one part, whatever is created and deleted between the requests, and also if another server answers
- * the next one.
+ * A child belongs to the part `CRC32 of its path % parts`. So a child that exists throughout is in exactly
+ * one part, even if others are created or deleted between the requests, or another server answers.
  */
 export const getChildrenPart: ReadOp = {
   kind: "read",

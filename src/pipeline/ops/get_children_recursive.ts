@@ -7,8 +7,8 @@ import type { ReadOp } from "../op.ts";
 import { findForRead, mayRead, visitWork } from "./_read.ts";
 
 /**
- * getChildrenRecursive: paths of the znodes below a znode, those near it first. Leaves out znodes that the
- * client may not read, with all below them, and those beyond the limit.
+ * getChildrenRecursive: paths of the znodes below a znode, breadth first, up to the request's limit. Leaves
+ * out znodes that the client may not read, and their subtrees.
  */
 export const getChildrenRecursive: ReadOp = {
   kind: "read",

@@ -43,7 +43,7 @@ export function readData(
 }
 
 /**
- * Answers from the znodes that the server makes up: those for ClickHouse, and those below {@link kindFolder}.
+ * Answers from the virtual znodes: those for ClickHouse, and those below {@link kindFolder}.
  *
  * @param at Where the path begins in the request.
  * @param isStored The tree has a znode at that path.

@@ -16,8 +16,8 @@ import { isDeletable } from "./delete.ts";
  * removeRecursive: deletes a znode and all below it, or nothing. A znode that does not exist is no error.
  *
  * The txn has a delete for each znode, children before their parents. So it needs the same permissions as
- * these deletes. NOTEMPTY if there are more znodes than the request allows, than one txn may delete, or than
- * fit into it.
+ * these deletes. It fails with NOTEMPTY if the znodes exceed the request's limit, or the count or size that
+ * one txn may have.
  */
 export const removeRecursive: WriteOp = {
   kind: "write",
@@ -26,7 +26,7 @@ export const removeRecursive: WriteOp = {
   prepare(preparation, body) {
     const { path, pending, access, authIds, tree: { store }, txn, parts } = preparation;
     const isNamed = path.read(body);
-    // Unsigned. The znode itself is deleted with a limit of 0, too.
+    // Unsigned. Even a limit of 0 allows deleting the znode itself.
     const countMax = Math.min(
       Math.max(body.int() >>> 0, 1),
       limits.removedZnodesMax - (preparation.inMulti ? parts.count : 0),

@@ -42,7 +42,8 @@ function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: 
   const nodeAt = (path: string) => {
     const ref = store.findPath(path);
     if (ref === noZnode) return context.keeperZnodes.has(path) ? neverChanged : null;
-    // Once the sequence counter has ended, creates no longer move pzxid: the client may have missed one.
+    // Once the sequence counter is used up, creates no longer change pzxid. So the client may have missed
+    // one.
     const pzxid = store.cversionOf(ref) === sequenceEnd ? Infinity : store.pzxidOf(ref);
     return { mzxid: store.mzxidOf(ref), pzxid };
   };
