@@ -1,7 +1,7 @@
 /**
  * Finds arguments that the types forbid, for programs in plain JavaScript. Without this they would fail with
- * a message about bytes, or do something else than the program says, such as creating a persistent znode for
- * `{ ephemeral: true }`.
+ * a message about bytes, or do something other than what the program says, such as creating a persistent
+ * znode for `{ ephemeral: true }`.
  *
  * Each function returns what is wrong and what to write instead, or null.
  */
@@ -16,13 +16,16 @@ export interface OptionNames {
   readonly known: readonly string[];
   /** Options in the same object that the calling method reads itself. */
   readonly ofCaller?: readonly string[];
-  /** What programs write for other clients, with what to write here. */
+  /** Options of other client libraries, each with its equivalent here. */
   readonly foreign: Readonly<Record<string, string>>;
-  /** Finds what an unknown option means by its name or value. @returns What to write here, or null. */
+  /**
+   * Guesses from its name or value what an unknown option was meant to do.
+   * @returns What to write here, or null.
+   */
   readonly meaning?: (name: string, value: unknown) => string | null;
 }
 
-/** Words for the kind of a znode, in any client's spelling, with what to write here. */
+/** Other clients' words for the kind of a znode, each with its equivalent here. */
 const kindWords: readonly (readonly [RegExp, string])[] = [
   [/ephemeral/i, 'mode: "ephemeral"'],
   [/container/i, 'mode: "container"'],
@@ -60,7 +63,7 @@ const waitOptionNames: OptionNames = {
 const warnings = new Set<string>();
 let warn: (message: string) => void = () => {};
 
-/** Names the function that prints warnings about unknown options. It gets each warning once. */
+/** Sets the function that prints warnings about unknown options. It gets each warning once. */
 export function warnOfUnknownOptions(print: (message: string) => void): void {
   warn = print;
 }

@@ -117,7 +117,9 @@ export class Client extends ClientSession implements ZooKeeper {
     });
   }
 
-  /** Warns if an ACL shuts out the user whom it means. The server accepts it. */
+  /**
+   * Warns about an ACL entry that would lock out the user it is meant for. The server accepts such entries.
+   */
   #checkIds(acl: readonly Acl[] | undefined): void {
     if (acl === undefined) return;
     for (const entry of acl) {

@@ -15,7 +15,7 @@ import { type WatchKind, watchKinds, type WatchRegistry } from "./watch_registry
 const persistentKinds: readonly WatchKind[] = ["persistent", "recursive"];
 
 /**
- * The session of a client: connects, tells its state, and takes requests for it. Begins to connect when it is
+ * The session of a client: connects, reports its state, and accepts requests. Begins to connect when it is
  * created. The operations are in {@linkcode Client}.
  */
 export class ClientSession {

@@ -50,8 +50,8 @@ export function parseConnectionString(text: string): ConnectionTarget {
 }
 
 /**
- * Refuses `h1/app,h2/app` and `h1/app,h2:2181`. ZooKeeper would take all behind the first slash for the
- * chroot, which never exists.
+ * Refuses `h1/app,h2/app` and `h1/app,h2:2181`. ZooKeeper would treat everything after the first slash as the
+ * chroot, which cannot exist.
  */
 function refuseRepeatedChroot(text: string): void {
   const parts = text.split(",").map((part) => part.trim());

@@ -1,18 +1,18 @@
 import { Deque } from "../base/deque.ts";
 
 /**
- * Tells when the newest answered request was sent. The server had the session at that time or later, so the
+ * Records when the newest answered request was sent. The server had the session at that time or later, so the
  * session lives at least for its timeout from then on.
  *
- * Of the requests in flight only one is timed. The next one is chosen when that one is answered: a time for
- * each request would cost more and tell little more. Counts begin anew with each connection:
+ * Of the requests in flight only one is timed. The next one is chosen when that one is answered: timing every
+ * request would cost more and gain little. Counts begin anew with each connection:
  * `answered <= taken <= submitted`.
  */
 export class ContactTimes {
   #submitted = 0;
   #taken = 0;
   #answered = 0;
-  /** The timed request as the number of its reply; Infinity for none. */
+  /** The value of `answered` once the timed request has its reply; Infinity for none. */
   #timed = Infinity;
   #timedSentAtMs = 0;
   /** When the pings without a reply were sent. */

@@ -66,7 +66,7 @@ export class EventDelivery {
     }
   }
 
-  /** Tells watches of these kinds of a new state of the session, by an event of type `None`. */
+  /** Sends an event of type `None` with the session's new state to the watches of these kinds. */
   tellWatches(kinds: readonly WatchKind[], state: ClientState): void {
     this.watches.forEach(kinds, (listener, serverPath) => {
       const path = withoutChroot(this.#chroot, serverPath);

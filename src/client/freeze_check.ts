@@ -1,14 +1,15 @@
 /**
  * Detects a frozen or unreachable server early, so that the session can move to another one.
  *
- * Problem: such a server closes no connection. ZooKeeper's rule leaves it after two thirds of the session
- * timeout, and by then the holder of a lock has had to give up. But silence alone is no reason to leave
- * sooner. A server answers in order, so a ping waits behind a slow write, and leaving would fail that write
- * for nothing.
+ * Problem: such a server closes no connection. By ZooKeeper's rule a client leaves it after two thirds of the
+ * session timeout. By then a lock's holder has had to give up its lock. But silence alone is no reason to
+ * leave sooner. A server answers in order, so a ping waits behind a slow write, and leaving would fail that
+ * write for nothing.
  *
  * Idea: ask on other connections, and keep the session's own one until the answers are in.
  *
- * 1. A request or ping is in flight, and no byte has come for a while. Ask the own server whether it runs.
+ * 1. A request or ping is in flight, and no byte has come for a while. Ask the session's server whether it
+ *    runs.
  * 2. If it reacts in any way, it is only slow, or waits for a leader. Stay, and begin again.
  * 3. If it does not, ask the other servers in turn whether they serve clients.
  * 4. Leave for the first one that does. If none does, leaving would not help.
@@ -17,7 +18,7 @@
  */
 import type { Clock, Timer } from "../base/clock.ts";
 
-/** A question to a server, which is no longer answered once it is dropped. */
+/** A probe of a server. Once it is dropped, its answer is ignored. */
 export interface Asking {
   drop(): void;
 }
@@ -35,7 +36,7 @@ export interface FreezeHost {
  * of a lock time to confirm its session elsewhere.
  */
 const silence = { share: 1 / 8, min: 750, max: 2_500 };
-/** The part of that silence which each server has for its answer. */
+/** The time that each server gets to answer a probe, as a fraction of that silence. */
 const answer = { share: 0.4, min: 500 };
 
 /** Watches one connection. Times are monotonic ms. */
@@ -103,7 +104,7 @@ export class FreezeCheck {
     if (silenceMs < this.#quietMs) return this.#arm(this.#quietMs - silenceMs);
     if (this.#leave !== null) return this.#leave(silenceMs);
     if (this.#own === null) this.#own = this.#host.askOwn(() => this.onAlive(this.#clock.monotonicMs()));
-    // After a standstill of this process the question may not have gone out yet. It gets its time again.
+    // After a standstill of this process the probe may not have been sent yet. Restart its timeout.
     else if (nowMs - dueMs < this.#answerMs / 2) this.#askOther();
     this.#arm(this.#answerMs);
   }

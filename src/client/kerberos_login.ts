@@ -51,7 +51,7 @@ export function kerberosLogin(
       step: (token: Uint8Array) => call(client.step(encodeBase64(token))),
       wrap: (message: Uint8Array) => call(client.wrap(encodeBase64(message))),
       unwrap: (token: Uint8Array) => call(client.unwrap(encodeBase64(token))),
-      // The library frees what it holds when the object is forgotten.
+      // The library frees its resources when the object is garbage-collected.
       close() {},
     };
     return new GssapiClient(context, `zookeeper/${host}`);

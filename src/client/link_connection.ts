@@ -129,8 +129,8 @@ export class LinkConnection implements SocketEvents, LoginOwner {
   }
 
   /**
-   * Ends a client that never had a session: it may lack a Kerberos ticket. Others go on trying, since the KDC
-   * may be back soon.
+   * A client that never had a session ends here: it may lack a Kerberos ticket. Other clients keep trying,
+   * since the KDC may be back soon.
    */
   onNoToken(reason: string): void {
     // Effects must not re-enter the machine, and this may be called within its effect `logIn`.

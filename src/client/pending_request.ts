@@ -21,7 +21,7 @@ export interface RequestKind<T> {
   readonly watch?: WatchKind;
   /** Set if NONODE counts as success: the result that it stands for, and the list for the listener. */
   readonly ifMissing?: { readonly value: T; readonly watch: WatchKind };
-  /** Gets the result in another way after this error. Undefined: there is none. */
+  /** A fallback that gets the result in another way after this error. Undefined if there is none. */
   retry?(error: ZkError, request: PendingRequest<T>): Promise<T> | undefined;
 }
 

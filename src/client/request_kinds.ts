@@ -216,8 +216,8 @@ function texts(reader: JuteReader): string[] {
 }
 
 /**
- * `reader.string()` joins a short text from its characters, and that takes some 30 bytes for each of them
- * until the text is used.
+ * `reader.string()` concatenates a short text character by character. Until the text is first used, that
+ * takes about 30 bytes of memory per character.
  */
 function compactText(reader: JuteReader): string {
   const length = Math.max(0, reader.fieldLength());

@@ -106,7 +106,7 @@ export class ServerRotation {
     this.#index = this.#probeIndex = index;
   }
 
-  /** It served for long enough to be a good server: the next attempt counts as the first. */
+  /** The server kept the connection for long enough to count as healthy. Resets the back-off. */
   onServedWell(): void {
     this.#attempts = 0;
     this.#rounds = 0;

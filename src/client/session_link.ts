@@ -218,8 +218,8 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   /**
    * Resolves a server's name and dials one of its addresses.
    *
-   * @param onResolved Is told the address and how many there are. Returns how long dialling may take in ms,
-   *   or null to give up.
+   * @param onResolved Gets the chosen address, and the number of addresses. Returns how long dialling may
+   *   take in ms, or null to give up.
    */
   async #reach(
     { host, port }: ServerAddress,

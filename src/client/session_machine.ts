@@ -122,13 +122,13 @@ export class SessionMachine {
   #password: Uint8Array;
   #timeoutMs: number;
   /**
-   * True if a read-write server knows the session. One of a read-only server is unknown to others, and not
-   * offered to them.
+   * True if a read-write server knows the session. A session that a read-only server opened is unknown to
+   * other servers, and is not offered to them.
    */
   #seenReadWrite: boolean;
   #readOnly = false;
   readonly #servers: ServerRotation;
-  /** Attempts that have neither failed nor lost. While a server serves the session, only its own. */
+  /** Connection attempts in progress. While a server serves the session, only the attempt that won. */
   #attempts: Attempt[] = [];
   /** The attempt that began last, or that has won. */
   #last: Attempt | undefined;

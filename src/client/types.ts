@@ -64,8 +64,8 @@ export interface ClientOptions {
    */
   readonly sessionTimeoutMs?: number | undefined;
   /**
-   * How long `connect()` waits for the first session, in ms. One of several servers gets half of it at most.
-   * Default: the session timeout.
+   * How long `connect()` waits for the first session, in ms. With several servers, no single one gets more
+   * than half of this time. Default: the session timeout.
    */
   readonly connectTimeoutMs?: number | undefined;
   /**

@@ -12,7 +12,7 @@ interface Reader {
 
 /**
  * Turns a persistent watch into a stream. If its reader is slow, up to `limits.watchStreamEventsMax` events
- * wait. With more the stream ends with an error: to drop events silently would mislead the reader.
+ * wait. Beyond that the stream ends with an error: dropping events silently would mislead the reader.
  */
 export class EventStream implements WatchStream {
   readonly path: string;

@@ -54,7 +54,7 @@ export interface ZooKeeper extends AsyncDisposable {
    * monotonic clock (`performance.now()`); -Infinity without a session.
    *
    * It is the time at which the newest answered request was sent, plus the session timeout. Replies to
-   * requests and to pings move it on, so read it again before you stop work. Clocks run unevenly: stop a
+   * requests and pings extend it, so read it again before you stop work. To allow for clock drift, stop a
    * twentieth of the session timeout earlier.
    *
    * One case is not covered: a follower that has lost its leader sends replies for up to `syncLimit` ticks

@@ -23,7 +23,7 @@ function checkWait(options: WaitOptions): void {
 }
 
 /**
- * For a call that waits several times, and whose limits hold for all of it.
+ * For a call that waits several times under one timeout and one signal.
  *
  * @returns A function that gives the limits for the next wait: the signal, and the time that is left.
  */
@@ -37,8 +37,8 @@ export function restOf(clock: Clock, options: WaitOptions): () => WaitOptions {
 const abortCallbacks = new WeakMap<AbortSignal, Set<() => void>>();
 
 /**
- * Calls `callback` when `signal` aborts. All callbacks of a signal share one listener, since Node takes more
- * than ten listeners for a memory leak and prints a warning.
+ * Calls `callback` when `signal` aborts. All callbacks of a signal share one listener, since Node warns of a
+ * memory leak if there are more than ten.
  *
  * @returns Removes the callback.
  */

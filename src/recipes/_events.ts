@@ -1,6 +1,6 @@
 /**
- * Tells programs and tracing tools what lasting recipes go through, such as a lost session and the return
- * after it.
+ * Reports events of long-lived recipes to programs and tracing tools, such as a lost session and the
+ * recovery.
  */
 
 /** Something that happened to a recipe, or to a session of `Sessions`. */
@@ -53,7 +53,7 @@ export function listen(source: object, listener: Listener): () => void {
 export function tell(source: object, event: RecipeEvent): void {
   if (channel?.hasSubscribers === true) channel.publish(event);
   for (const listener of listenersOf.get(source) ?? []) {
-    // An error that a listener throws is one of the program, not of the recipe.
+    // An error that a listener throws becomes an uncaught error of the program. The recipe continues.
     void Promise.resolve(event).then(listener);
   }
 }

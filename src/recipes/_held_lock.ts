@@ -84,7 +84,7 @@ export class Holding implements Lock, LeaseUser {
   }
 
   /**
-   * @returns Why the lock is no longer held; null if it is. Made only when it is asked for, since most locks
+   * @returns Why the lock is no longer held; null if it is. The error is created on demand, since most locks
    *   are just released.
    */
   #error(): ZkError | null {

@@ -9,7 +9,7 @@ interface Inbox<K, T> {
 }
 
 /**
- * All who read one stream of values. Each of them has an inbox. Values with the same key are merged there, so
+ * The readers of one stream of values. Each has an inbox. Values with the same key are merged there, so
  * a slow reader does not fill the memory.
  */
 export class Readers<K, T> {

@@ -7,9 +7,9 @@
  * whether the participant shares the lock with others.
  *
  * - A free lock costs one round trip: the client creates its znode and lists the others at the same time.
- * - A handover costs one, too: the delete of the holder, of which the next participant is told. To know that
- *   it is the next, it watches the last but one before it. When that one goes, it lists the line again, while
- *   the last one still holds the lock.
+ * - A handover costs one, too: the holder's delete, which fires the next participant's watch. That
+ *   participant already knows that it is next: it also watched the znode two places ahead, and listed the
+ *   line again when that znode was deleted.
  */
 import { ConnectionLossError } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
@@ -60,10 +60,10 @@ export function labelOf(layout: Layout, role: LineRole): NodeLabel {
 
 /** Numbers are padded to ten characters, a minus sign included. */
 const placeName = /(lock-|latch-|__lock__|__WRIT__|__READ__|__rlock__)(\d{10}|-\d{9,10})$/;
-/** Longest match of it. The search is several times faster if it does not begin with the UUID. */
+/** The length of its longest match. The search is several times faster if it does not begin with the UUID. */
 const placeNameMax = 20;
 
-/** @returns The participant behind a name; null for a znode that is none. */
+/** @returns The participant with this znode name; null if the name is not a participant's. */
 export function placeOf(name: string): Place | null {
   const match = placeName.exec(name.slice(-placeNameMax));
   if (match === null) return null;
@@ -94,7 +94,8 @@ export interface Before {
 }
 
 /**
- * An exclusive participant waits for all before it, one that shares the lock only for exclusive ones.
+ * An exclusive participant waits for everyone ahead of it. A shared one waits only for the exclusive ones
+ * ahead.
  *
  * @returns Null if `own` is not among the names.
  */
@@ -137,10 +138,12 @@ function compare(one: Place, other: Place): number {
   return one.claim === "exclusive" ? -1 : 1;
 }
 
-/** Longest time to ask who has a lock after the time to wait for it is up, in ms. */
+/**
+ * After a wait has timed out, the client looks up the holder for the error message. This limits that, in ms.
+ */
 const holderMsMax = 200;
 
-/** The deadline of a client that waits for a lock. Its error tells who is before it. */
+/** The deadline of a client that waits for a lock. Its error says who is ahead in the line. */
 export class LockDeadline extends Deadline {
   readonly #session: RecipeSession;
   /** Number of participants before this one at the last look; 0 before the first. */
@@ -180,8 +183,8 @@ export interface Line {
 }
 
 /**
- * Takes the lock. With `waits: false` only if it is free: then this looks first, since the znodes of clients
- * that only try would make others believe that the lock is taken.
+ * Takes the lock. With `waits: false` it takes only a free lock, and lists the line before it creates a
+ * znode. Otherwise the znodes of clients that only try would make a free lock look taken.
  *
  * @returns The znode that holds the lock; null if it is not free, and the caller does not wait.
  * @throws {ZkError} @throws The reason of the deadline.

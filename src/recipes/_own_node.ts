@@ -100,7 +100,7 @@ export class OwnNode implements EndingNode, Disposable {
    * Calls `onGone` when somebody else deletes the znode, or at once if that has happened. A later call
    * replaces `onGone`.
    *
-   * Most locks are held for a shorter time than the watch would need. So the server is asked for it after
+   * Most locks are released before a watch would be of use. So the watch is set only after
    * {@linkcode watchDelayMs}, or when {@linkcode watchNow} is called.
    */
   watch(onGone: () => void): void {
@@ -122,7 +122,7 @@ export class OwnNode implements EndingNode, Disposable {
     return { [Symbol.dispose]: () => this.#onOver.delete(callback) };
   }
 
-  /** From now on the caller deletes the znode, so its end is no loss. */
+  /** The caller will delete the znode, so its deletion no longer counts as a lost lock. */
   unwatch(): void {
     this.#onGone = null;
     this.#watchTimer?.cancel();
@@ -191,8 +191,8 @@ export class OwnNode implements EndingNode, Disposable {
   }
 
   /**
-   * When the parent's counter has ended, Apache gives 2147483647 and negative numbers again and again. They
-   * order nothing, so this fails as it does on a server of Zoon.
+   * Once the parent's counter is used up, Apache repeats 2147483647 and negative numbers. They give no order,
+   * so fail as a Zoon server does.
    */
   #checkNumber(): void {
     const number = Number(this.name.slice(this.#stem.length));

@@ -14,7 +14,7 @@ import type { Acl } from "../protocol/acl.ts";
 import { parentPath } from "../protocol/path.ts";
 import { isLostReply, SessionLease } from "./_session_lease.ts";
 
-/** Wait before a request is repeated that was refused because too many were pending, in ms. */
+/** Delay before a retry, in ms, if a request was refused because too many were pending. */
 export const busyPauseMs = 100;
 
 const sessions = new WeakMap<ZooKeeper, RecipeSession>();
@@ -80,7 +80,7 @@ export class RecipeSession {
   }
 
   /**
-   * Repeats a request that may be done twice until an answer comes. There is no pause between attempts: while
+   * Repeats an idempotent request until it gets a reply. There is no pause between attempts: while
    * no server is connected, requests wait in the client.
    *
    * @throws {ZkError} The answer is an error, or the session has ended.

@@ -12,7 +12,7 @@
  * - at each contact on this connection that was T/4 or more before the write. There is one at least every
  *   T/3, known here or not.
  *
- * The session lives for T after the last of these times, less a twentieth, as clocks run unevenly. While a
+ * The session lives for T after the last of these times, less a twentieth for clock drift. While a
  * recipe waits for a lock or holds one, the client sends an empty transaction every {@linkcode confirmShare}
  * T. What is then left of the lease is longer than an election, so a failover costs nobody a lock.
  */
@@ -29,7 +29,7 @@ import type { LossReason } from "./errors.ts";
  * its timeout.
  */
 const leaseShare = 0.4;
-/** How long it lives after a contact that the leader has heard of. */
+/** The same, after a contact that the leader has heard of. */
 const knownShare = 0.95;
 /** Longest time until the leader hears of a contact. */
 const reportShare = 1 / 4;
@@ -179,7 +179,7 @@ export class SessionLease {
   }
 
   #confirmSoon(): void {
-    // Without an answer the lease runs out, which its users are told of.
+    // Without a reply the lease runs out, and its users are notified then.
     this.confirm().catch(() => {});
   }
 

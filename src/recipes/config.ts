@@ -157,7 +157,7 @@ export class Config<T> implements AsyncDisposable {
     }
   }
 
-  /** Checks new data, and puts it in force if the schema accepts it. */
+  /** Checks new data, and makes it the current value if the schema accepts it. */
   async #take(data: Uint8Array | null): Promise<void> {
     const checked = await this.#check(data);
     this.#problem = checked instanceof InvalidDataError ? checked : null;

@@ -164,7 +164,7 @@ export class Election {
     using deadline = new Deadline(session.clock, options, "election", this.path);
     for (;;) {
       const [first] = lineOf(await deadline.race(session.children(this.path)));
-      // To watch only the leader's znode avoids a wake-up for every candidate.
+      // Watching only the leader's znode avoids a wake-up for every candidate.
       const path = first === undefined ? null : childPath(this.path, first.name);
       using watched = path === null
         ? await this.#watchForSome(session, deadline)

@@ -41,7 +41,7 @@ export interface QueueItem extends AsyncDisposable {
   release(): Promise<void>;
 }
 
-/** Time for the only look of a caller that does not wait, in ms. */
+/** Time limit for the single attempt of a caller that does not wait, in ms. */
 const firstLookMs = 1_000;
 
 const priorityMax = 999;

@@ -69,8 +69,8 @@ export class ReadWriteLock {
     const names = await deadline.race(reader.create());
     if (!names.includes(writer)) throw lost();
     await deadline.race(session.lease.ensure());
-    // It keeps the write lock's token. That of the new znode could be higher than those of clients that wait
-    // already, and each later holder must have a higher one.
+    // Keep the write lock's token. Tokens must rise from holder to holder, and the new znode's could be
+    // higher than those of clients that already wait.
     const readLock = new Holding(session, reader.keep(), this.#options, writeLock.token);
     void writeLock.release();
     return readLock;

@@ -48,7 +48,7 @@ export class Semaphore extends Lockable {
     if (!waits && (await deadline.race(session.freshChildren(this.#leases))).length >= this.holdersMax) {
       return null;
     }
-    // Only the first in a line waits for a free place, so that a release wakes one client.
+    // Only the first client in line waits for a free place, so that a release wakes one client.
     const turn = await takeTurn(line, deadline, waits);
     if (turn === null) return null;
     try {
