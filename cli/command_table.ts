@@ -85,7 +85,7 @@ const names = [...Object.values(shown), hidden].flatMap(Object.keys);
 
 /**
  * @param first The first argument of `zoon`.
- * @returns True if it stands where a command would, and is none.
+ * @returns True if it is in the place of a command, but no command has that name.
  */
 export function isUnknown(first = "help"): boolean {
   return first !== "help" && !first.startsWith("-") && !names.includes(first);

@@ -1,15 +1,15 @@
 /**
  * Makes an exact snapshot from a fuzzy one and the txn log behind it, in little memory.
  *
- * Problem: to replay the log, all znodes were loaded. For 10 million znodes that takes 2 GB, beside a server
- * that needs its own.
+ * Problem: replaying the log usually needs all znodes in memory. For 10 million znodes that takes 2 GB, on
+ * top of the running server's memory.
  *
  * Idea: the log changes few znodes.
  *
  * 1. Read the log, and note the paths that it changes.
  * 2. Load only these znodes, and those above them. Of the others only their part of the tree's digest is
  *    kept.
- * 3. Replay the log. The digest is that of the whole tree, so it shows missing or damaged txns as ever.
+ * 3. Replay the log. The digest is that of the whole tree, so it shows missing or damaged txns as usual.
  * 4. Copy the snapshot, but take the changed znodes from memory. Those that the log created follow at the
  *    end.
  */

@@ -73,8 +73,8 @@ export async function restoreBackup(
 }
 
 /**
- * A decision covers only the txns that the old files have. Members that run would write more, and the server
- * would stay out.
+ * The operator's decision covers only the txns in the old files. Running members would write more txns, and
+ * then this server could not join them.
  *
  * @throws {CliError} If one of the servers or another member runs.
  */

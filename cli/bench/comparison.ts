@@ -123,8 +123,8 @@ function figureOf(values: readonly (readonly number[])[] | null, tookTurns: bool
 }
 
 /**
- * @returns The ratio of the cores that other work left to the sides, if that work was a limit for one of
- *   them; else 1.
+ * @returns If other work on the machine limited a side: the ratio of the CPU that was left to each side.
+ *   Else 1.
  */
 function unfairnessOf(...sides: (readonly SavedResult[])[]): number {
   if (!sides.flat().some(({ cpu }) => cpu?.othersWereLimit)) return 1;
@@ -179,7 +179,9 @@ function slowerAt(ratio: number, figure: Verdict["figure"]): number {
   return figure === "p50Ms" ? ratio - 1 : 1 - ratio;
 }
 
-/** @returns True if the interval is within 12 % of the ratio, or narrow beside a large difference. */
+/**
+ * @returns True if the interval is within 12 % of the ratio, or is narrow compared with a large difference.
+ */
 function isPrecise({ ratio, high }: Estimate): boolean {
   return Math.log(high / ratio) <= Math.max(0.12, Math.abs(Math.log(ratio)) / 4);
 }

@@ -20,10 +20,10 @@ export const remedies = { kill: "start", stop: "start", pause: "resume", cut: "h
 
 /** How long the end of a run waits for a command. It may be a server that stays in the foreground. */
 const commandWaitMs = 10_000;
-/** Faults that are closer to each other than this share their silence. */
+/** Faults that are closer together than this are reported with one common outage. */
 const togetherMs = 100;
 
-/** What became of a fault. Times count from the start of the measurement. */
+/** The outcome of a fault. Times count from the start of the measurement. */
 export interface FaultEvent {
   readonly fault: string;
   readonly action: Fault["action"];
@@ -215,7 +215,7 @@ export class Faults {
   }
 }
 
-/** @param events Nodes that these faults still hold are not chosen by their role. */
+/** @param events A role such as `follower` does not select a node that one of these faults still affects. */
 function chosen(subject: string, nodes: readonly NodeView[], events: readonly FaultEvent[] = []) {
   const isHit = (id: number) => events.some(({ node, endedAtMs }) => node === id && endedAtMs === null);
   const hasRole = ({ id, state }: NodeView) =>

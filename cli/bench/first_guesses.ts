@@ -1,4 +1,4 @@
-/** Answers the spellings that people guess first with the ones that work. */
+/** Answers flags that people often guess with a pointer to the real ones. */
 import { Command } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
 import { selfName } from "../kit/self.ts";

@@ -110,7 +110,7 @@ export interface Fault {
   /** As the user wrote it. */
   readonly text: string;
   readonly action: "kill" | "stop" | "pause" | "cut" | "slow" | "run";
-  /** For `slow`: what each fsync takes more; undefined for the default. */
+  /** For `slow`: the delay added to each fsync; undefined for the default. */
   readonly delayMs?: number;
   /** `leader`, `follower`, `observer` or the id of a node; for `run` the command. */
   readonly subject: string;

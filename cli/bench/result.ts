@@ -57,7 +57,8 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
     longestSilenceMs: rounded(outcome.longestSilence().ms),
     longestWriteSilenceMs: writeSilence === null ? null : rounded(writeSilence.ms),
     /**
-     * Tells these latencies from those of earlier releases, which under `--rate` included the bench's timer.
+     * Distinguishes these latencies from those of earlier releases, which under `--rate` included the bench's
+     * timer.
      */
     excludesTimer: true,
     stopped: outcome.isStopped,

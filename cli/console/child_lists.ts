@@ -9,8 +9,8 @@ import { UnimplementedError, type WatchEvent, type ZooKeeper } from "../../mod.t
 import { placeOf } from "./visible_rows.ts";
 
 /**
- * Number of children that makes a list long. A recursive watch also reports changes further below, so it is
- * not used for fewer.
+ * Number of children that makes a list long. Shorter lists get no recursive watch, since it also reports
+ * changes further below.
  */
 const manyChildren = 1_000;
 

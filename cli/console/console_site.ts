@@ -19,8 +19,8 @@ import { PageStreams } from "./page_streams.ts";
 import type { ServerFiles } from "./znode_history.ts";
 
 /**
- * Time from the last page's end until the session is closed and the servers are left alone. A reload takes
- * less.
+ * The session is closed, and polling stops, this long after the last page has closed. A reload takes less
+ * time.
  */
 const idleMs = 10_000;
 /** How often the list of members is read. */

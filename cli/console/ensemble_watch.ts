@@ -13,7 +13,7 @@ import type { EnsembleView, Figures, Happening, Sample, ServerView } from "./ens
 import type { Member, Members } from "./members.ts";
 
 const answerMaxMs = 1_000;
-/** Time between two looks at a server: usually, and while states change. An election takes about 50 ms. */
+/** Time between two polls of a server: usually, and while states change. An election takes about 50 ms. */
 const quietMs = 1_000;
 const busyMs = 40;
 /** How long the short interval lasts after a change. */
@@ -235,7 +235,7 @@ export class EnsembleWatch {
     server.view = view;
     const atMs = Date.now();
     const last = server.samples.at(-1);
-    // Looks at the short interval are left out of the charts, which show minutes.
+    // Polls at the short interval are left out of the charts, which show minutes.
     if (last === undefined || atMs - last.atMs >= quietMs * 0.9 || last.state !== view.state) {
       const epoch = view.zxid === null ? null : Number(BigInt(view.zxid) >> 32n);
       server.samples = [...server.samples.slice(1 - samplesMax), {

@@ -24,7 +24,7 @@ export interface ConsoleFlags extends ClientFlags {
   readonly socket?: string;
   /** A Unix socket of that server, which answers all four-letter words. */
   readonly words?: string;
-  /** Prints a deleted subtree and ends: the console's own question to `--log-dir`. */
+  /** Prints a deleted subtree from `--log-dir` and ends. The console starts itself with this flag. */
   readonly printDeleted?: string;
 }
 

@@ -205,18 +205,18 @@ export type WriteRequest =
   /** Only if the version is still this one. */
   | { readonly op: "set"; readonly path: string; readonly data: string; readonly version: number }
   | { readonly op: "delete"; readonly path: string; readonly version: number }
-  /** Entries such as `digest:user:hash:cdrwa`. Only if the version of the ACL is still this one. */
+  /** Entries such as `digest:user:hash:cdrwa`. They are set only if the ACL still has this version. */
   | {
     readonly op: "setAcl";
     readonly path: string;
     readonly acl: readonly string[];
     readonly version: number;
   }
-  /** With all below them. Only if there are not more znodes than this. */
+  /** Includes all below them. Refused if there are more znodes than this. */
   | { readonly op: "deleteAll"; readonly paths: readonly string[]; readonly znodes: number }
   /** With all below it. */
   | { readonly op: "copy" | "move"; readonly path: string; readonly to: string }
-  /** With all that was below it. Only if this many znodes are missing. */
+  /** Includes all that was below it. Refused unless exactly this many znodes are missing. */
   | { readonly op: "undelete"; readonly path: string; readonly znodes: number };
 
 /** How much a change of whole subtrees would change. */

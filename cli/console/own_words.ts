@@ -1,4 +1,4 @@
-/** Four-letter words to the server that this console belongs to, which answers all of them to it alone. */
+/** Sends four-letter words to the server that started this console. On this socket it answers all words. */
 import { connect } from "node:net";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";

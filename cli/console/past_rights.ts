@@ -7,7 +7,7 @@ import { systemHasher } from "../../src/io/system_hasher.ts";
 const algorithms = ["SHA1", "MD5", "SHA-256", "SHA-384", "SHA-512"];
 const addresses = new IpAuth();
 
-/** Tells whether an ACL of the past, which no server can be asked about, lets a session read. */
+/** Decides whether an earlier ACL would let a session read. A server can check only present ACLs. */
 export type PastRights = (acl: readonly Acl[]) => boolean;
 
 /** @param options With which the session was opened. */

@@ -15,7 +15,7 @@ export interface WalkEnd {
  */
 const requestsInFlight = 64;
 
-/** From this many children on a znode is crowded: what is below it comes last. */
+/** A znode with this many children or more counts as crowded, and its subtree is read last. */
 const crowd = 1_000;
 
 /**

@@ -106,8 +106,8 @@ export async function readDeleted(client: ZooKeeper, place: LogPlace, path: stri
 }
 
 /**
- * Follows the ACLs in the logs, to tell who could list a name when it was deleted: who could read all znodes
- * above it.
+ * Tracks the ACLs in the logs, to decide who could see a name when it was deleted. That took READ on all its
+ * ancestors.
  */
 class NameRights {
   readonly #top: string;

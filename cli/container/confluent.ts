@@ -9,7 +9,8 @@ const prefix = "ZOOKEEPER_";
 const lettersOf = (name: string) => name.replace(/[^a-z0-9]/gi, "").toLowerCase();
 
 /**
- * The keys by their letters. The image takes no directories from variables, and spells OCSP in its own way.
+ * The keys of zoo.cfg, indexed by their letters alone. The image takes no directories from variables, and
+ * spells OCSP in its own way.
  */
 const keys: ReadonlyMap<string, string> = new Map([
   ...[...Object.keys(knownKeys), "authProvider.x509", "authProvider.sasl"]

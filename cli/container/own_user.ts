@@ -18,7 +18,7 @@ export function continueAsOwnUser({ confDir, dataDir, dataLogDir }: ImagePaths):
   const user = findUser((each) => each.name === name);
   if (user === undefined) throw wrongUsage(`ZOO_USER: /etc/passwd has no user "${name}"`);
   const { uid, gid, home } = user;
-  // A mounted zoo.cfg is its owner's. Without one, the server's user writes it.
+  // A mounted zoo.cfg keeps its owner. If there is none, the server's user must be able to write one.
   const ownConfDir = existsSync(join(confDir, "zoo.cfg")) ? undefined : confDir;
   for (const directory of [dataDir, dataLogDir, process.env.ZOO_LOG_DIR, ownConfDir]) {
     if (directory === undefined || directory === "") continue;

@@ -3,7 +3,7 @@ import { VariableError, type Variables } from "./variable_reader.ts";
 /** Lines of zoo.cfg that protect a server, and the login file that they name. */
 export interface Protection {
   readonly lines: readonly string[];
-  /** Lines that count unless the user has set their key in another way. */
+  /** Default lines. Each is used unless the user has set its key. */
   readonly defaults: readonly string[];
   /** Text of the JAAS file; undefined without logins. */
   readonly logins: string | undefined;

@@ -66,7 +66,7 @@ const flags: Readonly<Record<string, readonly string[]>> = {
   "admin.enableServer": ["ZOO_ADMINSERVER_ENABLED", "ZOO_ENABLE_ADMIN_SERVER"],
 };
 
-/** Each counts unless the user has set its key, in whichever way. */
+/** Each is used unless the user has set its key, by a variable or a flag. */
 const defaults = [
   "tickTime=2000",
   "initLimit=10",

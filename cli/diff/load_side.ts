@@ -48,7 +48,8 @@ function isConnectionString(text: string): boolean {
 async function readEnsemble(servers: string, path: string, flags: CredentialFlags): Promise<DataTree> {
   const client = await openSession(servers, {
     ...readCredentials(flags),
-    // One server alone may be a mirror. Of several, one that has lost the others would show old data.
+    // A single server may be a mirror, which is read-only. Among several, a read-only one is cut off and
+    // would show old data.
     readOnlyAllowed: !servers.includes(","),
   });
   try {

@@ -5,8 +5,8 @@ import type { ServerEvidence } from "../servers/server_evidence.ts";
 const clientsPerServerMin = 10;
 
 /**
- * Finds clients that sit on some servers only, as after a rolling restart. Observers have clients of their
- * own.
+ * Finds an uneven spread of clients, as after a rolling restart. Observers are left out: they have their own
+ * clients.
  */
 export function checkBalance(servers: readonly ServerEvidence[]): Finding[] {
   const voters = servers.flatMap(({ server, report }) =>

@@ -10,7 +10,7 @@ import { nounFor } from "../kit/text/quantities.ts";
 /** Bytes of a log that are read, from its end. */
 const logBytesMax = 64 * 1024 * 1024;
 
-/** For each cause of a sickness: words of its reason in the log, and what they mean. */
+/** For each reason why a server calls itself sick: the words in the log, and what they mean. */
 const sicknesses = {
   disk: { sign: "an fsync in", seen: "an fsync took more than 1 s" },
   standstill: { sign: "stood still", seen: "the process stood still" },

@@ -67,7 +67,7 @@ function fsyncTimes(directory: string): number[] {
 
 /** Part of the machine's memory that the data may take. */
 const memoryPart = 0.7;
-/** Less is not reported: the system swaps out a few pages of any process that sleeps. */
+/** Smaller amounts are not reported: the system swaps out a few pages of any process that sleeps. */
 const swapBytesMin = 16e6;
 
 /**

@@ -127,7 +127,7 @@ const serverChecks: readonly ServerCheck[] = [
   },
   (server) => {
     const mismatches = figure(server, "digest_mismatches_count");
-    // A server that heals, or has healed, found them in its old data.
+    // A server that is healing, or has healed, found these in the data that it replaces.
     const isOld = server.figures?.has("healing_reason") || server.figures?.has("healed_reason");
     if (isOld || !(mismatches > 0)) return undefined;
     if (server.figures?.get("server_state") === "standalone") {

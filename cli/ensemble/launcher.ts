@@ -153,7 +153,7 @@ export class Launcher {
         return { node: id, done: true, message: `node ${id} has ${disk}` };
       }
       case "start": {
-        // The monitor would take any other process on this port for the node.
+        // The monitor would mistake any other process on this port for the node.
         const { layout } = this.#options;
         const [busy] = await busyPorts({ ...layout, nodes: layout.nodes.filter((plan) => plan.id === id) });
         if (busy !== undefined) {

@@ -66,8 +66,8 @@ export class Node extends LocalServer {
   override pause(): void {
     super.pause();
     if (!this.isPaused || process.platform === "win32") return;
-    // A frozen process cannot notice that this program was killed. The shell does, by the end of the pipe,
-    // and resumes it.
+    // A frozen process cannot notice that this program was killed. A shell notices it when its pipe closes,
+    // and resumes the process.
     this.#guard = spawn("/bin/sh", ["-c", 'read -r _; kill -s CONT "$0"', String(this.pid)], {
       stdio: ["pipe", "ignore", "ignore"],
       detached: true,

@@ -1,5 +1,5 @@
 /**
- * Offers the console on a port of this process, a server or the launcher of a local ensemble.
+ * Offers the console on a port of this process, which is a server or the launcher of a local ensemble.
  *
  * This process only listens, and passes bytes on. The first connection starts `zoon console` as a child
  * process, which ends a minute after the last connection. So the console costs nothing while no page is open,
@@ -21,7 +21,7 @@ export interface BuiltInConsoleOptions {
   readonly flags: readonly string[];
   /**
    * Called before each start of the console, with a directory for sockets.
-   * @returns Further flags, and `close` for its end.
+   * @returns More flags for the console, and a `close` to call when it has ended.
    */
   readonly serve?: (directory: string) => { readonly flags: readonly string[]; close(): void };
   /** Called if the console ended by itself. */

@@ -42,8 +42,8 @@ const sentencesWithoutPath = new Map<number, string>([
 ]);
 
 /**
- * The names in `KeeperErrorCode = …` that are not just the code's (KeeperException.getCodeMessage). Null:
- * Apache has none.
+ * The names in `KeeperErrorCode = …` that differ from the name of the code (KeeperException.getCodeMessage).
+ * Null: Apache has none.
  */
 const codeMessages = new Map<number, string | null>([
   [ErrorCode.ok, null],
@@ -79,7 +79,7 @@ const explained: ReadonlySet<number> = new Set([
   ErrorCode.marshallingError,
 ]);
 
-/** What to do about errors of which Apache's sentence says only the cause. */
+/** Remedies for errors whose message in Apache names only the cause. */
 const remedies: ReadonlyMap<number, string> = new Map([
   [
     ErrorCode.sessionClosedRequireSaslAuth,
@@ -104,7 +104,7 @@ export function zkErrorSentence(error: ZkError): string {
   return more === undefined ? known : `${known}\n${more}`;
 }
 
-/** @returns The error for a missing znode, for commands with requests that do not fail then. */
+/** @returns The error for a missing znode, for commands that learn of it without a failed request. */
 export function noNode(path: string): CliError {
   return failure(`Node does not exist: ${path}`, { code: "NONODE", path });
 }

@@ -1,7 +1,6 @@
 /**
- * Turns a server's refusal into a sentence that says what to do. The answer on the wire is a code and no
- * more, so the sentence often needs one more look at the server: which parent is missing, which version the
- * znode has now.
+ * Turns a server's refusal into a sentence that says what to do. The reply has only an error code, so the
+ * sentence often needs another request: which parent is missing, which version the znode has now.
  */
 import { ErrorCode, errorName, MultiError, ZkError, type ZooKeeper } from "../../mod.ts";
 import { keeperPaths } from "../../src/protocol/keeper_features.ts";
@@ -10,7 +9,7 @@ import { failure } from "./errors.ts";
 import { zkErrorSentence } from "./error_text.ts";
 import { within } from "./within.ts";
 
-/** How long the look at the server may take, in ms; without its answer Apache's sentence is printed. */
+/** Time limit for that request, in ms. Without a reply, Apache's message is printed. */
 const lookTimeoutMs = 1_000;
 
 /**
@@ -97,7 +96,7 @@ const forbidden: Readonly<Record<string, (path: string) => string>> = {
   setAcl: (path) => `change the ACL of ${path}`,
 };
 
-/** @returns A sentence that the error alone suffices for; null when Apache's says it all. */
+/** @returns An explanation that needs no further request; null if Apache's message is enough. */
 function sentenceFor(error: ZkError): string | null {
   const { code, op, path, reason } = error;
   switch (code) {

@@ -3,8 +3,8 @@ import { ExitCode } from "./errors.ts";
 import { fileReason } from "./files/file_reason.ts";
 
 /**
- * Warnings that the shell has printed with their line. The client has some of them, too, and need not repeat
- * them.
+ * Warnings that the shell has printed with their line. The client library gives some of the same warnings,
+ * and must not repeat them.
  */
 export const printedWarnings = new Set<string>();
 
@@ -18,7 +18,7 @@ export function hasOutputFailed(): boolean {
   return hasFailed;
 }
 
-/** For commands that change something: they run to their end even if nobody takes their output. */
+/** For commands that change something: they run to their end even if their output cannot be written. */
 export function outputIsOnlyReport(): void {
   isOnlyReport = true;
 }

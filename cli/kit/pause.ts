@@ -1,4 +1,4 @@
-/** Below this size of the process, garbage is left to the runtime, in bytes. */
+/** While the process uses fewer bytes than this, garbage collection is left to the runtime. */
 const smallBytes = 150 * 1024 * 1024;
 
 /** Least time between two looks at the memory, in ms. */
@@ -16,8 +16,8 @@ export function pause(): Promise<void> {
 }
 
 /**
- * Collects garbage if the process is large, in a tenth of the time at most. The runtime lets garbage grow
- * with all memory in use, and so doubles the size of a process that holds one long reply.
+ * Collects garbage if the process is large, using at most a tenth of the elapsed time. The runtime lets
+ * garbage grow with all memory in use, and so doubles the size of a process that holds one long reply.
  */
 export function collectIfLarge(): void {
   const startMs = performance.now();

@@ -33,7 +33,7 @@ export function buildProgram(
     .helpOption("-h, --help", "print this help, or that of a command")
     // Flags after a command belong to it. In `zoon shell ls -R`, `-R` belongs to `ls`.
     .enablePositionalOptions()
-    // Commander's own message only counts them; refuseExcess() names them.
+    // Commander's own message only counts excess arguments; refuseExcess() names them.
     .allowExcessArguments()
     .hook("preAction", (_program, command) => refuseExcess(command))
     .showHelpAfterError("(-h prints the help)")

@@ -1,6 +1,6 @@
 /**
  * Waits for a promise, but at most `ms`.
- * @returns undefined if that is over. No timer is left that would keep the process alive.
+ * @returns undefined after a timeout. No timer is left that would keep the process alive.
  */
 export async function within<T>(promise: Promise<T> | T, ms: number): Promise<T | undefined> {
   const late = Promise.withResolvers<undefined>();

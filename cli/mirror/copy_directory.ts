@@ -1,4 +1,7 @@
-/** The directory of a copy. A file names its source, as no other directory may be continued or promoted. */
+/**
+ * The directory of a copy. A file in it names the source. Only a directory with that file may be continued or
+ * promoted.
+ */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { z } from "zod";

@@ -37,7 +37,8 @@ export async function membersOf(client: ZooKeeper): Promise<Membership | undefin
 }
 
 /**
- * @param isSameSource The user names a server of the last time again. That decides if the znodes do not.
+ * @param isSameSource True if the user named a server that the copy came from. This decides if the znodes
+ *   cannot.
  * @throws {CliError} If the copy comes from another ensemble. Its data would be replaced.
  */
 export async function requireSameEnsemble(

@@ -13,7 +13,7 @@ export interface Step {
   advice(file: string): readonly string[];
   /**
    * @returns What the server still lacks; null if nothing. Undefined if that cannot be seen: then a restart
-   *   must do.
+   *   counts as proof.
    */
   lacks(server: ServerAddress): Promise<string | null | undefined>;
 }

@@ -1,6 +1,6 @@
 /**
- * Finds a running server by its data: Apache's locks nothing, and opens no file until the first write after
- * its start.
+ * Finds a running server by its data. Apache's server takes no lock, and opens no file until the first write
+ * after its start.
  */
 import { realpathSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -10,7 +10,7 @@ import { entriesOf, findPortOwner, linkOf, portOwnerText, textOf } from "../kit/
 import { type ServerStorage, storageOf } from "./server_storage.ts";
 
 /**
- * In the command line of an Apache server its main class, and behind that a zoo.cfg, or a port and a data
+ * Matches the command line of an Apache server: its main class, then a zoo.cfg, or a port and a data
  * directory.
  */
 const apacheMain =

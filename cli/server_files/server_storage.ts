@@ -67,8 +67,8 @@ export function damageRemedy(storage: ServerStorage): string {
 }
 
 /**
- * @returns What a file is that somebody took for a zoo.cfg, such as an archive of the data; undefined if that
- *   is unknown.
+ * @returns The kind of a file that was given as a zoo.cfg but is not one, such as an archive; undefined if
+ *   unknown.
  */
 function otherFormatOf(path: string): string | undefined {
   const start = new Uint8Array(512);
@@ -84,7 +84,7 @@ function otherFormatOf(path: string): string | undefined {
   }
 }
 
-/** @returns The error for a directory that the commands about earlier states need. */
+/** @returns The error if a command about earlier states finds no usable data directory. */
 export function noDataError(directory: string): CliError {
   return wrongUsage(
     `${directory} does not exist: name the data directory of a server, or its zoo.cfg, by --data-dir. ${howToStart()}`,

@@ -55,7 +55,8 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     throw startFailure(error, config);
   }
   const consolePort = await openConsole(server, config, flags, logger);
-  // Ready without a leader: else the first of three servers would block the start of the others.
+  // Report readiness even without a leader. Otherwise the first of three servers would block the start of the
+  // others.
   const tellSystemd = process.env.NOTIFY_SOCKET === undefined
     ? undefined
     : (await import("../../src/io/process/service_manager.ts")).serviceManager(process.env.NOTIFY_SOCKET);

@@ -48,8 +48,9 @@ export interface Answered {
 }
 
 /**
- * A server cannot tell a lost voter from one behind a firewall, so it also says how to go on without that
- * voter, which gives up data. A command that asks all servers can tell, and does not pass such advice on.
+ * A server cannot tell a lost voter from one behind a firewall. So its message also says how to go on without
+ * that voter, which may lose data. A command that asks all servers can tell the two apart, and drops that
+ * advice if the voter runs.
  */
 export function waitingAmong(waiting: Waiting, servers: readonly Answered[]): Waiting {
   const { awaited, next } = waiting;

@@ -38,7 +38,7 @@ export function findCommand(commands: readonly ShellCommand[], name: string): Sh
     null;
 }
 
-/** @returns The line without its secrets: of a command that has some, only the name and the scheme remain. */
+/** @returns The line without its secrets: of a command with a secret, only the name and the scheme remain. */
 export function withoutSecret(commands: readonly ShellCommand[], line: string): string {
   const words = splitLine(line).words.map(({ text }) => text);
   const at = words[1] === "=" ? 2 : 0;

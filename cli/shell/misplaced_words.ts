@@ -1,4 +1,4 @@
-/** Finds words of a single command that would mean something else than their writer thinks. */
+/** Finds words in a single command that probably do not mean what the user intended. */
 import { wrongUsage } from "../kit/errors.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import { flagOf, parseCall } from "./parse_call.ts";
@@ -6,7 +6,7 @@ import type { ShellCommand } from "./shell_command.ts";
 import type { ShellOptions } from "./shell_options.ts";
 import { Word } from "./words.ts";
 
-/** `host:port`, several of them, perhaps with a chroot. A time such as 12:30 is none. */
+/** `host:port`, several of them, perhaps with a chroot. A time such as 12:30 does not match. */
 const servers = /^(?!\d+:)(?:[\w.-]+|\[[0-9a-f:.]+\]):\d{1,5}(?:,[\w.:[\],-]+)?(?:\/.*)?$/i;
 
 /**
@@ -51,7 +51,7 @@ function serverAfterCommand(
   );
 }
 
-/** `create /a "$V"` with `-p` in V is a valid call that stores nothing. */
+/** If V is `-p`, then `create /a "$V"` is a valid call that stores no data. */
 function flagForData(command: ShellCommand, words: readonly string[]): string | null {
   const last = words.at(-1)!;
   const mayLackData = command.operands[1]?.kind === "data" && command.operands[1].optional === true;

@@ -304,14 +304,14 @@ function operandWarnings(
   ].filter((each) => each !== undefined);
 }
 
-/** @returns More for the error of a line whose writer took the data for a comment. */
+/** @returns A hint to add to the error, if the user seems to have meant the data as a comment. */
 export function hashHint(data: Word | undefined): string {
   return data?.bare.startsWith("#") === true
     ? "\n# is data here: put the comment after the data, or on a line of its own"
     : "";
 }
 
-/** `set /a "$V"` in a script, with `-h` in V, must not end as if it had written. */
+/** If V is `-h`, then `set /a "$V"` in a script must not exit with 0, as if it had written. */
 function helpWithOperands({ name, operands }: ShellCommand, words: readonly Word[]): CliError {
   const asData = operands.some(({ kind }) => kind === "data") ? `; for -h as data: ${name} -- PATH -h` : "";
   const hasValue = words.slice(0, -1).some(({ text }) => text === "-h");

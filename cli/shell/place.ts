@@ -37,7 +37,7 @@ export function refuseEmptyPart({ emptyPart }: Word): void {
   );
 }
 
-/** @returns What may make a path name another znode than its writer thinks. */
+/** @returns A warning if a path may name a different znode than the user intended. */
 export function pathWarnings({ text, source: { uses, unquoted } }: Word, place: string | null): string[] {
   const warnings = unquoted.includes("*")
     ? ["* in a path is a part of the name, not a pattern; for this name, put the path in single quotes"]

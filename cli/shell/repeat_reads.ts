@@ -71,7 +71,7 @@ export async function repeatRead<T>(
   }
 }
 
-/** The client takes each raw request and each `multi` for a write. */
+/** The client treats every raw request and every `multi` as a write. */
 function asLostRead(error: ConnectionLossError): ConnectionLossError {
   const { mayHaveHappened, op, path, reason } = error;
   if (!mayHaveHappened) return error;

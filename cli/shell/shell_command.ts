@@ -189,8 +189,8 @@ export interface Shell {
   quit(): void;
 
   /**
-   * Writes a long result to stdout. A slow reader slows it down, and it stops when nobody takes the output
-   * any more.
+   * Writes a long result to stdout. A slow reader slows it down, and it stops when the reader closes the
+   * pipe.
    */
   printAll(pieces: Iterable<string | Uint8Array> | AsyncIterable<string | Uint8Array>): Promise<void>;
   /** Reads a local file, or standard input for `-`. @throws {CliError} It cannot be read. */
@@ -253,8 +253,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   /** What `name = command` keeps: a text, or the data or path of a znode with its Stat. Absent: nothing. */
   readonly keeps?: "text" | "data" | "path";
   /**
-   * Between `begin` and `commit` it is a step of the transaction, or runs at once. Absent: it is refused
-   * there.
+   * What it does between `begin` and `commit`: become a step, or run at once. Absent: it is refused there.
    */
   readonly inTransaction?: StepSpec<F> | "runs";
   /** Finds flags and operands that do not go together, before anything is sent. @throws {CliError} */

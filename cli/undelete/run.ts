@@ -52,8 +52,8 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
 }
 
 /**
- * @returns The installed server's ensemble if the data are read there, so that they return to where they come
- *   from.
+ * @returns The installed server's ensemble if its files are the source, so that the znodes return to that
+ *   ensemble.
  */
 function hostsOfData(dataDir: string | undefined): string | undefined {
   return (dataDir ?? ownServerData()) === installedConfig ? hostsOfInstalled() : undefined;

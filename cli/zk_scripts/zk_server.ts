@@ -98,7 +98,7 @@ async function start(zooCfg: string): Promise<ExitCode> {
     return ExitCode.failed;
   }
   const { log, output } = openLog(zooCfg, config);
-  // Before the server starts, so that none runs that "stop" cannot find.
+  // Do this before the server starts, so that "stop" can always find a running server.
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, "");
   const child = spawn(process.execPath, ["server", zooCfg], {

@@ -1,6 +1,6 @@
 /**
- * Requests of ClickHouse Keeper, which Zoon has, too. They do in one request what takes ZooKeeper's own
- * requests many. Callers do without them where a server lacks or refuses them.
+ * Requests of ClickHouse Keeper, which Zoon has, too. Each replaces many of ZooKeeper's own requests. Callers
+ * do without them where a server lacks or refuses them.
  */
 import { UnimplementedError, ZkError, type ZooKeeper } from "../../mod.ts";
 import { limits } from "../../src/base/limits.ts";

@@ -15,8 +15,8 @@ import { ownLogin } from "./own_login.ts";
 import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
 
 /**
- * Permissions of the entries for each login. Nobody else divides them like this, so a later call recognises
- * them.
+ * Each login gets one entry for each of these sets of permissions. The split is unusual, so a later call
+ * recognises the entries.
  */
 const addedPerms: readonly number[] = [Perms.create | Perms.delete | Perms.write | Perms.admin, Perms.read];
 
@@ -68,8 +68,8 @@ export class LimitedParents {
   }
 
   /**
-   * @returns The ACL for the moment in which data and ACL of a znode are replaced: it lets only those read
-   *   who may do so before and after.
+   * @returns The ACL for the moment in which data and ACL of a znode are replaced: only clients that may read
+   *   under both the old and the new ACL can read.
    */
   async between(before: readonly Acl[], after: readonly Acl[]): Promise<readonly Acl[]> {
     const both = [
@@ -104,8 +104,8 @@ export class LimitedParents {
   }
 
   /**
-   * Removes the additional entries, those of the top last: until then a later call can look below it, and
-   * what is limited is complete.
+   * Removes the additional entries, those of the topmost parent last. After an interruption a later call can
+   * then still list that parent, and knows that any subtree closed to it is complete.
    */
   async limit(signal: AbortSignal): Promise<void> {
     await forEachPipelined(
@@ -167,7 +167,7 @@ export class LimitedParents {
   }
 }
 
-/** @returns True if an ACL lets those read whom an entry of another one names. */
+/** @returns True if the ACL grants READ to the clients that an entry of another ACL names. */
 function letsRead(acl: readonly Acl[], { scheme, id }: Acl): boolean {
   return acl.some((entry) =>
     (entry.perms & Perms.read) !== 0 &&

@@ -291,7 +291,7 @@ async function send(
       (isParent && aclBefore === undefined ? before : after).push(() => client.setAcl(path, acl, present));
     }
   }
-  // No data may be written where that was refused: others could read them.
+  // If a change of the ACL was refused, write no data: the wrong clients could read it.
   await Promise.all(closed);
   const requests = [...before, ...(multi.size > 0 ? [() => multi.commit()] : []), ...after];
   const done = Promise.all(requests.map((request) => request())).then(() => shown);

@@ -1,7 +1,7 @@
 /**
  * `create -s` numbers a child by a counter of its parent, which counts all children that were ever created
- * there. A copy begins at 0, and counts only the children that were copied. So it would give out numbers
- * again, and fail for ever at the first name that exists.
+ * there. A copy's counter counts only the children that were copied. So it would reuse numbers, and
+ * sequential creates would fail for ever at the first name that exists.
  *
  * No request sets the counter. It is advanced by transactions that create a child and delete it again, which
  * no reader sees. That takes time and room in the log, so it has a limit.

@@ -154,7 +154,7 @@ export async function finishCopy(
   }
 }
 
-/** @returns The znodes, with an ACL for now where others are below. */
+/** @returns The znodes. Those with children have a temporary ACL that lets this client create them. */
 export async function openParents<T extends ZnodeContent>(
   root: string,
   nodes: readonly T[],

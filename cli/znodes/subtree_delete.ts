@@ -15,8 +15,8 @@ const multisMax = 10;
 const multiCharsMax = 256 * 1024;
 
 /**
- * Paths that are listed before they are deleted. Of a smaller subtree nothing is deleted if a part of it
- * cannot be listed.
+ * This many paths are listed before any is deleted. So a smaller subtree stays whole if a part of it cannot
+ * be listed.
  */
 const portionMax = 50_000;
 

@@ -52,8 +52,8 @@ export interface Visited {
   /** 0 for the root. */
   readonly depth: number;
   /**
-   * Null if the znode could not be read, or did not have to be. With `readsData` it has to, except at the
-   * last level.
+   * Null if the znode could not be read, or was not read. With `readsData` all are read, except at the last
+   * level.
    */
   readonly stat: Stat | null;
   /** Null if the walk does not go on below it. */
@@ -178,7 +178,7 @@ class ReadAhead {
     this.#awaited = null;
   }
 
-  /** Puts what follows a known znode on the consumer's stack, and lets go of it. */
+  /** Pushes the successors of a known znode on the consumer's stack, and drops the references to them. */
   consume(visit: Visit, waiting: Visit[]): void {
     if (visit.nextSibling !== null) waiting.push(visit.nextSibling);
     if (visit.firstChild !== null) waiting.push(visit.firstChild);

@@ -20,7 +20,7 @@ import { intAt, putInt } from "./requests.ts";
 import { SendBuffer } from "./send_buffer.ts";
 import { bareBytes, type Written } from "./written.ts";
 
-/** Is told what happens on a connection. Times are those of `performance.now()`. */
+/** Receives the events of a connection. Times are those of `performance.now()`. */
 export interface ConnectionHost {
   /** The session is open and nothing is in flight. */
   onOpen(connection: BenchConnection): void;
@@ -358,7 +358,8 @@ export class BenchConnection {
   }
 
   /**
-   * A login that fails ends like a refused session. The load's own client, which came first, has told why.
+   * A login that fails ends like a refused session. The load's own client logged in first, and has already
+   * printed the cause.
    */
   #logIn(raw: Raw, mechanism: SaslMechanism): void {
     const ifCurrent = (act: () => void) => {

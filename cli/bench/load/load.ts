@@ -212,8 +212,9 @@ export abstract class Load implements Worker {
   }
 
   /**
-   * The warm-up counts, too, and its counts are dropped. So the runtime compiles this code before the
-   * measurement, not in it. `--ops` counts only the requests that were sent after the warm-up.
+   * Requests are also counted during the warm-up, and those counts are dropped. So the runtime compiles this
+   * code before the measurement, not in it. `--ops` counts only the requests that were sent after the
+   * warm-up.
    */
   #counts(sentMs: number): boolean {
     return this.phase !== "ended" &&

@@ -22,8 +22,8 @@ const unsentGroups = 10_000;
 const lastCallMs = 250;
 
 /**
- * An open loop writes to this many connections in an event-loop turn, as replies that lie unread would look
- * slow. If it has fallen behind, it serves all connections in one turn.
+ * An open loop writes to this many connections in an event-loop turn, because unread replies would add to the
+ * measured latency. If it has fallen behind, it serves all connections in one turn.
  */
 const writesPerTurn = 2;
 
@@ -218,7 +218,8 @@ export class MixLoad extends Load implements ConnectionHost {
     if (!connection.isOpen) return;
     // Auxiliary requests count, too. There is room for both.
     for (let room = this.plan.inFlight - connection.inFlight; room > 0 && this.left > 0; room--) {
-      // The first request after a loss stands for a retry, so its latency is the whole wait of this client.
+      // The first request after a lost connection counts as a retry, so its latency is the whole wait of this
+      // client.
       this.#add(client, Math.min(nowMs, client.waitsSinceMs));
       client.waitsSinceMs = Infinity;
     }

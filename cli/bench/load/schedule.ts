@@ -3,11 +3,12 @@
  *
  * Request i is due i / rate after the start, and belongs to connection i mod n. If that connection is down,
  * or has no room for another request in flight, the request waits for it. No other connection takes it over,
- * so the figures show what the clients of a server that hangs have to wait.
+ * so the figures show how long the clients of a hanging server wait.
  *
  * A latency counts from the due time. But the bench wakes only once a millisecond, which is longer than a
- * fast server needs. So when a connection with room is served late, its due times move by that lag until it
- * has room to spare again. A lag beyond `timerLagMaxMs` is a stall of the bench, and counts.
+ * fast server needs. So if the timer serves a connection late although it had room, its due times are shifted
+ * by that lag. The shift ends when the connection has spare room again. A lag beyond `timerLagMaxMs` is a
+ * stall of the bench, and counts.
  */
 const timerLagMaxMs = 2;
 /** The timer alone is never this late. */

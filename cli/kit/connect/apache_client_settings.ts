@@ -26,7 +26,7 @@ const kafkaSecure = "ssl.client.enable";
 
 /**
  * @returns The settings of a properties file, if the environment names one, and those of
- *   {@link flagVariables}, over which the file wins.
+ *   {@link flagVariables}. The file takes precedence.
  * @throws {CliError} If the file cannot be read.
  */
 export function apacheClientSettings(

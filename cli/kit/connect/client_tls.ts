@@ -32,7 +32,7 @@ export function clientTls(): TlsOptions | undefined {
 /**
  * Makes this process connect with the key and the trust store of a server of this machine.
  *
- * @param options.isAlone Only that server is asked, at an address that its certificate need not have.
+ * @param options.isAlone True if only that server is asked. Its address then need not be in its certificate.
  * @throws {CliError} If a file cannot be read.
  */
 export function connectAsServer(
@@ -124,7 +124,7 @@ function filesOf(environment: Environment): Files | undefined {
 }
 
 /**
- * Checks of Apache's client that Zoon's does not have. To connect without them would be less safe than the
+ * Checks of Apache's client that Zoon's does not have. Connecting without them would be less safe than the
  * user expects.
  */
 const missingChecks = {

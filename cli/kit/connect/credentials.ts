@@ -52,7 +52,7 @@ function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
   const lines = plainText(text).split("\n").map((line) => line.trimStart()).filter((line) =>
     /^[^#]/.test(line)
   );
-  // A wrong password of the scheme digest gives no error, but another id.
+  // With the scheme digest a wrong password is not an error: it just gives a different id.
   if (lines.some((line) => line !== line.trimEnd())) {
     writeErr(`zoon: warning: ${source}: a line ends with a blank, which counts as part of the password\n`);
   }

@@ -86,8 +86,8 @@ async function tlsProblem(address: ServerAddress, problem: string | null): Promi
 }
 
 /**
- * The state of an Apache server that has TLS on its client port, but no key that loads the authentication of
- * TLS clients.
+ * The state of an Apache server that has TLS on its client port, but no setting that loads its authentication
+ * provider for TLS clients.
  */
 const withoutProvider =
   "serves clients without TLS at this port and closes those with TLS. An Apache server " +

@@ -22,7 +22,7 @@ export type WordAnswer =
   };
 
 /**
- * The problem if a server ends a connection right after its TLS handshake. By TLS 1.3 the client cannot see
+ * The problem if a server ends a connection right after its TLS handshake. With TLS 1.3 the client cannot see
  * why.
  */
 const dropsAfterHandshake =

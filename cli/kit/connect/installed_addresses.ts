@@ -10,7 +10,7 @@ import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../sr
 import { parseProperties } from "../../../src/quorum/properties.ts";
 
 export interface InstalledAddresses {
-  /** `host:port` of this machine's server; undefined if it cannot be told from the other members. */
+  /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
   readonly own: string | undefined;
   /** `host:port,host:port…` of all members. */
   readonly all: string;
@@ -19,8 +19,7 @@ export interface InstalledAddresses {
 }
 
 /**
- * @param wantsTls Take the ports with TLS, if there are some. Else they are taken only where the server has
- *   no other.
+ * @param wantsTls Prefer the TLS ports. If false, they are used only for servers without a plain port.
  * @returns Undefined if the zoo.cfg cannot be read, or has no port for clients.
  */
 export function installedAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {

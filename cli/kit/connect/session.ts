@@ -46,7 +46,7 @@ export async function waitForSession(
   const firstMs = evenIfRefused ? timeoutMs : Math.min(refusedTimeoutMs, timeoutMs);
   if (await isConnected(client, firstMs)) return null;
   const diagnosis = diagnose(servers);
-  // A silent server keeps the diagnosis waiting, but not the session.
+  // A silent server may delay the diagnosis. If a session opens meanwhile, do not wait for it.
   const findings = await Promise.race([diagnosis, client.connected().then(() => null, () => diagnosis)]);
   if (findings === null) return null;
   if (firstMs === timeoutMs || findings.every(({ isLasting }) => isLasting)) return findings;

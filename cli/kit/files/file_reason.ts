@@ -3,10 +3,7 @@ import { DiskError, type DiskErrorCode } from "../../../src/base/disk.ts";
 /** Calls with an open file: their errors have no path. */
 const callsWithoutPath: ReadonlySet<string | undefined> = new Set(["read", "write", "fsync", "ftruncate"]);
 
-/**
- * @returns Why the system refused a call for a file, in words and without the path; undefined if the error is
- *   no such refusal.
- */
+/** @returns The cause of a file system error, in words and without the path; undefined for other errors. */
 export function refusalOfFile(error: unknown): string | undefined {
   if (error instanceof DiskError) return error.reason;
   const { code, path, syscall } = error as NodeJS.ErrnoException;

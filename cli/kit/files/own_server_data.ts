@@ -24,9 +24,9 @@ export function howToStart(
 
 /**
  * @param installed Its configuration.
- * @returns The data directory that commands read by default: that of `zoon server` in this directory, or that
- * of the local ensemble's server that wrote to its log last. Without both it is the zoo.cfg of the installed
- * server, if there is one.
+ * @returns The data directory that commands read by default: that of `zoon server` in this directory, or else
+ * that of the local ensemble's most recently written server. If neither exists, it is the zoo.cfg of the
+ * installed server, if there is one.
  */
 export function ownServerData(directory = ".", installed: string = installedConfig): string {
   const single = join(directory, "zoon-data");

@@ -26,7 +26,7 @@ const defaultHandling = 0; // SIG_DFL
 const ignored = 1; // SIG_IGN
 const standardInput = 0;
 
-/** Of waitid(2): this process, without waiting, only if it is stopped. */
+/** Arguments of waitid(2): ask about one process, do not block, report only a stop. */
 const byId = 1; // P_PID
 const stoppedNow = process.platform === "darwin" ? 0x1 | 0x8 : 0x1 | 0x2; // WNOHANG | WSTOPPED
 
@@ -59,7 +59,7 @@ export class TerminalControl {
     this.#pass(group, this.#libc.getpgrp());
   }
 
-  /** @returns True once each time a process was stopped, as by Ctrl-Z. */
+  /** @returns True if a process was stopped since the last call, as by Ctrl-Z. */
   hasStopped(pid: number): boolean {
     const info = new Int32Array(32);
     return this.#libc.waitid(byId, pid, ptr(info), stoppedNow) === 0 && info[0] !== 0;

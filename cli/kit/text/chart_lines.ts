@@ -36,7 +36,7 @@ export function niceMax(value: number): number {
   return [1, 2, 5, 10].map((each) => each * power).find((each) => each >= value) ?? value;
 }
 
-/** A point without a neighbour for longer than this has a gap beside it. */
+/** Points that are further apart than this are not joined by a line. */
 const gapMs = 5_000;
 /** Length of the line for a point without neighbours. */
 const dash = 3;

@@ -32,7 +32,7 @@ export async function* linesOf(
     }
   }
   rest = plainLine(rest + decode());
-  // Without any line feed, the lines end in a carriage return alone. Else that is a part of a line.
+  // A carriage return alone ends a line only if the text has no line feed at all.
   if (rest !== "") yield* number === 1 ? rest.split("\r") : [rest];
 }
 

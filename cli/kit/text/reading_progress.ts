@@ -28,7 +28,7 @@ export function showReading(disk: Disk, line: Progress): Disk {
   };
 }
 
-/** Shown if a person sees the command's output. A pager would lose its screen to it. */
+/** Shown only if the command's output goes to the terminal. It would disturb a pager's screen. */
 export const progressLine = new Progress(
   isScreen() && isatty(2) ? writeErr : null,
   () => performance.now(),

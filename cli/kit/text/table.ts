@@ -4,7 +4,7 @@ export interface Column {
   readonly title: string;
   /** Aligned to the right, for numbers. */
   readonly right?: true;
-  /** The column is left out if the table is too wide; the highest number first. */
+  /** If the table is too wide, columns with this field are left out, highest number first. */
   readonly expendable?: number;
 }
 

@@ -1,4 +1,4 @@
-/** Reads times as people write them, and shows them in a form that it reads. */
+/** Reads times as people write them, and shows them in a form that it can read back. */
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { wrongUsage } from "../errors.ts";
 

@@ -70,7 +70,7 @@ export function* changesOf(search: HistorySearch): Generator<ZnodeChange> {
         search.onBegin?.(hasBegun ? before : -1, { zxid: newest, timeMs });
       }
       hasBegun = true;
-      // Most txns are about other znodes. To search for the path's bytes is faster than to decode them all.
+      // Most txns are about other znodes. Searching for the path's bytes is faster than decoding them all.
       if (!hasBytes(reader.bytes, reader.start, reader.end, pathBytes)) continue;
       const fields = new JuteReader(reader.bytes, reader.start, reader.end);
       const header = decodeTxnHeader(fields);

@@ -2,8 +2,8 @@
  * Shows the tree as it was at an earlier txn: loads an older snapshot, and replays the log up to that txn.
  *
  * The snapshot must be old enough. A server writes snapshots while the tree changes, so they contain parts of
- * later txns. Replay makes them whole, but only up to the txn that was the newest when the last znode was
- * written, or a later one.
+ * later txns. Replay gives an exact tree only if it reaches the txn that was the newest when the snapshot was
+ * finished.
  *
  * This reaches back as far as snapshots and logs were not purged. It changes nothing on the disk, so the
  * server may be running.

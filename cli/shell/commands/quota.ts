@@ -197,7 +197,7 @@ async function createQuota(client: ZooKeeper, path: string, limits: StatsTrack):
   const nodes = ["", ...ancestorsOf(path), path].map((each) => `${quotaRoot}${each}`);
   const missing = (await Promise.all(nodes.map((node) => client.exists(node))))
     .map((stat, at) => stat === null ? nodes[at] : null).filter((node) => node !== null);
-  // The server starts to count at the creation of the limits, and needs the stats znode to write to.
+  // The server starts counting when the limits znode is created, and writes the usage to the stats znode.
   const usage = new StatsTrack("count=0,bytes=0");
   const multi = client.multi();
   for (const node of missing) multi.create(node, null);

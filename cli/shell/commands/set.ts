@@ -37,7 +37,7 @@ export const setCommand = defineCommand({
       throw wrongUsage("-p cannot be combined with -v: a znode that is missing has no version");
     }
   },
-  // The advice after a wrong version names the right one, which later lines would have changed.
+  // After a wrong version the error message names the present one. Lines sent ahead could have changed it.
   sendsAtOnce: ({ flags }) => !flags.parents && !flags["if-different"] && flags.version === undefined,
   writes: true,
   async run(call, { client }) {

@@ -84,7 +84,7 @@ class Waiting {
   readonly #signal: AbortSignal;
   /** The znode at the first look; undefined before that. */
   #first: Stat | null | undefined;
-  /** An event has shown the state that is waited for, although it may be over by the next look. */
+  /** True if an event has shown the awaited state, even if the znode has changed again since. */
   #wasMet = false;
   #isLate = false;
   #hasToldOfServers = false;

@@ -3,7 +3,7 @@
  * back a word that Ctrl-W or Alt-D has cut. All other keys go on to that editor.
  *
  * Keys that come while a command runs are held back until the next prompt, so that each line of a pasted
- * script stands after its own. If the command fails they are dropped, as a script stops at a failure.
+ * script appears after its own prompt. If the command fails they are dropped, as a script stops at a failure.
  */
 import type { Interface, Key } from "node:readline";
 
@@ -108,7 +108,7 @@ export class ExtraKeys {
     else if (cut !== "") this.#cut = cut;
   }
 
-  /** @returns False if the key ends the search, and then does what it always does. */
+  /** @returns False if the key ends the search. It then has its usual effect. */
   #searchTakes(search: Search, text: string | undefined, key: Key): boolean {
     if (isControl(key, "r")) {
       this.#show(search, search.at + 1);

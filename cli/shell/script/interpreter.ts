@@ -263,7 +263,7 @@ export class Interpreter implements LineRunner {
   }
 }
 
-/** The result of `echo` is made of its words, so it is as doubtful as they are. */
+/** The result of `echo` is made of its words, so it inherits what is unknown or suspect about them. */
 function entryOf(kept: Kept, { command, words }: Statement) {
   const parts = command.literal === true ? words : [];
   const isPending = kept.isPending ?? parts.some((word) => word.isPending);

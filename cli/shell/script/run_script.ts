@@ -4,8 +4,8 @@ import type { Outcome } from "../line_runner.ts";
 import type { Interpreter, Report } from "./interpreter.ts";
 
 /**
- * Lines and bytes that are sent together. The replies to one such group may be missing while the next is
- * sent.
+ * Lines and bytes that are sent together. The next group is sent while the replies to the previous one are
+ * still outstanding.
  */
 const groupLinesMax = 1_000;
 const groupBytesMax = 2 * 1024 * 1024;

@@ -1,7 +1,7 @@
 /**
- * The language looks like bash, so people type what they would type there. These warnings name what it reads
- * otherwise than bash does, or otherwise than it was typed. Such a word may be meant, so it is not refused.
- * Single quotes always say that it is.
+ * The language looks like bash, so people type what they would type there. These warnings point out words
+ * that the shell reads differently from bash, or changes. Such a word may be intended, so it is not refused.
+ * Single quotes silence the warning.
  */
 import { nearest } from "../../../src/base/nearest.ts";
 import { variable, type Word } from "../words.ts";
@@ -74,7 +74,7 @@ function firstWarning(rules: readonly Rule[], typed: string): string | undefined
 }
 
 /**
- * Escapes in double quotes are meant, as a rule. The exceptions are a path of Windows, a word with other
+ * Escapes in double quotes are usually intended. The exceptions are a Windows path, a word with other
  * backslashes, such as a regular expression, and the inside of a JSON string.
  */
 function unmeantEscape(quoted: string): string | undefined {

@@ -69,7 +69,7 @@ export function apacheCall(
   return ownCall(unchecked, [...flags, "--", ...operands]);
 }
 
-/** Refuses what Apache's shell refuses in other words than ours, and adds what it takes for granted. */
+/** Refuses invalid calls with the messages of Apache's shell, and fills in that shell's defaults. */
 function checkAsApache(
   name: string,
   { usage, flagsHelp, operands: [least, most] }: ApacheCommand,

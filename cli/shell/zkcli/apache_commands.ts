@@ -20,7 +20,7 @@ export interface ApacheCommand {
   readonly operands: readonly [number, number];
   /** Failures that it prints, but for which its exit code is 0. */
   readonly forgiven?: RegExp;
-  /** @returns What takes the place of our command for this call; null if nothing does. */
+  /** @returns A replacement for our command in this call; null to run our command. */
   readonly runOf?: (call: Call) => ((call: Call, shell: Shell) => Promise<Answer | null>) | null;
 }
 
