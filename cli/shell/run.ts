@@ -32,7 +32,7 @@ export async function runShell(options: ShellOptions, words: readonly string[]):
   const script: Script = {
     name: isStdin ? "stdin" : file,
     source: isStdin ? "stdin" : "file",
-    told: new Set(),
+    printedWarnings: new Set(),
   };
   if (file === undefined && !checkOnly && !options.isStrict) {
     return await runLines(options, script, linesOf(Bun.stdin.stream()));
@@ -47,7 +47,7 @@ interface Script {
   readonly name: string;
   readonly source: "file" | "stdin";
   /** The warnings that its check has printed. They are not printed again when their lines run. */
-  readonly told: Set<string>;
+  readonly printedWarnings: Set<string>;
 }
 
 async function runOneCommand(options: ShellOptions, words: readonly string[]): Promise<number> {
@@ -68,14 +68,14 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
 
 function runLines(
   options: ShellOptions,
-  { name, source, told }: Script,
+  { name, source, printedWarnings }: Script,
   lines: AsyncIterable<string> | Iterable<string>,
 ): Promise<number> {
   const run = options.keepGoing ? runAll : runUntilFailure;
   return withShell(options, batchHost(source, options.json), ExitCode.failed, (shell) => {
     const onWarning = (message: string, line: number | null) => {
       const text = findingText(name, { line, message, isMistake: false });
-      if (!told.has(text)) shell.warn(text);
+      if (!printedWarnings.has(text)) shell.warn(text);
     };
     return run(new Interpreter(shell, { ...options, onWarning }), lines);
   });
@@ -107,7 +107,7 @@ function withShell(
 /** Prints the mistakes and warnings of a script. @returns True if it may run. */
 async function passesCheck(
   { variables, checkOnly, isStrict, json }: ShellOptions,
-  { name, source, told }: Script,
+  { name, source, printedWarnings }: Script,
   lines: readonly string[],
 ): Promise<boolean> {
   const { checkScript } = await import("./script/check_script.ts");
@@ -115,7 +115,7 @@ async function passesCheck(
   for (const finding of findings) {
     const { line, message, isMistake } = finding;
     const text = findingText(name, finding);
-    told.add(text);
+    printedWarnings.add(text);
     writeErr(`${text}\n`);
     if (json && (isMistake || isStrict)) {
       writeOut(`${JSON.stringify({ error: { code: "USAGE", path: null, message, line } })}\n`);

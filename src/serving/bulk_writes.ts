@@ -23,7 +23,7 @@ export class BulkWrites {
    * True if the backlog has cleared since the last large write. Then one write passes even if the backlog has
    * returned. Otherwise another server's clients could always come first.
    */
-  #isOneOwed = false;
+  #mayPassOne = false;
   /** Longest waiting first. */
   readonly #waiting = new Set<unknown>();
   /** Bytes that clients wrote since the current block began. */
@@ -32,7 +32,7 @@ export class BulkWrites {
   /** The leader says whether a follower is too far behind. */
   onBacklog(isFull: boolean): void {
     this.#isBackedUp = isFull;
-    if (!isFull) this.#isOneOwed = this.#waiting.size > 0;
+    if (!isFull) this.#mayPassOne = this.#waiting.size > 0;
   }
 
   /**
@@ -41,9 +41,9 @@ export class BulkWrites {
    */
   admits(client: unknown, bytes: number): boolean {
     const { inFlight, limit } = this.window;
-    const isOpen = inFlight < limit && (!this.#isBackedUp || this.#isOneOwed);
+    const isOpen = inFlight < limit && (!this.#isBackedUp || this.#mayPassOne);
     if (isOpen && (this.#waiting.size === 0 || this.#waiting.values().next().value === client)) {
-      this.#isOneOwed = false;
+      this.#mayPassOne = false;
       if (this.#shares.size > 0) this.#shares.clear();
     } else if (!this.#takeShare(client, bytes)) {
       this.#waiting.add(client);

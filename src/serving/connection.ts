@@ -200,7 +200,7 @@ export class Connection
         const { turn } = this.host;
         // A long turn still serves small reads; the rest waits for the next one.
         const mustWait = !this.#paused && turn.isLong &&
-          (this.#slice.asksForMuch || this.#splitter.heldBytes > smallRequestBytesMax ||
+          (this.#slice.isExpensive || this.#splitter.heldBytes > smallRequestBytesMax ||
             !beginsWithSmallRead(bytes));
         if (mustWait) this.#yield();
         else this.#slice.begin(turn.nowMs);
@@ -221,7 +221,7 @@ export class Connection
   onClose(): void {
     if (this.#phase === "closed") return;
     if (this.#phase !== "ending") this.host.metrics.connectionsDropped.add(1);
-    if (this.#phase === "connected" && this.requests.hasJustSentMuch) this.#onLargeReplyRefused();
+    if (this.#phase === "connected" && this.requests.hasJustSentLargeReply) this.#onLargeReplyRefused();
     this.#onClosed();
   }
 

@@ -76,7 +76,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
    * True if a large reply was sent within the last second. Apache's clients disconnect if a reply is over
    * their `jute.maxbuffer`, and repeat the request after they reconnect.
    */
-  get hasJustSentMuch(): boolean {
+  get hasJustSentLargeReply(): boolean {
     return this.#host.flow.nowMs() - this.#largeReplyMs < 1000;
   }
 

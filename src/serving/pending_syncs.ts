@@ -48,12 +48,12 @@ export class PendingSyncs<Asker> {
   /**
    * Answers all syncs that are due, in their order.
    *
-   * @param told The newest txn that has reached the askers.
+   * @param delivered The newest txn that has reached the askers.
    * @param committed The newest txn that a quorum has acked.
    */
-  answer(told: Zxid, committed: Zxid): void {
+  answer(delivered: Zxid, committed: Zxid): void {
     for (let next = this.#waiting.peek(); next !== undefined; next = this.#waiting.peek()) {
-      if (next.upTo > told || (next.proposed >= committed && next.round > this.#confirmed)) return;
+      if (next.upTo > delivered || (next.proposed >= committed && next.round > this.#confirmed)) return;
       this.#waiting.shift();
       this.#answer(next.asker);
     }

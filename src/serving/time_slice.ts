@@ -15,7 +15,7 @@ const muchMs = 1;
  */
 export class TimeSlice {
   /** True if the last requests took long, or there were none yet. */
-  asksForMuch = true;
+  isExpensive = true;
   #beganMs = 0;
   /** Since the clock was last read. */
   #work = 0;
@@ -23,7 +23,7 @@ export class TimeSlice {
   begin(nowMs: number): void {
     this.#beganMs = nowMs;
     this.#work = 0;
-    this.asksForMuch = false;
+    this.isExpensive = false;
   }
 
   /** @param bytes Size of a reply, or work that its size does not show. */
@@ -37,7 +37,7 @@ export class TimeSlice {
     if (this.#work <= workPerClockRead) return false;
     this.#work = 0;
     const usedMs = flow.nowMs() - this.#beganMs;
-    if (usedMs > muchMs) this.asksForMuch = true;
+    if (usedMs > muchMs) this.isExpensive = true;
     return flow.isSliceOver(usedMs);
   }
 }

@@ -73,8 +73,8 @@ function alone({ code, judge }: Condition): ReadOp {
       const { store } = context.tree;
       const ref = store.find(body.bytes, start, length);
       if (ref === noZnode) {
-        const isMadeUp = context.keeperZnodes.dataAt(body.bytes, start, length, false) !== null;
-        return judge(body, isMadeUp ? emptyStat : null);
+        const isVirtual = context.keeperZnodes.dataAt(body.bytes, start, length, false) !== null;
+        return judge(body, isVirtual ? emptyStat : null);
       }
       if (!mayRead(context, ref, Perms.read)) return ErrorCode.noAuth;
       countRead(context, ref, 0);

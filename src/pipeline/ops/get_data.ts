@@ -27,7 +27,7 @@ export function readData(
   const at = body.position;
   const ref = openForRead(context, body, watching ? "data" : null);
   if (
-    (ref === ErrorCode.noNode || context.isClickHouse) && writeMadeUpData(context, body, at, ref > 0, reply)
+    (ref === ErrorCode.noNode || context.isClickHouse) && writeVirtualData(context, body, at, ref > 0, reply)
   ) {
     return ErrorCode.ok;
   }
@@ -49,7 +49,7 @@ export function readData(
  * @param isStored The tree has a znode at that path.
  * @returns False if there is none.
  */
-function writeMadeUpData(
+function writeVirtualData(
   context: ReadContext,
   { bytes, dataView }: JuteReader,
   at: number,
