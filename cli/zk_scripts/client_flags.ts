@@ -9,7 +9,7 @@ const variable = "CLIENT_JVMFLAGS";
  */
 export function takeClientFlags(): void {
   try {
-    const flags = scriptVariable(variable, configPath("zoo.cfg", undefined));
+    const flags = scriptVariable(variable, configPath("zoo.cfg"));
     if (flags !== undefined) process.env[variable] = flags;
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;

@@ -25,13 +25,15 @@ export function scriptVariable(name: string, zooCfg: string): string | undefined
   return Array.from(script.valueOf(name) ?? "", written).join("") || undefined;
 }
 
-/** @returns Where ZooKeeper's scripts find the zoo.cfg. */
-export function configPath(file: string, directory: string | undefined): string {
+/** @returns Where ZooKeeper's scripts find the zoo.cfg. They treat an empty value as a missing one. */
+export function configPath(given?: string, givenDirectory?: string): string {
+  const file = given || process.env.ZOOCFG || "zoo.cfg";
+  const directory = givenDirectory || undefined;
   if (file.includes("/")) return resolve(file);
   const beside = join(dirname(process.argv0), "..", "conf");
   const directories = [
     directory,
-    process.env.ZOOCFGDIR,
+    process.env.ZOOCFGDIR || undefined,
     beside,
     "/etc/zookeeper/conf",
     "/conf",

@@ -36,7 +36,7 @@ export async function runZkServer(
   configDirectory: string | undefined,
 ): Promise<ExitCode> {
   if (action === "version") return say(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
-  const zooCfg = configPath(file ?? process.env.ZOOCFG ?? "zoo.cfg", configDirectory);
+  const zooCfg = configPath(file, configDirectory);
   writeErr(`Using config: ${zooCfg}\n`);
   switch (action) {
     case "start-foreground":

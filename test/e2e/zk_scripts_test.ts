@@ -83,3 +83,18 @@ CLIENT_JVMFLAGS="$CLIENT_JVMFLAGS ${ssl}.keyStore.location=$ZOOCFGDIR/client.pem
   expect(pidFiles).toEqual(["zk.pid"]);
   expect(readdirSync(join(place, "logs"))).toHaveLength(1);
 });
+
+test("an empty ZOOCFG or ZOOCFGDIR counts as not set, as in Apache's scripts", () => {
+  const [bin, conf] = ["bin", "conf"].map((name) => join(directory, "empty", name));
+  for (const each of [bin, conf]) mkdirSync(each, { recursive: true });
+  expect(spawnSync(binary, ["install-links", bin]).status).toBe(0);
+  writeFileSync(join(conf, "zoo.cfg"), "");
+  // The current directory has a zoo.cfg too, which must not be chosen.
+  writeFileSync(join(bin, "zoo.cfg"), "");
+  const { stderr } = spawnSync(join(bin, "zkServer.sh"), ["print-cmd"], {
+    encoding: "utf8",
+    cwd: bin,
+    env: { ...process.env, ZOOCFG: "", ZOOCFGDIR: "" },
+  });
+  expect(stderr).toBe(`Using config: ${join(conf, "zoo.cfg")}\n`);
+});

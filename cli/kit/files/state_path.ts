@@ -7,5 +7,5 @@ import { join } from "node:path";
 export function statePath(name: string, env: Readonly<Record<string, string | undefined>>): string {
   const state = env.XDG_STATE_HOME;
   if (state !== undefined && state !== "") return join(state, "zoon", name);
-  return join(env.HOME ?? homedir(), `.zoon_${name}`);
+  return join(env.HOME || homedir(), `.zoon_${name}`);
 }

@@ -17,7 +17,7 @@ export interface PurgeFlags {
 }
 
 function directoriesInConfig(): string[] {
-  const { storage } = configOf(configPath(process.env.ZOOCFG ?? "zoo.cfg", undefined));
+  const { storage } = configOf(configPath());
   return [storage.dataLogDir, storage.dataDir];
 }
 
