@@ -17,7 +17,7 @@ const head = `<!-- deno-fmt-ignore-file -->
 <!-- Made by scripts/key_page.ts -->
 # All keys of zoo.cfg
 
-Each key may also be given as \`--set KEY=VALUE\`, or as the [flag for Java](server.md#flags) \`-Dzookeeper.KEY=VALUE\`. A key with † is one that Apache
+Each key may also be given as \`--set KEY=VALUE\`, or as the [JVM flag](server.md#flags) \`-Dzookeeper.KEY=VALUE\`. A key with † is one that Apache
 takes only as the flag \`-DKEY=VALUE\`.
 
 These keys have a number in their name:
@@ -25,7 +25,7 @@ These keys have a number in their name:
 | key | value | meaning |
 | --- | --- | --- |
 | \`server.N\` | \`host:quorumPort:electionPort[:observer][;clientPort[;secureClientPort]]\` | a [member](members.md) of the ensemble |
-| \`group.N\` | ids with colons between them | a quorum needs a majority in most groups |
+| \`group.N\` | server ids, separated by colons | hierarchical quorum: a quorum needs a majority in more than half of the groups |
 | \`weight.N\` | a whole number | the votes of server N in its group |
 | \`superUser\`, \`superUser.N\` | a user of SASL | [the super user](security.md#the-super-user) |
 | \`authProvider.N\` | a Java class | Apache's own classes are not needed. With any other, the server does not start |
@@ -48,7 +48,7 @@ export function keyPage(): string {
     ...working,
     section(
       "Keys without effect",
-      "Zoon accepts these keys. If a value asks for something that it does not do, a warning at the start names the key.",
+      "Zoon accepts these keys. If a value asks for something that Zoon does not do, the server logs a warning at its start.",
       ["key", "value", "in Apache"],
       rest.filter((key) => rows[key].refusal === undefined).map((
         key,
@@ -56,7 +56,7 @@ export function keyPage(): string {
     ),
     section(
       "Keys that stop the start",
-      "They ask for protection that Zoon does not have.",
+      "They ask for security features that Zoon does not have.",
       ["key", "asks for", "instead"],
       rest.flatMap((key) => {
         const { refusal } = rows[key];
@@ -74,7 +74,7 @@ function nameOf(key: string): string {
 function valueOf(key: string): string {
   const { expected, isIgnored } = rows[key];
   if (isIgnored !== undefined) return "yes or no";
-  return expected.split('. "')[0].replace("a whole number of ", "").replace(/[<*]/g, "\\$&");
+  return expected.split('. "')[0].replace("a whole number of ", "").replace(/[<*[$]/g, "\\$&");
 }
 
 function apacheMeaning(key: string): string {
