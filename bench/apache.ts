@@ -14,7 +14,7 @@ import { against, alternate, resultsOf } from "./load.ts";
 import { tableText } from "./markdown.ts";
 import { type Rig, startChild } from "./rig.ts";
 import { coresText, pin, readyMs, start, startServer } from "./servers.ts";
-import { rateRow, type Row, targetsText } from "./targets.ts";
+import { rateRow, ratioTable, type Row } from "./ratio_table.ts";
 
 /** Name, flags of `zoon bench`, and the least number of servers that get the load. */
 const loads = [
@@ -43,7 +43,8 @@ await runBench("bench:apache", options, async (rig) => {
   for (const [part, shape] of Object.entries(shapes)) if (rig.wants(part)) await measureLoads(rig, shape);
   if (rig.wants("shell")) rows.push(await shellRow(rig));
   if (rig.wants("failover")) rows.push(...await failoverRows(rig, [["zoon"], ["apache"]], options));
-  const method = "Medians of rounds of 3 s. Ratios (least to most) are those of each pair of rounds.";
+  const method =
+    "Rates are medians of rounds of 3 s. A ratio is the median over pairs of rounds, with its range in parentheses.";
   const head = [
     "load",
     "server",
@@ -55,10 +56,10 @@ await runBench("bench:apache", options, async (rig) => {
     "generator CPU",
   ];
   const pages = {
-    "performance.md": [rig.surroundings("3.8"), targetsText("Apache", rows), method].join("\n\n"),
+    "performance.md": [rig.surroundings("3.8"), ratioTable("Apache", rows), method].join("\n\n"),
     "measurements.md": [
       `One server has 50 connections; ${coresText}. Three servers have 48, and share all cores with the generator. The canned ` +
-      "server answers with prepared bytes and stores nothing: that is the most that machine and runtime allow.",
+      "server answers with prepared bytes and stores nothing: it shows the highest rate that this machine and runtime allow.",
       tableText(head, details),
     ].join("\n\n"),
   };

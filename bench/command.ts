@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { binary } from "../scripts/build.ts";
 import { bin, root, runCommand } from "../scripts/suites.ts";
 import { withSection } from "../scripts/doc_section.ts";
+import { readmeFile, readmeWithHeadline } from "./headline.ts";
 import { Rig, type RigOptions } from "./rig.ts";
 
 /** What a command found. */
@@ -35,7 +36,7 @@ export function benchCommand(
     .option("--binary <file>", "Zoon's executable, which is not built anew", binary)
     .option("--dir <dir>", "parent of the data directories; it should be on a real disk", tmpdir())
     .option("--json", "print one JSON object; progress goes to stderr")
-    .option("--write", "also write the report into docs/");
+    .option("--write", "also write the report into docs/, and its headline figures into README.md");
   if (parts.length === 0) return command;
   const withWrite = writable.length === 0 ? "not with --write" : `with --write only ${writable.join(", ")}`;
   command.option("--only <parts>", `some of ${parts.join(", ")}; ${withWrite}`, (text) => {
@@ -65,6 +66,7 @@ export async function runBench(
       const file = join(root, "docs", page);
       writeFileSync(file, withSection(readFileSync(file, "utf8"), [name, ...part].join(" "), text));
       await runCommand(bin("deno"), ["fmt", "--quiet", file]);
+      if (page === "performance.md") writeFileSync(readmeFile, readmeWithHeadline());
     }
     process.exit(0);
   } catch (error) {

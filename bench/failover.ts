@@ -8,7 +8,7 @@ import { benchCommand, runBench } from "./command.ts";
 import { alternate, fillTree, startBench } from "./load.ts";
 import type { Rig } from "./rig.ts";
 import { type ServerOptions, type Side, startEnsemble } from "./servers.ts";
-import { type Row, targetsText } from "./targets.ts";
+import { ratioTable, type Row } from "./ratio_table.ts";
 
 /** The signal for the leader, and how long the load lasts. */
 const faults = {
@@ -66,7 +66,7 @@ if (import.meta.main) {
     );
     const rows = await failoverRows(rig, sides, { ...options, fault: options.silent ? "silent" : "killed" });
     return {
-      pages: { "": `${rig.surroundings()}\n\n${targetsText("Apache", rows)}` },
+      pages: { "": `${rig.surroundings()}\n\n${ratioTable("Apache", rows)}` },
       figures: rows,
     };
   });

@@ -11,7 +11,7 @@ import { alternate, fillTree, load } from "./load.ts";
 import { numberText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
 import { memoryMb, type ServerOptions, type Side, startServer } from "./servers.ts";
-import { type Row, targetsText } from "./targets.ts";
+import { ratioTable, type Row } from "./ratio_table.ts";
 
 type Server = Awaited<ReturnType<typeof startServer>>;
 /** Values by their measure. */
@@ -135,7 +135,7 @@ if (import.meta.main) {
     ensureApache("3.8");
     const rows = await largeTreeRows(rig, [["zoon"], ["apache"]], options.rounds);
     return {
-      pages: { "performance.md": `${rig.surroundings("3.8")}\n\n${targetsText("Apache", rows)}` },
+      pages: { "performance.md": `${rig.surroundings("3.8")}\n\n${ratioTable("Apache", rows)}` },
       figures: rows,
     };
   });

@@ -8,7 +8,7 @@ import { benchCommand, runBench } from "./command.ts";
 import { alternate } from "./load.ts";
 import { startChild } from "./rig.ts";
 import { startServer } from "./servers.ts";
-import { type Row, targetsText } from "./targets.ts";
+import { ratioTable, type Row } from "./ratio_table.ts";
 
 /** By their names in lock_client.ts and LockBench.java. */
 const measures = {
@@ -46,7 +46,7 @@ await runBench("bench:locks", options, async (rig) => {
     rows.push({ measure: `${name}, /s`, values: rates.map((all) => all.slice(1)) });
   }
   return {
-    pages: { "performance.md": `${rig.surroundings()}\n\n${targetsText("Curator 5.9", rows)}` },
+    pages: { "performance.md": `${rig.surroundings()}\n\n${ratioTable("Curator 5.9", rows)}` },
     figures: rows,
   };
 });

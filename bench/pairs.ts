@@ -7,7 +7,7 @@ import { against, hostsOf, load, type Target } from "./load.ts";
 import { numberText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
 import { memoryMb, startServer } from "./servers.ts";
-import { cpuUsOf, type Row, targetsText } from "./targets.ts";
+import { cpuUsOf, ratioTable, type Row } from "./ratio_table.ts";
 
 const rounds = 7;
 const watchers = 100;
@@ -31,8 +31,8 @@ export async function watchesText(rig: Rig): Promise<string> {
     rows.push({ measure: `${mix.replace(",", " and ")}, CPU µs/request`, values: sides.map(cpuUsOf) });
   }
   return `${watchers} other sessions hold ${numberText(watchers * watchesEach)} watches, each of ` +
-    `another path, and none fires; 50 connections, 8 in flight. Medians of ${rounds} rounds in turns.\n\n` +
-    targetsText("without", rows, "with watches");
+    `another path, and none fires; 50 connections, 8 in flight. Medians of ${rounds} alternating rounds.\n\n` +
+    ratioTable("without", rows, "with watches");
 }
 
 const workerLoads = {
@@ -55,8 +55,8 @@ export async function workersText(rig: Rig): Promise<string> {
   const [main, worker] = await readCostsUs(rig, two);
   return [
     "`zoon server --workers 2` beside one process; 50 connections. Servers and generator share " +
-    `the cores. Medians of ${rounds} rounds in turns.`,
-    targetsText("one process", rows, "two processes"),
+    `the cores. Medians of ${rounds} alternating rounds.`,
+    ratioTable("one process", rows, "two processes"),
     `A get that the worker serves takes it ${
       numberText(worker)
     } µs of CPU time. Meanwhile the main process ` +

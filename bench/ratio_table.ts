@@ -34,7 +34,7 @@ function ratioOf({ values: [ours, theirs] }: Row) {
 }
 
 /** @param other Name of the other side. @returns The table in Markdown, without columns that are empty. */
-export function targetsText(other: string, rows: readonly Row[], own = "Zoon"): string {
+export function ratioTable(other: string, rows: readonly Row[], own = "Zoon"): string {
   const cells = rows.map((row) => {
     const { measure, values: [ours, theirs], cpuRatio } = row;
     const beside = theirs === undefined ? ["-", "-"] : [medianOf(theirs), spreadText(ratioOf(row), "×")];

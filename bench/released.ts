@@ -13,7 +13,7 @@ import { largeTreeRows } from "./large_tree.ts";
 import { against, alternate } from "./load.ts";
 import type { Rig } from "./rig.ts";
 import { readyMs, start, startServer } from "./servers.ts";
-import { cpuUsOf, type Row, targetsText } from "./targets.ts";
+import { cpuUsOf, ratioTable, type Row } from "./ratio_table.ts";
 
 const loads = {
   "gets, 32 in flight": "--mix get --in-flight 32",
@@ -53,7 +53,7 @@ await runBench("bench:released", options, async (rig) => {
   const sides = binaries.map((binary) => ["zoon", { binary }] as const);
   if (rig.wants("large")) rows.push(...await largeTreeRows(rig, sides, options.rounds));
   if (rig.wants("failover")) rows.push(...await failoverRows(rig, sides, options));
-  return { pages: { "": `${rig.surroundings()}\n\n${targetsText(options.release, rows)}` }, figures: rows };
+  return { pages: { "": `${rig.surroundings()}\n\n${ratioTable(options.release, rows)}` }, figures: rows };
 });
 
 async function startRows(rig: Rig, binaries: readonly string[]): Promise<Row[]> {

@@ -9,7 +9,7 @@ import { benchCommand, runBench } from "./command.ts";
 import { against, resultsOf, startBench } from "./load.ts";
 import { numberText } from "./markdown.ts";
 import { start } from "./servers.ts";
-import { cpuUsOf, rateRow, type Row, targetsText } from "./targets.ts";
+import { cpuUsOf, rateRow, ratioTable, type Row } from "./ratio_table.ts";
 
 const version = "3.9.5";
 /** Name, and flags of `zoon bench`. */
@@ -71,6 +71,6 @@ await runBench("bench:tls", options, async (rig) => {
   const [least, most] = [Math.min(...costs), Math.max(...costs)];
   const cost = `With TLS a request costs Zoon's server ${numberText(least)} to ${numberText(most)} times ` +
     "the CPU time of one without.";
-  const text = [rig.surroundings(version), targetsText("Apache", rows), cost].join("\n\n");
+  const text = [rig.surroundings(version), ratioTable("Apache", rows), cost].join("\n\n");
   return { pages: { "performance.md": text }, figures: { rows, costs } };
 });

@@ -1,8 +1,12 @@
 #!/usr/bin/env bun
-/** Takes the pictures of the console in docs/guide/images/. Needs dist/zoon and Chromium. */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+/**
+ * Takes the pictures in docs/guide/images/: `bench`, `console`, or both if none is named. Needs dist/zoon and
+ * Chromium, and for `bench` an idle machine.
+ */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { connect } from "../mod.ts";
 import { Election, Group, Mutex, Services } from "../recipes.ts";
 import { Browser, chromium } from "../test/e2e/browser.ts";
@@ -19,7 +23,7 @@ const config = {
 /** How long the charts of the servers run before the leader is killed, in ms. */
 const chartMs = 40_000;
 
-/** Starts a `zoon` command. @returns The process, and what it printed where `pattern` matches. */
+/** Starts a `zoon` command. @returns What it printed where `pattern` matches. Disposing stops it. */
 async function start(words: readonly string[], pattern: RegExp) {
   const child = Bun.spawn([zoonBinary, ...words], { stdout: "pipe", stderr: "ignore" });
   let text = "";
@@ -28,7 +32,14 @@ async function start(words: readonly string[], pattern: RegExp) {
   ) {
     text += chunk;
     const found = pattern.exec(text);
-    if (found !== null) return { child, found: found[1] };
+    if (found === null) continue;
+    return {
+      found: found[1],
+      async [Symbol.asyncDispose]() {
+        child.kill();
+        await child.exited;
+      },
+    };
   }
   throw new Error(`zoon ${words.join(" ")} ended:\n${text}`);
 }
@@ -39,12 +50,26 @@ async function take(browser: Browser, name: string): Promise<void> {
   console.log(name);
 }
 
-if (chromium === null) throw new Error("there is no chromium on the PATH: install it");
-const dataDir = mkdtempSync(join(tmpdir(), "zoon-pictures-"));
-const ensemble = await start(["ensemble", "--base-port", "0", "--data-dir", dataDir], /^ready (\S+)/m);
-const page = await start(["console", "--write", "--data-dir", dataDir], /(http:\S+)/);
-const zk = await connect(ensemble.found);
-try {
+/** Runs the README's `zoon bench` command, and takes a picture of the report. */
+async function takeBench(browser: Browser, servers: string, directory: string): Promise<void> {
+  const [command, file] = /^zoon bench .*--html (\S+).*/m.exec(
+    readFileSync(join(root, "README.md"), "utf8"),
+  )!;
+  const env = { ...process.env, ZOON_SERVER: servers };
+  await Bun.$`${zoonBinary} ${command.split(" ").slice(1)}`.cwd(directory).env(env).quiet();
+  await browser.resize({ width: 1040, height: 1200 });
+  await browser.goTo(pathToFileURL(join(directory, file)).href);
+  await browser.until(`document.readyState === "complete" && document.querySelector(".charts") !== null`);
+  const remarks = await browser.evaluate<string>(`document.querySelector(".remarks")?.innerText ?? ""`);
+  if (remarks !== "") throw new Error(`bench.png is unchanged, as the report has a warning: ${remarks}`);
+  const height = await browser.evaluate<number>("Math.ceil(document.documentElement.offsetHeight)");
+  await browser.resize({ width: 1040, height });
+  await take(browser, "bench.png");
+}
+
+async function takeConsole(browser: Browser, servers: string, dataDir: string): Promise<void> {
+  await using page = await start(["console", "--write", "--data-dir", dataDir], /(http:\S+)/);
+  await using zk = await connect(servers);
   for (const path of ["/app", "/brokers", "/brokers/ids"]) await zk.create(path, "");
   await zk.create("/app/config", "{}");
   await zk.setData("/app/config", JSON.stringify(config));
@@ -53,7 +78,7 @@ try {
   await new Election(zk, "/app/leader", { id: "host-7" }).campaign();
   await new Group(zk, "/app/workers").join("host-7");
   await new Services(zk, "/app/services").register({ name: "api", address: "10.0.0.7", port: 8080 });
-  await using browser = await Browser.open(chromium, { width: 1040, height: 660 });
+  await browser.resize({ width: 1040, height: 660 });
   await browser.goTo(page.found);
   await browser.click("app");
   await browser.press("ArrowRight");
@@ -74,11 +99,21 @@ try {
     .exited;
   await Bun.sleep(4_000);
   await take(browser, "console_servers.png");
-} finally {
-  await zk.close();
-  for (const { child } of [page, ensemble]) {
-    child.kill();
-    await child.exited;
-  }
-  rmSync(dataDir, { recursive: true, force: true });
+}
+
+const pictures = new Map([["bench", takeBench], ["console", takeConsole]]);
+const wanted = process.argv.length > 2 ? process.argv.slice(2) : [...pictures.keys()];
+if (!wanted.every((name) => pictures.has(name))) {
+  console.error("Usage: bun scripts/pictures.ts [bench] [console]");
+  process.exit(2);
+}
+if (chromium === null) throw new Error("there is no chromium on the PATH: install it");
+for (const name of wanted) {
+  await using stack = new AsyncDisposableStack();
+  const dataDir = mkdtempSync(join(tmpdir(), "zoon-pictures-"));
+  stack.defer(() => rmSync(dataDir, { recursive: true, force: true }));
+  const browser = stack.use(await Browser.open(chromium, { width: 1040, height: 660 }));
+  const words = ["ensemble", "--base-port", "0", "--data-dir", dataDir];
+  const ensemble = stack.use(await start(words, /^ready (\S+)/m));
+  await pictures.get(name)!(browser, ensemble.found, dataDir);
 }

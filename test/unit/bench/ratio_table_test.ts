@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { rateRow, targetsText } from "../../../bench/targets.ts";
+import { rateRow, ratioTable } from "../../../bench/ratio_table.ts";
 import type { Result } from "../../../cli/bench/result.ts";
 
 const rounds = (rates: readonly number[], serverUsPerRequest: number) =>
@@ -7,7 +7,7 @@ const rounds = (rates: readonly number[], serverUsPerRequest: number) =>
 const sides = [rounds([80, 300, 90], 2), rounds([10, 100, 9], 8)];
 
 test("the ratio of rates is the median of each round's ratio, not the ratio of medians", () => {
-  expect(targetsText("Apache", [rateRow("gets", sides)])).toContain("| 90.0 | 10.0 | 8.00× (3.00 to 10.0) |");
+  expect(ratioTable("Apache", [rateRow("gets", sides)])).toContain("| 90.0 | 10.0 | 8.00× (3.00 to 10.0) |");
 });
 
 test("a row may lack the other side, and the ratio by CPU time", () => {
@@ -16,7 +16,7 @@ test("a row may lack the other side, and the ratio by CPU time", () => {
     { measure: "memory, MB", values: [[60, 70, 90], [140]] },
     { measure: "shell, ms", values: [[60]] },
   ];
-  expect(targetsText("Apache", rows).split("\n").slice(2)).toEqual([
+  expect(ratioTable("Apache", rows).split("\n").slice(2)).toEqual([
     "| gets, /s | 90.0 | 10.0 | 8.00× (3.00 to 10.0) | 4.00× |",
     "| memory, MB | 70.0 | 140 | 0.50× | - |",
     "| shell, ms | 60.0 | - | - | - |",
@@ -24,5 +24,5 @@ test("a row may lack the other side, and the ratio by CPU time", () => {
 });
 
 test("columns without a value are left out", () => {
-  expect(targetsText("Apache", [{ measure: "a", values: [[1]] }])).toStartWith("| measure | Zoon |\n");
+  expect(ratioTable("Apache", [{ measure: "a", values: [[1]] }])).toStartWith("| measure | Zoon |\n");
 });

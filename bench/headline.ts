@@ -1,0 +1,49 @@
+#!/usr/bin/env bun
+/**
+ * Copies a few figures from the tables of docs/performance.md into the table of README.md. The `bench:`
+ * commands do that with `--write`, and a test checks that the two pages agree.
+ */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { withSection } from "../scripts/doc_section.ts";
+import { root } from "../scripts/suites.ts";
+import { tableText } from "./markdown.ts";
+
+export const readmeFile: string = join(root, "README.md");
+
+/** Title in the README, measure in docs/performance.md, and the unit to put after each figure. */
+const headlines = [
+  ["reads a second", "three servers: gets, 32 in flight, /s", ""],
+  ["writes a second", "three servers: sets, 32 in flight, /s", ""],
+  ["memory for a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", " MB"],
+  ["start of a server", "one server: start to ready, ms", " ms"],
+  ["failover after `kill -9`", "leader killed to the next acknowledged write, median, ms", " ms"],
+] as const;
+
+/**
+ * @param performance The text of docs/performance.md. If several tables have a measure, the first one counts.
+ * @throws {Error} A measure is in none of its tables.
+ */
+export function headlineTable(performance: string): string {
+  const rows = performance.split("\n").map((line) => line.split("|").slice(1).map((cell) => cell.trim()));
+  return tableText(
+    ["", "Zoon", "Apache 3.8"],
+    headlines.map(([title, measure, unit]) => {
+      const row = rows.find(([name]) => name === measure);
+      if (row === undefined) throw new Error(`docs/performance.md has no row "${measure}"`);
+      return [title, row[1] + unit, row[2] + unit];
+    }),
+  );
+}
+
+/** @returns README.md as it should be, with the figures that docs/performance.md has now. */
+export function readmeWithHeadline(): string {
+  const table = headlineTable(readFileSync(join(root, "docs", "performance.md"), "utf8"));
+  return withSection(
+    readFileSync(readmeFile, "utf8"),
+    "bench:headline",
+    `<!-- deno-fmt-ignore -->\n${table}`,
+  );
+}
+
+if (import.meta.main) writeFileSync(readmeFile, readmeWithHeadline());
