@@ -74,7 +74,7 @@ function nameOf(key: string): string {
 function valueOf(key: string): string {
   const { expected, isIgnored } = rows[key];
   if (isIgnored !== undefined) return "yes or no";
-  return expected.split('. "')[0].replace("a whole number of ", "").replace(/[<*[$]/g, "\\$&");
+  return expected.split('. "')[0].replace("a whole number of ", "").replace(/[<*[\]$]/g, "\\$&");
 }
 
 function apacheMeaning(key: string): string {

@@ -15,7 +15,7 @@ const proseOf = (page: string) => readFileSync(page, "utf8").replace(/^ *```[^]*
 
 /** @returns The links of a page to files of the repository. */
 function linksOf(page: string) {
-  return [...proseOf(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)]
+  return [...proseOf(page).matchAll(/(?<!\\)\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g)]
     .map(([text, path, anchor]) => ({
       text,
       file: path === "" ? page : resolve(dirname(page), path),
