@@ -32,8 +32,8 @@ limit.
 
 The file appears under its name when it is complete. It is compressed if the name ends in .gz.
 
-Credentials can also come from the variable ${credentialsVariable}, which lists of processes do not
-show.
+Credentials can also come from the variable ${credentialsVariable}, which keeps them out of the
+output of ps.
 
 Exit code: 0 saved, 1 failed, 2 wrong usage.
 
@@ -112,13 +112,13 @@ function defineRestore() {
 }
 
 const repairMore = `
-For a server that does not start, as its snapshots or txn logs are damaged or missing. It reads all
-that is whole, also behind the damage, and makes new data of it. The old files move to a directory
-beside it. Txns that cannot be read are lost; if there is a backup, compare the two:
-zoon diff. The new data begins in a new epoch and without sessions, as after a restore.
+For a server that does not start because its snapshots or txn logs are damaged or missing. It builds
+new data from everything that is intact, including txns after the damaged place. The old files move
+to a directory beside it. Txns that cannot be read are lost; if there is a backup, "zoon diff" shows
+what differs. The new data begins in a new epoch and without sessions, as after a restore.
 
 A member of an ensemble needs no repair: start it, and it takes the data of the leader. Repair one
-only if zoon status advises it: no member has whole data with all of its txns.
+only if "zoon status" advises it, that is, if no member with intact data has all of its txns.
 
 Exit code: 0 repaired, or nothing to repair; 1 failed; 2 wrong usage.
 

@@ -9,7 +9,7 @@ creates the barrier, --remove removes it.
 With --count N it waits until N programs have arrived. Given a command, it then runs it, without a
 shell, and waits until the commands of all N have ended.
 
-Works together with the barriers of Curator and kazoo on the same path.
+It is compatible with the barriers of Curator and kazoo on the same path.
 
 ${serversHelp}
 

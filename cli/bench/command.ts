@@ -28,7 +28,7 @@ A goal limits any percentile, max, mean or deviation, of all requests or of some
 
 A fault is kill, stop, pause, cut or slow, of the leader, a follower, an observer or a node's id in a local ensemble. It
 lasts until the end of the run, or as long as it says: kill:follower@3s+2s. slow adds 2 s to each fsync, or as much as it
-says: slow=300ms:leader@3s. 'run:COMMAND@3s' runs a command of the shell.
+says: slow=300ms:leader@3s. 'run:COMMAND@3s' runs a shell command.
 
 Without -s the bench loads the servers in ZOON_SERVER, else the ensemble that runs in ./zoon-ensemble, else the
 installed server or 127.0.0.1:2181. It works below a znode of its own, /zoon-bench-<random>, and deletes that at the
@@ -80,7 +80,7 @@ export function defineBenchCommand() {
     .addOption(slowerOption())
     .option(
       "--fault <fault>",
-      "cause a fault, such as pause:leader@3s, and report what clients suffer; repeatable",
+      "cause a fault, such as pause:leader@3s, and report its effect on clients; may be repeated",
       fault,
     )
     .option("--kill-leader", "the fault kill:leader, half way through the run")

@@ -10,7 +10,7 @@ Without a command it prints the znode and the token, and leads until a signal.
 If leadership is lost, the command gets TERM, and KILL after --grace, so it has ended before another
 candidate can lead. Then this candidate campaigns again, and starts the command again once elected.
 
-Works together with Curator's LeaderSelector on the same path.
+It is compatible with Curator's LeaderSelector on the same path.
 
 ${serversHelp}
 

@@ -11,12 +11,13 @@ import type { NodeAction } from "../servers/control_protocol.ts";
 import { basePortMax, observersMax, votersMax } from "../servers/ensemble_limits.ts";
 
 const more = `
-Servers 1 to N vote, and the observers follow them. Server i takes clients on base port + i - 1
-(2181, 2182 …), followers 100 ports above that and elections 200 above. All ports are on 127.0.0.1
-only. DIR/<id>/ holds each server's zoo.cfg, zoon.pid, zoon.log and data.
+Servers 1 to N vote, and the observers follow them. Server i has the client port base port + i - 1
+(2181, 2182 …). Its quorum port is 100 higher, and its election port 200 higher. All ports are on
+127.0.0.1 only. DIR/<id>/ holds each server's zoo.cfg, zoon.pid, zoon.log and data.
 
-The console, a page for the browser, is on http://127.0.0.1:2480/, which is base port + 299. If that port
-is busy it takes another one. "ready" is followed by its address. With --json there is none: use zoon console.
+The console, a page for the browser, is on http://127.0.0.1:2480/, which is base port + 299. If that
+port is busy it takes another one, and prints the address after "ready". With --json no console is
+started: use "zoon console".
 
 If the directory already holds an ensemble, that one starts again with its own size. --tick-time,
 --set and --base-port change its zoo.cfg files; --fresh replaces it. Ctrl-C or SIGTERM stops all

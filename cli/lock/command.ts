@@ -10,12 +10,12 @@ until a signal.
 
 The lock is released after the command has ended. If it is about to be lost, because no server
 answers any more, the command gets TERM, and KILL after --grace, so it has ended before another
-client can get the lock. This also holds for all that the command has started. One exception: if
-zoon itself gets the signal KILL or STOP, the command continues without the lock once the session
+client can get the lock. The same goes for every process that the command has started. One exception:
+if zoon itself gets the signal KILL or STOP, the command continues without the lock once the session
 has expired.
 
-Works together with Curator's InterProcessMutex (--layout kazoo: with kazoo's Lock) on the same
-path.
+It is compatible with Curator's InterProcessMutex on the same path, or with kazoo's Lock if you give
+--layout kazoo.
 
 ${serversHelp}
 

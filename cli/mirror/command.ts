@@ -11,7 +11,7 @@ It runs until Ctrl-C or SIGTERM, and waits while no server can be reached. The s
 the copy. With --client-port it answers clients that accept a read-only server, such as zoon shell -r.
 
 --config names a zoo.cfg with the keys for TLS and logins between the servers (sslQuorum,
-ssl.quorum.*, quorum.auth.*), and with their server.N lines if they do not tell these to clients.
+ssl.quorum.*, quorum.auth.*), and with their server.N lines if clients cannot read those.
 
 --promote makes the copy an ensemble of its own, which begins in a new epoch. Stop the copying first.
 Clients that reach it before their session times out keep their session. Apache's servers can use

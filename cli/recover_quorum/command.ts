@@ -2,7 +2,7 @@ import { Command } from "@commander-js/extra-typings";
 
 const more = `
 For an ensemble that serves nobody, because most of its servers are lost for good. A server that is
-left goes on alone, and the lost ones are members no more.
+left goes on alone, and the lost ones are removed from the ensemble.
 
 Stop the servers that are left. Name the one that is to go on by its zoo.cfg. If this machine can
 read the data of others that are left, name their data directories, too: the newest data is taken.

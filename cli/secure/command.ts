@@ -15,11 +15,11 @@ At the end it tries each port of each member without a certificate. Exit code 0 
 answers.
 
 To use the certificates of your own authority, put ca.pem, client.pem and a HOST.pem for each server
-into DIR, or name the first two by --ca and --cert. They are only checked.
+into DIR, or name the first two by --ca and --cert. It then checks them, and creates none.
 
 Name the servers as their server.N lines do, since the certificates are made for these names.
 Ctrl-C stops it between two servers. Call it again to continue: it finds the steps that are done.
-Only step 2 cannot be seen on Apache's servers; --step 3 says that it is done.
+On Apache's servers it cannot see whether step 2 is done. If it is, continue with --step 3.
 
 Examples:
   $ zoon secure certs -s zk1:2181,zk2:2181,zk3:2181
@@ -28,7 +28,7 @@ Examples:
 /** `zoon secure`: guides an operator while a running ensemble changes to TLS. */
 export function defineSecureCommand() {
   return withTlsFlags(new Command("secure"))
-    .description("Turn a running ensemble to TLS, step by step, without downtime.")
+    .description("Switch a running ensemble to TLS, step by step, without downtime.")
     .argument("<dir>", "directory of the certificates")
     .option("-s, --server <hosts>", "all servers: host:port,host:port…")
     .option("--secure-port <port>", "port for clients with TLS", whole(1, 65_535), 2281)

@@ -16,8 +16,8 @@ is checked whole before its first line runs. Called as zkCli.sh, it reads and pr
 
 Without -s it uses the servers in the variable ${serversVariable}, else the ensemble that "zoon ensemble"
 runs in ./zoon-ensemble, else the installed server, else localhost:2181. -s comes before the command;
---server works anywhere. Credentials can also come from the variable ${credentialsVariable}, which lists of
-processes do not show.
+--server works anywhere. Credentials can also come from the variable ${credentialsVariable}, which keeps them
+out of the output of ps.
 
 Commands:
   znodes     ls get set edit create stat exists delete deleteall tree find du cp mv
@@ -36,7 +36,7 @@ Scripts:
   begin … commit     the create, set, delete and check lines between are one transaction
   expect PATH DATA   fails unless the znode has this data
   wait PATH          until it exists; or --gone, --data TEXT, --children N, --change
-  # comment          on a line of its own, or at the end where no data can be meant
+  # comment          on a line of its own, or at the end of a line where the command takes no data
 
 A script stops at the first line that fails. With -k it runs all lines, and sends them without
 waiting for the replies. A closed pipe at its output does not stop it. A name that is not set, and a
@@ -49,7 +49,7 @@ register.zk, which joins, waits for the others, and stays a while:
   wait /workers --children 3 --timeout 30s
   sleep 1s
 
-switch.zk, which writes all or nothing, and only if nobody came between:
+switch.zk, which writes all or nothing, and only if nobody has changed /config meanwhile:
   old = get /config
   begin
   check /config \${old.version}
@@ -59,7 +59,7 @@ switch.zk, which writes all or nothing, and only if nobody came between:
   commit
   expect /config green
 
-At the prompt, cd sets the place where relative paths begin, Tab completes, Ctrl-R searches the
+At the prompt, cd sets the znode that relative paths start from, Tab completes, Ctrl-R searches the
 history, and Ctrl-Y puts back what was cut.
 
 Exit code: 0 done, 1 refused or failed, 2 wrong usage, 130 stopped by a signal. 3 means that the reply

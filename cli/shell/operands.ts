@@ -35,7 +35,7 @@ export function versionFlag(of: string) {
 }
 
 export const ifExistsFlag = {
-  "if-exists": { about: "It is no failure if the znode does not exist" },
+  "if-exists": { about: "Succeed even if the znode does not exist" },
 } as const satisfies FlagTable;
 
 export const ifDifferentFlag = {

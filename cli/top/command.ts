@@ -4,8 +4,8 @@ import { withTlsFlags } from "../kit/connect/tls_flags.ts";
 
 const more = `
 It sends the four-letter words srvr, mntr, cons and dirs to each server, Zoon's or Apache's. Without
--s it asks the ensemble that "zoon ensemble" runs in ./zoon-ensemble, if one runs, else
-127.0.0.1:2181. q or Ctrl-C ends it.
+-s it asks the servers in ZOON_SERVER, the ensemble that "zoon ensemble" runs in ./zoon-ensemble, the
+members in the installed zoo.cfg, or else 127.0.0.1:2181. q or Ctrl-C ends it.
 
 If stdout is not a terminal, it measures one interval, prints the result and ends. With --json it
 prints one object per interval.

@@ -18,7 +18,7 @@ export function defineTxnLogCommand() {
     .description("Show or repair a txn log file.")
     .argument("<file>", "a log.<zxid>")
     .option("-d, --dump", "print every txn (default)")
-    .option("-r, --recover", "write FILE.fixed: all txns that can be read, with right checksums")
+    .option("-r, --recover", "write FILE.fixed: all txns that can be read, with correct checksums")
     .option("-y, --yes", "with --recover: do not ask")
     .option("-v, --verbose", "with --recover: print all txns, not only damaged ones")
     .option("-c, --chop", "write FILE.chopped<zxid>, without the txns after --zxid")

@@ -7,8 +7,8 @@ znode and all below it with their data and ACLs, as ordinary txns. Ephemeral zno
 they belonged to a session. Znodes that exist stay as they are, so the same command can continue
 after a failure.
 
-The sequence numbers of "create -s" start from 0 again below a restored znode. If a restored znode
-has that name, such a create fails.
+Sequence counters are restored, so "create -s" continues with the next number. If a counter is too
+high for that, a warning names the znode.
 
 --at takes the state of another moment, and also restores what is missing below a znode that exists.
 ${timesHelp}

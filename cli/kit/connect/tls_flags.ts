@@ -19,12 +19,14 @@ export const passwordVariable = "ZOON_KEY_PASSWORD";
 /** Gives a command the flags `--tls`, `--ca`, `--cert` and `--key`. */
 export function withTlsFlags<C extends CommandUnknownOpts>(command: C): C {
   command
-    .addOption(new Option("--tls", "connect by TLS, to the servers' secure port; the next three imply it"))
+    .addOption(new Option("--tls", "connect by TLS, to the secure port; implied by --ca, --cert and --key"))
     .addOption(
       new Option("--ca <file>", "authority that signed the servers' certificates (default: the system's)"),
     )
     .addOption(new Option("--cert <file>", "certificate of this client, if servers ask for one"))
-    .addOption(new Option("--key <file>", `its key, if in another file; password in ${passwordVariable}`))
+    .addOption(
+      new Option("--key <file>", `key of --cert, if in another file; password in ${passwordVariable}`),
+    )
     .hook("preAction", (_command, action) => {
       const flags: Record<string, unknown> = action.optsWithGlobals();
       for (const [flag, variable] of Object.entries(tlsVariables)) {

@@ -27,7 +27,7 @@ export const lsCommand = defineCommand({
   },
   operands: [{ name: "path", kind: "path", here: true }, oldWatchOperand("ls")],
   details: "A terminal gets the names in columns, and a pipe gets them as [a, b]. " +
-    "On Apache's servers, -l shows containers and TTL znodes as persistent: they do not tell these kinds.",
+    "On Apache's servers, -l shows containers and TTL znodes as persistent: they do not report these kinds.",
   examples: ["ls /", "ls -l /a", "ls -s -w /a", "ls -R /a"],
   check({ flags }) {
     if (flags.long && flags.recursive) {

@@ -21,8 +21,12 @@ const keys = {
 const limitFlags = {
   count: { short: "n", value: "val", about: "Znodes: the server warns in its log when there are more" },
   bytes: { short: "b", value: "val", about: "Bytes of data: the server warns when there are more" },
-  "count-hard": { short: "N", value: "val", about: "Znodes: the server refuses more" },
-  "bytes-hard": { short: "B", value: "val", about: "Bytes of data: the server refuses more" },
+  "count-hard": { short: "N", value: "val", about: "Znodes: with enforceQuota=true the server refuses more" },
+  "bytes-hard": {
+    short: "B",
+    value: "val",
+    about: "Bytes of data: with enforceQuota=true the server refuses more",
+  },
 } as const satisfies FlagTable;
 
 /** @see Apache's SetQuotaCommand */

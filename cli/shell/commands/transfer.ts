@@ -23,7 +23,7 @@ export const exportCommand = defineCommand({
     { name: "file", kind: "text", optional: true },
   ],
   details:
-    "Without a file it goes to standard output. Ephemeral znodes and quotas are left out. Apache's servers do not tell " +
+    "Without a file it goes to standard output. Ephemeral znodes and quotas are left out. Apache's servers do not report " +
     "which znodes are containers or have a TTL, so that is missing in exports from them.",
   examples: ["export /app app.json"],
   rehearse(call, shell) {

@@ -45,12 +45,12 @@ export const waitCommand = defineCommand({
   name: "wait",
   family: "scripts",
   usage: "path [--gone | --change | --data text | --children count] [--timeout time]",
-  about: "Wait until a znode exists, or is as asked",
+  about: "Wait until a znode exists, or meets a condition",
   flags,
   operands: [{ name: "path", kind: "path" }],
   details:
     "It uses watches, and goes on while no server is up. --data and --children can be combined. The exit code is 0 " +
-    "when the znode is as asked, 1 if it is not at the timeout, and 3 if the server could not be asked.",
+    "when the condition is met, 1 if it is still not met at the timeout, and 3 if the server could not be asked.",
   examples: [
     "wait /ready",
     "wait /lock --gone --timeout 30s",

@@ -28,7 +28,7 @@ export const addWatchCommand = defineCommand({
     mode: {
       short: "m",
       value: "mode",
-      about: "PERSISTENT or PERSISTENT_RECURSIVE; also holds for later calls without it",
+      about: "PERSISTENT or PERSISTENT_RECURSIVE; becomes the default for later calls",
       read: readMode,
       choices: Object.keys(modes),
     },

@@ -21,7 +21,7 @@ export function definePurgeCommand() {
     .description("Remove snapshots and txn logs that no newer snapshot needs.")
     .argument("[directories...]", "dataDir; or dataLogDir and dataDir (default: those in zoo.cfg)")
     .option("-n, --keep <count>", "snapshots to keep, at least 3", whole(3, 1_000_000), 3)
-    .option("--older-than <time>", "keep every state since this time, such as 7d")
+    .option("--older-than <time>", "remove only files that no state of this period needs, such as 7d")
     .option("--dry-run", "only print what would be removed")
     .addHelpText("after", more)
     .action(async (directories, flags) => {
