@@ -47,7 +47,7 @@ export type LeaveCause =
   | "other history";
 
 /**
- * What a learner asks of its host. Calls never call the protocol back.
+ * What a learner asks of its host. Calls never call the protocol back, except through `then`.
  *
  * The host writes epochs and txns in the order of the calls, and need not wait for the disk. It sends an ack
  * that can count only when all before it is durable.
@@ -59,10 +59,10 @@ export interface LearnerProtocolEffects {
   acceptEpoch(epoch: number): void;
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void;
   /**
-   * Cuts off the log after `zxid` and loads the tree again.
-   * @returns False if the disk does not have that state.
+   * Cuts off the log after `zxid` and loads the tree again. The host passes on no packet until it has called
+   * `then`, with false if the disk does not have that state.
    */
-  truncate(zxid: Zxid): boolean;
+  truncate(zxid: Zxid, then: (isCut: boolean) => void): void;
   /** Empties the tree: the leader sends all txns from the first one on. */
   startEmpty(): void;
   /**
@@ -70,8 +70,11 @@ export interface LearnerProtocolEffects {
    * complete.
    */
   receiveSnapshot(zxid: Zxid): void;
-  /** Replaces the data on disk by the received tree and the txns after it, durably. @throws {DiskError} */
-  persistSnapshot(): void;
+  /**
+   * Replaces the data on disk by the received tree and the txns after it, durably. The host passes on no
+   * packet until it has called `then`.
+   */
+  persistSnapshot(then: () => void): void;
   /** Applies a txn without logging it: {@link persistSnapshot} makes it durable. */
   applyUnlogged(entry: LoggedEntry): void;
   /** Logs and applies txns of the leader's history. */
@@ -290,15 +293,7 @@ export class LearnerProtocol {
         this.#phase = "catchUp";
         return;
       case PacketType.trunc:
-        if (!this.#effects.truncate(packet.zxid)) {
-          return this.#leave(
-            `it ordered to cut the log back to 0x${zxidToHex(packet.zxid)}, which is not on this disk`,
-            "needs snapshot",
-          );
-        }
-        this.#lastProposed = packet.zxid;
-        this.#phase = "catchUp";
-        return;
+        return this.#truncate(packet.zxid);
       case PacketType.snap:
         this.#isUnlogged = true;
         this.#lastProposed = packet.zxid;
@@ -308,6 +303,17 @@ export class LearnerProtocol {
       default:
         return this.#unexpected(packet);
     }
+  }
+
+  #truncate(zxid: Zxid): void {
+    this.#effects.truncate(zxid, (isCut) => {
+      if (!isCut) {
+        const reason = `it ordered to cut the log back to 0x${zxidToHex(zxid)}, which is not on this disk`;
+        return this.#leave(reason, "needs snapshot");
+      }
+      this.#lastProposed = zxid;
+      this.#phase = "catchUp";
+    });
   }
 
   /** A packet between DIFF, TRUNC or SNAP and UPTODATE. */
@@ -380,16 +386,21 @@ export class LearnerProtocol {
     // log.
     if (this.#epoch > this.#acceptedEpoch) this.#acceptEpoch();
     if (this.#isUnlogged) {
-      this.#effects.persistSnapshot();
-      this.#isUnlogged = false;
-    } else if (this.#committed > 0) {
-      this.#effects.logAndApply(this.#proposed.splice(0, this.#committed));
-      this.#committed = 0;
+      return this.#effects.persistSnapshot(() => {
+        this.#isUnlogged = false;
+        this.#ackNewLeader();
+      });
     }
+    if (this.#committed > 0) this.#effects.logAndApply(this.#proposed.splice(0, this.#committed));
+    this.#committed = 0;
+    this.#ackNewLeader();
+  }
+
+  #ackNewLeader(): void {
     assert(this.#committed === 0 && !this.#isUnlogged, "the leader's history is written before its epoch");
     this.#effects.beginEpoch(this.#epoch);
     this.#phase = "upToDate";
-    this.#effects.sendAck(packet.zxid);
+    this.#effects.sendAck(makeZxid(this.#epoch, 0));
   }
 
   #onUpToDate(packet: QuorumPacket): void {

@@ -173,6 +173,8 @@ const heldBytesKept = 64 * 1024;
 export class PacketSplitter {
   /** Largest size of a packet in bytes. A larger one ends the stream. */
   packetBytesMax = Infinity;
+  /** While set, the handler gets no packet. The first {@link push} after it brings those that waited. */
+  isHeld = false;
   readonly #dataBytesMax: number;
   readonly #packet = new QuorumPacket();
   readonly #held = new HeldBytes(heldBytesKept);
@@ -215,6 +217,7 @@ export class PacketSplitter {
     let at = start;
     try {
       while (!this.#stopped) {
+        if (this.isHeld) return at;
         if (this.#raw !== null) {
           at += this.#raw.push(bytes, at, end);
           if (!this.#raw.done) return at;

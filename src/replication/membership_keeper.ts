@@ -1,4 +1,4 @@
-import type { Disk } from "../base/disk.ts";
+import { type Disk, diskErrorOf } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
 import type { ElectionMembership } from "../consensus/election_host.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
@@ -19,8 +19,22 @@ import {
 } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
 import type { Quorum, ServerId } from "../quorum/quorum.ts";
+import { type DiskWork, runNow, type WorkDone } from "../storage/disk_work.ts";
 import { DynamicConfig } from "../storage/dynamic_config.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
+
+export interface MembershipKeeperParts {
+  readonly self: ServerId;
+  readonly config: EnsembleConfig;
+  /** Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
+  readonly zooCfg: string | undefined;
+  readonly disk: Disk;
+  readonly logger: Logger;
+  /** See `Database.writeOtherFiles`. */
+  write(work: DiskWork, holdsLog: boolean, done: WorkDone): void;
+  /** The disk did not take a proposed membership. It counts until the next start, but must not be acked. */
+  onRefused(): void;
+}
 
 /**
  * The members of the ensemble, as one server knows them: the committed membership, and a newer one that was
@@ -33,12 +47,13 @@ export class MembershipKeeper {
   readonly isChangeable: boolean;
   /** This server's own line says `0.0.0.0` or the like. It goes on to listen so once it knows its address. */
   readonly listensOnAllAddresses: boolean;
+  readonly #parts: MembershipKeeperParts;
   readonly #self: ServerId;
   readonly #logger: Logger;
   readonly #files: DynamicConfig | null;
   #committed: Membership;
   #lastSeen: Membership;
-  /** The last seen membership is on disk, so the next start knows it. */
+  /** The last seen membership is on disk or on its way there, so the next start knows it. */
   #isLastSeenKept = true;
   /**
    * The membership in the data, while it is unknown if data and zoo.cfg belong to the same ensemble. Null
@@ -51,17 +66,9 @@ export class MembershipKeeper {
    */
   #ownLast: EnsembleMember | undefined;
 
-  /** @param zooCfg Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
-  constructor(
-    options: {
-      readonly self: ServerId;
-      readonly config: EnsembleConfig;
-      readonly zooCfg: string | undefined;
-      readonly disk: Disk;
-      readonly logger: Logger;
-    },
-  ) {
+  constructor(options: MembershipKeeperParts) {
     const { self, config, zooCfg, disk, logger } = options;
+    this.#parts = options;
     this.#self = self;
     this.#logger = logger;
     this.isChangeable = config.reconfigEnabled;
@@ -152,12 +159,15 @@ export class MembershipKeeper {
    * ensemble, whose servers cannot be reached. In that case it counts only once another server sends an older
    * membership: that server has not heard of the newer one, so its quorum may be too small.
    *
-   * @throws {DiskError} It counts all the same, until the next start.
+   * It blocks, as the server is starting. After a disk error the membership counts until the next start.
    */
   remember(membership: Membership, isSetByOperator: boolean): void {
     if (!this.isChangeable || membership.version <= this.#lastSeen.version) return;
-    if (isSetByOperator) this.#remembered = membership;
-    else this.propose(membership);
+    if (isSetByOperator) return void (this.#remembered = membership);
+    this.#lastSeen = membership;
+    const error = diskErrorOf(() => this.#files && runNow(this.#files.proposing(membership)));
+    this.#isLastSeenKept = error === null;
+    this.#logError(error);
   }
 
   /**
@@ -177,21 +187,16 @@ export class MembershipKeeper {
     this.#files?.backUp();
   }
 
-  /**
-   * A newer membership was proposed. It counts from now on, durably.
-   *
-   * @throws {DiskError} It counts until the next start, so its txn must not be acked.
-   */
+  /** A newer membership was proposed. It counts from now on, and is durable before the next txn. */
   propose(membership: Membership): void {
     if (!this.isChangeable || membership.version < this.#lastSeen.version) return;
     this.#setLastSeen(membership);
   }
 
   /**
-   * Takes the leader's membership as the last seen one, durably. A proposed one that the leader does not know
-   * was never committed, and is forgotten together with its txn. (QuorumPeer.setLastSeenQuorumVerifier)
-   *
-   * @throws {DiskError} It counts until the next start, so NEWLEADER must not be acked.
+   * Takes the leader's membership as the last seen one, durably before the next epoch. A proposed one that
+   * the leader does not know was never committed, and is forgotten together with its txn.
+   * (QuorumPeer.setLastSeenQuorumVerifier)
    */
   adopt(membership: Membership): void {
     const { version } = membership;
@@ -201,15 +206,15 @@ export class MembershipKeeper {
     if (!this.isChanging) return;
     this.#lastSeen = this.#committed;
     this.#isLastSeenKept = true;
-    this.#files?.withdraw();
+    this.#keepLastSeen(this.#files?.withdrawing());
   }
 
   /**
    * A membership is committed. From now on only this one counts.
    *
+   * Its files are written in the background. Without them, the next start finds it in the txn log.
+   *
    * @returns True if it is new.
-   * @throws {DiskError} It counts all the same. At worst the next start finds the old one, and this one as
-   *   proposed.
    */
   commit(membership: Membership): boolean {
     if (!this.isChangeable || membership.version <= this.#committed.version) return false;
@@ -226,9 +231,14 @@ export class MembershipKeeper {
       voters: votersOf(membership).map(({ id }) => id).join(", "),
       servers: membership.servers.length,
     });
-    // Before the commit, because a stop between the two must not leave only the older one on disk.
-    if (remembered !== null && remembered.version > this.#lastSeen.version) this.#setLastSeen(remembered);
-    this.#files?.commit(membership, !this.isChanging);
+    const newer = remembered !== null && remembered.version > this.#lastSeen.version ? remembered : null;
+    if (newer !== null) [this.#lastSeen, this.#isLastSeenKept] = [newer, true];
+    if (this.#files === null) return true;
+    const work = committing(this.#files, membership, newer, !this.isChanging);
+    this.#parts.write(work, false, (error) => {
+      if (error !== null && this.#lastSeen === newer) this.#isLastSeenKept = false;
+      this.#logError(error);
+    });
     return true;
   }
 
@@ -276,15 +286,40 @@ export class MembershipKeeper {
     });
   }
 
-  /** @throws {DiskError} */
   #setLastSeen(membership: Membership): void {
     // The same version again means that the disk refused it the first time.
     if (membership.version === this.#lastSeen.version && this.#isLastSeenKept) return;
     this.#lastSeen = membership;
-    this.#isLastSeenKept = false;
-    this.#files?.propose(membership);
     this.#isLastSeenKept = true;
+    this.#keepLastSeen(this.#files?.proposing(membership));
   }
+
+  #keepLastSeen(work: DiskWork | undefined): void {
+    if (work === undefined) return;
+    const membership = this.#lastSeen;
+    this.#parts.write(work, true, (error) => {
+      if (error === null) return;
+      if (this.#lastSeen === membership && this.isChanging) this.#isLastSeenKept = false;
+      this.#logError(error);
+      this.#parts.onRefused();
+    });
+  }
+
+  #logError(error: Error | null): void {
+    if (error === null) return;
+    this.#logger.error("The new membership cannot be written to disk", { error: error.message });
+  }
+}
+
+/** @param newer A proposed membership that is not on disk yet. A crash must not leave only the older one. */
+function* committing(
+  files: DynamicConfig,
+  membership: Membership,
+  newer: Membership | null,
+  isLast: boolean,
+): DiskWork {
+  if (newer !== null) yield* files.proposing(newer);
+  yield* files.committing(membership, isLast);
 }
 
 function hasWildcard(server: EnsembleMember | undefined): boolean {

@@ -197,6 +197,20 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     if (!this.#closed) this.socket.resume();
   }
 
+  /** Like {@link pause}, but the packets that were read already wait, too. */
+  hold(): void {
+    this.#splitter.isHeld = true;
+    this.pause();
+  }
+
+  /** Ends a {@link hold}, and handles the packets that waited. */
+  release(): void {
+    if (!this.#splitter.isHeld) return;
+    this.#splitter.isHeld = false;
+    this.resume();
+    this.onData(new Uint8Array(0));
+  }
+
   /** A tree follows, not a packet. */
   expectTree(consumer: RawConsumer): void {
     this.#splitter.expectRaw(consumer);

@@ -30,6 +30,8 @@ export class EnsembleServer implements RunningServer {
   readonly #phases: Phases;
   readonly #recovered: Recovered;
   #stopped: Promise<void> | null = null;
+  /** Set while a stop waits for the disk. */
+  #endStop: (() => void) | null = null;
 
   /** @throws {RecoveryError | CorruptLogError | DiskError} */
   constructor(config: ServerConfig, ensemble: EnsembleConfig, world: ServerEnvironment, dirs: DataDirs) {
@@ -78,8 +80,14 @@ export class EnsembleServer implements RunningServer {
     return this.#stopped ??= new Promise((resolve) =>
       this.#phases.finishWrites(() => {
         this.#phases.stop("the server stops");
-        this.#core.stop();
-        resolve();
+        this.#core.closePorts();
+        const end = this.#endStop = () => {
+          if (this.#endStop === null) return;
+          this.#endStop = null;
+          this.#core.stop();
+          resolve();
+        };
+        this.#core.database.whenAtRest(end);
       })
     );
   }
@@ -88,5 +96,6 @@ export class EnsembleServer implements RunningServer {
     this.#core.closePorts();
     this.#phases.stop("the server fails");
     this.#failed.resolve(error);
+    if (this.#endStop !== null) this.#core.world.clock.endOfTurn(this.#endStop);
   }
 }

@@ -37,6 +37,8 @@ export interface Participation<Peer> {
   role?: LeaderRole | LearnerRole;
   /** True from its end until the log has written everything and all of it is applied. */
   isEnding?: boolean;
+  /** `peer.finish` was called. */
+  isFinished?: boolean;
   /**
    * The disk has refused txns that other servers may have. Their fate is unknown here, so no client can be
    * held.
@@ -84,9 +86,16 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   /** @param zooCfg Its absolute path, if changes of the membership are stored beside it. */
   constructor(parts: PhasesParts, zooCfg?: string) {
     const { self, core, ensemble } = this.parts = parts;
-    const { disk, logger } = core.world;
     this.core = core;
-    const members = this.members = new MembershipKeeper({ self, config: ensemble, zooCfg, disk, logger });
+    const members = this.members = new MembershipKeeper({
+      self,
+      config: ensemble,
+      zooCfg,
+      disk: core.disk,
+      logger: core.world.logger,
+      write: (work, holdsLog, done) => core.database.writeOtherFiles(work, holdsLog, done),
+      onRefused: () => this.reconfiguration.onRefused(),
+    });
     this.network = new MemberNetwork(core.world, ensemble, () => members.hosts);
     this.reconfiguration = new Reconfiguration(
       { ...parts, members, network: this.network.withoutLogins },
@@ -205,10 +214,10 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   #maybeFinish(): void {
     const { participation, core: { database } } = this;
     const isDue = participation === null ? database.hasLostTxns : participation.isEnding;
-    if (!isDue || this.isStopped || database.log.hasFailed) return;
+    if (!isDue || this.isStopped || database.log.hasFailed || database.isChanging) return;
     if (database.log.isBusy && (database.hasLostTxns || !this.goesOnWithoutDisk)) return;
     try {
-      participation?.peer.finish();
+      if (!participation?.isFinished) participation?.peer.finish();
       if (database.hasLostTxns) {
         this.readOnly.end();
         database.reload();
@@ -216,6 +225,11 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
       }
     } catch (error) {
       return this.onFatal(error as Error);
+    }
+    if (participation !== null) {
+      participation.isFinished = true;
+      // A tree that was loaded again waits for its fsyncs.
+      if (database.log.isBusy && !this.goesOnWithoutDisk) return;
     }
     this.participation = null;
     this.onEnded();

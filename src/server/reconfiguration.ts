@@ -1,4 +1,3 @@
-import { diskErrorOf } from "../base/disk.ts";
 import type { Network } from "../base/network.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
@@ -81,7 +80,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     const membership = text === "" ? null : this.#members.read(text, self);
     if (membership === null) return;
     const isSetByOperator = dynamicFile === undefined && keptBeside !== undefined;
-    this.#write(() => this.#members.remember(membership, isSetByOperator));
+    this.#members.remember(membership, isSetByOperator);
   }
 
   /** Writes the membership to `/zookeeper/config`, without a txn. Needed after the tree was loaded. */
@@ -103,7 +102,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     if (!this.#members.isChangeable) return false;
     const membership = this.#members.read(text, from);
     if (membership === null || membership.version <= this.#members.committed.version) return false;
-    this.#write(() => this.#members.commit(membership));
+    this.#members.commit(membership);
     this.showInTree();
     return true;
   }
@@ -111,6 +110,13 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   /** A leader was elected, which may be this server. */
   onElected(): void {
     this.#leaderConfig = null;
+  }
+
+  /** The disk did not take a proposed membership. */
+  onRefused(): void {
+    this.showInTree();
+    this.#host.onDiskFailed();
+    this.#host.scheduleEnd("the new membership cannot be written to disk");
   }
 
   // As leader.
@@ -165,12 +171,8 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   onReconfigProposed({ membership }: Proposal): void {
-    // The proposal is sent already, so it counts even without its file.
-    const isDurable = this.#write(() => this.#members.propose(membership!));
+    this.#members.propose(membership!);
     this.#host.onMembershipChanged();
-    if (isDurable) return;
-    this.#host.onDiskFailed();
-    this.#host.scheduleEnd("the new membership cannot be written to disk");
   }
 
   onReconfigCommitted({ zxid }: Proposal): ServerId {
@@ -219,7 +221,6 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
 
   // As follower or observer.
 
-  /** @throws {DiskError} Then NEWLEADER must not be acknowledged. */
   onLeaderConfig(text: string): void {
     if (!this.#members.isChangeable) return;
     this.#leaderConfig = text;
@@ -238,10 +239,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.showInTree();
   }
 
-  /**
-   * Commits need the quorum of a proposed membership, too.
-   * @throws {DiskError} Then its txn must not be acknowledged.
-   */
+  /** Commits need the quorum of a proposed membership, too. */
   onProposal(entry: LoggedEntry): void {
     const membership = this.#members.proposedBy(entry, this.#host.leaderId);
     if (membership === null) return;
@@ -262,20 +260,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   #commit(membership: Membership | null): void {
-    if (membership !== null) this.#write(() => this.#members.commit(membership));
+    if (membership !== null) this.#members.commit(membership);
     this.#host.onMembershipChanged();
-  }
-
-  /**
-   * Writes files, and logs a disk error. A committed membership is valid even without its file, as the next
-   * start finds it in the txn log.
-   *
-   * @returns False after a disk error.
-   */
-  #write(run: () => void): boolean {
-    const error = diskErrorOf(run);
-    const { logger } = this.#parts.core.world;
-    if (error) logger.error("The new membership cannot be written to disk", { error: error.message });
-    return error === null;
   }
 }

@@ -26,13 +26,13 @@ interface ServerParts {
   readonly clock: Clock;
   readonly hub: ClientHub;
   readonly tree: DataTree;
-  readonly snapshots: Database["snapshots"];
+  readonly database: Database;
 }
 
 /**
  * @returns The chores of a server with a disk: it expires sessions, deletes containers and purges old files.
  */
-export function serverChores({ config, clock, hub, tree, snapshots }: ServerParts): Chore[] {
+export function serverChores({ config, clock, hub, tree, database }: ServerParts): Chore[] {
   const { purge } = config.storage;
   const reaper = new Reaper(tree, config.tree.containers, hub, clock.monotonicMs());
   const chores: Chore[] = [
@@ -45,7 +45,9 @@ export function serverChores({ config, clock, hub, tree, snapshots }: ServerPart
     },
     agingChore(hub.metrics),
   ];
-  return purge === undefined ? chores : [...chores, purgeChore(purge, { clock, hub, snapshots })];
+  if (purge === undefined) return chores;
+  const { everyMs, run } = purgeChore(purge, { clock, hub, snapshots: database.snapshots });
+  return [...chores, { everyMs, run: (nowMs, lateMs) => database.isChanging || run(nowMs, lateMs) }];
 }
 
 export function purgeChore(

@@ -2,6 +2,7 @@ import { ServerMetrics } from "../metrics/server_metrics.ts";
 import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
 import type { EnsembleStatus } from "../admin/status_view.ts";
 import { tlsLines } from "../admin/words/tls_lines.ts";
+import type { Disk } from "../base/disk.ts";
 import { LimitedLog } from "../base/limited_log.ts";
 import type { Logger } from "../base/log.ts";
 import type { PortSharing } from "../base/network.ts";
@@ -63,6 +64,8 @@ export class ServerCore {
   readonly config: ServerConfig;
   readonly world: ServerEnvironment;
   readonly dirs: DataDirs;
+  /** The disk of {@link world}, with its fsyncs timed. */
+  readonly disk: Disk;
   readonly metrics = new ServerMetrics();
   readonly tree: DataTree;
   readonly treeSize: TreeSize;
@@ -118,6 +121,7 @@ export class ServerCore {
     const { tree, metrics, hub } = this;
     const { packerFor } = world;
     const fsyncs = new FsyncTimer(disk);
+    this.disk = fsyncs.disk;
     this.database = makeDatabase(
       { config, disk: fsyncs.disk, dirs, tree, logger, clock, random, metrics, trace, packerFor },
       options.databaseUser ?? hub,
@@ -195,9 +199,9 @@ export class ServerCore {
 
   /** Starts what is to be done at intervals. */
   startHousekeeping(recovered: Recovered): void {
-    const { config: { storage }, world: { clock }, database: { snapshots }, hub, tree } = this;
-    const chores = serverChores({ config: this.config, clock, hub, tree, snapshots });
-    snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
+    const { config: { storage }, world: { clock }, database, hub, tree } = this;
+    const chores = serverChores({ config: this.config, clock, hub, tree, database });
+    database.snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
     this.#housekeeping = new Housekeeping(clock, [
       ...chores,
       ...this.sickness.chores(),

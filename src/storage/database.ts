@@ -1,5 +1,5 @@
 import { assert } from "../base/assert.ts";
-import { type DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
+import { DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
 import { limits } from "../base/limits.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
@@ -10,19 +10,20 @@ import type { DataSummary } from "../protocol/data_summary.ts";
 import { txnHeaderBytes } from "../protocol/txn.ts";
 import { counterOf, epochOf, makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { DataTree } from "../tree/data_tree.ts";
-import { truncateLogs } from "./log/cut_logs.ts";
+import { DiskQueue, type DiskWork, runLater, runNow, type WorkDone } from "./disk_work.ts";
+import { truncatingLogs } from "./log/cut_logs.ts";
 import { DataRecord } from "./recovery/data_record.ts";
-import { removeDoubt, writeDoubt } from "./recovery/doubt.ts";
+import { removingDoubt, writingDoubt } from "./recovery/doubt.ts";
 import { type EpochName, raiseEpochs } from "./recovery/epoch_files.ts";
 import { CorruptLogError, isDamage, NoDatabaseError, RecoveryError } from "./errors.ts";
 import { fingerprintOf } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summaryOf } from "./recovery/inspect.ts";
 import type { Compression } from "./file_names.ts";
 import { openHistory } from "./log/log_history.ts";
-import { findReplaced, moveAllBut, MovedFiles, movedName } from "./recovery/moved_files.ts";
+import { findReplaced, MovedFiles, movedName, movingAllBut } from "./recovery/moved_files.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
-import { fsyncDataDirectory, prepareDataDirectory, removeInitializeFiles } from "./recovery/prepare.ts";
+import { fsyncingDataDirectory, prepareDataDirectory, removeInitializeFiles } from "./recovery/prepare.ts";
 import { ServerLog, type ServerLogParts, type ServerLogUser } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
@@ -80,6 +81,7 @@ export class Database {
   readonly snapshots: SnapshotKeeper;
   readonly committedLog: CommittedLog;
   readonly #parts: DatabaseParts;
+  readonly #user: DatabaseUser;
   readonly #record: DataRecord;
   #damage: Verdict | null = null;
   #isLoaded = false;
@@ -89,9 +91,14 @@ export class Database {
   #isDeclaredNew = false;
   /** The tree of a leader that is arriving. */
   #received: ReceivedSnapshot | null = null;
+  /** Set while a leader's order changes the files: in between they add up to no state worth telling. */
+  #summaryBeforeChange: DataSummary | null = null;
+  /** For files that have no order with the txns. */
+  readonly #otherFiles = new DiskQueue();
 
   constructor(parts: DatabaseParts, user: DatabaseUser) {
     this.#parts = parts;
+    this.#user = user;
     const { config, tree } = parts;
     const { storage } = config;
     this.tree = tree;
@@ -151,6 +158,7 @@ export class Database {
 
   /** What this server tells others of its data. */
   get summary(): DataSummary {
+    if (this.#summaryBeforeChange !== null) return this.#summaryBeforeChange;
     const { plannedEpochs: epochs, isAcceptedKnown, stored } = this.#record;
     const zxid = this.#lastZxid;
     const state = zxid === 0 && epochs.currentEpoch === 0 ? "empty" : "whole";
@@ -169,6 +177,11 @@ export class Database {
 
   get #lastZxid(): Zxid {
     return Math.max(0, this.log.lastZxid);
+  }
+
+  /** True during {@link truncate} and {@link replaceByTree}. Nothing else may use the data or its files. */
+  get isChanging(): boolean {
+    return this.#summaryBeforeChange !== null;
   }
 
   /** True if the tree has txns that wait for this server's disk. */
@@ -199,34 +212,10 @@ export class Database {
    * @throws {RecoveryError | CorruptLogError | DiskError}
    */
   load(beforeFirstSnapshot?: () => void): Recovered {
-    const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#parts;
-    const isMember = ensemble !== undefined;
-    const isFirst = !this.#isLoaded;
-    const isNew = this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember });
-    let recovered = this.#damage === null ? this.#inspect(isMember) : noData;
-    if (recovered.lastZxid === 0 && recovered.snapshotZxid === null && !storage.createDatabase && !isNew) {
-      if (!isMember) throw new NoDatabaseError(noDatabase(dirs.snapshots));
-      recovered = noData;
-    }
-    const isUsable = recovered !== noData;
-    if (!isUsable) {
-      tree.clear();
-      tree.lastProcessedZxid = untrustedZxid;
-      this.committedLog.clear(untrustedZxid);
-    }
-    const { digest, sessions } = tree;
-    trace?.({ kind: "load", zxid: recovered.lastZxid, from: "disk", digest, sessions: sessions.size });
-    if (storage.forceSync && isUsable) {
-      fsyncDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
-      trace?.({ kind: "durable", zxid: recovered.lastZxid });
-    }
-    this.log.continueAfter(recovered.lastZxid);
-    if (!isNew) checkNearbyData(disk, dirs, { ...recovered, isMember }, logger);
-    if (recovered.snapshotZxid === null && isUsable) {
-      beforeFirstSnapshot?.();
-      this.snapshots.takeNow();
-    }
-    if (!isFirst || !isMember) return recovered;
+    const { config: { ensemble }, disk, dirs, trace } = this.#parts;
+    const recovered = this.#read();
+    runNow(this.#makingDurable(recovered, beforeFirstSnapshot));
+    if (ensemble === undefined) return recovered;
     const { epochs, isAcceptedKnown } = this.#record;
     if (this.#damage === null && isAcceptedKnown) raiseEpochs(disk, dirs.snapshots, epochs);
     if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
@@ -234,6 +223,40 @@ export class Database {
     // The files may name no txn: Apache wrote them, or they were damaged.
     this.#noteEnd();
     return recovered;
+  }
+
+  /** Reads the state from the disk. {@link #makingDurable} must follow before any of it is acknowledged. */
+  #read(): Recovered {
+    const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#parts;
+    const isMember = ensemble !== undefined;
+    const isNew = this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember });
+    let recovered = this.#damage === null ? this.#inspect(isMember) : noData;
+    if (recovered.lastZxid === 0 && recovered.snapshotZxid === null && !storage.createDatabase && !isNew) {
+      if (!isMember) throw new NoDatabaseError(noDatabase(dirs.snapshots));
+      recovered = noData;
+    }
+    if (recovered === noData) {
+      tree.clear();
+      tree.lastProcessedZxid = untrustedZxid;
+      this.committedLog.clear(untrustedZxid);
+    }
+    const { digest, sessions } = tree;
+    trace?.({ kind: "load", zxid: recovered.lastZxid, from: "disk", digest, sessions: sessions.size });
+    this.log.continueAfter(recovered.lastZxid);
+    if (!isNew) checkNearbyData(disk, dirs, { ...recovered, isMember }, logger);
+    return recovered;
+  }
+
+  *#makingDurable(recovered: Recovered, beforeFirstSnapshot?: () => void): DiskWork {
+    const { config, disk, dirs, trace } = this.#parts;
+    if (recovered === noData) return;
+    if (config.storage.forceSync) {
+      yield* fsyncingDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
+      trace?.({ kind: "durable", zxid: recovered.lastZxid });
+    }
+    if (recovered.snapshotZxid !== null) return;
+    beforeFirstSnapshot?.();
+    yield* this.snapshots.takingAtOnce();
   }
 
   /** Loads the tree, and takes the verdict. @throws If the data of a standalone server is damaged. */
@@ -289,13 +312,6 @@ export class Database {
     return this.#parts.config.storage.forceSync ? Math.max(0, this.log.durableZxid) : 0;
   }
 
-  /** Writes an epoch, durably and blocking. @throws {DiskError} The epoch is unchanged then. */
-  saveEpoch(name: EpochName, epoch: number): void {
-    assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with whole data");
-    this.#record.saveEpoch(name, epoch, this.#loggedZxidFor(name));
-    this.#onEpochSaved(name);
-  }
-
   /**
    * Writes an epoch without blocking, behind the txns that were appended. {@link acceptedEpoch} and
    * {@link currentEpoch} show it at once, and the old one again after an error.
@@ -338,7 +354,21 @@ export class Database {
   }
 
   hearOf(zxid: Zxid): void {
-    this.#record.hearOf(zxid);
+    this.#record.hearOf(zxid, this.#otherFiles);
+  }
+
+  /**
+   * Writes files that are no part of the data, such as the membership, in the order of the calls.
+   *
+   * @param holdsLog Later txns and epochs wait for this work, and are refused if it fails.
+   */
+  writeOtherFiles(work: DiskWork, holdsLog: boolean, done: WorkDone): void {
+    let failure: DiskError | null = null;
+    this.#otherFiles.add(work, (error) => {
+      if (error instanceof DiskError) failure = error;
+      done(error);
+    });
+    if (holdsLog) this.log.add({ run: (end) => this.#otherFiles.add(null, () => end(failure)), onEnd() {} });
   }
 
   /** The data here is that of a leader. */
@@ -372,15 +402,41 @@ export class Database {
     this.committedLog.appendKept(entry);
   }
 
-  /** Loads the tree from disk again. @throws {RecoveryError | CorruptLogError | DiskError} */
+  /**
+   * Loads the tree from disk again. The log is busy until all that was read is durable.
+   *
+   * @throws {RecoveryError | CorruptLogError | DiskError}
+   */
   reload(): void {
-    this.#closeLog();
+    this.#releaseFiles();
     this.hasLostTxns = false;
-    try {
-      this.load();
-    } finally {
-      this.log.reopen();
-    }
+    const recovered = this.#read();
+    this.#addStep(this.#makingDurable(recovered), (error) => {
+      if (error instanceof DiskError) this.#user.onFatal(error);
+    });
+  }
+
+  /** Runs work in its place among the txns and epochs. A disk error before it is its error, too. */
+  #addStep<Result>(work: DiskWork<Result>, done: WorkDone<Result>): void {
+    let outcome: Parameters<WorkDone<Result>> = [null];
+    this.log.add({
+      run: (end) =>
+        runLater(work, (...ended) => {
+          outcome = ended;
+          end(ended[0] instanceof DiskError ? ended[0] : null);
+        }),
+      onEnd: (error) => error === null ? done(...outcome) : done(error),
+    });
+  }
+
+  /** Sets {@link isChanging}. @returns What ends that, and then calls `done`. */
+  #beginChange<Result>(done: WorkDone<Result>): WorkDone<Result> {
+    assert(!this.#isServing && !this.isChanging, "a leader changes data only before clients are served");
+    this.#summaryBeforeChange = this.summary;
+    return (error, result) => {
+      this.#summaryBeforeChange = null;
+      done(error, result);
+    };
   }
 
   /**
@@ -388,33 +444,34 @@ export class Database {
    *
    * @param leader The leader's data, if it tells. If that has these txns, it only sends them again, and no
    *   copy is kept.
-   * @returns False if the disk does not have the state at `zxid`, or is damaged. Then this server needs a
-   *   leader's snapshot.
-   * @throws {RecoveryError | CorruptLogError | DiskError}
+   * @param done Gets false if the disk does not have the state at `zxid`, or is damaged. Then this server
+   *   needs a leader's snapshot.
    */
-  truncate(zxid: Zxid, leader?: HistoryUpTo): boolean {
-    assert(!this.#isServing, "nothing is cut off while clients are served");
-    const { config, logger, trace } = this.#parts;
+  truncate(zxid: Zxid, leader: HistoryUpTo | undefined, done: WorkDone<boolean>): void {
+    this.#addStep(this.#truncating(zxid, leader), this.#beginChange(done));
+  }
+
+  *#truncating(zxid: Zxid, leader: HistoryUpTo | undefined): DiskWork<boolean> {
+    const { config: { limits: { fieldBytesMax: entryBytesMax } }, logger, trace } = this.#parts;
     const isSentAgain = leader !== undefined && answerOf(allCommitted(this.summary), leader) === "contains";
-    this.#record.forgetTxnsAfter(zxid);
-    this.#closeLog();
+    this.#releaseFiles();
+    yield* this.#record.forgettingTxnsAfter(zxid);
     const moved = isSentAgain ? undefined : this.#moveReplaced();
     try {
-      if (!truncateLogs(this.#parts, zxid, { entryBytesMax: config.limits.fieldBytesMax, moved })) {
-        return false;
-      }
+      if (!(yield* truncatingLogs(this.#parts, zxid, { entryBytesMax, moved }))) return false;
       trace?.({ kind: "truncate", zxid });
-      // Where logs overlap, as after a restored backup, others may have the same txns.
-      for (let loaded = this.load(); loaded.lastZxid > zxid; loaded = this.load()) {
-        this.log.cut(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
+      for (;;) {
+        const loaded = this.#read();
+        yield* this.#makingDurable(loaded);
+        if (loaded.lastZxid <= zxid) return this.#damage === null;
+        // Where logs overlap, as after a restored backup, others may have the same txns.
+        yield* this.log.cutting(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
       }
-      return this.#damage === null;
     } catch (error) {
       if (!(error instanceof CorruptLogError)) throw error;
       logger.error("The txn log cannot be truncated, as it is damaged", { error: error.message });
       return false;
     } finally {
-      this.log.reopen();
       if (moved !== undefined) this.#tellOfOldTxns(moved);
     }
   }
@@ -439,45 +496,56 @@ export class Database {
    * deleted: if the ensemble has lost data, they may be the last copy. A crash leaves the new state or the
    * old one, perhaps without txns that the leader lacks. It leaves a doubt (doubt.ts) instead if the old
    * state does not lead to the new one, or if txns followed the leader's tree.
-   *
-   * @throws {DiskError}
    */
-  replaceByTree({ data, replaces }: LeaderData): void {
-    const { disk, dirs, tree, logger, trace } = this.#parts;
-    const { lastProcessedZxid: zxid } = tree;
-    assert(!this.#isServing && zxid >= 0, "a leader's tree replaces data only before clients are served");
-    const received = this.#received;
-    const txns = received?.txns ?? [];
-    // If this fails, nothing has changed.
-    received?.complete();
-    this.#received = null;
-    const damage = this.#damage;
+  replaceByTree(leader: LeaderData, done: WorkDone): void {
+    const { tree, log } = this;
+    assert(tree.lastProcessedZxid >= 0, "the tree has come from a leader");
+    const end = this.#beginChange(done);
+    const txns = this.#received?.txns ?? [];
+    const { data, replaces } = leader;
     const lost = data !== undefined && (replaces || this.#isDeclaredNew) ? givenUp(this.summary, data) : null;
-    const isDoubted = damage !== null || replaces;
-    if (isDoubted) writeDoubt(disk, dirs, !replaces && damage!.isExact ? damage!.had : null);
-    this.#record.forgetTxnsAfter(zxid, data === undefined ? [] : replaces ? data.history : undefined);
-    this.#closeLog();
     const moved = this.#moveReplaced();
-    const writeSnapshot = () =>
-      received === null ? this.snapshots.takeNow() : this.snapshots.publish(received);
-    try {
-      if (!isDoubted && txns.length === 0 && this.#cutForTree(moved)) {
-        writeSnapshot();
-        moveAllBut(zxid, disk, dirs, moved);
-      } else {
-        if (!isDoubted) writeDoubt(disk, dirs, this.#lastZxid);
-        moveAllBut(null, disk, dirs, moved);
-        writeSnapshot();
+    this.#addStep(this.#replacingSnapshots(leader, moved), (error) => {
+      if (error !== null) return end(error);
+      for (const entry of txns) {
+        log.append(entry.bytes, entry.start, entry.end, entry.zxid);
+        this.remember(entry);
       }
-    } finally {
-      this.log.reopen();
+      this.#addStep(this.#endingReplacement(moved, lost), end);
+    });
+  }
+
+  /** Leaves the snapshot of the leader's tree as the only data. */
+  *#replacingSnapshots({ data, replaces }: LeaderData, moved: MovedFiles): DiskWork {
+    const { disk, dirs, tree: { lastProcessedZxid: zxid } } = this.#parts;
+    const received = this.#received;
+    // If this fails, nothing has changed.
+    if (received !== null) yield* received.completing();
+    this.#received = null;
+    this.#releaseFiles();
+    const damage = this.#damage;
+    const isDoubted = damage !== null || replaces;
+    if (isDoubted) yield* writingDoubt(disk, dirs, !replaces && damage!.isExact ? damage!.had : null);
+    const history = data === undefined ? [] : replaces ? data.history : undefined;
+    yield* this.#record.forgettingTxnsAfter(zxid, history);
+    const writingSnapshot = received ? this.snapshots.publishing(received) : this.snapshots.takingAtOnce();
+    if (!isDoubted && !received?.txns.length && (yield* this.#cuttingForTree(moved))) {
+      yield* writingSnapshot;
+      yield* movingAllBut(zxid, disk, dirs, moved);
+    } else {
+      if (!isDoubted) yield* writingDoubt(disk, dirs, this.#lastZxid);
+      yield* movingAllBut(null, disk, dirs, moved);
+      yield* writingSnapshot;
     }
     const snapshotZxid = received?.zxid ?? zxid;
     this.committedLog.clear(snapshotZxid);
     this.log.continueAfter(snapshotZxid);
-    this.log.appendNow(txns);
-    for (const entry of txns) this.remember(entry);
-    removeDoubt(disk, dirs);
+  }
+
+  /** The txns that followed the leader's tree are durable, too. */
+  *#endingReplacement(moved: MovedFiles, lost: ReturnType<typeof givenUp>): DiskWork {
+    const { disk, dirs, tree: { lastProcessedZxid: zxid }, logger, trace } = this.#parts;
+    yield* removingDoubt(disk, dirs);
     this.#damage = null;
     trace?.({ kind: "durable", zxid });
     this.log.continueAfter(zxid);
@@ -495,9 +563,9 @@ export class Database {
    * Removes txns that the leader's tree lacks, as replay would apply them to it.
    * @returns False if the log is damaged.
    */
-  #cutForTree(moved: MovedFiles): boolean {
+  *#cuttingForTree(moved: MovedFiles): DiskWork<boolean> {
     try {
-      this.log.cut(this.#parts.tree.lastProcessedZxid, { moved });
+      yield* this.log.cutting(this.#parts.tree.lastProcessedZxid, { moved });
       this.#tellOfOldTxns(moved);
       return true;
     } catch (error) {
@@ -512,6 +580,17 @@ export class Database {
     const { logPreallocateBytes: preallocBytes } = storage;
     const snapshotSizeFactor = storage.snapshotSizeFactor * (isPreferred ? Infinity : 1);
     return openHistory({ disk, dirs, logger, snapshotSizeFactor, preallocBytes }, zxid);
+  }
+
+  /**
+   * Calls `done` when no file other than the log is being written; never if the log fails first. A stop in
+   * the middle of such work would count as a crash.
+   */
+  whenAtRest(done: () => void): void {
+    const again = () => this.whenAtRest(done);
+    if (this.#otherFiles.isBusy) this.#otherFiles.add(null, again);
+    else if (!this.log.hasSteps || this.log.hasFailed) done();
+    else this.log.add({ onEnd: () => this.#parts.clock.endOfTurn(again) });
   }
 
   /** Fsyncs what was appended, and closes the files. */
@@ -542,10 +621,9 @@ export class Database {
   }
 
   /** Before other code changes the files. */
-  #closeLog(): void {
-    assert(!this.log.isBusy, "all txns are durable before the log is changed");
+  #releaseFiles(): void {
     this.#stopSnapshots();
-    this.log.close();
+    this.log.releaseFiles();
   }
 
   #stopSnapshots(): void {

@@ -5,8 +5,9 @@ import { isMemberKey } from "../quorum/member_lines.ts";
 import { type Membership, membershipLines, serverOf } from "../quorum/membership.ts";
 import { escapeValue, withoutKeys } from "../quorum/properties.ts";
 import type { ServerId } from "../quorum/quorum.ts";
+import { type DiskWork, namesIn } from "./disk_work.ts";
 import { parentOf } from "./file_names.ts";
-import { readBytes, removeIfThere, writeWhole } from "./small_files.ts";
+import { readBytes, removeIfThere, writeWhole, writingWhole } from "./small_files.ts";
 
 /**
  * Stores the members of an ensemble that can be reconfigured, in files beside zoo.cfg. A restarted server
@@ -37,7 +38,7 @@ export class DynamicConfig {
     this.#ownId = ownId;
   }
 
-  /** Copies zoo.cfg. Call it at the start if zoo.cfg has `server.N` lines: {@link commit} removes them. */
+  /** Copies zoo.cfg. Call it at the start if zoo.cfg has `server.N` lines: a commit removes them. */
   backUp(): void {
     const path = backupConfigPath(this.#zooCfg);
     const bytes = readBytes(this.#disk, this.#zooCfg);
@@ -46,15 +47,15 @@ export class DynamicConfig {
   }
 
   /** Stores a proposed membership. It replaces an earlier one. */
-  propose(membership: Membership): void {
+  *proposing(membership: Membership): DiskWork {
     const version = `version=${membership.version.toString(16)}`;
-    writeWhole(this.#disk, nextConfigPath(this.#zooCfg), `${textOf(membership)}${version}\n`);
+    yield* writingWhole(this.#disk, nextConfigPath(this.#zooCfg), `${textOf(membership)}${version}\n`);
   }
 
   /** Forgets the proposed membership: it will never be committed. */
-  withdraw(): void {
+  *withdrawing(): DiskWork {
     if (removeIfThere(this.#disk, nextConfigPath(this.#zooCfg))) {
-      this.#disk.fsyncDirectory(parentOf(this.#zooCfg));
+      yield namesIn(this.#disk, parentOf(this.#zooCfg));
     }
   }
 
@@ -65,9 +66,9 @@ export class DynamicConfig {
    *
    * @param isLast True if no newer membership is proposed. Then the file for a proposed one is removed.
    */
-  commit(membership: Membership, isLast: boolean): void {
+  *committing(membership: Membership, isLast: boolean): DiskWork {
     const dynamicPath = dynamicConfigPath(this.#zooCfg, membership.version);
-    writeWhole(this.#disk, dynamicPath, textOf(membership));
+    yield* writingWhole(this.#disk, dynamicPath, textOf(membership));
 
     const { client, secureClient } = serverOf(membership, this.#ownId) ?? {};
     const kept = withoutKeys(
@@ -77,9 +78,13 @@ export class DynamicConfig {
         (client !== undefined && /^clientPort(?:Address)?$/.test(key)) ||
         (secureClient !== undefined && /^secureClientPort(?:Address)?$/.test(key)),
     );
-    writeWhole(this.#disk, this.#zooCfg, bytesOf(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`));
+    yield* writingWhole(
+      this.#disk,
+      this.#zooCfg,
+      bytesOf(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`),
+    );
 
-    if (isLast) this.withdraw();
+    if (isLast) yield* this.withdrawing();
   }
 }
 

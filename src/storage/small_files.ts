@@ -1,5 +1,6 @@
 /** Files that are read and written in one piece. */
 import { type Disk, type DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
+import { type DiskWork, namesIn, runNow } from "./disk_work.ts";
 import { parentOf } from "./file_names.ts";
 
 /** No text file of a data directory is longer, unless it is damaged. */
@@ -27,15 +28,20 @@ export function readText(disk: Disk, path: string): string | null {
 }
 
 /** Writes a file, durably. After an error or a crash it is as before or complete. @throws {DiskError} */
-export function writeWhole(disk: Disk, path: string, content: string | Uint8Array): void {
+export function* writingWhole(disk: Disk, path: string, content: string | Uint8Array): DiskWork {
   const next = `${path}.tmp`;
   {
     using file = disk.open(next, "create");
     file.writeAt(typeof content === "string" ? new TextEncoder().encode(content) : content, 0);
-    file.fsync();
+    yield file;
   }
   disk.rename(next, path);
-  disk.fsyncDirectory(parentOf(path));
+  yield namesIn(disk, parentOf(path));
+}
+
+/** The same, blocking. @throws {DiskError} */
+export function writeWhole(disk: Disk, path: string, content: string | Uint8Array): void {
+  runNow(writingWhole(disk, path, content));
 }
 
 /**

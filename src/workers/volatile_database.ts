@@ -1,5 +1,6 @@
 import type { EpochName, Epochs } from "../storage/recovery/epoch_files.ts";
 import { Database } from "../storage/database.ts";
+import type { WorkDone } from "../storage/disk_work.ts";
 
 /**
  * The state of a worker process, which keeps nothing on disk: after a restart it gets everything from the
@@ -18,12 +19,8 @@ export class VolatileDatabase extends Database {
     return this.#epochs.currentEpoch;
   }
 
-  override saveEpoch(name: EpochName, epoch: number): void {
-    this.#epochs = { ...this.#epochs, [name]: epoch };
-  }
-
   override saveEpochLater(name: EpochName, epoch: number): void {
-    this.saveEpoch(name, epoch);
+    this.#epochs = { ...this.#epochs, [name]: epoch };
   }
 
   /** An incomplete snapshot is useless. */
@@ -31,9 +28,9 @@ export class VolatileDatabase extends Database {
     this.needsTree = true;
   }
 
-  override truncate(): boolean {
+  override truncate(_zxid: unknown, _leader: unknown, done: WorkDone<boolean>): void {
     this.needsTree = true;
-    return false;
+    done(null, false);
   }
 
   override beginReceiving(): void {
@@ -44,8 +41,9 @@ export class VolatileDatabase extends Database {
     return null;
   }
 
-  override replaceByTree(): void {
+  override replaceByTree(_leader: unknown, done: WorkDone): void {
     this.needsTree = false;
+    done(null);
   }
 
   override openHistory(): null {

@@ -1,12 +1,15 @@
 /** A server's database on a disk in memory. */
 import { ServerMetrics } from "../../src/metrics/server_metrics.ts";
 import type { Clock } from "../../src/base/clock.ts";
-import type { DiskError } from "../../src/base/disk.ts";
+import { DiskError } from "../../src/base/disk.ts";
 import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import type { TraceEvent } from "../../src/base/trace.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
 import { Database, type DatabaseUser } from "../../src/storage/database.ts";
+import type { WorkDone } from "../../src/storage/disk_work.ts";
+import type { EpochName } from "../../src/storage/recovery/epoch_files.ts";
+import type { LoggedEntry } from "../../src/consensus/committed_log.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
 import { MemoryDisk } from "./memory_disk.ts";
 import { load } from "./load_config.ts";
@@ -38,6 +41,7 @@ export class RecordedUser implements DatabaseUser {
 
 /** A database of a member of an ensemble, loaded. */
 export interface OpenDatabase {
+  readonly disk: MemoryDisk;
   readonly database: Database;
   readonly user: RecordedUser;
   readonly tree: DataTree;
@@ -92,13 +96,44 @@ export function openDatabase(
     packerFor: () => null,
   }, user);
   database.load();
-  return { database, user, tree, trace };
+  return { disk, database, user, tree, trace };
+}
+
+/** Begins some work of a database, and lets the disk finish it. @returns Its result. @throws Its error. */
+export function finish<Result = void>(disk: MemoryDisk, begin: (done: WorkDone<Result>) => void): Result {
+  let outcome: Parameters<WorkDone<Result>> | undefined;
+  begin((...ended) => outcome = ended);
+  disk.settle();
+  // A log that has failed calls nobody back.
+  const [error, result] = outcome ?? [new DiskError("EIO", dirs.logs, "finishing work in")];
+  if (error !== null) throw error;
+  return result!;
+}
+
+export function saveEpoch({ disk, database }: OpenDatabase, name: EpochName, epoch: number): void {
+  finish(disk, (done) => database.saveEpochLater(name, epoch, done));
+}
+
+export function truncate({ disk, database }: OpenDatabase, zxid: Zxid): boolean {
+  return finish<boolean>(disk, (done) => database.truncate(zxid, undefined, done));
+}
+
+/** Logs txns, durably. @throws {DiskError} If the log refuses them, or fails. */
+export function appendDurably(
+  { disk, database: { log } }: OpenDatabase,
+  entries: readonly LoggedEntry[],
+): void {
+  for (const { bytes, start, end, zxid } of entries) log.append(bytes, start, end, zxid);
+  log.flush();
+  disk.settle();
+  if (log.error !== null) throw log.error;
 }
 
 /** Logs the txns of these zxids, and applies and remembers them, as a learner does behind DIFF. */
-export function logTxns({ database, tree }: OpenDatabase, zxids: readonly Zxid[]): void {
+export function logTxns(open: OpenDatabase, zxids: readonly Zxid[]): void {
+  const { database, tree } = open;
   const entries = zxids.map(txn);
-  database.log.appendNow(entries);
+  appendDurably(open, entries);
   for (const entry of entries) {
     tree.apply(entry.bytes, entry.start, entry.end, null, null);
     database.remember(entry);

@@ -1,5 +1,5 @@
 /** Logs and recoveries for the tests of storage: on a disk in memory, with a clock that stands still. */
-import type { Disk, DiskError } from "../../src/base/disk.ts";
+import { type Disk, type DiskError, diskErrorOf } from "../../src/base/disk.ts";
 import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
@@ -59,20 +59,35 @@ export class RecordedEffects implements LogEffects {
   }
 }
 
-/** A log in {@link dirs} that syncs in place and lays out 64 KiB ahead. */
+/** When the fsyncs that a log starts end: at once, or when the test tells the disk. */
+export type FsyncEnd = "at once" | "later";
+
+/** @returns The same disk, on which `fsyncLater` and `fsyncDirectoryLater` have ended when they return. */
+function withQuickFsyncs(disk: Disk): Disk {
+  const quick: Partial<Disk> = {
+    fsyncDirectoryLater: (path, done) => done(diskErrorOf(() => disk.fsyncDirectory(path))),
+    open(path, mode) {
+      const file = disk.open(path, mode);
+      file.fsyncLater = (done) => done(diskErrorOf(() => file.fsync()));
+      return file;
+    },
+  };
+  return new Proxy(disk, { get: (_, name: keyof Disk) => quick[name] ?? disk[name].bind(disk) });
+}
+
+/** A log in {@link dirs} that preallocates 64 KiB. By default its fsyncs end at once. */
 export function openLog(
   disk: Disk,
   effects: LogEffects,
-  options: Partial<LogWriterOptions> = {},
+  { fsyncEnd = "at once", ...options }: Partial<LogWriterOptions> & { fsyncEnd?: FsyncEnd } = {},
 ): LogWriter {
   return new LogWriter({
-    disk,
+    disk: fsyncEnd === "later" ? disk : withQuickFsyncs(disk),
     directory: dirs.logs,
     logger: silentLogger,
     clock: stillClock,
     effects,
     rollPolicy: rollPolicy(),
-    fsyncMode: "blocking",
     preallocBytes: 64 * 1024,
     forceSync: true,
     fileBytesLimit: 0,

@@ -1,3 +1,4 @@
+import { assert } from "../../src/base/assert.ts";
 import type { Disk, DiskError, DiskFile, OpenMode } from "../../src/base/disk.ts";
 import type { MemoryDisk } from "./memory_disk.ts";
 import type { Chance } from "./chance.ts";
@@ -28,6 +29,8 @@ export interface SimDiskParts {
   readonly times: DiskTimes;
   /** Called before each call. It may end the process, and the call is then not carried out. */
   beforeCall(): void;
+  /** True while the process has an open port. */
+  isListening(): boolean;
 }
 
 /**
@@ -69,7 +72,7 @@ export class SimDisk implements Disk {
       truncate: (bytes) => enter().truncate(bytes),
       fsync: () => {
         enter();
-        process.block(this.#syncMs());
+        this.#block(path);
         file.fsync();
       },
       fsyncLater: (done) => enter().fsyncLater((error) => process.take("io", () => done(error))),
@@ -98,12 +101,19 @@ export class SimDisk implements Disk {
 
   fsyncDirectory(path: string): void {
     this.#enter();
-    this.#parts.process.block(this.#syncMs());
+    this.#block(path);
     this.#parts.disk.fsyncDirectory(path);
   }
 
   fsyncDirectoryLater(path: string, done: (error: DiskError | null) => void): void {
     this.#enter().fsyncDirectoryLater(path, (error) => this.#parts.process.take("io", () => done(error)));
+  }
+
+  /** An fsync that blocks would keep beats and four-letter words waiting, and nobody would time it. */
+  #block(path: string): void {
+    const { process, isListening } = this.#parts;
+    assert(!isListening(), `no fsync blocks a server whose ports are open: ${path}`);
+    process.block(this.#syncMs());
   }
 
   #enter(): MemoryDisk {

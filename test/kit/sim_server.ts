@@ -165,17 +165,17 @@ export class SimServer {
       process.take("io", () => {
         running.stop().then(() => {
           if (this.process !== process) return;
-          const listenings = [...this.host.listeners.values()].flat();
-          assert(
-            listenings.every((one) => one.process !== process),
-            "a server that has stopped has closed its ports",
-          );
+          assert(!this.#isListening(process), "a server that has stopped has closed its ports");
           this.#end("stopped", null);
         }).catch((error) => this.#refuse(process, error));
       });
     if (this.workers.length === 0) return stop();
     for (const worker of this.workers) worker.stop();
     this.#dismissSoon(stop);
+  }
+
+  #isListening(process: SimProcess): boolean {
+    return [...this.host.listeners.values()].flat().some((one) => one.process === process);
   }
 
   #dismissSoon(andThen: () => void = () => {}): void {
@@ -208,6 +208,7 @@ export class SimServer {
         scheduler,
         chance: chance.fork(),
         times: diskTimes,
+        isListening: () => this.#isListening(process),
         beforeCall: () => {
           if (this.callsUntilPowerCut >= 0 && this.callsUntilPowerCut-- === 0) this.cutPower("order");
         },

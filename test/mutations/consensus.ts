@@ -15,17 +15,17 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "an epoch is current before its history is logged",
     file: learner,
-    from: "    if (this.#isUnlogged) {\n      this.#effects.persistSnapshot();",
+    from: "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
     to: "    this.#effects.beginEpoch(this.#epoch);\n" +
-      "    if (this.#isUnlogged) {\n      this.#effects.persistSnapshot();",
+      "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
     noticedBy: ["zookeeper-4643", "seeds"],
   },
   {
     bug: "NEWLEADER is acked before its history is logged",
     file: learner,
-    from: "    if (this.#isUnlogged) {\n      this.#effects.persistSnapshot();",
+    from: "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
     to: "    this.#effects.beginEpoch(this.#epoch);\n    this.#effects.sendAck(packet.zxid);\n" +
-      "    if (this.#isUnlogged) {\n      this.#effects.persistSnapshot();",
+      "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
     noticedBy: ["zookeeper-4646", "seeds"],
   },
   {

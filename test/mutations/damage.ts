@@ -58,14 +58,14 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a crash while a leader's data arrives leaves files that look whole",
     file: database,
-    from: "        if (!isDoubted) writeDoubt(disk, dirs, this.#lastZxid);\n",
+    from: "      if (!isDoubted) yield* writingDoubt(disk, dirs, this.#lastZxid);\n",
     to: "",
     noticedBy: [databaseTest],
   },
   {
     bug: "a healed server heals again at each start",
     file: database,
-    from: "    removeDoubt(disk, dirs);\n",
+    from: "    yield* removingDoubt(disk, dirs);\n",
     to: "",
     noticedBy: [databaseTest],
   },
@@ -101,7 +101,8 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server that cut off txns for its leader misses them later",
     file: "src/storage/recovery/data_record.ts",
-    from: '    writeEpoch(disk, dirs.snapshots, "currentEpoch", currentEpoch);\n',
+    from:
+      '    yield* writingWhole(disk, joinPath(dirs.snapshots, "currentEpoch"), epochText(currentEpoch, 0));\n',
     to: "",
     noticedBy: [damagedTest, "zookeeper-5094"],
   },

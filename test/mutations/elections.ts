@@ -78,7 +78,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "clients are held although the log is cut back",
     file: followerPeer,
-    from: '    this.#parts.host.held.closeAll("the leader has this server cut its log back");\n',
+    from: '    host.held.closeAll("the leader has this server cut its log back");\n',
     to: "",
     noticedBy: ["held-through-truncation", "seeds"],
   },

@@ -12,6 +12,7 @@ import {
 import { counterOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { HoldOrReason } from "../../serving/held_connections.ts";
+import type { WorkDone } from "../../storage/disk_work.ts";
 import { CorruptLogError, RecoveryError } from "../../storage/errors.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
@@ -174,6 +175,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Leaves a leader that has been silent for too long. */
   onTimer(nowMs: number): void {
+    if (this.#parts.database.isChanging) this.#heardMs = nowMs;
     if (this.#hasEnded || nowMs < this.deadlineMs) return;
     this.#parts.peer.onLeaderSilent?.(this.#parts.leader);
     this.#end(`the leader was silent for ${this.#silenceMsMax} ms`);
@@ -277,9 +279,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   acceptEpoch(epoch: number): void {
-    // The leader's snapshot follows at once, and its files are written blocking.
-    if (this.#protocol.isTreeAhead) this.#parts.database.saveEpoch("acceptedEpoch", epoch);
-    else this.#saveEpoch("acceptedEpoch", epoch);
+    this.#saveEpoch("acceptedEpoch", epoch);
   }
 
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
@@ -293,12 +293,13 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     });
   }
 
-  truncate(zxid: Zxid): boolean {
-    this.#parts.host.held.closeAll("the leader has this server cut its log back");
-    const isCut = this.#parts.database.truncate(zxid, this.#protocol.leader.data);
-    if (isCut) this.#parts.membership.onTreeLoaded();
-    this.#hear();
-    return isCut;
+  truncate(zxid: Zxid, then: (isCut: boolean) => void): void {
+    const { host, database, membership } = this.#parts;
+    host.held.closeAll("the leader has this server cut its log back");
+    this.#awaitDisk<boolean>((done) => database.truncate(zxid, this.#protocol.leader.data, done), (isCut) => {
+      if (isCut) membership.onTreeLoaded();
+      then(isCut);
+    });
   }
 
   startEmpty(): void {
@@ -334,9 +335,19 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     );
   }
 
-  persistSnapshot(): void {
-    this.#parts.database.replaceByTree(this.#protocol.leader);
-    this.#hear();
+  persistSnapshot(then: () => void): void {
+    this.#awaitDisk((done) => this.#parts.database.replaceByTree(this.#protocol.leader, done), then);
+  }
+
+  /** Changes the data on the disk. The leader's next packets wait until that is done. */
+  #awaitDisk<Result = void>(change: (done: WorkDone<Result>) => void, then: (result: Result) => void): void {
+    change((error, result) => {
+      this.#hear();
+      if (error === null) then(result!);
+      else this.#onThrown(error);
+      this.#link!.release();
+    });
+    if (this.#parts.database.isChanging) this.#link!.hold();
   }
 
   applyUnlogged(entry: LoggedEntry): void {

@@ -1,6 +1,7 @@
 import type { Disk, DiskFile } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
+import { type DiskWork, namesIn } from "../disk_work.ts";
 import { listDated, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
@@ -26,7 +27,11 @@ export interface CutOptions {
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function truncateLogs(files: DataFiles, afterZxid: Zxid, options: CutOptions = {}): boolean {
+export function* truncatingLogs(
+  files: DataFiles,
+  afterZxid: Zxid,
+  options: CutOptions = {},
+): DiskWork<boolean> {
   const { disk, dirs, logger } = files;
   const { moved } = options;
   const snapshots = listDated(disk, dirs.snapshots, "snapshot");
@@ -35,10 +40,10 @@ export function truncateLogs(files: DataFiles, afterZxid: Zxid, options: CutOpti
   if (place?.isAfterTxn !== true && !snapshots.some((snapshot) => snapshot.zxid === afterZxid)) return false;
 
   for (const snapshot of snapshots) {
-    if (snapshot.zxid > afterZxid) moveOrRemove(disk, snapshot.path, moved);
+    if (snapshot.zxid > afterZxid) yield* movingOrRemoving(disk, snapshot.path, moved);
   }
-  disk.fsyncDirectory(dirs.snapshots);
-  cutAt(files, afterZxid, place, moved);
+  yield namesIn(disk, dirs.snapshots);
+  yield* cuttingAt(files, afterZxid, place, moved);
   logger.info("Txn log truncated, as the leader ordered", { lastZxid: `0x${zxidToHex(afterZxid)}` });
   return true;
 }
@@ -49,8 +54,8 @@ export function truncateLogs(files: DataFiles, afterZxid: Zxid, options: CutOpti
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function cutLogs(files: DataFiles, afterZxid: Zxid, options: CutOptions): void {
-  cutAt(files, afterZxid, findCut(files, afterZxid, options), options.moved);
+export function* cuttingLogs(files: DataFiles, afterZxid: Zxid, options: CutOptions): DiskWork {
+  yield* cuttingAt(files, afterZxid, findCut(files, afterZxid, options), options.moved);
 }
 
 /** Where a file is to be cut. */
@@ -76,21 +81,28 @@ function findCut({ disk, dirs, logger }: DataFiles, afterZxid: Zxid, options: Cu
   return null;
 }
 
-function cutAt({ disk, dirs }: DataFiles, afterZxid: Zxid, place: CutPlace | null, moved?: MovedFiles): void {
+function* cuttingAt(
+  { disk, dirs }: DataFiles,
+  afterZxid: Zxid,
+  place: CutPlace | null,
+  moved?: MovedFiles,
+): DiskWork {
   let cut = place;
   // The newest first, and each removal is made durable before the next. So a crash leaves no gap.
   for (const log of listDated(disk, dirs.logs, "log").toReversed()) {
     if (log.zxid <= afterZxid) break;
     if (log.path === cut?.path) cut = null;
-    moveOrRemove(disk, log.path, moved);
-    disk.fsyncDirectory(dirs.logs);
+    yield* movingOrRemoving(disk, log.path, moved);
+    yield namesIn(disk, dirs.logs);
   }
   if (cut === null) return;
   using file = disk.open(cut.path, "write");
   const end = endOfTxns(file, cut.bytes);
-  if (end > cut.bytes) moved?.copyPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
+  if (end > cut.bytes && moved !== undefined) {
+    yield* moved.copyingPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
+  }
   file.truncate(cut.bytes);
-  file.fsync();
+  yield file;
 }
 
 /** @returns Where the last txn ends, whole or not; `from` if none follows. */
@@ -105,7 +117,7 @@ function endOfTxns(file: DiskFile, from: number): number {
   return Math.min(at, size);
 }
 
-function moveOrRemove(disk: Disk, path: string, moved: MovedFiles | undefined): void {
+function* movingOrRemoving(disk: Disk, path: string, moved: MovedFiles | undefined): DiskWork {
   if (moved === undefined) disk.remove(path);
-  else moved.move(path);
+  else yield* moved.moving(path);
 }

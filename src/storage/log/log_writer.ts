@@ -23,9 +23,6 @@ export interface LogEffects {
   onFatal(error: DiskError): void;
 }
 
-/** Where an fsync runs: on a thread, or on the event loop, which is blocked meanwhile. */
-export type FsyncMode = "thread" | "blocking";
-
 /** What a {@link LogWriter} needs. */
 export interface LogWriterOptions {
   readonly disk: Disk;
@@ -35,7 +32,6 @@ export interface LogWriterOptions {
   readonly clock: Clock;
   readonly effects: LogEffects;
   readonly rollPolicy: RollPolicy;
-  readonly fsyncMode: FsyncMode;
   /** Bytes by which a file is extended before it is full (`preAllocSize`). 0 or less: not at all. */
   readonly preallocBytes: number;
   /** False: never fsync, and report txns as durable when they are written (`forceSync=no`). */
@@ -76,7 +72,6 @@ export interface LogCounters {
  * too.
  */
 export class LogWriter {
-  fsyncMode: FsyncMode;
   readonly counters: LogCounters = { fsyncs: 0, lastFsyncMs: 0, txns: 0 };
 
   readonly #options: LogWriterOptions;
@@ -113,6 +108,7 @@ export class LogWriter {
   /** Earlier files that are being fsynced. They are closed afterwards. */
   #fsyncedFiles: LogFile[] = [];
   #isFlushAsked = false;
+  /** The txns in the buffer wait for the fsync of a new file, or of a file that was cut back. */
   #awaitsFile = false;
 
   readonly #onFileFsynced = (error: DiskError | null): void => {
@@ -124,7 +120,6 @@ export class LogWriter {
   constructor(options: LogWriterOptions) {
     this.#options = options;
     this.#buffer = new LogEntryBuffer(options.forceSync ? "behind the first" : "all");
-    this.fsyncMode = options.fsyncMode;
     this.#next = new NextLogFile(options satisfies NewLogOptions);
   }
 
@@ -171,7 +166,7 @@ export class LogWriter {
     this.#isFlushAsked = this.isFsyncInFlight;
     if (this.#isFlushAsked) return;
     const needsFile = this.#file === null && this.#buffer.txns > 0 && !this.#next.isReady;
-    if (needsFile && this.#options.forceSync && this.fsyncMode === "thread") this.#awaitFile();
+    if (needsFile && this.#options.forceSync) this.#awaitFile();
     else if (this.#writeBuffer()) this.#fsync();
   }
 
@@ -198,29 +193,33 @@ export class LogWriter {
    */
   close(): void {
     if (this.#state !== "open") return;
-    this.#awaitsFile = false;
-    const isAlone = !this.isFsyncInFlight;
-    // An entry without a tag is written only after an fsync of all before it: see txn_log_format.ts.
-    if (!isAlone && this.#buffer.txns > 0) this.#fsyncInPlace();
-    if (this.#writeBuffer() && this.#fsyncInPlace() && isAlone) {
-      this.#onTxnsDurable(this.counters.txns, this.#lastWritten);
-    }
+    if (this.busy) this.#finishInPlace();
     if (this.#state === "open") this.#state = "closed";
     this.#closeFiles();
   }
 
+  #finishInPlace(): void {
+    this.#awaitsFile = false;
+    const isAlone = !this.isFsyncInFlight;
+    // An entry without a tag is written only after an fsync of all before it: see txn_log_format.ts.
+    if (!isAlone && this.#buffer.txns > 0) this.#fsyncInPlace();
+    if (this.#writeBuffer(true) && this.#fsyncInPlace() && isAlone) {
+      this.#onTxnsDurable(this.counters.txns, this.#lastWritten);
+    }
+  }
+
   /** @returns False after a fatal error. */
-  #writeBuffer(): boolean {
+  #writeBuffer(mayBlock = false): boolean {
     const buffer = this.#buffer;
     if (buffer.txns === 0) return true;
     try {
       const file = this.#file ?? this.#beginFile(buffer.firstZxid);
-      if (file === null) return false;
       if (file.isEmpty && counterOf(buffer.firstZxid) === 1) this.#nameTxnBefore(file);
       file.append(buffer.bytes);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      return this.#refuseBuffer(error);
+      this.#cutBack(error, mayBlock);
+      return this.#state === "open";
     }
     assert(this.#file !== null, "written txns are in the present file");
     this.#isFileDirty = true;
@@ -239,23 +238,30 @@ export class LogWriter {
     if (zxid > 0 && counterOf(zxid) > 0) file.writeZxidBefore(zxid);
   }
 
-  /** Cuts off what a failed write left. @returns False after a fatal error. */
-  #refuseBuffer(error: DiskError): boolean {
-    const { firstZxid } = this.#buffer;
-    this.#buffer.clear();
+  /** Cuts off what a failed write left, and then refuses its txns. */
+  #cutBack(error: DiskError, mayBlock: boolean): void {
     const file = this.#file;
-    if (file !== null) {
-      const isCut = this.#orFail("A failed write could not be cut off the txn log", () => {
-        file.cutBack();
-        // Otherwise a crash could bring back the refused txns.
-        if (this.#options.forceSync) file.fsync();
-      });
-      if (!isCut) return false;
+    if (file === null) return this.#refuseBuffer(error);
+    const onCut = (failure: DiskError | null) => {
+      if (this.#state !== "open") return;
+      this.#awaitsFile = false;
+      if (failure !== null) return this.#fail(failure, "A failed write could not be cut off the txn log");
       // A file has the zxid of its first txn in its name. The next txn may have another.
       if (file.isEmpty) this.#removeFile(file);
-    }
+      this.#refuseBuffer(error);
+    };
+    const failure = diskErrorOf(() => file.cutBack());
+    if (failure !== null || !this.#options.forceSync) return onCut(failure);
+    // Without an fsync, a crash could bring back the refused txns.
+    if (mayBlock) return onCut(diskErrorOf(() => file.fsync()));
+    this.#awaitsFile = true;
+    file.fsyncLater(onCut);
+  }
+
+  #refuseBuffer(error: DiskError): void {
+    const { firstZxid } = this.#buffer;
+    this.#buffer.clear();
     this.#options.effects.onRefused(firstZxid, error);
-    return true;
   }
 
   #removeFile(file: LogFile): void {
@@ -267,18 +273,13 @@ export class LogWriter {
     if (error) this.#options.logger.warn("An empty txn log could not be removed", { error: error.message });
   }
 
-  /** @returns Null after a fatal error. @throws {DiskError} If there is no new file. */
-  #beginFile(firstZxid: Zxid): LogFile | null {
-    const { forceSync, disk, directory, logger } = this.#options;
-    const ready = this.#next.take(firstZxid);
-    const file = this.#file = ready ?? makeLogFile(this.#options, firstZxid);
+  /** With fsyncs, the next file is ready by now, except when the log closes. @throws {DiskError} */
+  #beginFile(firstZxid: Zxid): LogFile {
+    const { forceSync, logger } = this.#options;
+    const file = this.#file = this.#next.take(firstZxid) ?? makeLogFile(this.#options, firstZxid);
     logger.debug("A new txn log begins", { path: file.path });
     this.#isNameDirty = forceSync;
-    if (ready !== null || !forceSync) return file;
-    // This file was created with a blocking fsync. So the one for its name is blocking, too.
-    this.#isNameDirty = false;
-    const failure = "The directory of the txn log could not be fsynced";
-    return this.#orFail(failure, () => disk.fsyncDirectory(directory)) ? file : null;
+    return file;
   }
 
   #rollIfDue(): void {
@@ -314,8 +315,8 @@ export class LogWriter {
 
   #fsync(): void {
     if (!this.#isFileDirty && this.#rolledFiles.length === 0) return;
-    if (this.#options.forceSync && this.fsyncMode === "thread") return this.#startFsync();
-    if (!this.#fsyncInPlace()) return;
+    if (this.#options.forceSync) return this.#startFsync();
+    this.#isFileDirty = false;
     closeAll(this.#rolledFiles);
     this.#onTxnsDurable(this.counters.txns, this.#lastWritten);
   }
@@ -400,13 +401,6 @@ export class LogWriter {
     if (!this.isFsyncInFlight) closeAll(this.#fsyncedFiles);
     this.#file?.close();
     this.#file = null;
-  }
-
-  /** Makes disk calls whose failure is fatal. @returns False if they fail. */
-  #orFail(what: string, calls: () => void): boolean {
-    const error = diskErrorOf(calls);
-    if (error !== null) this.#fail(error, what);
-    return error === null;
   }
 
   #fail(error: DiskError, what: string): void {

@@ -8,8 +8,9 @@ import type { Trace } from "../../base/trace.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
-import { cutLogs, type CutOptions } from "./cut_logs.ts";
+import { type CutOptions, cuttingLogs } from "./cut_logs.ts";
 import type { DataFiles } from "../data_dirs.ts";
+import { type DiskWork, runNow } from "../disk_work.ts";
 import { CorruptLogError } from "../errors.ts";
 import { FsyncPacer } from "./fsync_pacer.ts";
 import { type LogEffects, LogWriter } from "./log_writer.ts";
@@ -51,10 +52,7 @@ export interface ServerLogParts extends DataFiles {
   readonly trace: Trace | undefined;
 }
 
-/**
- * The txn log of a running server, with its errors. Other code may change the log files between {@link close}
- * and {@link reopen}.
- */
+/** The txn log of a running server, with its errors. */
 export class ServerLog implements LogEffects {
   /** All txns up to here are durable. */
   durableZxid: Zxid = -1;
@@ -68,8 +66,6 @@ export class ServerLog implements LogEffects {
   #queue = new Deque<LogStep | LoggedEntry>();
   #queuedBytes = 0;
   #isStepRunning = false;
-  /** Why the log refused txns of {@link appendNow}. */
-  #refusal: DiskError | null = null;
   #failure: DiskError | null = null;
   /** Why the log refused the latest txns; null if it took them. */
   #refusedBy: DiskError | null = null;
@@ -84,6 +80,14 @@ export class ServerLog implements LogEffects {
   /** True while an appended txn is neither durable nor refused, or a step has not ended. */
   get isBusy(): boolean {
     return this.#writer.busy || this.#queue.length > 0;
+  }
+
+  get #hasWaitingTxns(): boolean {
+    return this.#writer.busy || this.#queuedBytes > 0;
+  }
+
+  get hasSteps(): boolean {
+    return this.#queue.length > 0;
   }
 
   /** Bytes of txns that wait in memory for the disk. */
@@ -167,7 +171,7 @@ export class ServerLog implements LogEffects {
         this.durableZxid,
         counterOf(firstZxid) > 1 ? firstZxid - 1 : this.#writer.lastWritten,
       );
-      this.#refusal = this.#refusedBy = error;
+      this.#refusedBy = error;
       this.#user.onRefused(firstZxid, error);
     }
     for (const step of steps) step.onEnd(error);
@@ -183,31 +187,15 @@ export class ServerLog implements LogEffects {
     this.#writer.flush();
   }
 
-  /**
-   * Adds txns, durably, while {@link isBusy} is false.
-   * @throws {DiskError} None of them is in the log then.
-   */
-  appendNow(entries: readonly LoggedEntry[]): void {
-    const writer = this.#writer;
-    assert(!this.isBusy, "txns that are waited for are logged alone");
-    this.#refusal = null;
-    const mode = writer.fsyncMode;
-    writer.fsyncMode = "blocking";
-    for (const { bytes, start, end, zxid } of entries) this.append(bytes, start, end, zxid);
-    writer.flush();
-    writer.fsyncMode = mode;
-    const error = this.#failure ?? this.#refusal;
-    if (error !== null) throw error;
-  }
-
-  /** See {@link cutLogs}. @throws {CorruptLogError | DiskError} */
-  cut(afterZxid: Zxid, options: CutOptions = {}): void {
-    cutLogs(this.#parts, afterZxid, { entryBytesMax: this.#parts.config.limits.fieldBytesMax, ...options });
+  /** See {@link cuttingLogs}. @throws {CorruptLogError | DiskError} */
+  cutting(afterZxid: Zxid, options: CutOptions = {}): DiskWork {
+    const entryBytesMax = this.#parts.config.limits.fieldBytesMax;
+    return cuttingLogs(this.#parts, afterZxid, { entryBytesMax, ...options });
   }
 
   /** The data was loaded or replaced, and ends with this txn. */
   continueAfter(zxid: Zxid): void {
-    assert(!this.isBusy || this.hasFailed, "the log is at rest when its data is replaced");
+    assert(!this.#hasWaitingTxns || this.hasFailed, "the log is at rest when its data is replaced");
     this.durableZxid = this.lastZxid = zxid;
   }
 
@@ -219,8 +207,10 @@ export class ServerLog implements LogEffects {
     this.#writer.close();
   }
 
-  /** Takes txns again after {@link close}, in a new file. */
-  reopen(): void {
+  /** Closes the files, so that other code may change them. The next txn begins a new one. */
+  releaseFiles(): void {
+    assert(!this.#hasWaitingTxns, "all txns are durable before the log is changed");
+    this.#writer.close();
     this.#writer = this.#openWriter();
     this.#pacer = this.#openPacer();
   }
@@ -246,8 +236,9 @@ export class ServerLog implements LogEffects {
 
   onFatal(error: DiskError): void {
     this.#failure = error;
-    this.#cutUncertain();
+    // That closes the ports, as the cut blocks.
     this.#user.onFatal(error);
+    this.#cutUncertain();
   }
 
   /**
@@ -256,7 +247,7 @@ export class ServerLog implements LogEffects {
    */
   #cutUncertain(): void {
     try {
-      this.cut(this.durableZxid);
+      runNow(this.cutting(this.durableZxid));
     } catch (error) {
       if (!(error instanceof DiskError) && !(error instanceof CorruptLogError)) throw error;
       this.#parts.logger.error("Txns that the failed disk may have lost could not be cut off the txn log", {
@@ -283,7 +274,6 @@ export class ServerLog implements LogEffects {
         snapCount: storage.snapshotEveryTxns,
         snapSizeLimitBytes: storage.snapshotEveryBytes ?? 0,
       }, random),
-      fsyncMode: "thread",
       preallocBytes: storage.logPreallocateBytes,
       forceSync: storage.forceSync,
       fileBytesLimit: storage.logFileBytesMax ?? 0,

@@ -4,18 +4,19 @@ import { type DiskError, diskErrorOf } from "../../base/disk.ts";
 import { upTo, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
-import { heardOfName, joinPath } from "../file_names.ts";
-import { removeQuietly, writeWholeLater } from "../small_files.ts";
+import { type DiskQueue, type DiskWork, runNow } from "../disk_work.ts";
+import { joinPath } from "../file_names.ts";
+import { writeWholeLater, writingWhole } from "../small_files.ts";
 import { type EpochName, type Epochs, epochText, raiseEpochs, readEpoch, writeEpoch } from "./epoch_files.ts";
 import {
   noHistory,
   overwriteHistory,
   type StoredHistory,
-  writeHistory,
-  writeHistoryCopy,
   writeHistoryCopyLater,
+  writingHistory,
+  writingHistoryCopy,
 } from "./history_file.ts";
-import { readHeardOf, writeHeardOf } from "./heard_of.ts";
+import { readHeardOf, removeHeardOf, writingHeardOf } from "./heard_of.ts";
 import type { SmallFiles } from "./inspect.ts";
 import { removeLeftovers } from "./prepare.ts";
 import type { LogStep, ServerLogParts } from "../log/server_log.ts";
@@ -53,6 +54,8 @@ export class DataRecord {
   #loggedZxid: Zxid = 0;
   /** Txns are being removed, as a leader lacks them. */
   #isTruncating = false;
+  /** The files of the history are being replaced. Nothing else writes them meanwhile. */
+  #isRewriting = false;
   #timer: Timer | null = null;
   /** The history was written a moment ago. */
   #isPaused = false;
@@ -88,30 +91,23 @@ export class DataRecord {
     } else if (problem !== null) logger.warn("A file of the history is written anew", { reason: problem });
     // Without a copy, the next start could not tell Apache's data from data that has lost its history.
     if (state !== "whole" || (isCopied && problem === null)) return;
-    this.#warnIfFails("The history of the data could not be written", () => this.#writeDurably(stored));
+    this.#warnIfFails(
+      "The history of the data could not be written",
+      () => runNow(this.#writingDurably(stored)),
+    );
   }
 
   /** A client or a member has told this empty server of a txn. */
-  hearOf(zxid: Zxid): void {
-    const { disk, dirs } = this.#parts;
+  hearOf(zxid: Zxid, queue: DiskQueue): void {
+    const { disk, dirs, logger } = this.#parts;
     this.heardOf = zxid;
-    this.#warnIfFails("That the ensemble has data could not be noted", () => writeHeardOf(disk, dirs, zxid));
-  }
-
-  /**
-   * Writes an epoch, durably.
-   *
-   * @param loggedZxid For the current epoch: this server has all txns up to this one, and they are durable; 0
-   *   if that is not sure.
-   * @throws {DiskError} The epoch is unchanged then.
-   */
-  saveEpoch(name: EpochName, epoch: number, loggedZxid: Zxid): void {
-    if (name === "currentEpoch" && !this.isAcceptedKnown) {
-      this.saveEpoch("acceptedEpoch", this.epochs.acceptedEpoch, 0);
-    }
-    this.#assertOrder(name, epoch);
-    writeEpoch(this.#parts.disk, this.#parts.dirs.snapshots, name, epoch, loggedZxid);
-    this.#onSaved(name, epoch, loggedZxid);
+    queue.add(writingHeardOf(disk, dirs, zxid), (error) => {
+      if (error !== null) {
+        logger.warn("That the ensemble has data could not be noted", { error: error.message });
+      }
+      // This server has got the data meanwhile.
+      if (this.heardOf === 0) removeHeardOf(disk, dirs);
+    });
   }
 
   /** The epochs as they are once all steps of {@link planEpoch} have succeeded. */
@@ -119,7 +115,11 @@ export class DataRecord {
     return Object.assign({}, this.epochs, ...this.#planned);
   }
 
-  /** @returns A step for the log that does what {@link saveEpoch} does, and does not block. */
+  /**
+   * @param loggedZxid For the current epoch: this server has all txns up to this one, and they are durable; 0
+   *   if that is not sure.
+   * @returns A step for the log that writes an epoch, durably. After an error the epoch is unchanged.
+   */
   planEpoch(name: EpochName, epoch: number, loggedZxid: () => Zxid, onEnd: LogStep["onEnd"]): LogStep {
     const { disk, dirs: { snapshots: directory } } = this.#parts;
     const plan = { [name]: epoch };
@@ -172,21 +172,25 @@ export class DataRecord {
    * @param history That of the new data, if the old history does not lead to it.
    * @throws {DiskError}
    */
-  forgetTxnsAfter(zxid: Zxid, history?: History): void {
+  *forgettingTxnsAfter(zxid: Zxid, history?: History): DiskWork {
     const { disk, dirs } = this.#parts;
-    this.#isTruncating = true;
-    if (history !== undefined || this.stored.committed > zxid) {
-      this.#writeDurably({ ...noHistory, history: history ?? this.stored.history });
-    } else if (this.#copied === null) {
-      // After a crash, a leader's snapshot without any file of the history would look like a lost history.
-      this.#copying = null;
-      writeHistoryCopy(disk, dirs.snapshots, this.#forDisk);
-      this.#copied = this.stored.history;
+    this.#isTruncating = this.#isRewriting = true;
+    try {
+      if (history !== undefined || this.stored.committed > zxid) {
+        yield* this.#writingDurably({ ...noHistory, history: history ?? this.stored.history });
+      } else if (this.#copied === null) {
+        // After a crash, a leader's snapshot without any file of the history would look like a lost history.
+        this.#copying = null;
+        yield* writingHistoryCopy(disk, dirs.snapshots, this.#forDisk);
+        this.#copied = this.stored.history;
+      }
+    } finally {
+      this.#isRewriting = false;
     }
     // An epoch of another history says nothing about the new data.
     const currentEpoch = Math.min(this.epochs.currentEpoch, history?.length ? epochOf(zxid) : Infinity);
     if (this.#loggedZxid <= zxid && currentEpoch === this.epochs.currentEpoch) return;
-    writeEpoch(disk, dirs.snapshots, "currentEpoch", currentEpoch);
+    yield* writingWhole(disk, joinPath(dirs.snapshots, "currentEpoch"), epochText(currentEpoch, 0));
     this.#loggedZxid = 0;
     this.epochs = { ...this.epochs, currentEpoch };
   }
@@ -218,7 +222,7 @@ export class DataRecord {
 
   #forgetHeardOf(): void {
     this.heardOf = 0;
-    removeQuietly(this.#parts.disk, joinPath(this.#parts.dirs.snapshots, heardOfName));
+    removeHeardOf(this.#parts.disk, this.#parts.dirs);
   }
 
   /**
@@ -292,20 +296,22 @@ export class DataRecord {
     const isAhead = this.#planned.splice(0).length > 0;
     if (isAhead || (this.stored.isStopped && this.stored === this.#written)) return;
     this.#write(this.stored.committed <= this.#loggedZxid);
-    diskErrorOf(() => writeHistoryCopy(this.#parts.disk, this.#parts.dirs.snapshots, this.#forDisk));
+    diskErrorOf(() =>
+      runNow(writingHistoryCopy(this.#parts.disk, this.#parts.dirs.snapshots, this.#forDisk))
+    );
   }
 
   /** @throws {DiskError} */
-  #writeDurably(stored: StoredHistory): void {
+  *#writingDurably(stored: StoredHistory): DiskWork {
     this.#copying = this.#copied = null;
-    writeHistory(this.#parts.disk, this.#parts.dirs.snapshots, stored);
+    yield* writingHistory(this.#parts.disk, this.#parts.dirs.snapshots, stored);
     this.stored = this.#written = stored;
     this.#copied = stored.history;
   }
 
   /** Writes new entries to the copy. If that fails, the next txn tries again. */
   #copyLater(): void {
-    if (this.#copying !== null || this.#copied === this.stored.history || this.#planned.length > 0) return;
+    if (this.#copying !== null || this.#copied === this.stored.history || this.#mustWait) return;
     const stored = this.#copying = this.#forDisk;
     const isWanted = () => this.#copying === stored;
     const done = (error: DiskError | null) => {
@@ -319,6 +325,11 @@ export class DataRecord {
     if (error !== null) done(error);
   }
 
+  /** True while the history must not be written. */
+  get #mustWait(): boolean {
+    return this.#planned.length > 0 || this.#isRewriting;
+  }
+
   /** Without fsyncs a power cut may take committed txns, and that is no damage. */
   get #forDisk(): StoredHistory {
     return { ...this.stored, committed: this.#parts.config.storage.forceSync ? this.stored.committed : 0 };
@@ -327,7 +338,7 @@ export class DataRecord {
   /** @returns False if there was nothing new. */
   #write(isStopped: boolean): boolean {
     const { disk, dirs } = this.#parts;
-    if (this.#planned.length > 0) return false;
+    if (this.#mustWait) return false;
     this.noteCommitted();
     if (this.stored === this.#written && (!isStopped || this.stored.isStopped)) return false;
     this.stored = { ...this.stored, isStopped };

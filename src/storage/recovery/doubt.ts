@@ -8,8 +8,9 @@
 import type { Disk } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
+import { type DiskWork, namesIn } from "../disk_work.ts";
 import { doubtName, joinPath } from "../file_names.ts";
-import { readText, removeIfThere, writeWhole } from "../small_files.ts";
+import { readText, removeIfThere, writingWhole } from "../small_files.ts";
 
 export interface Doubt {
   /** Null if unknown. */
@@ -18,14 +19,14 @@ export interface Doubt {
 }
 
 /** @throws {DiskError} */
-export function writeDoubt(disk: Disk, dirs: DataDirs, acknowledgedMax: Zxid | null): void {
+export function* writingDoubt(disk: Disk, dirs: DataDirs, acknowledgedMax: Zxid | null): DiskWork {
   const text = acknowledgedMax === null ? "unknown" : zxidToHex(acknowledgedMax);
-  writeWhole(disk, joinPath(dirs.snapshots, doubtName), text);
+  yield* writingWhole(disk, joinPath(dirs.snapshots, doubtName), text);
 }
 
 /** @throws {DiskError} */
-export function removeDoubt(disk: Disk, dirs: DataDirs): void {
-  if (removeIfThere(disk, joinPath(dirs.snapshots, doubtName))) disk.fsyncDirectory(dirs.snapshots);
+export function* removingDoubt(disk: Disk, dirs: DataDirs): DiskWork {
+  if (removeIfThere(disk, joinPath(dirs.snapshots, doubtName))) yield namesIn(disk, dirs.snapshots);
 }
 
 /** @returns Null if there is no such file. @throws {DiskError} */

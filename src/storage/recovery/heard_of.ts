@@ -5,8 +5,9 @@
 import { type Disk, unlessDiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
+import type { DiskWork } from "../disk_work.ts";
 import { heardOfName, joinPath } from "../file_names.ts";
-import { readText, writeWhole } from "../small_files.ts";
+import { readText, removeQuietly, writingWhole } from "../small_files.ts";
 
 /** @returns 0 if there is no such file. A damaged one still shows that there was some txn. */
 export function readHeardOf(disk: Disk, dirs: DataDirs): Zxid {
@@ -18,6 +19,10 @@ export function readHeardOf(disk: Disk, dirs: DataDirs): Zxid {
 }
 
 /** @throws {DiskError} */
-export function writeHeardOf(disk: Disk, dirs: DataDirs, zxid: Zxid): void {
-  writeWhole(disk, joinPath(dirs.snapshots, heardOfName), zxidToHex(zxid));
+export function writingHeardOf(disk: Disk, dirs: DataDirs, zxid: Zxid): DiskWork {
+  return writingWhole(disk, joinPath(dirs.snapshots, heardOfName), zxidToHex(zxid));
+}
+
+export function removeHeardOf(disk: Disk, dirs: DataDirs): void {
+  removeQuietly(disk, joinPath(dirs.snapshots, heardOfName));
 }

@@ -18,8 +18,9 @@ import { crc32 } from "../../base/crc32.ts";
 import { type Disk, type DiskError, unlessDiskError } from "../../base/disk.ts";
 import { decisionKinds, type History, type HistoryEntry } from "../../protocol/data_summary.ts";
 import { makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { DiskWork } from "../disk_work.ts";
 import { historyCopyName, historyName, joinPath } from "../file_names.ts";
-import { overwrite, readText, writeWhole, writeWholeLater } from "../small_files.ts";
+import { overwrite, readText, writeWholeLater, writingWhole } from "../small_files.ts";
 
 export interface StoredHistory {
   readonly history: History;
@@ -74,14 +75,14 @@ function entryOf([epochText, fingerprintText, follows, kindText, from, begins]: 
 }
 
 /** Writes both files, durably. @throws {DiskError} */
-export function writeHistory(disk: Disk, directory: string, stored: StoredHistory): void {
-  writeHistoryCopy(disk, directory, stored);
-  writeWhole(disk, joinPath(directory, historyName), textOf(stored));
+export function* writingHistory(disk: Disk, directory: string, stored: StoredHistory): DiskWork {
+  yield* writingHistoryCopy(disk, directory, stored);
+  yield* writingWhole(disk, joinPath(directory, historyName), textOf(stored));
 }
 
 /** Writes the copy, durably. @throws {DiskError} */
-export function writeHistoryCopy(disk: Disk, directory: string, stored: StoredHistory): void {
-  writeWhole(disk, joinPath(directory, historyCopyName), textOf(stored));
+export function* writingHistoryCopy(disk: Disk, directory: string, stored: StoredHistory): DiskWork {
+  yield* writingWhole(disk, joinPath(directory, historyCopyName), textOf(stored));
 }
 
 /** See {@link writeWholeLater}. */

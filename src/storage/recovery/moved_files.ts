@@ -1,6 +1,7 @@
 import { type Disk, DiskError, diskErrorOf } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
+import { type DiskWork, namesIn } from "../disk_work.ts";
 import { joinPath, listDated, parentOf } from "../file_names.ts";
 
 /*
@@ -58,19 +59,19 @@ export class MovedFiles {
   }
 
   /** @throws {DiskError} */
-  move(path: string): void {
+  *moving(path: string): DiskWork {
     try {
-      this.#moveTo(this.#directoryFor(path), path);
+      yield* this.#movingTo(yield* this.#findingDirectoryFor(path), path);
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== "EXDEV") throw error;
       this.#giveUp(parentOf(path));
-      this.#moveTo(this.#makeDirectory(parentOf(path), parentOf(path)), path);
+      yield* this.#movingTo(yield* this.#makingDirectory(parentOf(path), parentOf(path)), path);
     }
   }
 
-  #moveTo(directory: string, path: string): void {
+  *#movingTo(directory: string, path: string): DiskWork {
     this.#disk.rename(path, joinPath(directory, path.slice(parentOf(path).length + 1)));
-    this.#disk.fsyncDirectory(directory);
+    yield namesIn(this.#disk, directory);
   }
 
   /**
@@ -79,9 +80,9 @@ export class MovedFiles {
    *
    * @throws {DiskError} Then there is no new file.
    */
-  copyPart(path: string, from: number, to: number, head: Readonly<Uint8Array>, name: string): void {
+  *copyingPart(path: string, from: number, to: number, head: Readonly<Uint8Array>, name: string): DiskWork {
     const disk = this.#disk;
-    const target = joinPath(this.#directoryFor(path), name);
+    const target = joinPath(yield* this.#findingDirectoryFor(path), name);
     if (disk.exists(target)) return;
     try {
       using source = disk.open(path, "read");
@@ -93,8 +94,8 @@ export class MovedFiles {
         copy.writeAt(piece.subarray(0, count), head.length + at - from);
         at += count;
       }
-      copy.fsync();
-      disk.fsyncDirectory(parentOf(target));
+      yield copy;
+      yield namesIn(disk, parentOf(target));
     } catch (error) {
       // The disk may be full, and the caller may try again often. The first error says more than a second
       // one.
@@ -115,18 +116,18 @@ export class MovedFiles {
     this.#used.delete(directory);
   }
 
-  #directoryFor(path: string): string {
+  *#findingDirectoryFor(path: string): DiskWork<string> {
     const from = parentOf(path);
-    return this.#directories.get(from) ?? this.#makeDirectory(from, parentOf(from));
+    return this.#directories.get(from) ?? (yield* this.#makingDirectory(from, parentOf(from)));
   }
 
-  #makeDirectory(from: string, parent: string): string {
+  *#makingDirectory(from: string, parent: string): DiskWork<string> {
     const disk = this.#disk;
     const first = joinPath(parent, this.#name);
     let directory = first;
     for (let number = 2; disk.exists(directory); number++) directory = `${first}-${number}`;
     disk.makeDirectory(directory);
-    disk.fsyncDirectory(parentOf(directory));
+    yield namesIn(disk, parentOf(directory));
     this.#directories.set(from, directory);
     this.#used.add(directory);
     return directory;
@@ -144,21 +145,21 @@ export class MovedFiles {
  *
  * @throws {DiskError}
  */
-export function moveAllBut(zxid: Zxid | null, disk: Disk, dirs: DataDirs, moved: MovedFiles): void {
+export function* movingAllBut(zxid: Zxid | null, disk: Disk, dirs: DataDirs, moved: MovedFiles): DiskWork {
   const others = listDated(disk, dirs.snapshots, "snapshot").filter((snapshot) => snapshot.zxid !== zxid);
   for (const snapshot of others.toReversed()) {
-    if (zxid === null || snapshot.zxid > zxid) moved.move(snapshot.path);
+    if (zxid === null || snapshot.zxid > zxid) yield* moved.moving(snapshot.path);
   }
-  disk.fsyncDirectory(dirs.snapshots);
-  for (const log of listDated(disk, dirs.logs, "log").toReversed()) moved.move(log.path);
-  disk.fsyncDirectory(dirs.logs);
+  yield namesIn(disk, dirs.snapshots);
+  for (const log of listDated(disk, dirs.logs, "log").toReversed()) yield* moved.moving(log.path);
+  yield namesIn(disk, dirs.logs);
   for (const snapshot of others) {
     if (zxid === null || snapshot.zxid > zxid) continue;
     // The first snapshot of a server that never had data is not worth keeping.
     if (snapshot.zxid === 0 && moved.directories.length === 0) disk.remove(snapshot.path);
-    else moved.move(snapshot.path);
+    else yield* moved.moving(snapshot.path);
   }
-  disk.fsyncDirectory(dirs.snapshots);
+  yield namesIn(disk, dirs.snapshots);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { type Disk, diskErrorOf } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
+import { type DiskWork, namesIn } from "../disk_work.ts";
 import { removeIfThere } from "../small_files.ts";
 import {
   doubtName,
@@ -55,12 +56,12 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
  *
  * @throws {DiskError}
  */
-export function fsyncDataDirectory(disk: Disk, dirs: DataDirs, zxid: Zxid): void {
+export function* fsyncingDataDirectory(disk: Disk, dirs: DataDirs, zxid: Zxid): DiskWork {
   for (const log of logsFrom(disk, dirs.logs, zxid)) {
     using file = disk.open(log.path, "write");
-    file.fsync();
+    yield file;
   }
-  for (const directory of new Set([dirs.logs, dirs.snapshots])) disk.fsyncDirectory(directory);
+  for (const directory of new Set([dirs.logs, dirs.snapshots])) yield namesIn(disk, directory);
 }
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */

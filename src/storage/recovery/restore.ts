@@ -9,6 +9,7 @@ import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { beginAnew } from "../snapshots/backup.ts";
 import type { DataDirs } from "../data_dirs.ts";
+import { runNow } from "../disk_work.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
 import {
@@ -20,7 +21,7 @@ import {
   listDated,
   parentOf,
 } from "../file_names.ts";
-import { fingerprintOf, writeHistory } from "./history_file.ts";
+import { fingerprintOf, writingHistory } from "./history_file.ts";
 import { readLogEnd, readSmallFiles, witnessesOf } from "./inspect.ts";
 import { MovedFiles } from "./moved_files.ts";
 import { removeLeftovers } from "./prepare.ts";
@@ -134,8 +135,8 @@ export function replaceData(disk: Disk, { dirs, tree, history, old, aside }: New
   if (old.files.length === 0) removeLeftovers(disk, dirs);
   SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
   const moved = new MovedFiles(disk, aside);
-  for (const path of old.files) moved.move(path);
+  for (const path of old.files) runNow(moved.moving(path));
   if (disk.exists(dirs.logs)) disk.fsyncDirectory(dirs.logs);
-  writeHistory(disk, directory, { history, committed: tree.lastProcessedZxid, isStopped: true });
+  runNow(writingHistory(disk, directory, { history, committed: tree.lastProcessedZxid, isStopped: true }));
   return moved.directories;
 }

@@ -3,11 +3,12 @@ import { type DiskError, diskErrorOf } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { Adler32 } from "../adler32.ts";
+import type { DiskWork } from "../disk_work.ts";
 import { partsAfterTree, type SnapshotSource, writeEnd } from "./snapshot_bytes.ts";
 import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 import { snapshotHeader } from "./snapshot_format.ts";
 
-/** An fsync begins after this number of bytes, if none runs. So the last one, which blocks, is short. */
+/** An fsync begins after this number of bytes, if none runs. So the last one is short. */
 const fsyncEveryBytes = 16 * 1024 * 1024;
 
 /**
@@ -38,7 +39,7 @@ export class ReceivedSnapshot {
   }
 
   /**
-   * Writes the next bytes of the leader's tree, `bytes[start, end)`. An error is thrown by {@link complete}.
+   * Writes the next bytes of the leader's tree, `bytes[start, end)`. {@link completing} throws the error.
    */
   push(bytes: Uint8Array, start: number, end: number): void {
     this.#sum.update(bytes, start, end);
@@ -59,17 +60,17 @@ export class ReceivedSnapshot {
    * Writes the end of the file and makes all of it durable. The tree must have {@link txns}.
    * @throws {DiskError}
    */
-  complete(): void {
+  *completing(): DiskWork {
     const end = new JuteWriter();
     writeEnd(end, this.#sum, partsAfterTree(this.#source));
     this.#attempt(() => this.#file.append(end.view()));
-    this.#attempt(() => this.#file.fsync());
+    if (this.#error === null) yield this.#file;
     if (this.#error !== null) throw this.#error;
   }
 
   /** Gives the file its name, durably. @throws {DiskError} */
-  publish(): void {
-    this.#file.publish();
+  publishing(): DiskWork {
+    return this.#file.publishing();
   }
 
   /** Removes the unfinished file. */

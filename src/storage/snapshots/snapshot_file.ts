@@ -1,6 +1,7 @@
-import { type Disk, type DiskError, diskErrorOf, type DiskFile } from "../../base/disk.ts";
+import { type Disk, type DiskError, type DiskFile } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
+import { type DiskWork, namesIn } from "../disk_work.ts";
 import { type Compression, joinPath, partialName, snapshotName } from "../file_names.ts";
 import { removeQuietly } from "../small_files.ts";
 
@@ -82,16 +83,10 @@ export class SnapshotFile {
   }
 
   /** Gives the file its name, durably. All of it must be durable. @throws {DiskError} */
-  publish(): void {
-    this.#rename();
-    this.#target.disk.fsyncDirectory(this.#target.directory);
-  }
-
-  /** The same; the fsync does not block. */
-  publishLater(done: (error: DiskError | null) => void): void {
-    const error = diskErrorOf(() => this.#rename());
-    if (error === null) this.#target.disk.fsyncDirectoryLater(this.#target.directory, done);
-    else done(error);
+  *publishing(): DiskWork {
+    this.#file!.close();
+    this.#target.disk.rename(this.#partialPath, this.path);
+    yield namesIn(this.#target.disk, this.#target.directory);
   }
 
   /** Removes the unfinished file. */
@@ -111,10 +106,5 @@ export class SnapshotFile {
     const at = this.#position;
     this.#position += bytes.length;
     return at;
-  }
-
-  #rename(): void {
-    this.#file!.close();
-    this.#target.disk.rename(this.#partialPath, this.path);
   }
 }

@@ -5,6 +5,7 @@ import type { PurgeConfig } from "../../config/server_config.ts";
 import { DiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
+import type { DiskWork } from "../disk_work.ts";
 import type { Compression } from "../file_names.ts";
 import { planFirstPurge } from "./first_purge.ts";
 import { purge, type PurgeRules } from "./purge.ts";
@@ -53,9 +54,9 @@ export class SnapshotKeeper {
     this.#parts = { ...parts, directory: parts.dirs.snapshots };
   }
 
-  /** Writes a snapshot, blocking: a new database needs one before its first txn. @throws {DiskError} */
-  takeNow(): void {
-    this.#onWritten(SnapshotWriter.writeNow(this.#parts));
+  /** Writes a snapshot without a pause: a new database needs one before its first txn. @throws {DiskError} */
+  *takingAtOnce(): DiskWork {
+    this.#onWritten(yield* SnapshotWriter.writingAtOnce(this.#parts));
   }
 
   /** Begins a snapshot that takes the tree of a leader as it arrives. */
@@ -63,9 +64,9 @@ export class SnapshotKeeper {
     return new ReceivedSnapshot(this.#parts, zxid);
   }
 
-  /** Gives a complete snapshot of {@link receive} its name, blocking. @throws {DiskError} */
-  publish(received: ReceivedSnapshot): void {
-    received.publish();
+  /** Gives a complete snapshot of {@link receive} its name, durably. @throws {DiskError} */
+  *publishing(received: ReceivedSnapshot): DiskWork {
+    yield* received.publishing();
     this.#onWritten(received.zxid);
   }
 

@@ -1,6 +1,7 @@
 import { type DiskError, diskErrorOf } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
+import { type DiskWork, runLater, runNow } from "../disk_work.ts";
 import { partsAfterTree, SnapshotBytes, type SnapshotSource } from "./snapshot_bytes.ts";
 import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 
@@ -61,15 +62,20 @@ export class SnapshotWriter {
     this.#file.discard();
   }
 
-  /** Writes a whole snapshot, blocking: for a server without clients. @throws {DiskError} */
+  /** {@link writingAtOnce}, blocking. @throws {DiskError} */
   static writeNow(options: SnapshotWriterOptions): Zxid {
+    return runNow(SnapshotWriter.writingAtOnce(options));
+  }
+
+  /** Writes a whole snapshot without a pause: for a server without clients. @throws {DiskError} */
+  static *writingAtOnce(options: SnapshotWriterOptions): DiskWork<Zxid> {
     const source = sourceOf(options);
     const file = new SnapshotFile(options, source.zxid);
     try {
       file.open();
       while (!source.isDone) file.append(source.next());
-      file.fsync();
-      file.publish();
+      yield file;
+      yield* file.publishing();
     } catch (error) {
       source.close();
       file.discard();
@@ -106,12 +112,11 @@ export class SnapshotWriter {
   };
 
   readonly #publish = (): void => {
-    this.#file.publishLater((error) =>
-      this.#goOn(error, () => {
+    runLater(this.#file.publishing(), (error) =>
+      this.#goOn(error as DiskError | null, () => {
         this.#ended = true;
         this.#onEnd(null);
-      })
-    );
+      }));
   };
 
   /** Takes the next step, unless the last one failed or the snapshot was aborted meanwhile. */

@@ -55,9 +55,9 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(`send ACKEPOCH ${show(zxid)}, current epoch ${currentEpoch}`);
   }
 
-  truncate(zxid: Zxid): boolean {
+  truncate(zxid: Zxid, then: (isCut: boolean) => void): void {
     this.#do(`cut the log behind ${show(zxid)}${this.canCut ? "" : ": cannot be"}`);
-    return this.canCut;
+    then(this.canCut);
   }
 
   startEmpty(): void {
@@ -68,8 +68,9 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(`receive the tree at ${show(zxid)}`);
   }
 
-  persistSnapshot(): void {
+  persistSnapshot(then: () => void): void {
     this.#do("put the tree on the disk");
+    then();
   }
 
   applyUnlogged(entry: LoggedEntry): void {

@@ -7,6 +7,7 @@ import type { FollowerPeer } from "../../../src/replication/learner/follower_pee
 import { dirs } from "../../kit/log_files.ts";
 import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
 import { packetsIn } from "../../kit/zab.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 /** Three servers, of which the first leads. */
 async function ensemble(writes = 0) {
@@ -89,7 +90,7 @@ describe("a follower", () => {
   test("that cannot cut them off connects again for a snapshot", async () => {
     const { group, leader, third } = await forked();
     // It was sent a snapshot of that state, say: it has no older one.
-    third.core.database.snapshots.takeNow();
+    runNow(third.core.database.snapshots.takingAtOnce());
     third.disk.remove(`${dirs.snapshots}/snapshot.0`);
     third.follow(2);
     await group.settle();

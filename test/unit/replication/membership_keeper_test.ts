@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { DiskError } from "../../../src/base/disk.ts";
+import { diskErrorOf } from "../../../src/base/disk.ts";
 import { seededRandom } from "../../../src/base/random.ts";
 import type { EnsembleConfig } from "../../../src/config/server_config.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -12,6 +12,7 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { load } from "../../kit/load_config.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
 import { create, entryOf } from "../../kit/txns.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 const zooCfg = "/conf/zoo.cfg";
 const lines = (ids: readonly number[], role = "participant") =>
@@ -54,8 +55,17 @@ function configOn(disk: MemoryDisk): EnsembleConfig {
 
 const logger = new RecordedLogger();
 
-function keeperOn(disk: MemoryDisk): MembershipKeeper {
-  return new MembershipKeeper({ self: 1, config: configOn(disk), zooCfg, disk, logger });
+/** Its writes end at once. */
+function keeperOn(disk: MemoryDisk, onRefused = () => {}): MembershipKeeper {
+  return new MembershipKeeper({
+    self: 1,
+    config: configOn(disk),
+    zooCfg,
+    disk,
+    logger,
+    onRefused,
+    write: (work, _holdsLog, done) => done(diskErrorOf(() => runNow(work))),
+  });
 }
 
 /** Versions of the committed and of the last-seen membership. */
@@ -184,19 +194,20 @@ describe("a membership keeper", () => {
     const keeper = keeperOn(disk);
     keeper.remember(membership(v2, [2, 3]), true);
     disk.fault = () => "ENOSPC";
-    expect(() => keeper.commit(membership(v1, [1, 2, 3]))).toThrow(DiskError);
+    keeper.commit(membership(v1, [1, 2, 3]));
     expect(versions(keeper)).toEqual([v1, v2]);
   });
 
   test("shows a proposal that the disk does not take, so that the data says it, until its end is decided", () => {
     const disk = diskWith();
-    const keeper = keeperOn(disk);
+    let refusals = 0;
+    const keeper = keeperOn(disk, () => refusals++);
     keeper.commit(membership(v1, [1, 2, 3]));
     disk.fault = () => "ENOSPC";
-    expect(() => keeper.propose(membership(v2, [1, 4, 5]))).toThrow(DiskError);
+    keeper.propose(membership(v2, [1, 4, 5]));
     expect([versions(keeper), keeper.shown(false).version]).toEqual([[v1, v2], v2]);
     expect(keeper.shown(true).version).toBe(v1);
-    expect(() => keeper.propose(membership(v3, [1, 4]))).toThrow(DiskError);
+    keeper.propose(membership(v3, [1, 4]));
     expect(keeper.shown(false).version).toBe(v3);
     disk.fault = null;
     // Whoever is told of it again may not ack it before.
@@ -204,10 +215,12 @@ describe("a membership keeper", () => {
     expect([versions(keeper), keeper.shown(false).version]).toEqual([[v1, v3], v1]);
     expect(versions(keeperOn(disk))).toEqual([v1, v3]);
     disk.fault = () => "ENOSPC";
-    expect(() => keeper.adopt(membership(v2, [1, 4, 5]))).toThrow(DiskError);
+    keeper.adopt(membership(v2, [1, 4, 5]));
     expect(keeper.shown(false).version).toBe(v2);
-    expect(() => keeper.commit(membership(v2, [1, 4, 5]))).toThrow(DiskError);
+    keeper.commit(membership(v2, [1, 4, 5]));
     expect([versions(keeper), keeper.shown(false).version]).toEqual([[v2, v2], v2]);
+    // Three proposals must not be acked. A commit needs no file.
+    expect(refusals).toBe(3);
   });
 
   test("lets those lead that the committed membership lets", () => {
@@ -264,7 +277,15 @@ describe("a membership keeper", () => {
 
   test("keeps changes in memory where there is no zoo.cfg", () => {
     const disk = diskWith();
-    const keeper = new MembershipKeeper({ self: 1, config: configOn(disk), zooCfg: undefined, disk, logger });
+    const keeper = new MembershipKeeper({
+      self: 1,
+      config: configOn(disk),
+      zooCfg: undefined,
+      disk,
+      logger,
+      write: () => expect.unreachable(),
+      onRefused() {},
+    });
     const calls = disk.calls;
     keeper.backUp();
     keeper.propose(membership(v1, [1, 4, 5]));
@@ -313,12 +334,8 @@ describe("what the next start knows", () => {
           keeper.propose(membership(v2, [1, 2, 4]));
           const before = disk.calls;
           disk.fault = ({ index }) => index >= before + good ? "EIO" : null;
-          try {
-            change(keeper);
-            isDone = true;
-          } catch (error) {
-            if (!(error instanceof DiskError)) throw error;
-          }
+          change(keeper);
+          isDone = disk.calls <= before + good;
           disk.fault = null;
           // Until the machine stops, the server goes by what it was told.
           expect(`${versions(keeper)}`).toBe(allowed[1]);

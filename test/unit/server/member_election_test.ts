@@ -24,7 +24,15 @@ async function member(world: World, self: number, listed: readonly number[], war
   const cfg = ["dataDir=/data", "initLimit=5", "syncLimit=2", ...lines].join("\n");
   const config = load({ cfg, serverId: self }).config.ensemble!;
   const disk = new MemoryDisk();
-  const members = new MembershipKeeper({ self, config, zooCfg: undefined, disk, logger: silentLogger });
+  const members = new MembershipKeeper({
+    self,
+    config,
+    zooCfg: undefined,
+    disk,
+    logger: silentLogger,
+    write() {},
+    onRefused() {},
+  });
   const log = { ...silentLogger, warn: (_message: string, fields: LogFields = {}) => warnings.push(fields) };
   const election = new MemberElection(
     self,

@@ -111,7 +111,7 @@ class Life implements LogEffects {
     this.#preparation = new Preparation(tree, new Access([new IpAuth()], false), settings, lastZxid);
     this.#log = openLog(disk, this, {
       preallocBytes: pick(random, [0, 8192, 65536]),
-      fsyncMode: pick(random, ["thread", "blocking"] as const),
+      fsyncEnd: pick(random, ["later", "at once"] as const),
       rollPolicy: rollPolicy(pick(random, [20, 60])),
     });
   }

@@ -13,7 +13,7 @@ import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { create, entryOf, makeTree } from "../../kit/txns.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
-import { logTxns, openDatabase } from "../../kit/databases.ts";
+import { logTxns, openDatabase, saveEpoch, truncate } from "../../kit/databases.ts";
 import { dirs, join, pathFor, record, recoverFrom } from "../../kit/log_files.ts";
 
 const epochs = [[1, 2, 3], [1, 2, 3, 4]].map((counters, at) =>
@@ -99,7 +99,7 @@ describe("damaged epoch files", () => {
       expect(database.summary).toMatchObject({ state: "whole", zxid: last, isAcceptedKnown: false });
       database.close();
     }
-    openDatabase(disk).database.saveEpoch("currentEpoch", 2);
+    saveEpoch(openDatabase(disk), "currentEpoch", 2);
     expect(openDatabase(disk).database.summary.isAcceptedKnown).toBe(true);
   });
 
@@ -129,12 +129,12 @@ test("a start that finds a log missing writes nothing, so the log can be put bac
 
 test("txns that a leader has removed are not missed", () => {
   const disk = diskWith();
-  const { database } = openDatabase(disk);
+  const open = openDatabase(disk), { database } = open;
   database.beginServing();
   database.endServing();
-  database.saveEpoch("acceptedEpoch", 3);
-  database.saveEpoch("currentEpoch", 3);
-  expect(database.truncate(epochs[0][1])).toBe(true);
+  saveEpoch(open, "acceptedEpoch", 3);
+  saveEpoch(open, "currentEpoch", 3);
+  expect(truncate(open, epochs[0][1])).toBe(true);
   database.close();
   expect(openDatabase(disk).database.summary).toMatchObject({
     state: "whole",

@@ -21,7 +21,19 @@ import { type CrashLoss, MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, join, namesIn, record, RecordedLogger, recoverFrom } from "../../kit/log_files.ts";
 import { makeTree } from "../../kit/txns.ts";
 import { packetsIn, show, showPacket, txn, zxid, zxids } from "../../kit/zab.ts";
-import { emptyDisk, fill, logTxns, type OpenDatabase, openDatabase, treeOf } from "../../kit/databases.ts";
+import {
+  appendDurably,
+  emptyDisk,
+  fill,
+  finish,
+  logTxns,
+  type OpenDatabase,
+  openDatabase,
+  saveEpoch,
+  treeOf,
+  truncate,
+} from "../../kit/databases.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 /** A snapshot file of a tree with these txns. */
 function putSnapshot(disk: MemoryDisk, zxids: readonly Zxid[]): void {
@@ -154,11 +166,11 @@ describe("a database", () => {
 
   test("has the same epochs in memory as on disk, whichever disk call fails", () => {
     const disk = emptyDisk();
-    const { database } = openDatabase(disk);
+    const open = openDatabase(disk), { database } = open;
     expect([database.acceptedEpoch, database.currentEpoch]).toEqual([9, 0]);
-    database.saveEpoch("currentEpoch", 9);
+    saveEpoch(open, "currentEpoch", 9);
     disk.fault = () => "ENOSPC";
-    expect(() => database.saveEpoch("acceptedEpoch", 10)).toThrow(DiskError);
+    expect(() => saveEpoch(open, "acceptedEpoch", 10)).toThrow(DiskError);
     expect([database.acceptedEpoch, database.currentEpoch]).toEqual([9, 9]);
   });
 
@@ -180,7 +192,7 @@ describe("a database", () => {
   });
 });
 
-describe("logNow()", () => {
+describe("the log", () => {
   test("throws if the disk is full, with nothing in the log, and works again when there is room", () => {
     const disk = emptyDisk();
     const open = openDatabase(disk);
@@ -188,7 +200,7 @@ describe("logNow()", () => {
     open.user.take();
     disk.capacityBytes = disk.usedBytes;
     const many = zxids(["1.4-1.2000"]).map(txn);
-    expect(() => open.database.log.appendNow(many)).toThrow("ENOSPC");
+    expect(() => appendDurably(open, many)).toThrow("ENOSPC");
     expect(open.user.take()).toEqual(["refused 1.4 ENOSPC"]);
     expect([open.database.log.isBusy, open.database.log.hasFailed]).toEqual([false, false]);
     expect(open.database.diskError?.code).toBe("ENOSPC");
@@ -205,7 +217,7 @@ describe("logNow()", () => {
     logTxns(open, zxids(["1.1-1.3"]));
     open.user.take();
     disk.fault = ({ operation }) => operation === "fsync" ? "EIO" : null;
-    expect(() => open.database.log.appendNow([txn(zxid("1.4"))])).toThrow("EIO");
+    expect(() => appendDurably(open, [txn(zxid("1.4"))])).toThrow("EIO");
     expect(open.user.take()).toEqual(["fatal EIO"]);
     expect(open.database.log.hasFailed).toBe(true);
     disk.fault = null;
@@ -249,7 +261,7 @@ describe("truncating the log (TRUNC)", () => {
     for (let keep = 1; keep <= 9; keep++) {
       const { disk, open } = usedDisk();
       const { database, tree } = open;
-      expect(database.truncate(all[keep - 1])).toBe(true);
+      expect(truncate(open, all[keep - 1])).toBe(true);
       expect([stateOf(tree), recovered(disk)]).toEqual([states[keep], states[keep]]);
       const { committedLog } = database;
       const newest = committedLog.length === 0 ? committedLog.base : committedLog.max;
@@ -264,7 +276,7 @@ describe("truncating the log (TRUNC)", () => {
   test("moves what the leader lacks, so that no txn is lost", () => {
     for (let keep = 2; keep <= 9; keep++) {
       const { disk, open } = usedDisk();
-      open.database.truncate(all[keep - 1]);
+      truncate(open, all[keep - 1]);
       const removed = movedZxids(disk);
       expect(removed).toEqual(all.slice(keep).map(show));
     }
@@ -273,7 +285,7 @@ describe("truncating the log (TRUNC)", () => {
   test("warns if the leader lacks txns, and only then", () => {
     for (const [keep, warnings] of [[7, 1], [8, 0]]) {
       const logger = new RecordedLogger();
-      openDatabase(usedDisk().disk, [], logger).database.truncate(all[keep]);
+      truncate(openDatabase(usedDisk().disk, [], logger), all[keep]);
       expect(logger.lines.filter((line) => line.includes("The leader lacks txns"))).toHaveLength(warnings);
     }
   });
@@ -281,17 +293,17 @@ describe("truncating the log (TRUNC)", () => {
   test("changes nothing and leaves nothing if the disk has no room for what the leader lacks", () => {
     const { disk, open } = usedDisk();
     disk.capacityBytes = disk.usedBytes;
-    expect(() => open.database.truncate(all[7])).toThrow("ENOSPC");
+    expect(() => truncate(open, all[7])).toThrow("ENOSPC");
     expect([disk.list("/data"), recovered(disk)]).toEqual([["version-2"], states[9]]);
     disk.capacityBytes = Infinity;
-    expect(open.database.truncate(all[7])).toBe(true);
+    expect(truncate(open, all[7])).toBe(true);
   });
 
   test("is refused, with nothing changed, if the disk does not have that state", () => {
     for (const wanted of [zxid("0.9"), zxid("1.10"), zxid("2.0"), zxid("2.1")]) {
       const { disk, open } = usedDisk();
       const before = namesIn(disk);
-      expect(open.database.truncate(wanted)).toBe(false);
+      expect(truncate(open, wanted)).toBe(false);
       expect([stateOf(open.tree), recovered(disk), namesIn(disk)]).toEqual([states[9], states[9], before]);
       logTxns(open, zxids(["1.10"]));
     }
@@ -299,9 +311,9 @@ describe("truncating the log (TRUNC)", () => {
     const disk = emptyDisk();
     putSnapshot(disk, all.slice(0, 5));
     putLog(disk, all.slice(5));
-    const { database, tree } = openDatabase(disk);
-    expect(database.truncate(all[3])).toBe(false);
-    expect(database.truncate(all[4])).toBe(true);
+    const open = openDatabase(disk), { tree } = open;
+    expect(truncate(open, all[3])).toBe(false);
+    expect(truncate(open, all[4])).toBe(true);
     expect(stateOf(tree)).toBe(states[5]);
   });
 
@@ -311,8 +323,8 @@ describe("truncating the log (TRUNC)", () => {
     putLog(disk, all);
     putLog(disk, all.slice(2, 8));
     putLog(disk, all.slice(4, 6));
-    const { database, tree } = openDatabase(disk);
-    expect(database.truncate(all[4])).toBe(true);
+    const open = openDatabase(disk), { tree } = open;
+    expect(truncate(open, all[4])).toBe(true);
     expect([stateOf(tree), recovered(disk)]).toEqual([states[5], states[5]]);
   });
 
@@ -320,7 +332,7 @@ describe("truncating the log (TRUNC)", () => {
     for (const keep of [2, 4, 8]) {
       crashAtEachCall(
         usedDisk,
-        ({ database }) => database.truncate(all[keep - 1]),
+        (open) => truncate(open, all[keep - 1]),
         (disk, isDone) => expect(isDone ? [states[keep]] : states.slice(keep)).toContain(recovered(disk)),
       );
     }
@@ -354,7 +366,11 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
   ];
 
   /** @param later Txns that the leader applies while it sends its tree, and sends next. */
-  const replace = ({ database, tree }: OpenDatabase, txns: readonly Zxid[], later: readonly Zxid[] = []) => {
+  const replace = (
+    { disk, database, tree }: OpenDatabase,
+    txns: readonly Zxid[],
+    later: readonly Zxid[] = [],
+  ) => {
     const leader = treeOf(txns);
     const cursor = new TreeSnapshotCursor(leader);
     const bytes = new JuteWriter();
@@ -370,7 +386,8 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     tree.lastProcessedZxid = cursor.zxid;
     fill(tree, later);
     for (const zxid of later) received.addTxn(txn(zxid));
-    database.replaceByTree({ data: { history: [], zxid: tree.lastProcessedZxid }, replaces: false });
+    const told = { data: { history: [], zxid: tree.lastProcessedZxid }, replaces: false };
+    finish(disk, (done) => database.replaceByTree(told, done));
   };
 
   test("leaves only that tree for the next start", () => {
@@ -396,7 +413,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     const open = openDatabase(disk);
     expect(open.database.summary.state).toBe("empty");
     replace(open, common);
-    for (const name of ["acceptedEpoch", "currentEpoch"] as const) open.database.saveEpoch(name, 2);
+    for (const name of ["acceptedEpoch", "currentEpoch"] as const) saveEpoch(open, name, 2);
     expect(openDatabase(disk).database.summary.history).toEqual([]);
   });
 
@@ -454,8 +471,8 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     database.beginReceiving();
     const received = database.receiveTree(common.at(-1)!)!;
     database.snapshots.purge({ keepSnapshots: 3, everyMs: 1 });
-    received.complete();
-    received.publish();
+    runNow(received.completing());
+    runNow(received.publishing());
     expect(namesIn(disk)).toContain(`snapshot.${received.zxid.toString(16)}`);
   });
 

@@ -7,6 +7,7 @@ import { type Membership, membershipText } from "../../../src/quorum/membership.
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { DynamicConfig } from "../../../src/storage/dynamic_config.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 const zooCfg = "/etc/zk/zoo.cfg";
 const servers = "server.1=a:2888:3888;2181\nserver.2=b:2888:3888;2181\nserver.3=c:2888:3888;2181\n";
@@ -55,7 +56,7 @@ function begin(disk: MemoryDisk): EnsembleConfig {
 describe("a membership on disk", () => {
   test("is kept before it is known to be committed, with its version", () => {
     const disk = diskWith(staticCfg);
-    new DynamicConfig(disk, zooCfg, 1).propose(first);
+    runNow(new DynamicConfig(disk, zooCfg, 1).proposing(first));
     expect(textOf(disk, "zoo.cfg.dynamic.next")).toBe(
       "server.1=a:2888:3888:participant;0.0.0.0:2181\nserver.2=b:2888:3888:participant;0.0.0.0:2181\n" +
         "server.3=c:2888:3888:participant;0.0.0.0:2181\nversion=100000000\n",
@@ -67,8 +68,8 @@ describe("a membership on disk", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(disk, zooCfg, 1);
     files.backUp();
-    files.propose(first);
-    files.commit(first, true);
+    runNow(files.proposing(first));
+    runNow(files.committing(first, true));
     expect(textOf(disk, "zoo.cfg")).toBe(`# The ensemble of the west.
 dataDir=/data
 tickTime = 2000
@@ -89,15 +90,15 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
   test("changes from file to file, and the old files stay", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(disk, zooCfg, 1);
-    files.commit(first, true);
-    files.propose(second);
+    runNow(files.committing(first, true));
+    runNow(files.proposing(second));
     expect(membershipText(begin(disk).membership)).toBe(membershipText(first));
     expect(membershipText(begin(disk).lastSeen!)).toBe(membershipText(second));
-    files.commit(second, true);
+    runNow(files.committing(second, true));
     expect(begin(disk).lastSeen).toBeUndefined();
     expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
-    files.propose(third);
-    files.commit(third, true);
+    runNow(files.proposing(third));
+    runNow(files.committing(third, true));
     expect(membershipText(begin(disk).membership)).toBe(membershipText(third));
     expect(textOf(disk, "zoo.cfg").match(/dynamicConfigFile/g)).toHaveLength(1);
     expect(textOf(disk, "zoo.cfg.dynamic.200000000").split("\n")).toEqual([
@@ -117,9 +118,9 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
   test("stays proposed while an older one is committed", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(disk, zooCfg, 1);
-    files.commit(first, true);
-    files.propose(third);
-    files.commit(second, false);
+    runNow(files.committing(first, true));
+    runNow(files.proposing(third));
+    runNow(files.committing(second, false));
     expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
     expect(membershipText(begin(disk).lastSeen!)).toBe(membershipText(third));
   });
@@ -127,13 +128,13 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
   test("leaves the client port of zoo.cfg where the membership has none", () => {
     const list = servers.replaceAll(";2181", "");
     const disk = diskWith(staticCfg.replace(servers, list));
-    new DynamicConfig(disk, zooCfg, 1).commit(parseMembershipText(`${list}version=5`), true);
+    runNow(new DynamicConfig(disk, zooCfg, 1).committing(parseMembershipText(`${list}version=5`), true));
     expect(textOf(disk, "zoo.cfg")).toContain("\nclientPort=2181\n");
   });
 
   test("writes hosts of other scripts so that they are read back", () => {
     const disk = diskWith(staticCfg);
-    new DynamicConfig(disk, zooCfg, 1).commit(second, true);
+    runNow(new DynamicConfig(disk, zooCfg, 1).committing(second, true));
     expect(textOf(disk, "zoo.cfg.dynamic.100000005")).toContain("server.4=zo\\u00eb:2888");
     expect(begin(disk).membership.servers[3].addresses[0].host).toBe("zoë");
   });
@@ -142,7 +143,7 @@ dynamicConfigFile=/etc/zk/zoo.cfg.dynamic.100000000
     const disk = new MemoryDisk();
     const head = [0x23, 0x20, 0xe9, 0xff, 0x0a];
     disk.put(zooCfg, Uint8Array.from([...head, ...new TextEncoder().encode(staticCfg)]));
-    new DynamicConfig(disk, zooCfg, 1).commit(first, true);
+    runNow(new DynamicConfig(disk, zooCfg, 1).committing(first, true));
     expect([...disk.bytesOf(zooCfg).slice(0, 5)]).toEqual(head);
   });
 
@@ -171,14 +172,14 @@ describe("when the disk fails or the machine stops", () => {
         for (let failing = 0;; failing++) {
           const disk = diskWith(staticCfg);
           const files = new DynamicConfig(disk, zooCfg, 1);
-          files.commit(first, true);
+          runNow(files.committing(first, true));
           let calls = 0;
           disk.fault = () => calls++ >= failing ? "EIO" : null;
           let told: "nothing" | "proposed" | "committed" = "nothing";
           try {
-            files.propose(second);
+            runNow(files.proposing(second));
             told = "proposed";
-            files.commit(second, true);
+            runNow(files.committing(second, true));
             told = "committed";
           } catch (error) {
             expect(error).toBeInstanceOf(DiskError);
@@ -213,8 +214,8 @@ describe("when the disk fails or the machine stops", () => {
   test("the change can be made again", () => {
     atEveryCall((disk) => {
       const files = new DynamicConfig(disk, zooCfg, 1);
-      files.propose(second);
-      files.commit(second, true);
+      runNow(files.proposing(second));
+      runNow(files.committing(second, true));
       expect(membershipText(begin(disk).membership)).toBe(membershipText(second));
     });
   });
@@ -222,10 +223,10 @@ describe("when the disk fails or the machine stops", () => {
   test("a full disk is reported, and nothing is lost", () => {
     const disk = diskWith(staticCfg);
     const files = new DynamicConfig(disk, zooCfg, 1);
-    files.commit(first, true);
+    runNow(files.committing(first, true));
     disk.fault = ({ operation }) => operation === "write" ? "ENOSPC" : null;
-    expect(() => files.propose(second)).toThrow("ENOSPC");
-    expect(() => files.commit(second, true)).toThrow("ENOSPC");
+    expect(() => runNow(files.proposing(second))).toThrow("ENOSPC");
+    expect(() => runNow(files.committing(second, true))).toThrow("ENOSPC");
     expect(membershipText(begin(disk).membership)).toBe(membershipText(first));
     expect(begin(disk).lastSeen).toBeUndefined();
     expect(disk.openFiles).toBe(0);

@@ -3,7 +3,6 @@
  */
 import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
-import type { FsyncMode } from "../../../src/storage/log/log_writer.ts";
 import { purge } from "../../../src/storage/snapshots/purge.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -13,6 +12,7 @@ import {
   append,
   dirs,
   entryFor,
+  type FsyncEnd,
   openLog,
   pathFor,
   RecordedEffects,
@@ -29,7 +29,7 @@ class Storage {
   #applied: number;
   #next: number;
 
-  constructor(disk: MemoryDisk, fsyncMode: FsyncMode = "blocking") {
+  constructor(disk: MemoryDisk, fsyncEnd: FsyncEnd = "at once") {
     this.disk = disk;
     const recovered = recoverFrom(disk);
     this.tree = recovered.tree;
@@ -37,7 +37,7 @@ class Storage {
     this.#next = recovered.lastZxid + 1;
     this.effects.durable = recovered.lastZxid;
     if (recovered.snapshotZxid === null) SnapshotWriter.writeNow(this.#snapshotOptions());
-    this.#log = openLog(disk, this.effects, { preallocBytes: 8192, fsyncMode, rollPolicy: rollPolicy(10) });
+    this.#log = openLog(disk, this.effects, { preallocBytes: 8192, fsyncEnd, rollPolicy: rollPolicy(10) });
   }
 
   get lastAppended(): number {
@@ -96,14 +96,14 @@ function expectAll(disk: MemoryDisk, acknowledged: number, appended: number): vo
 }
 
 describe("whichever disk call fails, once or from then on,", () => {
-  const cases = (["blocking", "thread"] as const).flatMap((fsyncMode) =>
+  const cases = (["at once", "later"] as const).flatMap((fsyncEnd) =>
     (["EIO", "ENOSPC"] as const).flatMap((code) =>
-      [false, true].map((isLasting) => ({ fsyncMode, code, isLasting }))
+      [false, true].map((isLasting) => ({ fsyncEnd, code, isLasting }))
     )
   );
 
-  for (const { fsyncMode, code, isLasting } of cases) {
-    test(`no acknowledged txn is lost (${code} ${isLasting ? "from then on" : "once"}, ${fsyncMode} syncs)`, () => {
+  for (const { fsyncEnd, code, isLasting } of cases) {
+    test(`no acknowledged txn is lost (${code} ${isLasting ? "from then on" : "once"}, fsyncs end ${fsyncEnd})`, () => {
       for (let failing = 0;; failing++) {
         const disk = newDisk();
         let reached = false;
@@ -116,7 +116,7 @@ describe("whichever disk call fails, once or from then on,", () => {
         let acknowledged = 0;
         let appended = 0;
         try {
-          const storage = new Storage(disk, fsyncMode);
+          const storage = new Storage(disk, fsyncEnd);
           for (let round = 0; round < 8; round++) {
             storage.write(1 + round % 3, 40 * round);
             appended = Math.max(appended, storage.lastAppended);

@@ -15,7 +15,7 @@ function bench(config = { flushDelayMs: 0, batchTxnsMax: 1000 }) {
   // Only the fsyncs of txns take time here, not those of a new file and its name.
   disk.fsyncDirectoryLater = (_path, done) => done(null);
   const endFileFsync = () => !disk.exists(`${dirs.logs}/log.1`) && disk.laterCount > 0 && disk.runLater();
-  const log = openLog(disk, effects, { fsyncMode: "thread" });
+  const log = openLog(disk, effects, { fsyncEnd: "later" });
   const clock = new ManualClock();
   const metrics = new ServerMetrics();
   const pacer = new FsyncPacer(log, metrics, clock, config);

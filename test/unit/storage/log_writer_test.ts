@@ -122,7 +122,7 @@ describe("a batch", () => {
 
   test("waits while an fsync is in flight, and the next fsync covers all txns that waited", () => {
     const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { fsyncMode: "thread" });
+    const log = openLog(disk, effects, { fsyncEnd: "later" });
     beginFsync(log, disk, 1);
     append(log, 2);
     log.flush();
@@ -141,7 +141,7 @@ describe("a batch", () => {
 
   test("without a flush() stays in the buffer when an fsync ends", () => {
     const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { fsyncMode: "thread" });
+    const log = openLog(disk, effects, { fsyncEnd: "later" });
     beginFsync(log, disk, 1);
     append(log, 2);
     disk.settle();
@@ -157,26 +157,13 @@ describe("a batch", () => {
     expect(effects.take()).toEqual(["durable 1"]);
     expect(log.counters.fsyncs).toBe(0);
   });
-
-  test("is durable in order when the fsync mode changes", () => {
-    const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { fsyncMode: "thread" });
-    append(log, 1);
-    log.flush();
-    append(log, 2);
-    log.flush();
-    log.fsyncMode = "blocking";
-    disk.settle();
-    expect(effects.durable).toBe(2);
-    expect(effects.take().at(-1)).toBe("durable 2");
-  });
 });
 
 describe("a file that is made ahead", () => {
   /** A log that has half filled its first file. */
   function halfFull(options: Parameters<typeof openLog>[2] = {}) {
     const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { fsyncMode: "thread", rollPolicy: rollPolicy(8), ...options });
+    const log = openLog(disk, effects, { fsyncEnd: "later", rollPolicy: rollPolicy(8), ...options });
     let zxid = 1;
     while (!namesIn(disk).includes(".log.next")) {
       disk.settle();
@@ -220,13 +207,12 @@ describe("a file that is made ahead", () => {
     expect(readZxids(disk)).toEqual(Array.from({ length: nextZxid }, (_, index) => index + 1));
   });
 
-  test("has a durable name at once in blocking mode", () => {
+  test("has a durable name once the log is closed", () => {
     const { disk, effects, log, nextZxid } = halfFull();
     disk.settle();
-    log.fsyncMode = "blocking";
     log.roll();
     append(log, nextZxid);
-    log.flush();
+    log.close();
     expect(effects.durable).toBe(nextZxid);
     disk.loseUnsynced();
     expect(readZxids(disk).at(-1)).toBe(nextZxid);
@@ -249,7 +235,7 @@ describe("a file that is made ahead", () => {
     let attempts = 0;
     disk.fault = ({ operation, path }) =>
       operation === "open" && path.endsWith("/.log.next") && attempts++ % 2 === 1 ? "ENOSPC" : null;
-    const log = openLog(disk, effects, { fsyncMode: "thread", rollPolicy: rollPolicy(8) });
+    const log = openLog(disk, effects, { fsyncEnd: "later", rollPolicy: rollPolicy(8) });
     for (let zxid = 1; zxid <= 40; zxid++) {
       append(log, zxid);
       log.flush();
@@ -276,7 +262,7 @@ describe("a file that is made ahead", () => {
 describe("a roll", () => {
   test("begins a file named after the next txn, and fsyncs the old file first", () => {
     const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { fsyncMode: "thread" });
+    const log = openLog(disk, effects, { fsyncEnd: "later" });
     append(log, 1);
     append(log, 2);
     log.roll();
@@ -376,7 +362,7 @@ describe("a full disk", () => {
 
   test("that fills during an fsync refuses only the txns that waited", () => {
     const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { preallocBytes: 0, fsyncMode: "thread" });
+    const log = openLog(disk, effects, { preallocBytes: 0, fsyncEnd: "later" });
     beginFsync(log, disk, 1);
     disk.capacityBytes = disk.usedBytes;
     append(log, 2, 9000);
@@ -384,6 +370,22 @@ describe("a full disk", () => {
     disk.settle();
     expect(effects.take().sort()).toEqual(["durable 1", "refused 2 ENOSPC"]);
     expect(readZxids(disk)).toEqual([1]);
+  });
+
+  test("refuses txns only when the cut is durable, and with them those that came meanwhile", () => {
+    const { disk, effects } = setUp();
+    const log = openLog(disk, effects, { preallocBytes: 0, fsyncEnd: "later" });
+    beginFsync(log, disk, 1);
+    disk.settle();
+    disk.capacityBytes = disk.usedBytes;
+    append(log, 2, 9000);
+    log.flush();
+    disk.capacityBytes = Infinity;
+    append(log, 3);
+    log.flush();
+    expect([effects.take(), log.busy]).toEqual([["durable 1"], true]);
+    disk.settle();
+    expect([effects.take(), log.busy, readZxids(disk)]).toEqual([["refused 2 ENOSPC"], false, [1]]);
   });
 
   test("never brings refused entries back, not even after a crash", () => {
@@ -404,9 +406,9 @@ describe("a full disk", () => {
 
 describe("an owner that writes from a callback", () => {
   test("can append the refused zxid again from onRefused", () => {
-    for (const fsyncMode of ["blocking", "thread"] as const) {
+    for (const fsyncEnd of ["at once", "later"] as const) {
       const { disk, effects } = setUp();
-      const log = openLog(disk, effects, { preallocBytes: 0, fsyncMode });
+      const log = openLog(disk, effects, { preallocBytes: 0, fsyncEnd });
       append(log, 1);
       log.flush();
       disk.settle();
@@ -431,9 +433,9 @@ describe("an owner that writes from a callback", () => {
   });
 
   test("can append and flush from onDurable", () => {
-    for (const fsyncMode of ["blocking", "thread"] as const) {
+    for (const fsyncEnd of ["at once", "later"] as const) {
       const { disk, effects } = setUp();
-      const log = openLog(disk, effects, { fsyncMode });
+      const log = openLog(disk, effects, { fsyncEnd });
       const durable = effects.onDurable.bind(effects);
       effects.onDurable = (zxid) => {
         durable(zxid);
@@ -467,10 +469,10 @@ describe("an owner that writes from a callback", () => {
 });
 
 describe("an error that leaves the content of the file unknown", () => {
-  for (const fsyncMode of ["blocking", "thread"] as const) {
-    test(`in an fsync is fatal, reported once, and nothing is written afterwards (${fsyncMode})`, () => {
+  for (const fsyncEnd of ["at once", "later"] as const) {
+    test(`in an fsync is fatal, reported once, and nothing is written afterwards (${fsyncEnd})`, () => {
       const { disk, effects } = setUp();
-      const log = openLog(disk, effects, { fsyncMode });
+      const log = openLog(disk, effects, { fsyncEnd });
       append(log, 1);
       log.flush();
       disk.settle();
@@ -518,7 +520,7 @@ describe("closing", () => {
 
   test("fsyncs everything, but calls nothing durable if another fsync is in flight, which might still fail", () => {
     const { disk, effects } = setUp();
-    const log = openLog(disk, effects, { fsyncMode: "thread" });
+    const log = openLog(disk, effects, { fsyncEnd: "later" });
     beginFsync(log, disk, 1);
     append(log, 2);
     log.close();

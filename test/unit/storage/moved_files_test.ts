@@ -18,6 +18,7 @@ import {
   movedName,
   removeOldFile,
 } from "../../../src/storage/recovery/moved_files.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 const memory = "/dev/shm";
 const scratch = mkdtempSync(join(tmpdir(), "zoon-moved-"));
@@ -35,8 +36,8 @@ test.skipIf(statSync(scratch).dev === statSync(elsewhere).dev)(
     for (const name of ["log.1", "snapshot.0"]) writeFileSync(join(version2, name), "x");
     const name = movedName("replaced", 0);
     const moved = new MovedFiles(nodeDisk, name);
-    moved.move(join(version2, "log.1"));
-    moved.move(join(version2, "snapshot.0"));
+    runNow(moved.moving(join(version2, "log.1")));
+    runNow(moved.moving(join(version2, "snapshot.0")));
     expect(moved.directories).toEqual([join(version2, name)]);
     expect(readdirSync(scratch)).toEqual(["version-2"]);
     expect(readdirSync(join(version2, name)).sort()).toEqual(["log.1", "snapshot.0"]);

@@ -8,7 +8,7 @@ import { load } from "../../kit/load_config.ts";
 import { stillClock } from "../../kit/manual_clock.ts";
 import { dirs } from "../../kit/log_files.ts";
 import { makeTree } from "../../kit/txns.ts";
-import { fill, RecordedUser } from "../../kit/databases.ts";
+import { fill, finish, RecordedUser } from "../../kit/databases.ts";
 
 test("a worker's database keeps epochs in memory, knows when it needs a snapshot, and never touches its disk", () => {
   const disk = new MemoryDisk(1);
@@ -26,20 +26,20 @@ test("a worker's database keeps epochs in memory, knows when it needs a snapshot
     packerFor: () => null,
   }, new RecordedUser());
   expect(database.needsTree).toBe(true);
-  database.saveEpoch("acceptedEpoch", 7);
-  database.saveEpoch("currentEpoch", 6);
+  database.saveEpochLater("acceptedEpoch", 7);
+  database.saveEpochLater("currentEpoch", 6);
   expect([database.acceptedEpoch, database.currentEpoch]).toEqual([7, 6]);
   database.beginReceiving();
   expect(database.receiveTree()).toBeNull();
   fill(tree, [1, 2]);
-  database.replaceByTree();
+  database.replaceByTree(null, (error) => expect(error).toBeNull());
   expect(database.needsTree).toBe(false);
   // A second tree is on its way when the link breaks.
   database.beginReceiving();
   database.reload();
   expect(database.needsTree).toBe(true);
-  database.replaceByTree();
-  expect(database.truncate()).toBe(false);
+  database.replaceByTree(null, (error) => expect(error).toBeNull());
+  expect(finish<boolean>(disk, (done) => database.truncate(1, undefined, done))).toBe(false);
   expect(database.needsTree).toBe(true);
   expect(database.openHistory()).toBeNull();
   database.log.onTurnEnd();
