@@ -165,7 +165,7 @@ export class SimServer {
       process.take("io", () => {
         running.stop().then(() => {
           if (this.process !== process) return;
-          assert(!this.#isListening(process), "a server that has stopped has closed its ports");
+          assert(this.#portsOf(process).length === 0, "a server that has stopped has closed its ports");
           this.#end("stopped", null);
         }).catch((error) => this.#refuse(process, error));
       });
@@ -174,8 +174,8 @@ export class SimServer {
     this.#dismissSoon(stop);
   }
 
-  #isListening(process: SimProcess): boolean {
-    return [...this.host.listeners.values()].flat().some((one) => one.process === process);
+  #portsOf(process: SimProcess): number[] {
+    return [...this.host.listeners].flatMap(([port, all]) => all.some((one) => one.process === process) ? [port] : []);
   }
 
   #dismissSoon(andThen: () => void = () => {}): void {
@@ -208,7 +208,8 @@ export class SimServer {
         scheduler,
         chance: chance.fork(),
         times: diskTimes,
-        isListening: () => this.#isListening(process),
+        // Workers have stopped before their main process does.
+        isListening: () => this.#portsOf(process).some((port) => port !== doorPort),
         beforeCall: () => {
           if (this.callsUntilPowerCut >= 0 && this.callsUntilPowerCut-- === 0) this.cutPower("order");
         },
