@@ -62,7 +62,9 @@ export function knows(member: Member, config: string): Promise<true> {
 /** Names and contents of a server's zoo.cfg and of the configuration files beside it. */
 export function filesOf({ home }: Member): Record<string, string> {
   const names = readdirSync(home).filter((name) => name.startsWith("zoo.cfg") && !name.endsWith(".tmp"));
-  return Object.fromEntries(names.map((name) => [name, readFileSync(join(home, name), "utf8")]));
+  // The server may remove the proposed membership at any moment.
+  const read = (name: string) => name.endsWith(".next") ? "" : readFileSync(join(home, name), "utf8");
+  return Object.fromEntries(names.map((name) => [name, read(name)]));
 }
 
 export function textOf({ data }: NodeData): string {

@@ -63,12 +63,11 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
       expect(sorted(config)).toBe(sorted([...lines, `version=${versionOf(config)}`].join("\n")));
       for (const server of servers.members) {
         await knows(server, config);
-        await until(
-          "the files to be written",
-          () => ("zoo.cfg.dynamic.next" in filesOf(server) ? undefined : true),
-        );
-        const files = filesOf(server);
         const dynamic = `zoo.cfg.dynamic.${versionOf(config)}`;
+        const files = await until("the files to be written", () => {
+          const found = filesOf(server);
+          return found["zoo.cfg"].includes(dynamic) && !("zoo.cfg.dynamic.next" in found) ? found : undefined;
+        });
         expect(Object.keys(files).sort()).toEqual(["zoo.cfg", "zoo.cfg.bak", dynamic]);
         expect(files[dynamic].trimEnd()).toBe(lines.sort().join("\n"));
         expect(files["zoo.cfg"]).toContain(

@@ -175,7 +175,9 @@ export class SimServer {
   }
 
   #portsOf(process: SimProcess): number[] {
-    return [...this.host.listeners].flatMap(([port, all]) => all.some((one) => one.process === process) ? [port] : []);
+    return [...this.host.listeners].flatMap(([port, all]) =>
+      all.some((one) => one.process === process) ? [port] : []
+    );
   }
 
   #dismissSoon(andThen: () => void = () => {}): void {

@@ -34,6 +34,7 @@ import {
   truncate,
 } from "../../kit/databases.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
+import { writingWhole } from "../../../src/storage/small_files.ts";
 
 /** A snapshot file of a tree with these txns. */
 function putSnapshot(disk: MemoryDisk, zxids: readonly Zxid[]): void {
@@ -243,6 +244,36 @@ describe("the log", () => {
   });
 });
 
+describe("a file that is no part of the data", () => {
+  /** Begins to write it, and then appends a txn. */
+  function begin(holdsLog: boolean, fault: MemoryDisk["fault"] = null) {
+    const { disk, database, user } = openDatabase(emptyDisk());
+    disk.fault = fault;
+    database.writeOtherFiles(
+      writingWhole(disk, "/data/next", "text"),
+      holdsLog,
+      (error) => user.lines.push(`written ${error === null}`),
+    );
+    const { bytes, start, end } = txn(zxid("1.1"));
+    database.log.append(bytes, start, end, zxid("1.1"));
+    database.log.flush();
+    database.whenAtRest(() => user.lines.push("at rest"));
+    // The newest fsync ends first.
+    while (disk.laterCount > 0) disk.runLater(disk.laterCount - 1);
+    return user.take();
+  }
+  const refusesIt: MemoryDisk["fault"] = ({ operation }) => operation === "rename" ? "EACCES" : null;
+
+  test("is durable before a later txn only if it holds the log", () => {
+    expect(begin(true)).toEqual(["written true", "at rest", "durable 1.1"]);
+    expect(begin(false)).toEqual(["durable 1.1", "written true", "at rest"]);
+  });
+
+  test("that holds the log and cannot be written has the later txn refused", () => {
+    expect(begin(true, refusesIt)).toEqual(["written false", "refused 1.1 EACCES", "at rest"]);
+  });
+});
+
 describe("truncating the log (TRUNC)", () => {
   const all = zxids(["1.1-1.9"]);
   const states = statesOf(all);
@@ -271,6 +302,21 @@ describe("truncating the log (TRUNC)", () => {
       expect(recovered(disk)).toBe(statesOf([...all.slice(0, keep), ...zxids(["2.1-2.2"])]).at(-1)!);
       expect(disk.openFiles).toBe(1);
     }
+  });
+
+  test("tells others of the old data until it is done, and a stop waits for it", () => {
+    const { disk, open: { database, user } } = usedDisk();
+    const before = database.summary;
+    database.truncate(all[2], undefined, () => user.lines.push("cut"));
+    database.whenAtRest(() => user.lines.push("at rest"));
+    for (; user.lines.length === 0; disk.runLater()) {
+      expect([database.isChanging, database.summary]).toEqual([true, before]);
+    }
+    expect([user.take(), database.isChanging, database.summary.zxid]).toEqual([
+      ["cut", "at rest"],
+      false,
+      all[2],
+    ]);
   });
 
   test("moves what the leader lacks, so that no txn is lost", () => {
