@@ -8,6 +8,7 @@ import { parseArgs } from "node:util";
 import { buildHere } from "./build.ts";
 import { checks } from "./check.ts";
 import { bunTestSuite, commandSuite, resultsOf, root, scriptSuite, type Suite, summarize } from "./suites.ts";
+import { quickVariable } from "../test/kit/quick_run.ts";
 
 type Groups = Record<string, (isQuick: boolean) => Suite[]>;
 
@@ -32,14 +33,12 @@ const quickE2e = [
 /** The files of test/simulation/ in a quick run. */
 const quickSimulator = ["checkers_test", "scenarios_test", "simulation_test", "mutex_test"];
 
-/** These run first. */
-const preparation: Groups = {
-  check: checks,
-  build: () => [buildSuite()],
-};
+/** This runs first, since other suites use the executable. */
+const preparation: Groups = { build: () => [buildSuite()] };
 
 /**
- * Two of these suites run at once. The end-to-end tests start first, since they take longest and mostly wait.
+ * These start in this order. The two longest come first, so that neither runs alone at the end. Then come the
+ * checks, so that a slip in types or format shows early.
  */
 const suites: Groups = {
   e2e: (isQuick) => [
@@ -50,11 +49,12 @@ const suites: Groups = {
       rerunFailed: true,
     }),
   ],
-  unit: () => [
+  unit: (isQuick) => [
     // Long limits: on a slow machine only hanging tests fail.
-    bunTestSuite("unit", "test/unit", { testTimeoutMs: 60_000 }),
+    bunTestSuite("unit", "test/unit", { testTimeoutMs: 60_000, env: environmentOf(isQuick) }),
     bunTestSuite("differential", "test/differential", { testTimeoutMs: 60_000 }),
   ],
+  check: checks,
   conformance: () => [
     scriptSuite("conformance", "scripts/conformance.ts", []),
     ...(process.platform === "linux"
@@ -83,6 +83,7 @@ const suites: Groups = {
   sim: (isQuick) => [
     bunTestSuite("simulator", "test/simulation", {
       only: isQuick ? quickSimulator : [],
+      env: environmentOf(isQuick),
       testTimeoutMs: 60_000,
     }),
     // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
@@ -95,6 +96,10 @@ const suites: Groups = {
     ),
   ],
 };
+
+function environmentOf(isQuick: boolean): Record<string, string> {
+  return { [quickVariable]: isQuick ? "1" : "" };
+}
 
 /** Conformance, fuzz and e2e run the executable, so a failed build fails them too. */
 function buildSuite(): Suite {
@@ -131,11 +136,14 @@ Example: npm test -- check unit`);
   process.exit(values.help ? 0 : 2);
 }
 const isQuick = !values.all && positionals.length === 0;
+// Suites with real servers wait much of the time, so it takes three at once to keep two cores busy. A full
+// run has tests with heavier load and tighter timeouts.
+const atOnce = isQuick ? 3 : 2;
 const run = (groups: Groups) =>
   resultsOf(
     Object.keys(groups).filter((name) => positionals.length === 0 || positionals.includes(name))
       .flatMap((name) => groups[name](isQuick)),
-    2,
+    atOnce,
     values.all ? undefined : join(root, outputDir),
   );
 process.exit(summarize([...await run(preparation), ...await run(suites)]));

@@ -35,6 +35,7 @@ import {
 } from "../../kit/databases.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 import { writingWhole } from "../../../src/storage/small_files.ts";
+import { isQuickRun } from "../../kit/quick_run.ts";
 
 /** A snapshot file of a tree with these txns. */
 function putSnapshot(disk: MemoryDisk, zxids: readonly Zxid[]): void {
@@ -556,9 +557,11 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     expect(disk.list("/data").sort()).toEqual(["version-2", `${movedDirectory}`, `${movedDirectory}-2`]);
   });
 
+  const leadersToCrashWith = isQuickRun ? [leaders[2]] : leaders;
+
   test("happens whole or not at all, whichever disk call is the last before a crash", () => {
     for (const snapshotAt of [2, 7]) {
-      for (const txns of leaders) {
+      for (const txns of leadersToCrashWith) {
         const newState = statesOf(txns).at(-1)!;
         const newest = txns.at(-1)!;
         // What is behind the leader's newest txn may go first: the leader would have it if it was committed.
@@ -609,7 +612,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
 
   test("is complete, or the doubt remains, whichever disk call is the last before a crash", () => {
     for (const damage of damages) {
-      for (const txns of leaders) {
+      for (const txns of leadersToCrashWith) {
         const newState = statesOf(txns).at(-1)!;
         crashAtEachCall(damagedDisk(damage), (open) => replace(open, txns), (disk, isDone) => {
           const { database, tree } = openDatabase(disk);
