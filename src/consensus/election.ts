@@ -82,6 +82,8 @@ export class Election {
   /** When a quorum first agreed with the proposal. */
   #agreedSinceMs: number | undefined;
   #decideAtMs = Infinity;
+  /** When this server last began a round because its candidate had cast a vote that does not count here. */
+  #withdrewAtMs = -Infinity;
 
   constructor(membership: ElectionMembership, times: ElectionTimes, effects: ElectionEffects) {
     this.#effects = effects;
@@ -349,11 +351,16 @@ export class Election {
   }
 
   /** A voter abstains. Its vote does not count, and nobody waits for it. */
-  #onAbstention(from: ServerId, { electionEpoch }: Notification, nowMs: number): void {
+  #onAbstention(from: ServerId, { leader, electionEpoch }: Notification, nowMs: number): void {
     this.#received.delete(from);
     this.#untrusted.add(from);
     if (!this.#initial!.isCandidate) return this.#evaluate(nowMs);
     if (this.#proposal.leader === from) {
+      if (leader !== from) {
+        // The candidate backs a server that this one refuses. One of Apache's does so again in each round.
+        if (nowMs < this.#withdrewAtMs + this.#times.notificationMsMin) return this.#evaluate(nowMs);
+        this.#withdrewAtMs = nowMs;
+      }
       // This server votes for one that is no candidate any more. Votes are final within a round, so it begins
       // the next one.
       if (isLaterRound(electionEpoch, this.#round)) this.#round = electionEpoch;

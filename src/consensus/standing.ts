@@ -4,13 +4,14 @@
  * ZAB elects the first server in the order of data (data_order.ts). That is safe while each voter has all
  * that it has acknowledged, and all share one history (history.ts). Otherwise a server keeps these rules:
  *
- * 1. It backs no server that lacks a txn which it knows was committed.
+ * 1. It backs no server that lacks a committed txn of its data. Another voter may tell it of the commit.
  * 2. After its start it waits a moment for all voters, and backs no server that it has not heard itself.
  *    If it has forgotten its accepted epoch, it waits for all voters for good.
  * 3. Without whole data it is no candidate. It backs the best candidate if that has all that it can have
  *    acknowledged, or if those who may have had more are no quorum, or if all are there and none had more.
  * 4. A quorum of empty servers begins anew after 5 s, unless a client or a member has told one of data.
- * 5. It gives way if a voter has all of its txns, and committed ones that the election would erase.
+ * 5. It gives way if a voter has all of its txns, and committed ones that the election would erase. It also
+ *    gives way to a voter that was restored from the same backup, if that one leads or fewer refuse it.
  * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
  * 7. If the ensemble has gone on without it, it helps no older data to a quorum.
  * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a
@@ -151,11 +152,17 @@ function stanceOf(view: View): Stance {
 /** Rule 5: this server would lead a voter that has all of its txns, and committed ones beyond them. */
 function wouldErase(view: View): boolean {
   const { data, state } = view;
-  return dataOfVoters(view).some(({ vote, data: other }) =>
-    other.state === "whole" && (state === "LEADING" || compare(rankOf(data), rankOf(other)) >= 0) &&
-    // Servers that were restored from one backup may have got different epochs.
-    (hasMoreThan(other, data) || (vote.state === "LEADING" && replaces(other, data)))
-  );
+  const voters = dataOfVoters(view);
+  const refusals = (candidate: DataSummary) =>
+    voters.filter((voter) => lacksCommitted(candidate, voter.data)).length;
+  return voters.some(({ vote, data: other }) => {
+    if (other.state !== "whole") return false;
+    if (state !== "LEADING" && compare(rankOf(data), rankOf(other)) < 0) return false;
+    if (hasMoreThan(other, data)) return true;
+    // Each restore of one backup may get its own epoch, and covers only the txns that its machine had.
+    if (vote.state === "LEADING" && replaces(other, data)) return true;
+    return hasAllTxns(other, data) && refusals(other) < refusals(data);
+  });
 }
 
 /** Rule 5: the best candidate lacks such txns of a voter, even of a damaged one. */
@@ -321,7 +328,10 @@ function refuses(view: View, stance: Stance, vote: Notification): boolean {
   if (!isLooking) return vote.state === "LEADING" && lacksCommitted(candidate, demandOf(data, stance));
   if (data.state === "whole" && !isAside(stance)) {
     // A candidate behind this server loses anyway.
-    return compare(vote, rankOf(data)) >= 0 && lacksCommitted(candidate, data);
+    if (compare(vote, rankOf(data)) < 0) return false;
+    // Voters that may back this server must be able to follow it to the better candidate.
+    const backers = dataOfVoters(view).map(({ data }) => data).filter((each) => !lacksCommitted(data, each));
+    return [data, ...backers].some((each) => lacksCommitted(candidate, each));
   }
   // It also refuses what a voter that has not agreed would refuse. So it never picks one of two histories.
   const opposed = dataOfVoters(view).filter((other) =>

@@ -103,6 +103,17 @@ test.each(failed)("%s", (_what, first, steps, order) => {
   expect(() => playBadDay({ voters: 3, hasMirror: false, first, steps, order, seed: 1 })).not.toThrow();
 });
 
+/** Servers 3, 1, 2 and 5 stop in turn, so each has other txns. Then some get the backup. */
+test.each([
+  ["an election of five comes to rest if a restore covers fewer txns than another", [3, 2], [2, 3, 1, 4, 5]],
+  ["three restored servers of five elect the one that covers the others' txns", [3, 2, 5], [2, 3, 5, 1, 4]],
+])("%s", (_what, restored, order) => {
+  const stops = [3, 1, 2, 5].map((id): Step => ["stop", id]);
+  const steps = [...stops, ...restored.map((id): Step => ["restore", id])];
+  expect(() => playBadDay({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 1 })).not
+    .toThrow();
+});
+
 test("the search over states computes the scenes that the simulator reaches", () => {
   const comparable = ({ notes, files }: Scene) => ({ notes, files: files.map((one) => one?.key) });
   const sample = [...distinctPlans(2, [...serverActions, "cut: .zoon.epochs"])].filter((_, at) =>

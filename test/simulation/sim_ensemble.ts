@@ -45,8 +45,8 @@ export interface EnsembleListener {
 /** Wall time at the beginning of every simulation, ms since 1970. */
 const wallBeginMs = 1_700_000_000_000;
 
-/** More events than this in one millisecond are an endless loop. */
-const stepsPerMsMax = 20_000;
+/** This number of events within {@link SimEnsemble.loopMs} is an endless loop. */
+const loopSteps = 20_000;
 
 /**
  * An ensemble in one process: machines with the product's servers, clients, the network between them, and the
@@ -69,6 +69,8 @@ export class SimEnsemble {
   tune: (id: number, config: ServerConfig) => ServerConfig = (_id, config) => config;
   /** Delay before a server that has ended is started again, ms; null for never. */
   restartMs: ((server: SimServer) => number | null) | null = null;
+  /** See {@link loopSteps}. A longer time fits an ensemble with few requests. */
+  loopMs = 1;
   readonly #checkers: Checker[];
   #membership: Membership;
   /** Those that were proposed since, and may turn out to be committed. */
@@ -264,9 +266,9 @@ export class SimEnsemble {
 
   /** Servers that never come to rest would let no time pass. */
   #watchTime(): void {
-    if (this.scheduler.steps < this.#watchedSteps + stepsPerMsMax) return;
-    if (this.nowMs < this.#watchedMs + 1) {
-      this.report("Progress", `${stepsPerMsMax} events in one millisecond`);
+    if (this.scheduler.steps < this.#watchedSteps + loopSteps) return;
+    if (this.nowMs < this.#watchedMs + this.loopMs) {
+      this.report("Progress", `${loopSteps} events within ${this.loopMs} ms`);
     }
     this.#watchedSteps = this.scheduler.steps;
     this.#watchedMs = this.nowMs;

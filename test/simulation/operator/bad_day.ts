@@ -1,11 +1,12 @@
 /**
- * Plays a plan of accidents and commands, and then does whatever the servers advise. Four properties must
+ * Plays a plan of accidents and commands, and then does whatever the servers advise. Five properties must
  * hold:
  *
  * 1. No committed txn is given up unless a decision covers it: one that was made after the txn.
  * 2. Two halves that reach each other do not both go on serving.
  * 3. Advice ends in serving, with the most data that was left.
  * 4. A server that has run beside data begins no new ensemble while that data is away.
+ * 5. Servers that cannot elect a leader come to rest: they do not begin round after round.
  */
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { machineOf, type SimServer } from "../../kit/sim_server.ts";
@@ -74,6 +75,7 @@ class BadDay {
       hasOneHistory: false,
       tickMs: 500,
     });
+    this.#stage.ensemble.loopMs = 2000;
     this.#voters = this.#stage.ensemble.servers.slice(0, voters);
   }
 

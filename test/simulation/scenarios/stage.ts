@@ -86,7 +86,7 @@ export class Stage {
     if (!hasOneHistory) {
       const report = this.ensemble.report.bind(this.ensemble);
       this.ensemble.report = (property, message) => {
-        if (property === "assert") report(property, message);
+        if (property === "assert" || property === "Progress") report(property, message);
       };
     }
     this.ensemble.listeners.push({ onTrace: (server, event) => this.#look(server, event) });

@@ -109,7 +109,11 @@ export class ElectionScript {
             peerEpoch: options.number("epoch", 0),
             ...senderOf(words, options),
           },
-          { isDeclaredNew: words.includes("initialize"), isAcceptedKnown: !words.includes("forgotten") },
+          {
+            isDeclaredNew: words.includes("initialize"),
+            isAcceptedKnown: !words.includes("forgotten"),
+            committed: words.includes("committed") ? options.number("zxid", 0) : 0,
+          },
         );
         this.#voter.look(this.#nowMs);
         break;

@@ -40,6 +40,11 @@ const noHistory = dataOf("7a2", {
   history: [{ epoch: 7, fingerprint: null, follows: 0, isGap: true }],
 });
 const other = dataOf("1x9");
+/** It does not know that the txns of `whole` were committed. */
+const unsure = dataOf("1a6", { committed: zxidOf("1.3") });
+/** One backup, restored over all of `whole`, and on a machine that lagged. */
+const coversAll = dataOf("1a5 1001r0:restore:1.2");
+const coversLess = dataOf("1a3 1001r0:restore:1.2");
 const alone = leading(2, dataOf("1a5 1001r0:restore:1.5 1002s1"), { configText: "server.2=b" });
 const earlierRelease = (letter: string) =>
   leading(2, dataOf("1a9"), {
@@ -76,6 +81,10 @@ const table: Row[] = [
   ["a later epoch that has lost its history", whole, beside(noHistory, whole), "candidate; refuses 2; election", { nowMs: 0 }],
   ["it has lost its own, and the others have less", noHistory, beside(whole), "candidate; missing servers: start 3, else move away 2"],
   ["a lost history in the same epoch", dataOf("7a1"), beside(noHistory, dataOf("7a1")), "candidate; election"],
+  ["a voter tells that one of its txns was committed", unsure, beside(setBack, whole), "candidate; refuses 2; election"],
+  ["no voter does", unsure, beside(setBack), "candidate; missing servers: start 3"],
+  ["a voter tells of a committed txn of another history", dataOf("1a3"), beside(whole, other), "candidate; refuses 3; other history: move away 3"],
+  ["a restore of the same backup covers fewer txns", coversAll, beside(coversLess, whole), "candidate; refuses 2; election"],
 
   // Rule 2.
   ["a vote for a server not heard yet, after a start", whole, [looking(2, whole, { leader: 3 })], "candidate; refuses 2; missing servers: start 3", { startEndsMs: 1001 }],
@@ -122,6 +131,8 @@ const table: Row[] = [
   ["nobody can read the txns that it lacks", dataOf("1a3"), beside(empty, damaged("1a3", "1a5")), "gives way; lost data: initialize 2,3"],
   ["a repair of older data", dataOf("1a3 1001r0:repair:1.3"), beside(damaged("1a5"), damaged("1a5")), "candidate; lost data: repair 3"],
   ["a leader has the same backup in an earlier epoch", dataOf("1003r0:restore:1.2"), [leading(2, dataOf("1001r0:restore:1.2", { currentEpoch: 1002 }))], "gives way; election"],
+  ["a restore of the same backup covers a voter's txns, and its own does not", coversLess, beside(coversAll, whole), "gives way; refuses 3; backs 2; election"],
+  ["both cover them", coversLess, beside(coversAll, dataOf("1a3")), "candidate; election"],
   ["a deposed leader has an uncommitted txn", dataOf("1a5", { currentEpoch: 2 }), [leading(2, dataOf("1a6", { committed: zxidOf("1.5") }))], "candidate; election"],
 
   // Rule 6.
