@@ -24,6 +24,7 @@ Then an operator does whatever they advise.
 
   --steps N    all plans of N steps on three servers, in each order of starting
   --no-small   of those, only the plans that leave the small files alone
+  --by-verdict of those that differ only in small files, only one for each verdict on the data
   --every K    of those, only each Kth (default: 1)
   --part P     which of those K parts, from 0 (default: 0)
   --replace N  all plans of N steps that stop or replace running servers, without waiting until they serve
@@ -45,6 +46,7 @@ const { values } = parseArgs({
   options: {
     steps: text,
     "no-small": { type: "boolean" },
+    "by-verdict": { type: "boolean" },
     replace: text,
     length: text,
     every: text,
@@ -67,7 +69,8 @@ function* plans(): Generator<[Plan, Scene?]> {
     const [steps, every, part] = [values.steps, values.every ?? 1, values.part ?? 0].map(Number);
     const kinds = values["no-small"] ? serverActions : actions;
     let distinct = 0;
-    for (const plan of distinctPlans(steps, kinds)) if (distinct++ % every === part) yield plan;
+    const sameBy = values["by-verdict"] ? "verdictKey" : "key";
+    for (const plan of distinctPlans(steps, kinds, sameBy)) if (distinct++ % every === part) yield plan;
     const all = countPlans(steps, kinds);
     console.log(`${all} plans of ${steps} steps: ${distinct} distinct, ${all - distinct} equal to another`);
   }

@@ -20,6 +20,9 @@ export function countPlans(steps: number, actions: readonly Action[] = allAction
   return firsts.length * (actions.length * ids.length) ** steps * orders.length;
 }
 
+/** When the files of a server count as the same at its start: see {@link Files}. */
+type SameBy = "key" | "verdictKey";
+
 interface State {
   readonly plan: Plan;
   readonly scene: Scene;
@@ -36,6 +39,7 @@ interface State {
 export function* distinctPlans(
   stepCount: number,
   actions: readonly Action[] = allActions,
+  sameBy: SameBy = "key",
 ): Generator<[Plan, Scene]> {
   const search = new Search();
   const [expanded, played] = [new Set<string>(), new Set<string>()];
@@ -43,11 +47,10 @@ export function* distinctPlans(
   for (let steps = 0; steps <= stepCount; steps++) {
     const kept: State[] = [];
     for (const state of states) {
-      const key = keyOfState(state);
       // A log that can be put back matters for further steps, but not for the starts.
       const removed = state.removed.map((image) => image && keyOf(image));
-      if (steps < stepCount && isNew(expanded, `${key} ${removed}`)) kept.push(state);
-      if (!isNew(played, key) || steps < stepCount) continue;
+      if (steps < stepCount && isNew(expanded, `${keyOfState(state, "key")} ${removed}`)) kept.push(state);
+      if (!isNew(played, keyOfState(state, sameBy)) || steps < stepCount) continue;
       for (const order of distinctOrders(state.scene)) yield [{ ...state.plan, order }, state.scene];
     }
     states = kept.values().flatMap((state) =>
@@ -57,10 +60,10 @@ export function* distinctPlans(
 }
 
 /** All that the rest of the day depends on. The state of a running server follows from the stops. */
-function keyOfState({ scene: { files, notes }, stops }: State): string {
+function keyOfState({ scene: { files, notes }, stops }: State, by: SameBy): string {
   const { written, undecided, alone, hasChosen } = notes;
   const running = files.includes(null) ? stops.steps : "";
-  return [files.map((one) => one?.key), running, written, undecided.length, alone, hasChosen].join(" ");
+  return [files.map((one) => one?.[by]), running, written, undecided.length, alone, hasChosen].join(" ");
 }
 
 /** Only servers that are stopped start. */

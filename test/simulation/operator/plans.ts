@@ -16,7 +16,7 @@ export const serverActions = [
   "initialize",
 ] as const;
 
-const smallFiles = ["acceptedEpoch", "currentEpoch", ".zoon.epochs", "epochHistory"] as const;
+export const smallFiles = ["acceptedEpoch", "currentEpoch", ".zoon.epochs", "epochHistory"] as const;
 const harms = ["damage", "cut", "drop", "set back"] as const;
 
 export type Harm = typeof harms[number];

@@ -2,6 +2,7 @@
  * A bad day as a value: the files on the disks, and what the operator remembers. A step on a stopped server
  * needs no more.
  */
+import { openDatabase } from "../../kit/databases.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import type { Parameters } from "../parameters.ts";
 import { installConfig } from "../sim_config.ts";
@@ -19,17 +20,32 @@ import {
   restore,
   setBack,
 } from "./machines.ts";
-import type { Action, Harm } from "./plans.ts";
+import { type Action, type Harm, smallFiles } from "./plans.ts";
 
 /** All files of a machine. */
 export class Files {
   readonly #image: Image;
   /** Equal for equal files. It leaves out the files that a restore has set aside, which no server reads. */
   readonly key: string;
+  #verdictKey: string | undefined;
 
   constructor(disk: MemoryDisk) {
     this.#image = disk.files();
-    this.key = keyOf(new Map([...this.#image].filter(([path]) => !path.includes("/version-2.before-"))));
+    this.key = keyOf(new Map([...this.#image].filter(([path]) => !isSetAside(path))));
+  }
+
+  /** Equal for files that differ only in the small ones, if a server concludes the same from them. */
+  get verdictKey(): string {
+    return this.#verdictKey ??= this.#judge();
+  }
+
+  #judge(): string {
+    const { summary, damage } = openDatabase(this.putOn(new MemoryDisk())).database;
+    const verdict = JSON.stringify([summary, damage?.had, damage?.isExact]);
+    const rest = [...this.#image].filter(([path]) =>
+      !isSetAside(path) && !smallFiles.some((name) => path.endsWith(`/${name}`))
+    );
+    return keyOf(new Map([...rest, ["verdict", new TextEncoder().encode(verdict)]]));
   }
 
   /** Replaces all files of a disk. */
@@ -39,6 +55,10 @@ export class Files {
     for (const [path, bytes] of this.#image) disk.put(path, bytes);
     return disk;
   }
+}
+
+function isSetAside(path: string): boolean {
+  return path.includes("/version-2.before-");
 }
 
 export function keyOf(image: Image): string {
