@@ -321,8 +321,14 @@ export class Database {
     if (name === "currentEpoch" && !this.#record.isAcceptedKnown) {
       this.saveEpochLater("acceptedEpoch", this.acceptedEpoch, () => {});
     }
+    this.expectEpoch(epoch);
     const onEnd = (error: DiskError | null) => done(error ?? diskErrorOf(() => this.#onEpochSaved(name)));
     this.log.add(this.#record.planEpoch(name, epoch, () => this.#loggedZxidFor(name), onEnd));
+  }
+
+  /** See {@link DataRecord.expectEpoch}. */
+  expectEpoch(epoch: number): void {
+    this.#record.expectEpoch(epoch, this.#parts.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
   #loggedZxidFor(name: EpochName): Zxid {

@@ -6,7 +6,8 @@ import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { type DiskQueue, type DiskWork, runNow } from "../disk_work.ts";
 import { joinPath } from "../file_names.ts";
-import { writeWholeLater, writingWhole } from "../small_files.ts";
+import { writingWhole } from "../small_files.ts";
+import { StagedFile } from "../staged_file.ts";
 import { type EpochName, type Epochs, epochText, raiseEpochs, readEpoch, writeEpoch } from "./epoch_files.ts";
 import {
   noHistory,
@@ -44,6 +45,7 @@ export class DataRecord {
   heardOf: Zxid = 0;
   readonly #parts: ServerLogParts;
   readonly #committedZxid: () => Zxid;
+  readonly #epochFiles: Record<EpochName, StagedFile>;
   /** What `.zoon.epochs` has. */
   #written: StoredHistory = noHistory;
   /** The entries that its copy has; null if it has to be written. */
@@ -66,6 +68,8 @@ export class DataRecord {
   constructor(parts: ServerLogParts, committedZxid: () => Zxid) {
     this.#parts = parts;
     this.#committedZxid = committedZxid;
+    const fileOf = (name: EpochName) => new StagedFile(parts.disk, parts.dirs.snapshots, name);
+    this.#epochFiles = { acceptedEpoch: fileOf("acceptedEpoch"), currentEpoch: fileOf("currentEpoch") };
   }
 
   /**
@@ -116,29 +120,28 @@ export class DataRecord {
   }
 
   /**
+   * Prepares the files for an epoch that will probably begin soon. A change of leader writes four epoch
+   * files, one after the other, and this halves the fsyncs that it waits for.
+   *
+   * @param loggedZxid The newest txn that the log will have by then.
+   */
+  expectEpoch(epoch: number, loggedZxid: Zxid): void {
+    if (epoch > this.epochs.acceptedEpoch) this.#epochFiles.acceptedEpoch.stage(epochText(epoch, 0));
+    this.#epochFiles.currentEpoch.stage(epochText(epoch, loggedZxid));
+  }
+
+  /**
    * @param loggedZxid For the current epoch: this server has all txns up to this one, and they are durable; 0
    *   if that is not sure.
    * @returns A step for the log that writes an epoch, durably. After an error the epoch is unchanged.
    */
   planEpoch(name: EpochName, epoch: number, loggedZxid: () => Zxid, onEnd: LogStep["onEnd"]): LogStep {
-    const { disk, dirs: { snapshots: directory } } = this.#parts;
-    const plan = { [name]: epoch };
-    this.#planned.push(plan);
+    this.#planned.push({ [name]: epoch });
     let logged = 0;
     return {
       run: (done) => {
         this.#assertOrder(name, epoch);
-        const text = epochText(epoch, logged = loggedZxid());
-        writeWholeLater(
-          disk,
-          joinPath(directory, name),
-          text,
-          () => this.#planned.includes(plan),
-          (error) => {
-            if (error === null) disk.fsyncDirectoryLater(directory, done);
-            else done(error);
-          },
-        );
+        this.#epochFiles[name].replace(epochText(epoch, logged = loggedZxid()), done);
       },
       onEnd: (error) => {
         this.#planned.shift();
@@ -146,6 +149,10 @@ export class DataRecord {
         onEnd(error);
       },
     };
+  }
+
+  #dropStagedEpochs(): void {
+    for (const file of Object.values(this.#epochFiles)) file.drop();
   }
 
   #assertOrder(name: EpochName, epoch: number): void {
@@ -256,6 +263,7 @@ export class DataRecord {
 
   /** Clients are served from now on. The first of them does not wait for the file. */
   onServing(): void {
+    if (this.#planned.length === 0) this.#dropStagedEpochs();
     this.#isPaused = true;
     this.#writeLater();
   }
@@ -293,6 +301,7 @@ export class DataRecord {
     this.#timer?.cancel();
     this.#timer = null;
     this.#copying = null;
+    this.#dropStagedEpochs();
     const isAhead = this.#planned.splice(0).length > 0;
     if (isAhead || (this.stored.isStopped && this.stored === this.#written)) return;
     this.#write(this.stored.committed <= this.#loggedZxid);
