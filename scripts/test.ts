@@ -88,7 +88,13 @@ const suites: Groups = {
     }),
     // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
     scriptSuite("simulation", "scripts/sim.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "400"]),
-    scriptSuite("liveness", "scripts/sim.ts", ["--liveness", "--seed", "1", "--seeds", isQuick ? "2" : "40"]),
+    scriptSuite("liveness", "scripts/sim.ts", [
+      "--liveness",
+      "--seed",
+      "1",
+      "--seeds",
+      isQuick ? "2" : "100",
+    ]),
     scriptSuite(
       "bad days",
       "scripts/bad_days.ts",

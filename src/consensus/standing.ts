@@ -17,6 +17,7 @@
  * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a
  *    candidate again if the others cannot elect one without it, or have not done so within 5 s. While
  *    its log is behind its tree it backs nobody, and only looks for a leader that others have elected.
+ *    With a sick disk it first gives them 0.5 s to elect one.
  *
  * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
  */
@@ -352,7 +353,11 @@ function choiceOf(
   const { best } = ballots;
   if (best === null || view.hindrance === "log behind" || areAllNew(view, ballots)) return null;
   // A leader gives up if a follower that has voted for it turns out to have more.
-  if (stance === "stands back") return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
+  if (stance === "stands back") {
+    // A leader waits for the disks of those who have elected it, so the others get time to elect one alone.
+    const fromMs = view.hindrance === "sick disk" ? ballots.certainFromMs + graceMs : 0;
+    return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs } : null;
+  }
   const had = hadOf({ ...own, data });
   if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 

@@ -2,7 +2,8 @@
  * A leader gives its leadership to a follower: for `ydld` and `rqld`, for `preferredLeaders`, and if it is
  * sick.
  *
- * 1. It picks a follower that keeps up, and tries that one's quorum port.
+ * 1. It picks a follower that keeps up. It tries that one's quorum port, and its disk: the follower must ack
+ *    a txn that changes nothing. Clients are served meanwhile.
  * 2. It proposes nothing more. Writes stay pending at their servers, which send them to the next leader.
  * 3. It waits until all proposals are applied and the follower has them. So no log is cut back, and its own
  *    clients can be held, too.
@@ -21,9 +22,9 @@ import type { LeaderFollowers } from "../replication/leader/leader_followers.ts"
 import type { MembershipKeeper } from "../replication/membership_keeper.ts";
 import type { ReconfigurationHost } from "./reconfiguration.ts";
 
-/** Longest wait of a server that stops, for the successor's port, and in steps 3 and 4, ms. */
+/** Longest wait of a server that stops, for each trial of step 1, and in steps 3 and 4, ms. */
 const stopWaitMsMax = 200;
-const dialMsMax = 1000;
+const trialMsMax = 1000;
 const stepMsMax = 750;
 /**
  * Longest wait for the other learners to leave, ms. One that has not heard finds the new leader by asking.
@@ -128,7 +129,7 @@ export class HandOver {
     logger.info("Handing the leadership over", { to: id, reason });
     this.#inProgress = followers;
     const dials = (members.find(id)?.addresses ?? []).map(({ host, quorumPort }) =>
-      network.dial(host, quorumPort, dialMsMax, () => ignoringEvents).then(
+      network.dial(host, quorumPort, trialMsMax, () => ignoringEvents).then(
         (socket) => socket.destroy(),
         (error) => {
           // Release 0.2 resets the connection at once, so it was reached.
@@ -137,10 +138,21 @@ export class HandOver {
       )
     );
     Promise.any(dials).then(
-      () => this.#followers === followers && this.#drain(followers, id),
+      () => this.#tryDisk(followers, id),
       ({ errors: [error] }: AggregateError) =>
         this.#callOff(id, `its quorum port cannot be reached: ${error?.message}`),
     );
+  }
+
+  /** In an idle ensemble nothing else would show that the disk hangs. */
+  #tryDisk(followers: LeaderFollowers, id: ServerId): void {
+    if (this.#followers !== followers) return;
+    const hasAcked = followers.proposeNothing(id);
+    const keepsUp = () => followers.successors.some((successor) => successor.id === id);
+    this.#when(followers, () => hasAcked() || !keepsUp(), trialMsMax, () => {
+      if (hasAcked() && keepsUp()) this.#drain(followers, id);
+      else this.#callOff(id, "its acks are too slow: check its disk and its network");
+    });
   }
 
   /**
@@ -157,7 +169,7 @@ export class HandOver {
       if (!isDrained) return callOff("it did not catch up in time");
       this.#when(followers, followers.nameSuccessor(id, id), stepMsMax, (hasLeft) => {
         if (!hasLeft) return callOff("it did not answer in time");
-        host.designated = { leader: id, zxid: host.leader!.ackedBy(id) };
+        host.designated = { leader: id, zxid: host.leader!.ackedBy(id), runsZoon: true };
         const end = () => host.scheduleEnd(`the leadership is handed over to server ${id}`);
         this.#when(followers, followers.nameSuccessor(id, "all"), othersMsMax, end);
       });

@@ -177,7 +177,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   // Phases: discovery and synchronization.
 
-  onElected(vote: Vote, elected: PeerState): void {
+  onElected(vote: Vote, elected: PeerState, runsZoon = this.#election.runsZoon(vote.leader)): void {
     const { hub, database, world: { clock, trace } } = this.core;
     assert(this.#isLooking, "a role begins only after the last one has ended");
     assert(
@@ -185,14 +185,14 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
       "a leader begins with exactly the txns on its disk",
     );
     const hasVoted = vote.electionEpoch >= 0 && this.#election.hasVouched;
-    const mayObserve = elected === "FOLLOWING" && !hasVoted && this.#election.runsZoon(vote.leader);
+    const mayObserve = elected === "FOLLOWING" && !hasVoted && runsZoon;
     const state = this.#sick.onElected(clock.monotonicMs(), mayObserve) ? "OBSERVING" : elected;
     hub.turn.begin();
     this.readOnly.end();
     trace?.({ kind: "state", state, leader: vote.leader });
     this.#logStep("A leader is elected", { leader: vote.leader, state, round: vote.electionEpoch });
     this.#availability.onElected(clock.monotonicMs());
-    const peer = state === "LEADING" ? this.#makeLeader() : this.#makeFollower(vote.leader, state);
+    const peer = state === "LEADING" ? this.#makeLeader() : this.#makeFollower(vote.leader, state, runsZoon);
     this.reconfiguration.onElected();
     this.participation = { peer };
     if (peer instanceof LeaderPeer) { for (const link of this.#quorumPort.takeEarly()) peer.accept(link); }
@@ -223,7 +223,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     return leader;
   }
 
-  #makeFollower(leader: ServerId, state: PeerState): FollowerPeer {
+  #makeFollower(leader: ServerId, state: PeerState, runsZoon: boolean): FollowerPeer {
     const { learnerParts, parts: { self, ensemble } } = this;
     const { hasVouched, isAside, demand } = this.#election;
     const isObserver = state === "OBSERVING";
@@ -240,7 +240,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
       hasVouched,
       addresses: this.members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
-      patienceMs: beats && this.#election.runsZoon(leader) ? this.#sick.patienceMs : undefined,
+      patienceMs: beats && runsZoon ? this.#sick.patienceMs : undefined,
       redialMs: ensemble.leaderRedialMs,
     });
   }
@@ -308,7 +308,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   /** This server took part in the election in case a reconfiguration had given it a vote. It had not. */
   #observeAgain(): void {
-    this.#designate(this.leaderId);
+    this.#keepLeader();
     this.scheduleEnd("this server is an observer, and a leader was found without its vote");
   }
 
@@ -327,7 +327,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   override replaceData(): boolean {
     if (!super.replaceData()) return false;
-    this.#designate(this.leaderId);
+    this.#keepLeader();
     this.#waiting.onReplaced("the data differed from the leader's");
     return true;
   }
@@ -364,11 +364,12 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   onHandedOver(leader: ServerId): void {
-    this.#designate(leader);
+    this.designated = { leader, zxid: this.core.tree.lastProcessedZxid, runsZoon: true };
   }
 
-  #designate(leader: ServerId): void {
-    this.designated = { leader, zxid: this.core.tree.lastProcessedZxid };
+  /** The next role is under the same leader, without an election. */
+  #keepLeader(): void {
+    this.designated ??= { leader: this.leaderId, zxid: this.core.tree.lastProcessedZxid };
   }
 
   // The end, and the way back to an election.
@@ -391,6 +392,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     );
     this.#sick.onEnded(participation, clock.monotonicMs(), addresses?.join(", ") ?? "");
     database.endServing();
+    if (role !== undefined) database.expectEpoch(database.acceptedEpoch + 1);
     const isDiskLost = hasLostTxns || this.#sick.isOverBound;
     hub.becomeIdle(isDiskLost ? { reason: "the disk does not take writes" } : peer.hold);
     this.#waiting.onLooking();
@@ -417,9 +419,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     if (peer instanceof FollowerPeer) peer.tellSickness(sickness.status !== undefined);
     else this.#handOver.check(hub.turn.nowMs, this.#sick.reasonToHandOver);
     const verdict = this.#sick.judge(participation, hub.turn.nowMs);
-    if (verdict?.keepsLeader) {
-      this.designated ??= { leader: this.leaderId, zxid: this.core.tree.lastProcessedZxid };
-    }
+    if (verdict?.keepsLeader) this.#keepLeader();
     if (verdict !== null) this.scheduleEnd(verdict.reason);
   }
 
@@ -452,11 +452,11 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   /** The leader is known without an election (QuorumPeer.updateVote). */
-  #followDesignated({ leader, zxid }: DesignatedLeader): void {
+  #followDesignated({ leader, zxid, runsZoon }: DesignatedLeader): void {
     const state = leader === this.parts.self ? "LEADING" : this.#isObserver ? "OBSERVING" : "FOLLOWING";
     const vote: Vote = { leader, zxid, electionEpoch: -1, peerEpoch: -1 };
     this.#election.settle(state, vote);
-    this.onElected(vote, state);
+    this.onElected(vote, state, runsZoon);
   }
 
   // The timer of the election, the peer and the heartbeat.

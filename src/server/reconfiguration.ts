@@ -20,10 +20,12 @@ import type { MembershipKeeper } from "../replication/membership_keeper.ts";
 import type { Proposal } from "../replication/proposal.ts";
 import type { ServerCore } from "./server_core.ts";
 
-/** The leader that a reconfiguration designates. The members follow it without an election. */
+/** The leader that a reconfiguration or a hand-over names. The members follow it without an election. */
 export interface DesignatedLeader {
   readonly leader: ServerId;
   readonly zxid: Zxid;
+  /** Set if that is known without a vote of the leader: only Zoon's servers take a hand-over. */
+  readonly runsZoon?: true;
 }
 
 /** What {@link Reconfiguration} needs of its server. */

@@ -33,8 +33,6 @@ export class SickMember {
   patienceMs = patienceMsMin;
   /** True if the present role is an observer's only because the disk is sick. */
   #observesInstead = false;
-  /** The last attempt to observe has failed. The leader may need this member's vote, or its disk. */
-  #mustVote = false;
   #electedMs = 0;
   #wasSickWhenElected = false;
   readonly #core: Pick<ServerCore, "sickness" | "database">;
@@ -79,7 +77,7 @@ export class SickMember {
   onElected(nowMs: number, mayObserve: boolean): boolean {
     this.#electedMs = nowMs;
     this.#wasSickWhenElected = this.#isDiskSick;
-    return this.#observesInstead = mayObserve && this.#isDiskSick && !this.#mustVote;
+    return this.#observesInstead = mayObserve && this.#isDiskSick;
   }
 
   /** @returns Null if the role may go on. */
@@ -99,13 +97,11 @@ export class SickMember {
 
   onServing(): void {
     this.patienceMs = patienceMsMin;
-    this.#mustVote = false;
   }
 
   /** A role has ended, or an attempt to get one. @param quorumAddress This member's. */
   onEnded({ peer, role }: Attempt, nowMs: number, quorumAddress: string): void {
     if (role !== undefined) return;
-    this.#mustVote = this.#observesInstead;
     // The two sides have begun at different times.
     const tookLong = nowMs - this.#electedMs >= this.patienceMs / 2;
     if (!(peer instanceof LeaderPeer)) this.patienceMs *= tookLong ? 2 : 1;

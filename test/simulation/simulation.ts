@@ -94,7 +94,8 @@ export function runEnsemble(
   ensemble.startAll();
   for (let index = 0; index < parameters.clients; index++) ensemble.addClient();
   // The first faults need something to break.
-  ensemble.run(firstLeaderMs, () => ensemble.history.txns.length > 0);
+  const isUp = () => parameters.clients === 0 ? epochs > 0 : ensemble.history.txns.length > 0;
+  ensemble.run(firstLeaderMs, isUp);
   const counts = harm({ ensemble, faults, note });
   const isHopeless = heal(ensemble, faults, writer);
   options.inspect?.(ensemble);

@@ -73,6 +73,14 @@ export class LeaderFollowers {
     return this.#isQuorum(this.#voters(null).filter(({ isSick }) => !isSick));
   }
 
+  /** Proposes a txn that changes nothing. @returns Says whether that follower has acked it since. */
+  proposeNothing(follower: ServerId): () => boolean {
+    const { role } = this.#parts;
+    role.proposeNothing();
+    const zxid = role.lastProposed;
+    return () => role.ackedBy(follower) >= zxid;
+  }
+
   /** See {@link LeaderRole.pause}. */
   pause(): () => void {
     return this.#parts.role.pause();

@@ -9,7 +9,7 @@ import type { WriteOp } from "../../pipeline/op.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
 import { WriteReplyBuilder } from "../../pipeline/write_reply.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
-import type { SessionId } from "../../protocol/session_id.ts";
+import { noSession, type SessionId } from "../../protocol/session_id.ts";
 import { moveMarkCxid } from "../../protocol/session_move.ts";
 import { counterOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { quorumOf } from "../../quorum/membership.ts";
@@ -221,6 +221,15 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   submitOwn(op: WriteOp, body: JuteReader): boolean {
     return this.#proposeOwn(op, 0n, body, null);
+  }
+
+  /** Proposes an error txn of no session. It changes nothing, and its acks show whose disks work. */
+  proposeNothing(): void {
+    if (!this.#mayPropose()) return;
+    const { preparation, host: { turn } } = this.#parts;
+    turn.begin();
+    preparation.prepareError(noSession, 0, ErrorCode.unimplemented, turn.wallMs);
+    this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs));
   }
 
   /**

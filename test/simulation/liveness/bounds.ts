@@ -12,11 +12,18 @@ const electionMs = 3000;
 /** Longest pause of the client between two rounds of attempts to connect. */
 const backOffMs = 1000;
 
+/** Fsyncs in a row that a server needs to join a new leader: two for its log, and three for the new epoch. */
+const fsyncsToJoin = 5;
+/** A disk counts as sick from this time for an fsync on. Then nobody waits for it. */
+const sickFsyncMs = 1000;
+
 /** What happened in a run. */
 export interface Course {
   readonly sick: ReadonlyMap<SimServer, Sickness>;
   /** Times at which the ensemble may have lost its leader without a hand-over. */
   readonly lossesMs: readonly number[];
+  /** Each time that a leader began to serve. */
+  readonly changes: readonly { readonly leader: SimServer; readonly atMs: number }[];
 }
 
 /** @returns The first thing that this client should not have noticed, as property and message; or null. */
@@ -59,7 +66,8 @@ function mustServe(server: SimServer, { sick }: Course): boolean {
 }
 
 /** @returns When a wait has to end. */
-function dueMs({ fromMs, toMs, hasReconnected }: Wait, { servers }: Probe, course: Course): number {
+function dueMs(wait: Wait, { servers }: Probe, course: Course): number {
+  const { fromMs, toMs, hasReconnected } = wait;
   const elections = course.lossesMs.filter((atMs) => atMs < toMs).map((atMs) =>
     atMs + electionMs * course.sick.size
   );
@@ -69,5 +77,16 @@ function dueMs({ fromMs, toMs, hasReconnected }: Wait, { servers }: Probe, cours
     2 * course.sick.size,
   );
   const leavingMs = silent === 0 ? 0 : probeSessionMs * (2 / 3 + silent / servers.length);
-  return Math.max(fromMs + usualMs, ...elections) + leavingMs + (hasReconnected ? backOffMs : 0);
+  const extraMs = leavingMs + joiningMs(wait, servers, course) + (hasReconnected ? backOffMs : 0);
+  return Math.max(fromMs + usualMs, ...elections) + extraMs;
+}
+
+/** A change of leader waits for the disks of the new leader and the client's server, unless they are sick. */
+function joiningMs({ fromMs, toMs }: Wait, servers: readonly SimServer[], { changes }: Course): number {
+  const times = changes.flatMap(({ leader, atMs }) =>
+    [leader, ...servers].map(({ diskTimes }) => diskTimes.slowed?.byMs ?? 0)
+      .filter((fsyncMs) => fsyncMs < sickFsyncMs).map((fsyncMs) => fsyncsToJoin * fsyncMs)
+      .filter((ms) => atMs <= toMs && fromMs <= atMs + ms)
+  );
+  return Math.max(0, ...times);
 }

@@ -16,7 +16,7 @@ import { Chance } from "../../kit/chance.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
 import { drawParameters, noFaults, type ParameterChanges, type Parameters } from "../parameters.ts";
 import { type Outcome, type Run, runEnsemble, type SimulationOptions } from "../simulation.ts";
-import { complaintOf } from "./bounds.ts";
+import { complaintOf, type Course } from "./bounds.ts";
 import { startProbes } from "./probe.ts";
 import { isOfDisk, type Sickness, sicknesses } from "./sickness.ts";
 
@@ -71,7 +71,7 @@ function parametersOf(seed: number, chance: Chance, changes: ParameterChanges = 
       committedTxnsKept: 500,
       zxidCounterMax: defaults.zxidCounterMax,
     },
-    ...{ clients: 2, thinkMs: 200, sessionTicks: chance.whole(2, 15), isCalm: false },
+    ...{ clients: seed % 2 === 0 ? 0 : 2, thinkMs: 200, sessionTicks: chance.whole(2, 15), isCalm: false },
     preferredLeader: chance.happens(0.2) ? chance.whole(1, voters) : 0,
     chaosMs: chance.pick([0, 0, 4000]),
     faultMs: 500,
@@ -98,6 +98,10 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   ensemble.restartMs = null;
   const sick = new Map<SimServer, Sickness>();
   const lossesMs: number[] = [];
+  const changes: Course["changes"][number][] = [];
+  ensemble.listeners.push({
+    onTrace: (leader, { kind }) => kind === "established" && changes.push({ leader, atMs: ensemble.nowMs }),
+  });
 
   const likely = [servers[preferredLeader - 1], chance.happens(0.5) ? ensemble.leader() : undefined];
   const order = new Set([
@@ -138,7 +142,7 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   ensemble.run(sickMs);
   for (const probe of probes) probe.end();
   ensemble.restartMs = restartMs;
-  for (const complaint of probes.map((probe) => complaintOf(probe, { sick, lossesMs }))) {
+  for (const complaint of probes.map((probe) => complaintOf(probe, { sick, lossesMs, changes }))) {
     if (complaint !== null) ensemble.report(complaint[0], [complaint[1], ...story].join("\n  "));
   }
   return [...sick.values()];

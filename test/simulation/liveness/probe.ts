@@ -26,6 +26,8 @@ export interface Read {
 export const probeSessionMs = 6000;
 /** Longest time between a success and the next request, ms. */
 const pauseMsMax = 300;
+/** The same for writers in a run without other clients. There the logs are at rest most of the time. */
+const rareWriteMsMax = 20_000;
 
 /** A client that only writes or only reads, one request at a time, and records what a user would notice. */
 export class Probe {
@@ -72,7 +74,8 @@ export class Probe {
   }
 
   begin(): void {
-    this.#ensemble.scheduler.after(this.#chance.between(0, pauseMsMax), () => {
+    const isRare = this.does === "write" && this.#ensemble.parameters.clients === 0;
+    this.#ensemble.scheduler.after(this.#chance.between(0, isRare ? rareWriteMsMax : pauseMsMax), () => {
       if (this.#isOver) return;
       this.#pending = { fromMs: this.#ensemble.nowMs, hasReconnected: !this.#session.isEstablished };
       this.#send();

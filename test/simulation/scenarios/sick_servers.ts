@@ -193,8 +193,62 @@ const winnerWithAHangingDisk: Scenario = {
   },
 };
 
-/** Not in the list below, as it fails: a change of leader takes eight fsyncs in a row. */
-export const allDisksSlow: Scenario = {
+const handOverToAnIdleDisk: Scenario = {
+  name: "hand-over-to-an-idle-disk",
+  summary: "rqld names a server whose disk hangs, and no write has shown that yet. The leader stays",
+  run(trace) {
+    const stage = new Stage({ ...usualTimes, trace }).start().pass(500);
+    const { leader, others: [unfit] } = stage;
+    const epoch = leader.currentEpoch;
+    slowDown(stage, unfit, Infinity);
+    stage.ensemble.sendWord(unfit, "rqld");
+    stage.pass(3000).expect(stage.leader.currentEpoch === epoch, "the leader has left").settle();
+  },
+};
+
+const twoSickOfFive: Scenario = {
+  name: "two-sick-of-five",
+  summary: "The leader's quorum port is blocked and a disk hangs. That server serves under the next leader",
+  run(trace) {
+    // Without writes the log of the sick server is at rest, so that it could vote.
+    for (const isIdle of [false, true]) {
+      const stage = isIdle
+        ? new Stage({ ...usualTimes, trace, voters: 5 }).start().pass(500)
+        : new Ward({ trace, voters: 5 });
+      const { leader, others: [sick] } = stage;
+      stage.ensemble.network.blockPort(leader.host, ports.quorum, "drops");
+      slowDown(stage, sick, Infinity);
+      const untilMs = stage.ensemble.nowMs + sickMs;
+      const client = stage.pass(6000).client(sick);
+      client.create("/a");
+      stage.expect(stage.ensemble.nowMs < untilMs, "it has served nobody while its disk hung").settle();
+    }
+  },
+};
+
+const sickLeaderOfFive: Scenario = {
+  name: "sick-leader-of-five",
+  summary: "A sick leader hands over to a server whose vote it has never seen, and keeps its clients",
+  run(trace) {
+    const stage = new Stage({ ...usualTimes, trace, voters: 5, preferredLeader: 2 }).start().pass(500);
+    const [first, second] = [stage.server(1), stage.server(2)];
+    first.kill();
+    // It finds the leader without the vote of server 2.
+    stage.ensemble.network.blockPort(second.host, ports.election, "drops");
+    first.start();
+    stage.until("server 1 to follow", () => first.isServing).pass(500);
+    stage.ensemble.sendWord(first, "rqld");
+    stage.until("server 1 to lead", () => stage.ensemble.leader() === first).pass(500);
+    const client = stage.client(first);
+    slowDown(stage, first, Infinity);
+    client.create("/a");
+    stage.pass(3000).expect(stage.leader === second, "the leader has not handed over");
+    expectDone(stage, [set(client.session)], 1000);
+    stage.settle();
+  },
+};
+
+const allDisksSlow: Scenario = {
   name: "all-disks-slow",
   summary: "All fsyncs take 300 ms, and the leader is killed. Writes go on sooner than Apache's 2.9 s",
   run(trace) {
@@ -206,7 +260,7 @@ export const allDisksSlow: Scenario = {
       "the leader has handed over to a server that is no better",
     );
     leader.kill();
-    ward.pass(8000).expectServed(others, 2900).settle();
+    ward.pass(8000).expectServed(others, 2900).expectConnected(others).settle();
   },
 };
 
@@ -280,6 +334,10 @@ export const sickServers: readonly Scenario[] = [
   blockedQuorumPort,
   handOverCalledOff,
   winnerWithAHangingDisk,
+  handOverToAnIdleDisk,
+  twoSickOfFive,
+  sickLeaderOfFive,
+  allDisksSlow,
   leaderStandsStill,
   powerCutAheadOfDisk,
   blackoutAheadOfDisk,

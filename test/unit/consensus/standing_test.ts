@@ -155,6 +155,7 @@ const table: Row[] = [
   // Rule 8.
   ["it cannot lead, and is alone", whole, [], "stands back; missing servers: start 2,3, else recover quorum 1", sick],
   ["the others have its txns", whole, beside(whole, whole), "stands back; backs 3; until 6000; election", sick],
+  ["they may still elect one without it", whole, beside(whole, whole), "stands back; until 700; election", { ...sick, nowMs: 100 }],
   ["one other has them", whole, beside(whole), "stands back; backs 2; until 6000; missing servers: start 3", unreachable],
   ["the others have less, and are a quorum", ahead, beside(whole, whole), "stands back; until 6000; election", sick],
   ["they have elected nobody in 5 s", ahead, beside(whole, whole), "is needed; election", { ...sick, nowMs: 5000, waitsSinceMs: 0 }],
