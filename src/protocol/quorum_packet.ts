@@ -336,8 +336,8 @@ export const LearnerFeature = {
   handsOver: 8,
   /** Its `preferredLeaders` names itself. */
   isPreferred: 16,
-  /** It takes BEAT also before it is up to date. A port trial (port_trial.ts) sets 32 and 64 by its name. */
-  beatsEarly: 128,
+  /** It takes BEAT also before it is up to date. */
+  beatsEarly: 32,
 } as const;
 
 /** How a learner introduces itself (LearnerInfo). */
