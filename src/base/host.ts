@@ -19,3 +19,8 @@ export function ipv6Groups(address: string): number[] | undefined {
   if (!groups.every((group) => /^[0-9a-f]{1,4}$/i.test(group))) return undefined;
   return groups.map((group) => parseInt(group, 16));
 }
+
+/** True for `localhost` and the numeric addresses of loopback. */
+export function isLoopback(host: string): boolean {
+  return /^127(?:\.\d+){3}$/.test(host) || ["localhost", "::1", "0:0:0:0:0:0:0:1"].includes(host);
+}

@@ -75,6 +75,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.#availability = new Availability(core.metrics, clock.monotonicMs());
     this.#waiting = new Waiting(
       core,
+      { self, find: (id) => members.find(id) },
       () => this.#election.advice,
       () => this.participation?.peer.phaseName === "discovery" ? members.find(this.leaderId) : undefined,
     );
@@ -342,7 +343,9 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   yieldLeadership(): string | null {
-    return this.#handOver.order(undefined, "an operator asks for it (ydld)");
+    const reason = this.#handOver.order(undefined, "an operator asks for it (ydld)");
+    if (reason !== null) this.core.world.logger.warn("ydld begins no hand-over", { reason });
+    return reason;
   }
 
   askForLeadership(): string | null {

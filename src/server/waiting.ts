@@ -1,3 +1,4 @@
+import { sicknessRemedy } from "../admin/sickness_text.ts";
 import type { HealedStatus, WaitingStatus } from "../admin/status_view.ts";
 import { isDiskFull } from "../base/disk.ts";
 import { hostAndPort } from "../base/host.ts";
@@ -9,6 +10,7 @@ import type { EnsembleMember } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { parentOf, quoted } from "../storage/file_names.ts";
 import { movedName } from "../storage/recovery/moved_files.ts";
+import { LifeSigns, type LifeSignsParts } from "./life_signs.ts";
 import type { ServerCore } from "./server_core.ts";
 
 /** A server says why it serves nobody after this time, ms. Most elections end sooner. */
@@ -35,8 +37,17 @@ export class Waiting {
   readonly #reported = new Set<string>();
   /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
   readonly #startMs: number;
+  readonly #signs: LifeSigns;
 
-  constructor(core: ServerCore, advise: () => Advice, unreached: () => EnsembleMember | undefined) {
+  constructor(
+    core: ServerCore,
+    members: Pick<LifeSignsParts, "self" | "find">,
+    advise: () => Advice,
+    unreached: () => EnsembleMember | undefined,
+  ) {
+    const { clock, network } = core.world;
+    const clientPort = (core.config.client ?? core.config.tls?.port)?.port;
+    this.#signs = new LifeSigns({ ...members, clock, network, clientPort, onTried: () => this.onStep() });
     this.#core = core;
     this.#advise = advise;
     this.#unreached = unreached;
@@ -66,17 +77,34 @@ export class Waiting {
         next: `make room on that disk${remove}`,
       };
     }
-    const lost = ifLost === undefined
-      ? ""
-      : `. If ${about.length > 1 ? "they are" : "it is"} lost for good, and not just cut off: ${
-        this.#stepText(ifLost)
-      }`;
+    const { status: sickness } = this.#core.sickness;
+    if (cause === "election" && sickness?.cause === "disk") {
+      return { ...common, cause, reason: "it waits for its slow disk", next: sicknessRemedy(sickness) };
+    }
     return {
       ...common,
       cause,
       reason: reasons[cause](serversText(about)),
-      next: this.#stepText(next) + lost,
+      next: cause === "missing servers" ? this.#missingText(about, ifLost) : this.#stepText(next),
     };
+  }
+
+  /** Advice that gives up data is given only once none of the missing servers has shown a sign of life. */
+  #missingText(missing: readonly ServerId[], ifLost: Step | undefined): string {
+    const signs = missing.map((id) => ({ id, address: this.#signs.of(id) }));
+    const running = signs.filter(({ address }) => address);
+    const silent = signs.filter(({ address }) => !address).map(({ id }) => id);
+    const start = silent.length === 0 ? [] : [this.#stepText({ action: "start", servers: silent })];
+    if (running.length > 0) {
+      const found = running.map(({ id, address }) => `server ${id} takes connections at ${address}`);
+      const check =
+        "check the election ports, in the firewall and in the server.N lines, and look for a frozen " +
+        `process: ${found.join(", and ")}`;
+      return [...start, check].join(". Also ");
+    }
+    if (ifLost === undefined || signs.some(({ address }) => address === undefined)) return start[0];
+    const are = missing.length > 1 ? "they are" : "it is";
+    return `${start[0]}. If ${are} lost for good, and not just cut off: ${this.#stepText(ifLost)}`;
   }
 
   /** An election begins. */
@@ -95,6 +123,7 @@ export class Waiting {
     const { status } = this;
     if (status === undefined || status.cause === "election") return;
     const { cause, reason, has, next } = status;
+    if (cause === "missing servers" && this.#signs.isFirstTrialRunning) return;
     if (this.#reported.has(reason + next) || this.#reported.size === reportedMax) return;
     this.#reported.add(reason + next);
     const isUsual = cause === "missing servers" || cause === "new ensemble" || cause === "not a member";
@@ -108,6 +137,7 @@ export class Waiting {
   onServing(leader: ServerId): void {
     const { clock, logger } = this.#core.world;
     this.#reported.clear();
+    this.#signs.forget();
     this.#sinceMs = Infinity;
     const reason = this.#damage;
     if (reason === null) return;

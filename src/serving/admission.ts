@@ -5,6 +5,7 @@ import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
 import { foreignProtocol } from "./foreign_protocol.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
 import type { ConnectionTable } from "./connection_table.ts";
+import { isLoopback } from "../base/host.ts";
 
 /** A client that is refused something. */
 export interface RefusedClient {
@@ -178,8 +179,4 @@ export class Admission {
       ...more,
     });
   }
-}
-
-function isLoopback(address: string): boolean {
-  return address.startsWith("127.") || address === "::1" || address === "0:0:0:0:0:0:0:1";
 }

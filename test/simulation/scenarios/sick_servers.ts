@@ -3,6 +3,7 @@ import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
 import { type Probe, startProbes } from "../liveness/probe.ts";
+import { waitingOf } from "../operator/machines.ts";
 import { ports } from "../sim_config.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage, type StageOptions } from "./stage.ts";
@@ -136,6 +137,29 @@ const blockedQuorumPort: Scenario = {
       const { leader, others } = ward;
       ward.ensemble.network.blockPort(leader.host, ports.quorum, rule);
       ward.pass(sickMs).expectServed(others, 3000).settle();
+    }
+  },
+};
+
+const blockedElectionPorts: Scenario = {
+  name: "blocked-election-ports",
+  summary: "A server cannot vote with the others. It advises to give up data only once they have stopped",
+  run(trace) {
+    for (const blocked of [[ports.election], [ports.election, ports.quorum]]) {
+      const stage = new Stage({ ...usualTimes, trace }).start();
+      const { leader, others: [alone, other], ensemble: { network, servers } } = stage;
+      stage.client(leader).create("/a");
+      stage.pass(100);
+      alone.kill();
+      for (const { host } of servers) for (const port of blocked) network.blockPort(host, port, "drops");
+      alone.start();
+      const next = () => waitingOf(alone)?.next ?? "";
+      const givesUp = () => next().includes("recover-quorum");
+      stage.expect(!stage.ensemble.run(10_000, givesUp), `it advises: ${next()}`);
+      stage.expect(next().includes(`server ${leader.id} takes connections`), `it advises: ${next()}`);
+      leader.kill();
+      other.kill();
+      stage.until("advice for lost servers", givesUp).settle();
     }
   },
 };
@@ -332,6 +356,7 @@ export const sickServers: readonly Scenario[] = [
   slowDisk,
   sessionEndsAtASlowDisk,
   blockedQuorumPort,
+  blockedElectionPorts,
   handOverCalledOff,
   winnerWithAHangingDisk,
   handOverToAnIdleDisk,

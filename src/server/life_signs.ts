@@ -1,0 +1,80 @@
+/**
+ * Finds out whether voters that are silent in the election still run: then another of their ports takes a
+ * connection. Advice to go on without them would give up data, when only a firewall is in the way.
+ */
+import type { Clock } from "../base/clock.ts";
+import { hostAndPort, isLoopback } from "../base/host.ts";
+import { ignoringEvents, type Network } from "../base/network.ts";
+import { type EnsembleMember, isWildcard } from "../quorum/membership.ts";
+import type { ServerId } from "../quorum/quorum.ts";
+
+/** Time for a connection, and between two trials of a server, ms. */
+const dialMsMax = 1000;
+const againMs = 3000;
+
+export interface LifeSignsParts {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  /** Without TLS and logins: a wrong certificate or password may be the very fault. */
+  readonly network: Pick<Network, "dial">;
+  readonly self: ServerId;
+  find(server: ServerId): EnsembleMember | undefined;
+  /** This server's. A member whose line names no client port probably has the same. */
+  readonly clientPort: number | undefined;
+  /** A trial has ended. */
+  onTried(): void;
+}
+
+interface Trial {
+  beganMs: number;
+  /** An address that has taken a connection; null for none; undefined before the first trial ends. */
+  address?: string | null;
+}
+
+export class LifeSigns {
+  readonly #parts: LifeSignsParts;
+  /** Bound: the members. */
+  readonly #trials = new Map<ServerId, Trial>();
+
+  constructor(parts: LifeSignsParts) {
+    this.#parts = parts;
+  }
+
+  /** Begins a trial if one is due. @returns What the last one found: see {@link Trial.address}. */
+  of(server: ServerId): string | null | undefined {
+    const nowMs = this.#parts.clock.monotonicMs();
+    const trial = this.#trials.get(server) ?? { beganMs: -Infinity };
+    this.#trials.set(server, trial);
+    if (nowMs - trial.beganMs >= againMs) {
+      trial.beganMs = nowMs;
+      void this.#try(server).then((address) => {
+        trial.address = address;
+        this.#parts.onTried();
+      });
+    }
+    return trial.address;
+  }
+
+  /** True while nothing is known of a server that was asked for. */
+  get isFirstTrialRunning(): boolean {
+    return [...this.#trials.values()].some(({ address }) => address === undefined);
+  }
+
+  forget(): void {
+    this.#trials.clear();
+  }
+
+  #try(server: ServerId): Promise<string | null> {
+    const { network, self, find, clientPort } = this.#parts;
+    const { addresses = [], client, secureClient } = find(server) ?? {};
+    const dials = addresses.filter(({ host }) => !isWildcard(host)).flatMap(({ host, quorumPort }) => {
+      // On this machine, the guessed port would be this server's own.
+      const isHere = isLoopback(host) || find(self)?.addresses.some((own) => own.host === host);
+      const port = (client ?? secureClient)?.port ?? (isHere ? undefined : clientPort);
+      return [quorumPort, ...port ? [port] : []].map(async (each) => {
+        (await network.dial(host, each, dialMsMax, () => ignoringEvents)).destroy();
+        return hostAndPort(host, each);
+      });
+    });
+    return Promise.any(dials).catch(() => null);
+  }
+}
