@@ -68,7 +68,9 @@ export function parseCall(
   const kindOf = (word: Word) => placed.includes(word) && operandAt(command, placed.indexOf(word))!.kind;
   if (pending.every((word) => kindOf(word) === "path" || kindOf(word) === "data")) command.check?.(call);
   const warnings: string[] = [];
-  for (const [at, word] of placed.entries()) warnings.push(...operandWarnings(command, at, word, context));
+  for (let at = 0; at < placed.length; at++) {
+    for (const warning of operandWarnings(command, at, placed[at], context)) warnings.push(warning);
+  }
   return { call, help: false, words, warnings };
 }
 

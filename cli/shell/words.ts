@@ -55,8 +55,10 @@ export interface Source {
   readonly problem: string | null;
 }
 
+const none: readonly never[] = [];
+
 /** The source of a word that is no part of a line, such as an argument of the command line. */
-const untyped: Source = { start: 0, quoted: "", unquoted: "", uses: [], unset: [], problem: null };
+const untyped: Source = { start: 0, quoted: "", unquoted: "", uses: none, unset: none, problem: null };
 
 /** @returns Undefined if the name was never set. */
 export type Lookup = (name: string, field: string | undefined) => Replacement | undefined;
@@ -121,7 +123,21 @@ export interface SplitLine {
 
 /** Splits a line. Never fails: an open quote extends to the end and is reported. */
 export function splitLine(line: string, lookup: Lookup = () => undefined): SplitLine {
-  return new Splitter(line, lookup).split();
+  return /["'\\$\t]/.test(line) ? new Splitter(line, lookup).split() : splitAtSpaces(line);
+}
+
+/** A faster {@link Splitter} for the usual line: one without quotes, escapes, variables and tabs. */
+function splitAtSpaces(line: string): SplitLine {
+  const words: Word[] = [];
+  let start = 0;
+  for (const text of line.split(" ")) {
+    if (text !== "") {
+      const source = { start, quoted: "", unquoted: text, uses: none, unset: none, problem: null };
+      words.push(new Word(text, { source }));
+    }
+    start += text.length + 1;
+  }
+  return { words, openQuote: null, inWord: line !== "" && !line.endsWith(" ") };
 }
 
 /**

@@ -8,7 +8,7 @@ import { type CallContext, parseCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";
 import { type Lookup, splitLine, type Word } from "../words.ts";
 import { isVariableName } from "./variables.ts";
-import { wordWarnings } from "./word_warnings.ts";
+import { mayNeedWarning, wordWarnings } from "./word_warnings.ts";
 
 export interface Statement {
   /** The variable that gets the result; null if the result is printed. */
@@ -54,11 +54,13 @@ export function readLine(line: string, lookup: Lookup, scope: Scope): Statement 
 
 /** @param openQuote The quote that the last word leaves open. */
 export function readWords(
-  [first, ...rest]: readonly Word[],
+  line: readonly Word[],
   scope: Scope,
   name: string | null = null,
   openQuote: string | null = null,
 ): Statement | Mistake {
+  const first = line.at(0);
+  const rest = line.slice(1);
   const command = first === undefined || first.hasValue ? null : findCommand(scope.commands, first.text);
   try {
     if (command === null) throw wrongUsage(noCommand(first, name, scope));
@@ -68,9 +70,9 @@ export function readWords(
     const { call, help, words, warnings } = parseCall(command, rest, scope);
     if (name !== null && (command.keeps === undefined || help)) throw nothingToKeep(command, scope);
     if (!help) checkTransaction(command, call, scope.isInTransaction);
-    const all: string[] = [];
-    for (const word of words) all.push(...wordWarnings(word, scope.names ?? []));
-    all.push(...warnings);
+    const all = words.some(mayNeedWarning)
+      ? [...words.flatMap((word) => wordWarnings(word, scope.names ?? [])), ...warnings]
+      : warnings;
     return { name, command, call, help, words, warnings: all.length > 1 ? [...new Set(all)] : all };
   } catch (error) {
     return { name, command, words: rest, error };

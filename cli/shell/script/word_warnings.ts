@@ -45,10 +45,14 @@ const quotedRules: readonly Rule[] = [expansion, [/\\\$/, () => `The \\ before $
 const special = /[$`\\"';|&<>{~]/;
 const variables = new RegExp(variable.source, "g");
 
+/** A quick test. If it is false, {@link wordWarnings} has none. */
+export function mayNeedWarning({ source: { quoted, unquoted } }: Word): boolean {
+  return special.test(unquoted) || special.test(quoted);
+}
+
 /** @param names The variables that are set. */
 export function wordWarnings({ source }: Word, names: Iterable<string>): string[] {
   const { quoted, unquoted, unset } = source;
-  if (!special.test(quoted) && !special.test(unquoted)) return [];
   const isJson = /^(?:\{["}]|\[)/.test(unquoted);
   const others = [
     firstWarning(isJson ? jsonRules : unquotedRules, withoutEscapes(unquoted)),

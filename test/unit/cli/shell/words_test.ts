@@ -10,6 +10,12 @@ describe("splitLine()", () => {
     expect(texts("  \t ")).toEqual([]);
   });
 
+  test("gives the same words and positions for spaces as for tabs", () => {
+    for (const line of ["", " ", "ls", "ls ", "  set  /zoë {x;y} # z", "a = get -s /a  "]) {
+      expect(splitLine(line)).toEqual(splitLine(line.replaceAll(" ", "\t")));
+    }
+  });
+
   test("takes quotes off a word that begins with one, and leaves those inside a word", () => {
     expect(texts(`set /a "two words"`)).toEqual(["set", "/a", "two words"]);
     expect(texts(`set /a 'two "words"'`)).toEqual(["set", "/a", `two "words"`]);
