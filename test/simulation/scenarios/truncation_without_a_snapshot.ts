@@ -1,0 +1,35 @@
+import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
+import { imageOf, readImage } from "../operator/machines.ts";
+import type { Scenario } from "./scenario.ts";
+import { event, Stage } from "./stage.ts";
+
+/** A leader cannot know which snapshots a learner has. So such an order breaks no rule of the protocol. */
+export const truncationWithoutASnapshot: Scenario = {
+  name: "truncation-without-a-snapshot",
+  summary: "A server must cut its log back to before its oldest snapshot; it asks for the leader's tree",
+  run(trace) {
+    const stage = new Stage({ trace }).start();
+    const { ensemble, leader: old, others } = stage;
+    const client = stage.client(old);
+    client.create("/a", "1");
+    stage.cut(old);
+    client.send({ kind: "create", path: "/lost", data: "", ephemeral: false, sequential: false });
+    stage.pass(20);
+    old.kill();
+    // Apache writes such a snapshot at its start, with txns that are not committed.
+    const [{ disk }, { tree }, directory] = [old, readImage(imageOf(old)), "/data/version-2"];
+    SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+    disk.lose(`${directory}/snapshot.0`);
+    stage.until("the others to elect", () => others.includes(ensemble.leader()!));
+
+    const received: string[] = [];
+    for (const packet of ["TRUNC", "SNAP"]) {
+      stage.at(event(old, "receive", packet), () => received.push(packet));
+    }
+    stage.settle();
+    stage.expect(received.join() === "TRUNC,SNAP", `the old leader has received ${received}`);
+    const reader = stage.client(old);
+    stage.expect(reader.read("/a") === "1", "the old leader lacks what was committed");
+    stage.expect(reader.read("/lost") === null, "the old leader still has what was never committed");
+  },
+};
