@@ -34,7 +34,7 @@ export interface EpochFile {
   /** 0 if the file names no txn. */
   readonly loggedZxid: Zxid;
   readonly isDamaged: boolean;
-  /** It has no checksum: Apache or an early release of Zoon was the last to use the directory. */
+  /** It has no checksum: Apache or an early release of Zoon wrote it, or it was cut short. */
   readonly isPlain?: true;
 }
 

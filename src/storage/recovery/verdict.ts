@@ -119,22 +119,32 @@ export interface HistoryVerdict {
 }
 
 /** @returns The files of the history as witnesses, unless somebody has replaced the data since a stop. */
-export function historyWitnesses({ histories, current, accepted }: HistoryFindings): Witness[] {
-  const [hidden] = histories;
+export function historyWitnesses(findings: HistoryFindings): Witness[] {
+  const { histories, current, accepted } = findings;
+  const isApache = isFromApache(findings);
+  // The hidden file may be left over from replaced data, because `rm *` and `cp *` skip it.
+  // A whole currentEpoch is the sign of `cp *`. Two missing epoch files are the sign of `rm *`.
+  const isHiddenLeftOver = isApache || hasChecksum(current) || (isMissing(current) && isMissing(accepted));
   return histories.flatMap((file) => {
     const { path, content } = file;
     if (typeof content === "string") return [];
-    // The hidden file may be left over from replaced data, because `rm *` and `cp *` skip it.
-    // A whole currentEpoch is the sign of `cp *`. Two missing epoch files are the sign of `rm *`.
-    const isReplaced = file === hidden
-      ? current.epoch !== null || (isMissing(current) && isMissing(accepted))
-      : current.isPlain;
+    const isReplaced = file === histories[0] ? isHiddenLeftOver : isApache;
     return content.isStopped && isReplaced ? [] : [{ path, zxid: content.committed }];
   });
 }
 
+/** True if Apache wrote the epoch files. One alone shows nothing: a file that is cut short has no checksum. */
+function isFromApache({ current, accepted }: HistoryFindings): boolean {
+  return current.isPlain === true && !hasChecksum(accepted);
+}
+
+function hasChecksum({ epoch, isPlain }: EpochFile): boolean {
+  return epoch !== null && !isPlain;
+}
+
 /** @param had See {@link Verdict.had}. */
-export function historyOf({ histories, current, snapshotEpoch }: HistoryFindings, had: Zxid): HistoryVerdict {
+export function historyOf(findings: HistoryFindings, had: Zxid): HistoryVerdict {
+  const { histories, snapshotEpoch } = findings;
   const lastEpochOf = ({ history }: StoredHistory) => history.at(-1)?.epoch ?? 0;
   // A file that knows of more txns is of other data. One that ends a decision too early was set back.
   const [hidden, copy] = histories.map(({ content }) =>
@@ -162,7 +172,7 @@ export function historyOf({ histories, current, snapshotEpoch }: HistoryFindings
     const isUsual = !isDamaged && (hidden !== null || stored.history.length === 0);
     return { stored, problem: isUsual ? null : problem, isLost: false, isCopied };
   }
-  if (snapshotEpoch === 0 || (current.isPlain && !isDamaged)) {
+  if (snapshotEpoch === 0 || (isFromApache(findings) && !isDamaged)) {
     return { stored: noHistory, problem: isDamaged ? problem : null, isLost: false, isCopied: false };
   }
   const history = [{ epoch: snapshotEpoch, fingerprint: null, follows: 0, isGap: true } as const];

@@ -5,6 +5,7 @@
 import { describe, expect, test } from "bun:test";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { answerOf } from "../../../src/consensus/history.ts";
+import { epochText } from "../../../src/storage/recovery/epoch_files.ts";
 import { fingerprintOf } from "../../../src/storage/recovery/history_file.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { RecoveryError } from "../../../src/storage/errors.ts";
@@ -92,7 +93,7 @@ function diskWith(files: Readonly<Record<string, string>> = {}): MemoryDisk {
 }
 
 describe("damaged epoch files", () => {
-  test("leave the promise unknown at every start, until the server has followed a leader", () => {
+  test("leave the accepted epoch unknown at every start, until the server has followed a leader", () => {
     const disk = diskWith({ acceptedEpoch: "?" });
     for (const _ of ["first start", "second start"]) {
       const { database } = openDatabase(disk);
@@ -191,6 +192,12 @@ describe("a server that has served a new txn", () => {
   test.each([
     ["currentEpoch is damaged", { currentEpoch: "x" }],
     ["it is missing", { currentEpoch: null }],
+    ["it is cut short, and looks like Apache's", { currentEpoch: "2", acceptedEpoch: epochText(2, 0) }],
+    ["the copy of the history is damaged, too", {
+      currentEpoch: "2\n20",
+      acceptedEpoch: epochText(2, 0),
+      epochHistory: "x",
+    }],
     ["both epoch files are missing", { currentEpoch: null, acceptedEpoch: null }],
     ["an earlier release has left no copy of the history", { currentEpoch: "x", epochHistory: null }],
   ])("misses it after an orderly stop, if %s", (_what, changes) => {
