@@ -31,7 +31,8 @@ Then an operator does whatever they advise.
   --seeds N    that many random plans of up to 12 steps, also on five servers with a mirror
   --length N   makes those plans N steps long, on three servers
   --seed N     the first of them (default: 1)
-  --seconds S  stops after this time, and says so
+  --seconds S  stops after this time, and says where
+  --skip N     leaves out the first N plans, to continue such a run
   --plan JSON  one plan, as a failure prints it; writes its trace to out.ndjson
 
 --steps skips a plan if one with as many steps or fewer reaches the same state before the servers start: the same bytes in all
@@ -54,6 +55,7 @@ const { values } = parseArgs({
     seeds: text,
     seed: text,
     seconds: text,
+    skip: text,
     plan: text,
     help: { type: "boolean", short: "h" },
   },
@@ -84,10 +86,11 @@ function* plans(): Generator<[Plan, Scene?]> {
 }
 
 const lines: string[] = [];
+const skipped = Number(values.skip ?? 0);
 let [passed, failed] = [0, 0];
-for (const [plan, scene] of plans()) {
+for (const [plan, scene] of plans().drop(skipped)) {
   if (performance.now() > Number(values.seconds ?? Infinity) * 1000) {
-    console.log("The time is over: not all plans were played");
+    console.log(`The time is over. To play the other plans, add --skip ${skipped + passed + failed}`);
     break;
   }
   const problem = await runScenario(

@@ -89,12 +89,7 @@ function loginLines({ loginSteps }: Parameters, id: number): string[] {
  * Reads a server's configuration from its disk, and shortens what would never happen in a simulation's time.
  */
 export function readConfig(disk: MemoryDisk, id: number, parameters: Parameters): ServerConfig {
-  const { config } = loadServerConfig({
-    file: zooCfgPath,
-    overrides: [],
-    serverId: id,
-    readFile: (path) => disk.exists(path) ? disk.bytesOf(path) : undefined,
-  });
+  const config = loadConfig(disk, id);
   const { committedTxnsKept, snapshotSizeFactor, purgeEveryMs, faults } = parameters;
   return {
     ...config,
@@ -107,6 +102,26 @@ export function readConfig(disk: MemoryDisk, id: number, parameters: Parameters)
       purge: purgeEveryMs > 0 ? { keepSnapshots: 3, everyMs: purgeEveryMs, isConfigured: true } : undefined,
     },
   };
+}
+
+/** Configurations by server and text. To parse one at each start takes a tenth of a short simulation. */
+const parsed = new Map<string, ServerConfig>();
+const parsedMax = 100;
+
+function loadConfig(disk: MemoryDisk, serverId: number): ServerConfig {
+  let filesRead = 0;
+  const readFile = (path: string) => {
+    if (!disk.exists(path)) return undefined;
+    if (path !== zooCfgPath) filesRead++;
+    return disk.bytesOf(path);
+  };
+  const key = `${serverId} ${new TextDecoder().decode(readFile(zooCfgPath))}`;
+  const config = parsed.get(key) ??
+    loadServerConfig({ file: zooCfgPath, overrides: [], serverId, readFile }).config;
+  if (parsed.size === parsedMax) parsed.clear();
+  // The key does not show changes of other files.
+  if (filesRead === 0) parsed.set(key, config);
+  return config;
 }
 
 /** The servers do not know of the mirror. */
