@@ -1,4 +1,4 @@
-import { lstatSync, realpathSync, symlinkSync, unlinkSync } from "node:fs";
+import { lstatSync, mkdirSync, realpathSync, symlinkSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
 import { CliError, failure } from "../kit/errors.ts";
 import { writeOut } from "../kit/output.ts";
@@ -6,8 +6,8 @@ import { scriptNames } from "./names.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
 
 /**
- * Makes a link to this program for each name. Links are replaced; a file of that name stays, since it may be
- * Apache's.
+ * Makes a link to this program for each name, and the directory if it is missing. Links are replaced; a file
+ * of that name stays, since it may be Apache's.
  *
  * @throws {CliError} If a link cannot be made.
  */
@@ -16,6 +16,7 @@ export function installLinks(directory: string): void {
   for (const name of scriptNames) {
     const path = join(directory, name);
     try {
+      mkdirSync(directory, { recursive: true });
       const present = lstatSync(path, { throwIfNoEntry: false });
       if (present !== undefined && !present.isSymbolicLink()) {
         throw failure(`${path} is a file; remove it first if you want the link`);

@@ -86,7 +86,8 @@ CLIENT_JVMFLAGS="$CLIENT_JVMFLAGS ${ssl}.keyStore.location=$ZOOCFGDIR/client.pem
 
 test("an empty ZOOCFG or ZOOCFGDIR counts as not set, as in Apache's scripts", () => {
   const [bin, conf] = ["bin", "conf"].map((name) => join(directory, "empty", name));
-  for (const each of [bin, conf]) mkdirSync(each, { recursive: true });
+  mkdirSync(conf, { recursive: true });
+  // install-links makes its directory.
   expect(spawnSync(binary, ["install-links", bin]).status).toBe(0);
   writeFileSync(join(conf, "zoo.cfg"), "");
   // The current directory has a zoo.cfg too, which must not be chosen.
