@@ -49,7 +49,8 @@ describe("findPortOwner()", () => {
   test("finds nothing for a free port or without /proc", () => {
     const proc = fakeProc();
     expect(findPortOwner(2183, proc)).toBeUndefined();
-    expect(findPortOwner(2181, join(proc, "none"))).toBeUndefined();
+    // Without /proc the real system is asked, so this must be a port on which nothing listens.
+    expect(findPortOwner(1, join(proc, "none"))).toBeUndefined();
     rmSync(proc, { recursive: true });
   });
 
