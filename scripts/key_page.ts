@@ -17,8 +17,8 @@ const head = `<!-- deno-fmt-ignore-file -->
 <!-- Made by scripts/key_page.ts -->
 # All keys of zoo.cfg
 
-Each key may also be given as \`--set KEY=VALUE\`, or as the [JVM flag](server.md#flags) \`-Dzookeeper.KEY=VALUE\`. A key with † is one that Apache
-takes only as the flag \`-DKEY=VALUE\`.
+Each key may also be given as \`--set KEY=VALUE\`, or as the [JVM flag](server.md#flags) \`-Dzookeeper.KEY=VALUE\`. For a key marked †, the flag is
+\`-DKEY=VALUE\`, and Apache ignores the key in \`zoo.cfg\`.
 
 These keys have a number in their name:
 
@@ -55,7 +55,7 @@ export function keyPage(): string {
       ) => [nameOf(key), valueOf(key), apacheMeaning(key)]),
     ),
     section(
-      "Keys that stop the start",
+      "Keys that prevent the start",
       "They ask for security features that Zoon does not have.",
       ["key", "asks for", "instead"],
       rest.flatMap((key) => {
@@ -74,7 +74,8 @@ function nameOf(key: string): string {
 function valueOf(key: string): string {
   const { expected, isIgnored } = rows[key];
   if (isIgnored !== undefined) return "yes or no";
-  return expected.split('. "')[0].replace("a whole number of ", "").replace(/[<*[\]$]/g, "\\$&");
+  return expected.split('. "')[0].replace("a whole number of ", "")
+    .replace("or one followed by", "or a number followed by").replace(/[<*[\]$]/g, "\\$&");
 }
 
 function apacheMeaning(key: string): string {

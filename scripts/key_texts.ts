@@ -33,15 +33,15 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     clientPort: ["", "port for clients without TLS; 0 takes a free one"],
     clientPortAddress: ["all addresses", "address on which `clientPort` listens"],
     tickTime: ["`3000`", "length of a tick, the unit of session timeouts, `initLimit` and `syncLimit`"],
-    minSessionTimeout: ["2 ticks", "shortest session timeout that a client gets"],
-    maxSessionTimeout: ["20 ticks", "longest session timeout that a client gets"],
-    maxClientCnxns: ["`60`", "most connections from one IP address; 0 is no limit"],
-    maxCnxns: ["`0`", "most connections in total; 0 is no limit"],
+    minSessionTimeout: ["2 ticks", "shortest session timeout that a client gets; -1 is the default"],
+    maxSessionTimeout: ["20 ticks", "longest session timeout that a client gets; -1 is the default"],
+    maxClientCnxns: ["`60`", "maximum number of connections from one IP address; 0 is no limit"],
+    maxCnxns: ["`0`", "maximum number of connections in total; 0 is no limit"],
     "nio.sessionlessCnxnTimeout": ["`10000`", "a connection without a session is closed after this time"],
     clientTcpKeepAlive: ["`false`", "use TCP keep-alive on client connections"],
     globalOutstandingLimit: [
       "`1000`",
-      "most pending requests of all clients; above it, the server stops reading requests",
+      "maximum number of pending requests of all clients; above it, the server stops reading requests",
     ],
     "jute.maxbuffer": ["`1048575`", "largest request, and so the limit for a znode's data"],
     "jute.maxbuffer.extrasize": ["`jute.maxbuffer`", "a txn may be larger than a request by this much"],
@@ -68,13 +68,16 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     enforceQuota: ["`false`", "refuse writes over a hard quota"],
     maxTreeBytes: [
       "derived from the memory",
-      "the leader refuses writes that make [the tree larger](limits.md#size-of-the-tree) than this, such as `512m`; 0 is no limit. Only Zoon has this key",
+      "the leader refuses writes that make [the tree larger](limits.md#size-of-the-tree) than this. Only Zoon has this key",
     ],
     "znode.container.checkIntervalMs": [
       "`60000`",
       "time between two searches for containers and TTL znodes to delete",
     ],
-    "znode.container.maxPerMinute": ["`10000`", "most containers and TTL znodes to delete in a minute"],
+    "znode.container.maxPerMinute": [
+      "`10000`",
+      "maximum number of containers and TTL znodes to delete in a minute",
+    ],
     "znode.container.maxNeverUsedIntervalMs": [
       "`0`",
       "a container that never had a child is deleted after this time; 0 is never",
@@ -93,8 +96,8 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     maxBatchSize: ["`1000`", "start the fsync before `flushDelay` has passed if this many txns are waiting"],
     preAllocSize: ["`65536`", "a transaction log is preallocated in steps of this size"],
     txnLogSizeLimitInKb: ["`-1`", "largest transaction log file; -1 is no limit"],
-    snapCount: ["`100000`", "most txns between two snapshots"],
-    snapSizeLimitInKb: ["`4194304`", "most data in the log between two snapshots; -1 is no limit"],
+    snapCount: ["`100000`", "maximum number of txns between two snapshots"],
+    snapSizeLimitInKb: ["`4194304`", "maximum size of the log between two snapshots; -1 is no limit"],
     "snapshot.compression.method": ["none", "compression of new snapshots"],
     "snapshot.trust.empty": ["`false`", "accept txn logs without a snapshot, as ZooKeeper 3.4 left them"],
     "serializeLastProcessedZxid.enabled": ["`true`", "write the newest zxid into snapshots"],
@@ -102,7 +105,7 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     "autopurge.snapRetainCount": ["`3`", "snapshots that a purge keeps; at least 3"],
     "autopurge.snapRetainDays": [
       "",
-      "also keep the files needed to [look back](look-back.md) this many days. Only Zoon has this key",
+      "also keep the files that [history and undelete](look-back.md) need for this many days. Only Zoon has this key",
     ],
   },
   "Ensemble": {
@@ -131,11 +134,11 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     ],
     "leader.maxConcurrentSnapSyncs": [
       "`10`",
-      "most servers without a vote that receive a snapshot at the same time",
+      "maximum number of servers without a vote that receive a snapshot at the same time",
     ],
     "leader.maxConcurrentDiffSyncs": [
       "`100`",
-      "most servers without a vote that receive missing txns at the same time",
+      "maximum number of servers without a vote that receive missing txns at the same time",
     ],
     "leader.maxTimeToWaitForEpoch": [
       "`1000`",
@@ -249,7 +252,7 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     "admin.needClientAuth": ["`false`", "clients of the AdminServer need a certificate"],
     "admin.snapshot.enabled": ["`true`", "allow the command `snapshot`"],
     "admin.restore.enabled": ["`true`", "allow the command `restore`"],
-    "admin.rateLimiterIntervalInMS": ["`300000`", "least time between two restores"],
+    "admin.rateLimiterIntervalInMS": ["`300000`", "minimum time between two restores"],
     "metricsProvider.className": [
       "",
       "[the class for Prometheus](operations.md#http) opens a port for metrics. Others have no effect",
@@ -271,7 +274,7 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
 
 /** What the other keys are for in Apache ZooKeeper. The first pattern that matches counts. */
 export const otherKeys: readonly (readonly [keys: RegExp, meaning: string])[] = [
-  [/^clientPortListenBacklog$/, "connections that wait to be accepted"],
+  [/^clientPortListenBacklog$/, "limit for connections that wait to be accepted"],
   [/^electionAlg$/, "the algorithm of elections"],
   [
     /^observerMaster/,
@@ -282,18 +285,18 @@ export const otherKeys: readonly (readonly [keys: RegExp, meaning: string])[] = 
   [/^jvm\.|exportJvmInfo$/, "monitoring of the JVM"],
   [
     /threads|shutdownTimeout$|^commitProcessor\.|^nio\.|PollTime$|Processor|_processor_/i,
-    "threads and their queues",
+    "tuning of threads and their queues",
   ],
   [/^connection_throttle_/, "limits the rate of new connections"],
   [/^request_|^throttled_/, "delays or drops requests under load"],
-  [/ResponseCacheSize$/, "a cache of replies"],
+  [/ResponseCacheSize$/, "size of a cache of replies"],
   [/^enableEagerACLCheck$/, "followers check ACLs before they forward a write"],
   [/^serverCnxnFactory$|^watchManagerName$|sslProvider$/, "a choice among Java classes or libraries"],
-  [/asyncSending$|closeSocketAsync$/, "sockets do not block"],
+  [/asyncSending$|closeSocketAsync$/, "sends or closes on another thread"],
   [/nodelay$/, "turns off Nagle's algorithm"],
   [/ackLoggingFrequency$/, "logs some acknowledgements"],
-  [/Store\.type$/, "the format of a store. Zoon recognises it"],
-  [/certReload$|ReloadCertFiles$/, "uses changed stores without a restart"],
+  [/Store\.type$/, "the format of a store. Zoon detects it from the content"],
+  [/certReload$|ReloadCertFiles$/, "reloads changed stores. Zoon always does"],
   [/handshakeDetectionTimeoutMillis$/, "time to tell TLS from other connections"],
   [/allowReverseDnsLookup$/, "looks up the names of addresses. Zoon never does"],
   [/^ssl\.hostnameVerification$/, "a setting of clients, not of servers"],

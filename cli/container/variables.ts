@@ -80,7 +80,7 @@ const defaults = [
 const ownVariables = ["ZOO_USER", "ZOO_LOG_DIR"];
 
 /**
- * @param flagKeys The keys that flags for Java set. A line of zoo.cfg would win over them.
+ * @param flagKeys The keys that JVM flags set. A line of zoo.cfg would win over them.
  * @throws {VariableError} If a variable is invalid.
  */
 export function containerFiles(

@@ -12,7 +12,7 @@ export interface ConfigEntry {
   readonly replaces?: string;
   /** Set for a flag of the command line. It wins over all lines of the file. */
   readonly override?: true;
-  /** Set for a `-D` flag for Java. Apache's servers get it, too. */
+  /** Set for a `-D` JVM flag. Apache's servers get it, too. */
   readonly isJavaFlag?: true;
 }
 

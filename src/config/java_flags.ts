@@ -6,7 +6,7 @@ import { isJavaOnly, prometheusProvider } from "./keys.ts";
 import { type Gap, ShellScript } from "./shell_script.ts";
 
 /**
- * Environment variables with flags for Java. Java reads them itself, or the start scripts of Apache and Kafka
+ * Environment variables with JVM flags. Java reads them itself, or the start scripts of Apache and Kafka
  * pass them on.
  */
 const flagVariables = [
@@ -37,7 +37,7 @@ const debianDefaults = "/etc/default/zookeeper";
 /** Values of the environment's variables. */
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The settings among flags for Java. */
+/** The settings among JVM flags. */
 export interface JavaFlags {
   readonly entries: readonly ConfigEntry[];
   /** Flags that may protect the server, and whose value is unknown here. */
@@ -154,7 +154,7 @@ class FlagReader implements JavaFlags {
   #include(path: string, where: string): void {
     const text = readText(path, this.#files);
     if (text === undefined) {
-      this.problems.push({ where, rule: `has flags for Java in @${path}, and there is no such file` });
+      this.problems.push({ where, rule: `names the file @${path} for JVM flags, but it does not exist` });
     } else this.read(text.replace(/#.*/g, ""), path);
   }
 
@@ -165,14 +165,14 @@ class FlagReader implements JavaFlags {
     if (key === undefined ? isFlag : !isSetting(key)) return;
     if (key !== undefined && protective.test(key)) {
       const rule =
-        `may protect this server, and ${text} has no value here: write the value itself, or the key into zoo.cfg`;
+        `may be a security setting, and Zoon cannot evaluate ${text}: write its value, or set the key in zoo.cfg`;
       this.problems.push({ ...flag, rule });
     } else if (key === undefined && (!isUnset || protective.test(text))) {
-      const rule = `${text} may stand for flags for Java that protect this server, and has no value here: ` +
+      const rule = `${text} may supply JVM flags for security, and Zoon cannot evaluate it: ` +
         "write the flags themselves";
       this.problems.push({ where, rule });
     } else {
-      this.notices.push(notice("A part of the flags for Java has no value here, and is ignored", {
+      this.notices.push(notice("Zoon cannot evaluate a part of the JVM flags, and ignores it", {
         line: where,
         part: key === undefined ? text : `-D${key}=${text}`,
       }));

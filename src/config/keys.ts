@@ -274,7 +274,7 @@ export type KnownKey = keyof typeof knownKeys;
 /** The checked values of the keys that are set. */
 export type KnownValues = { -readonly [K in KnownKey]?: ValueOf<(typeof knownKeys)[K]> };
 
-/** Stands before the name of most keys in `-D` flags for Java. */
+/** Stands before the name of most keys in `-D` JVM flags. */
 const propertyPrefix = "zookeeper.";
 
 /** Keys that have another name as a property. */

@@ -24,7 +24,7 @@ export function mistakeIn(
   { value, raw = value }: ConfigEntry,
   { isPath, isWindows }: { isPath: boolean; isWindows: boolean | undefined },
 ): string | undefined {
-  if (/\s#/.test(raw)) return "has a comment behind its value: give the comment a line of its own";
+  if (/\s#/.test(raw)) return "has a comment after its value: give the comment a line of its own";
   if (/^(["']).*\1$/.test(raw)) return "must be without quotes, which would be part of the value";
   const [word] = placeholder.exec(isPath ? raw : raw.replace(dollarInName, "")) ?? [];
   if (word !== undefined) return `must have the value itself: nothing replaces ${word} in this file`;

@@ -1,6 +1,6 @@
 /**
  * Reads the variables that a shell script sets, without running it: `java.env` and the like, from which
- * Apache's start scripts take the flags for Java.
+ * Apache's start scripts take the JVM flags.
  *
  * It knows assignments, quotes, `$NAME`, `${NAME:-word}` and included files. It takes every assignment as
  * done, also those behind an `if`. What only a shell can tell stays in the value as a {@link Gap}.

@@ -49,7 +49,7 @@ export const sharedKeys = {
   "context.supplier.class": refused(text, {
     protection: "TLS by a Java class",
     instead:
-      "keyStore.location and trustStore.location, with the same beginning, name the files with key and certificates",
+      "keyStore.location and trustStore.location, with the same prefix, name the key store and the trust store",
   }, ""),
   sslProvider: noEffect(text, "JDK"),
   handshakeDetectionTimeoutMillis: noEffect(whole(), 5000),
@@ -58,8 +58,7 @@ export const sharedKeys = {
 const ocsp = (prefix: string) =>
   refused(flag, {
     protection: "a check of certificates by OCSP",
-    instead:
-      `${prefix}crl.location=FILE, with the authority's list of revoked certificates, refuses these, too`,
+    instead: `${prefix}crl.location=FILE refuses the certificates on the authority's revocation list (CRL)`,
   }, false);
 
 type Prefixed<P extends string, T> = { readonly [K in keyof T & string as `${P}${K}`]: T[K] };

@@ -30,7 +30,7 @@ export interface ConfigSources extends ConfigFiles {
   readonly overrides: readonly ConfigEntry[];
   /** Value of `--id`, which wins over `myid`. */
   readonly serverId: number | undefined;
-  /** Environment variables. Some contain flags for Java, over which zoo.cfg wins. */
+  /** Environment variables. Some contain JVM flags, over which zoo.cfg wins. */
   readonly environment?: Environment;
   /** True if this system is Windows; absent if that is unknown. */
   readonly isWindows?: boolean;

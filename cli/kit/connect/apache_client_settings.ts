@@ -1,5 +1,5 @@
 /**
- * Reads what ZooKeeper's own shell would get: the settings in flags for Java, and in the properties file of
+ * Reads what ZooKeeper's own shell would get: the settings in JVM flags, and in the properties file of
  * its client.
  */
 import { parseProperties } from "../../../src/quorum/properties.ts";
@@ -15,7 +15,7 @@ export interface ClientSetting {
 /** Returns a setting by its name without `zookeeper.`; undefined if it is not set. */
 export type ClientSettings = (name: string) => ClientSetting | undefined;
 
-/** Variables with flags for Java, which `zkCli.sh` passes on. The second one is for servers, too. */
+/** Variables with JVM flags, which `zkCli.sh` passes on. The second one is for servers, too. */
 export const flagVariables = ["CLIENT_JVMFLAGS", "JVMFLAGS"] as const;
 
 /** `-DKEY=VALUE`, perhaps with quotes around all of it or around the value. */

@@ -4,7 +4,7 @@ import { load, refusal } from "../../kit/load_config.ts";
 
 const cfg = "dataDir=/data\nclientPort=2181\n";
 
-describe("settings that Apache's servers get as flags of Java", () => {
+describe("settings that Apache's servers get as JVM flags", () => {
   test("come from java.env beside zoo.cfg", () => {
     const script = `#!/bin/sh
 # export JVMFLAGS="-Dzookeeper.maxCnxns=1"
@@ -129,25 +129,25 @@ describe("the flags in a script", () => {
     const { config } = load({ cfg, files });
     expect([config.storage.snapshotEveryTxns, config.limits.connectionsMax]).toEqual([5, 7]);
     expect(refusal({ cfg, files: { "java.env": "JVMFLAGS=@/gone" } })).toBe(
-      "java.env:1: has flags for Java in @/gone, and there is no such file",
+      "java.env:1: names the file @/gone for JVM flags, but it does not exist",
     );
   });
 
   test("stop the start if they may protect the server and only a shell knows them", () => {
     const refused = (script: string) => refusal({ cfg, files: { "java.env": script } });
     expect(refused('X=1\nJVMFLAGS="-Dzookeeper.sessionRequireClientSASLAuth=$(cat on)"')).toBe(
-      "java.env:2: zookeeper.sessionRequireClientSASLAuth=$(cat on) may protect this server, and $(cat on) has no value here: " +
-        "write the value itself, or the key into zoo.cfg",
+      "java.env:2: zookeeper.sessionRequireClientSASLAuth=$(cat on) may be a security setting, " +
+        "and Zoon cannot evaluate $(cat on): write its value, or set the key in zoo.cfg",
     );
     expect(refused("JVMFLAGS=-Djava.security.auth.login.config=$HERE/jaas.conf")).toContain(
-      "$HERE has no value",
+      "cannot evaluate $HERE",
     );
-    expect(refused('JVMFLAGS="-Xmx1g `cat flags`"')).toContain("`cat flags` may stand for flags for Java");
-    expect(refused('JVMFLAGS="-Xmx1g $SECURITY_FLAGS"')).toContain("$SECURITY_FLAGS may stand for");
+    expect(refused('JVMFLAGS="-Xmx1g `cat flags`"')).toContain("`cat flags` may supply JVM flags");
+    expect(refused('JVMFLAGS="-Xmx1g $SECURITY_FLAGS"')).toContain("$SECURITY_FLAGS may supply");
     expect(refused(". $(dirname $0)/security.sh")).toContain(
-      "java.env:1: $(dirname $0)/security.sh may stand for",
+      "java.env:1: $(dirname $0)/security.sh may supply",
     );
-    expect(refused("X=1\n. ./sasl.env")).toContain("java.env:2: ./sasl.env (no such file) may stand for");
+    expect(refused("X=1\n. ./sasl.env")).toContain("java.env:2: ./sasl.env (no such file) may supply");
   });
 
   test("do not stop it if zoo.cfg has the key, or they are about something else", () => {

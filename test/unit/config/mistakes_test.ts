@@ -6,7 +6,7 @@ const dirOf = (dataDir: string) => ({ cfg: `clientPort=1\ndataDir=${dataDir}\n`,
 describe("a data directory that Apache would create with an odd name", () => {
   for (
     const [written, rule] of [
-      ["/data   # the SSD", "has a comment behind its value: give the comment a line of its own"],
+      ["/data   # the SSD", "has a comment after its value: give the comment a line of its own"],
       ['"/data"', "must be without quotes, which would be part of the value"],
       ["'/data'", "must be without quotes, which would be part of the value"],
       ["${ZOO_DATA_DIR}", "must have the value itself: nothing replaces ${ZOO_DATA_DIR} in this file"],
@@ -49,8 +49,8 @@ describe("a data directory that Apache would create with an odd name", () => {
 
 test("a comment after another value is reported as a comment", () => {
   expect(refusal({ cfg: "dataDir=/d\nclientPort=2181 # clients\n4lw.commands.whitelist=* # all\n" })).toBe(
-    "zoo.cfg:2: clientPort=2181 # clients has a comment behind its value: give the comment a line of its own\n" +
-      "zoo.cfg:3: 4lw.commands.whitelist=* # all has a comment behind its value: give the comment a line of its own",
+    "zoo.cfg:2: clientPort=2181 # clients has a comment after its value: give the comment a line of its own\n" +
+      "zoo.cfg:3: 4lw.commands.whitelist=* # all has a comment after its value: give the comment a line of its own",
   );
 });
 

@@ -5,8 +5,8 @@ const minimal = "dataDir=/data\nclientPort=2181\n";
 
 describe("a key that demands protection which Zoon lacks", () => {
   test.each([
-    ["ssl.ocsp=true", "ssl.crl.location=FILE, with the authority's list"],
-    ["ssl.quorum.ocsp=TRUE", "ssl.quorum.crl.location=FILE, with the authority's list"],
+    ["ssl.ocsp=true", "ssl.crl.location=FILE refuses the certificates"],
+    ["ssl.quorum.ocsp=TRUE", "ssl.quorum.crl.location=FILE refuses the certificates"],
     ["zookeeper.ssl.ocsp=true", "ssl.crl.location=FILE"],
     ["ssl.authProvider=own", "ssl.authProvider=x509 lets in every certificate"],
     ["ssl.context.supplier.class=com.example.Tls", "keyStore.location and trustStore.location"],
@@ -17,7 +17,7 @@ describe("a key that demands protection which Zoon lacks", () => {
     expect(message).toContain(`which Zoon does not have. Replace the line: ${instead}`);
   });
 
-  test("stops the start as a flag of Java, too", () => {
+  test("stops the start as a JVM flag, too", () => {
     const environment = { JVMFLAGS: "-Xmx1g -Dzookeeper.ssl.ocsp=true" };
     expect(refusal({ cfg: minimal, environment })).toStartWith(
       "JVMFLAGS: zookeeper.ssl.ocsp=true asks for a check",

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readJaasUser } from "../../../../cli/kit/connect/client_jaas.ts";
 
-test("the user of zkCli.sh comes from its flags for Java", () => {
+test("the user of zkCli.sh comes from its JVM flags", () => {
   const directory = mkdtempSync(join(tmpdir(), "zoon-jaas-"));
   const file = join(directory, "jaas.conf");
   writeFileSync(
