@@ -71,7 +71,10 @@ export class Election {
   #received: Votes = new Map();
   /** Votes of servers that have a leader, from any round, since this server started to look. */
   #settled: Votes = new Map();
-  /** Voters that abstain. Nobody waits for their votes, as they come only after others, if at all. */
+  /**
+   * Voters that abstain, in this round and all later ones. Nobody waits for their votes, which come only
+   * after others, if at all. They are told the result.
+   */
   #untrusted = new Set<ServerId>();
 
   readonly #links = new VoterLinks();
@@ -336,7 +339,6 @@ export class Election {
     if (isLater) {
       this.#round = vote.electionEpoch;
       this.#received.clear();
-      this.#untrusted.clear();
       const own = this.#ownVote();
       this.#propose(beats(vote, own, weightOf) ? vote : own, nowMs);
     } else if (isBetter) {
@@ -389,6 +391,10 @@ export class Election {
     if (vote.electionEpoch === this.#round) {
       this.#received.set(from, { ...vote, version: 0 });
       if (nowMs >= this.#awaitsUntilMs && this.#isDecisive(this.#received, vote)) return this.#decide(vote);
+    }
+    if (vote.state === "LEADING" && this.#settled.get(from)?.peerEpoch !== vote.peerEpoch) {
+      // Its followers may have decided without telling this server. They answer when it repeats its vote.
+      this.#notifyAtMs = Math.min(this.#notifyAtMs, nowMs + this.#times.notificationMsMin);
     }
     this.#settled.set(from, vote);
     if (this.#isDecisive(this.#settled, vote)) {
@@ -473,10 +479,7 @@ export class Election {
   #startVoting(vote: Vote, nowMs: number): void {
     this.#abstains = !this.#initial!.isCandidate;
     if (this.#abstains) this.#received.delete(this.#membership.self);
-    else {
-      this.#received.clear();
-      this.#untrusted.clear();
-    }
+    else this.#received.clear();
     this.#notificationMs = this.#times.notificationMsMin;
     this.#propose(vote, nowMs);
     this.#connect();

@@ -114,6 +114,17 @@ test.each([
     .toThrow();
 });
 
+test("a damaged server that has abstained for long hears of a leader that a later round elects", () => {
+  const stops = [4, 1, 2].map((id): Step => ["stop", id]);
+  const steps: Step[] = [["kill", 3], ...stops, ["restore", 5], ["remove log", 3], ["restore", 4], [
+    "set back",
+    2,
+  ]];
+  const order = [3, 4, 2, 1, 5];
+  expect(() => playBadDay({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 55 })).not
+    .toThrow();
+});
+
 test("the search over states computes the scenes that the simulator reaches", () => {
   const comparable = ({ notes, files }: Scene) => ({ notes, files: files.map((one) => one?.key) });
   const sample = [...distinctPlans(2, [...serverActions, "cut: .zoon.epochs"])].filter((_, at) =>
