@@ -41,6 +41,8 @@ export function ballotsOf({ membership, heard }: View, votes: Votes): Ballots {
   };
   let best: Vote | null = null;
   for (const vote of cast.values()) {
+    // The vote of a server that has a leader may be for one that this server refuses.
+    if (vote.state !== "LOOKING") continue;
     if (abstains(vote) || vote.leader === membership.self || !tellsOfData(vote)) continue;
     const isBetter: boolean = best === null || isLaterRound(vote.electionEpoch, best.electionEpoch) ||
       (vote.electionEpoch === best.electionEpoch && beats(vote, best, weightOf));

@@ -6,18 +6,17 @@
  *
  * 1. It backs no server that lacks a committed txn of its data. Another voter may tell it of the commit.
  * 2. After its start it waits a moment for all voters, and backs no server that it has not heard itself.
- *    If it has forgotten its accepted epoch, it waits for all voters for good.
- * 3. Without whole data it is no candidate. It backs the best candidate if that has all that it can have
- *    acknowledged, or if those who may have had more are no quorum, or if all are there and none had more.
+ *    If it has forgotten its accepted epoch, that wait has no end.
+ * 3. Without whole data it is no candidate. It backs the best candidate if (a) that has all that it can have
+ *    acknowledged, (b) those who may have had more are no quorum, or (c) all are there and none had more.
  * 4. A quorum of empty servers begins anew after 5 s, unless a client or a member has told one of data.
- * 5. It gives way if a voter has all of its txns, and committed ones that the election would erase. It also
- *    gives way to a voter that was restored from the same backup, if that one leads or fewer refuse it.
+ * 5. It gives way to a voter that has all of its txns, if (a) the election would erase committed txns of that
+ *    voter, (b) that voter leads with the same restored backup, or (c) fewer voters refuse that voter.
  * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
- * 7. If the ensemble has gone on without it, it helps no older data to a quorum.
+ * 7. If the ensemble has gone on without it, it counts no vote for older data, not even for its own.
  * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a
  *    candidate again if the others cannot elect one without it, or have not done so within 5 s. While
  *    its log is behind its tree it backs nobody, and only looks for a leader that others have elected.
- *    With a sick disk it first gives them 0.5 s to elect one.
  *
  * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
  */
@@ -60,7 +59,7 @@ export type Stance =
   | "gives way"
   /** Rule 6: it keeps its files. */
   | "stays out"
-  /** Rule 7. */
+  /** Rule 7: it votes as its data allows, and cannot win. A leader steps down. */
   | "is left behind"
   /** Rule 8. */
   | "stands back"
@@ -130,9 +129,15 @@ function assertInvariants(view: View, { stance, own, votes, backs, dueMs }: Stan
     backs === null || stance !== "stands back" || compare(backs, rankOf(data)) >= 0,
     "the vote of a whole server says that the candidate has all of its txns",
   );
+  const demand = demandOf(data, stance);
+  assert(
+    backs === null || !lacksCommitted(historyOf(view.heard.get(backs.leader)?.vote, backs.zxid), demand),
+    "it backs no server that lacks a committed txn",
+  );
+  assert(backs === null || view.hindrance !== "log behind", "it backs nobody while its log is behind");
   const leaders = [...votes.values()].filter(({ state, zxid }) => state === "LEADING" && zxid >= 0);
   assert(
-    leaders.every((vote) => vote.leader === self || !lacksCommitted(historyOf(vote), data)),
+    leaders.every((vote) => vote.leader === self || !lacksCommitted(historyOf(vote), demand)),
     "no leader counts that lacks a committed txn",
   );
   assert(dueMs > nowMs, "a wait ends in the future");
@@ -146,12 +151,12 @@ function stanceOf(view: View): Stance {
   if (isLeftBehind(view, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "is left behind";
   if (data.state !== "whole") return "lacks data";
   if (state !== "LEADING" && staysOut(view)) return "stays out";
-  if (wouldErase(view) || (state !== "LEADING" && wouldHelpToErase(view))) return "gives way";
+  if (hasBetterVoter(view) || (state !== "LEADING" && wouldHelpToErase(view))) return "gives way";
   return view.hindrance === null ? "candidate" : "stands back";
 }
 
-/** Rule 5: this server would lead a voter that has all of its txns, and committed ones beyond them. */
-function wouldErase(view: View): boolean {
+/** Rule 5, for a whole voter that this server leads or would beat in the order of data. */
+function hasBetterVoter(view: View): boolean {
   const { data, state } = view;
   const voters = dataOfVoters(view);
   const refusals = (candidate: DataSummary) =>
@@ -166,7 +171,7 @@ function wouldErase(view: View): boolean {
   });
 }
 
-/** Rule 5: the best candidate lacks such txns of a voter, even of a damaged one. */
+/** Rule 5a, if the best candidate lacks those txns. Here a damaged voter counts, too. */
 function wouldHelpToErase(view: View): boolean {
   const { data } = view;
   const others = dataOfVoters(view).map(({ data }) => data);
@@ -276,7 +281,6 @@ function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View
     // With `initialize` only what can be read counts.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
     sender: { acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax, isNew: mayBeNew },
-
     awaitsAllUntilMs,
   };
 }
@@ -330,11 +334,12 @@ function refuses(view: View, stance: Stance, vote: Notification): boolean {
   if (data.state === "whole" && !isAside(stance)) {
     // A candidate behind this server loses anyway.
     if (compare(vote, rankOf(data)) < 0) return false;
-    // Voters that may back this server must be able to follow it to the better candidate.
+    // If this server has what another voter knows was committed, it must not give that up either.
     const backers = dataOfVoters(view).map(({ data }) => data).filter((each) => !lacksCommitted(data, each));
     return [data, ...backers].some((each) => lacksCommitted(candidate, each));
   }
-  // It also refuses what a voter that has not agreed would refuse. So it never picks one of two histories.
+  // A server without usable data must not choose between two histories. So it refuses a candidate that
+  // another voter refuses, unless that voter abstains or has agreed.
   const opposed = dataOfVoters(view).filter((other) =>
     other.data.state === "damaged" || (other.vote.leader !== vote.leader && !abstains(other.vote))
   );
@@ -359,6 +364,7 @@ function choiceOf(
     return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs } : null;
   }
   const had = hadOf({ ...own, data });
+  // Rule 3a.
   if (had.isExact && compare(best, had) >= 0 && !data.isDeclaredNew) return { vote: best, fromMs: 0 };
 
   // A voter in another round will vote in this one too, and may know a better candidate.
@@ -372,6 +378,7 @@ function choiceOf(
     ...ballots.absent,
     ...others.filter((other) => !other.isExact || compare(other, best) > 0).map(({ id }) => id),
   ]);
+  // Rules 3b and 3c.
   const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));
   const isAllThereIs = !waitsForAbsent(view, ballots) &&
     [had, ...others].every((each) => compare(best, each) >= 0);

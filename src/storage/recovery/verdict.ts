@@ -133,7 +133,7 @@ export function historyWitnesses(findings: HistoryFindings): Witness[] {
   });
 }
 
-/** True if Apache wrote the epoch files. One alone shows nothing: a file that is cut short has no checksum. */
+/** True if Apache wrote the epoch files. It takes both: a file that is cut short has no checksum either. */
 function isFromApache({ current, accepted }: HistoryFindings): boolean {
   return current.isPlain === true && !hasChecksum(accepted);
 }

@@ -104,6 +104,7 @@ const table: Row[] = [
   ["one that does not", damaged("1a5"), beside(whole), "lacks data; missing servers: start 3, else initialize 1"],
   ["all are there, and the whole one has what the others had", damaged("1a5"), beside(whole, empty), "lacks data; backs 2; election", { nowMs: 200 }],
   ["all are there, and it has less", { ...damaged("1a5"), committed: 0 }, beside(dataOf("1a4"), empty), "lacks data; lost data: repair 1"],
+  ["an empty voter follows a leader that lacks a committed txn", { ...damaged("1a5"), isDeclaredNew: true }, [leading(2, setBack), looking(3, empty, { state: "FOLLOWING", leader: 2, zxid: setBack.zxid, peerEpoch: 2 })], "lacks data; refuses 2; other history: move away 1"],
   ["damage on all", damaged("1a5"), beside(damaged("1a6"), damaged("1a4")), "lacks data; lost data: repair 2"],
 
   // Rule 4.
@@ -142,6 +143,7 @@ const table: Row[] = [
   ["it has led, and has just gone", whole, [leading(2, other), { down: 2 }], "stays out; missing servers: start 2,3, else recover quorum 1"],
   ["the same two minutes later", whole, [leading(2, other), { down: 2 }], "candidate; missing servers: start 2,3, else recover quorum 1", twoMinutesLater],
   ["it has led, and is empty now", whole, [leading(2, other), looking(2, empty)], "candidate; missing servers: start 3, else initialize 2"],
+  ["it has lost its history, and has every txn of this server", dataOf("1a5 7b1", { committed: zxidOf("1.5") }), [leading(2, { ...noHistory, committed: noHistory.zxid })], "stays out; other history: move away 1"],
   ["it has never led", whole, beside(other), "candidate; refuses 2; missing servers: start 3, else move away 1"],
 
   // Rule 7.
