@@ -3,7 +3,7 @@ import { Deque } from "../base/deque.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
 /** Acks are counted in steps of this many bytes, so that small proposals need no record each. */
-const markBytes = 16 * 1024;
+const sampleBytes = 16 * 1024;
 /** The bytes that a silent follower may lack double within this time, ms. */
 export const doublingMs = 100;
 
@@ -24,8 +24,8 @@ export class FollowerBacklog {
   #sent = 0;
   #newest: Zxid = 0;
   /** Values of {@link #newest} and {@link #sent}, oldest first. */
-  readonly #marks = new Deque<{ readonly zxid: Zxid; readonly sent: number }>();
-  #marked = 0;
+  readonly #samples = new Deque<{ readonly zxid: Zxid; readonly sent: number }>();
+  #sampled = 0;
   /** `excused <= window.inFlight`. */
   #excused = 0;
   #excusedMs = -Infinity;
@@ -34,9 +34,9 @@ export class FollowerBacklog {
     this.#window.onSent(bytes, nowMs);
     this.#newest = zxid;
     this.#sent += bytes;
-    if (this.#sent - this.#marked < markBytes) return;
-    this.#marked = this.#sent;
-    this.#marks.push({ zxid, sent: this.#sent });
+    if (this.#sent - this.#sampled < sampleBytes) return;
+    this.#sampled = this.#sent;
+    this.#samples.push({ zxid, sent: this.#sent });
   }
 
   /** It acked everything up to `zxid`. */
@@ -44,7 +44,9 @@ export class FollowerBacklog {
     const window = this.#window;
     const before = this.#sent - window.inFlight;
     let acked = before;
-    while (this.#marks.length > 0 && this.#marks.peek()!.zxid <= zxid) acked = this.#marks.shift()!.sent;
+    while (this.#samples.length > 0 && this.#samples.peek()!.zxid <= zxid) {
+      acked = this.#samples.shift()!.sent;
+    }
     if (zxid >= this.#newest) acked = this.#sent;
     window.onAcked(acked - before, nowMs);
     this.#excused = Math.min(Math.max(0, this.#excused - (acked - before) / 2), window.inFlight);

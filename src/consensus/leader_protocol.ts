@@ -478,7 +478,7 @@ export class LeaderProtocol {
   /** The next leadership of this server is to begin above `epoch`. */
   #acceptUpTo(epoch: number): void {
     const next = this.#choice.toAcceptFor(epoch);
-    if (next !== undefined) this.#effects.promiseEpoch(next);
+    if (next !== undefined) this.#effects.skipToEpoch(next);
   }
 
   #drop(learner: LearnerProgress, reason: string): void {

@@ -48,7 +48,7 @@ export interface LeaderProtocolEffects {
   /** Writes the accepted epoch, and calls `then` with the time when it is durable. */
   acceptEpoch(epoch: number, then: (nowMs: number) => void): void;
   /** Makes it durable that this server follows no leader below `epoch`: the next leader starts above. */
-  promiseEpoch(epoch: number): void;
+  skipToEpoch(epoch: number): void;
   /** Writes the current epoch, as {@link acceptEpoch} does. */
   beginEpoch(epoch: number, then: (nowMs: number) => void): void;
   sendLeaderInfo(learner: LearnerProgress, epoch: number): void;

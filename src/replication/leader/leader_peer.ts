@@ -267,7 +267,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     });
   }
 
-  promiseEpoch(epoch: number): void {
+  skipToEpoch(epoch: number): void {
     this.#saveEpoch("acceptedEpoch", epoch, () => {});
   }
 

@@ -5,7 +5,7 @@ import { type Checker, type Fail, isWorker, serverOf } from "./checker.ts";
 /**
  * No member sends another one what the protocol forbids (the flags of CheckDuringAction in the TLA+
  * specification), nor does a main process to its workers. A removed server may get such a packet: an epoch
- * that it promised binds nobody else.
+ * that it accepted binds nobody else.
  */
 export class PeersSpeakProtocol implements Checker {
   readonly property = "PeersSpeakProtocol";

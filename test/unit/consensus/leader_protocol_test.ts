@@ -61,8 +61,8 @@ class ScriptedLeader implements LeaderProtocolEffects {
     then(this.nowMs);
   }
 
-  promiseEpoch(epoch: number): void {
-    this.#lines.push(`promise epoch ${epoch}`);
+  skipToEpoch(epoch: number): void {
+    this.#lines.push(`skip to epoch ${epoch}`);
   }
 
   beginEpoch(epoch: number, then: (nowMs: number) => void): void {
@@ -276,7 +276,7 @@ test("each step of a protocol waits for its quorum and for nothing else, whateve
         chosen = true;
         then(0);
       },
-      promiseEpoch: (epoch) => expect(epoch).toBeGreaterThan(leader.epoch),
+      skipToEpoch: (epoch) => expect(epoch).toBeGreaterThan(leader.epoch),
       beginEpoch: (_epoch, then) => {
         expect([chosen, begun, majority(accepted)]).toEqual([true, false, true]);
         begun = true;

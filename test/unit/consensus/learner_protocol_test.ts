@@ -232,7 +232,7 @@ describe("a learner that knows of committed txns", () => {
     return recorded;
   }
 
-  test("leaves a leader that lacks one, before it promises anything", () => {
+  test("leaves a leader that lacks one, before it accepts the epoch", () => {
     expect(told("1a5", "1a4 2b1", 2).take()).toEqual([
       expect.stringMatching(/^leave: .* up to txn 0x100000005\. .*it stays out$/),
     ]);

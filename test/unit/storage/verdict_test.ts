@@ -22,10 +22,10 @@ loaded=0 current=0 accepted=3                  | empty 0.0, epochs 0 3
 current=?                                      | whole 4.5, epochs 4 4
 current=-                                      | whole 4.5, epochs 4 4
 current=? accepted=5                           | damaged 4.5, had at least 4.5, epochs 5 5
-current=? accepted=?                           | damaged 4.5, had at least 4.5, epochs 4 4, promise unknown
-accepted=-                                     | whole 4.5, epochs 4 4, promise unknown
-accepted=?                                     | whole 4.5, epochs 4 4, promise unknown
-accepted=3                                     | whole 4.5, epochs 4 4, promise unknown
+current=? accepted=?                           | damaged 4.5, had at least 4.5, epochs 4 4, accepted unknown
+accepted=-                                     | whole 4.5, epochs 4 4, accepted unknown
+accepted=?                                     | whole 4.5, epochs 4 4, accepted unknown
+accepted=3                                     | whole 4.5, epochs 4 4, accepted unknown
 current=? accepted=? standalone                | whole 4.5, epochs 4 4
 
 damage loaded=4.2                              | damaged 4.5, had exactly 4.5, epochs 4 4
@@ -40,7 +40,7 @@ loaded=0 end=0 unreadable nothing              | damaged 0.0, had at least 0.0, 
 
 doubt=4.9                                      | damaged 4.5, had exactly 4.9, epochs 4 4
 doubt=unknown                                  | damaged 4.5, had at least 4.5, epochs 4 4
-doubt=4.5 forgotten                            | damaged 4.5, had exactly 4.5, epochs 4 4, promise unknown`;
+doubt=4.5 forgotten                            | damaged 4.5, had exactly 4.5, epochs 4 4, accepted unknown`;
 
 function findingsOf(text: string): Findings {
   const words = new Map(text.split(" ").map((word) => word.split("=") as [string, string]));
@@ -78,7 +78,7 @@ test.each(
   const hadText = state === "damaged" ? `, had ${isExact ? "exactly" : "at least"} ${show(had)}` : "";
   expect(
     `${state} ${show(zxid)}${hadText}, epochs ${currentEpoch} ${acceptedEpoch}${
-      isAcceptedKnown ? "" : ", promise unknown"
+      isAcceptedKnown ? "" : ", accepted unknown"
     }`,
   ).toBe(expected);
   expect(problems.length > 0).toBe(state === "damaged");
