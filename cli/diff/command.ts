@@ -11,7 +11,8 @@ Each side is one of these:
   a file             a snapshot, or a backup of "zoon backup"
   host:port,…        a running ensemble, as a client sees it
 
-A znode has changed if its data, its ACL or its kind differ. Versions and times do not count.
+A znode has changed if its data, its ACL or its kind differ. Versions and times do not count. With a
+running ensemble, /zookeeper is compared only if the path names it.
 
 ${timesHelp}
 

@@ -1,15 +1,17 @@
 /** Finds out what an operand of `zoon diff` means, and loads it. */
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { NoNodeError, ZkError } from "../../mod.ts";
 import { JuteWriter } from "../../src/jute/writer.ts";
 import { openAcl } from "../../src/protocol/acl.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { encodeTxnBody, encodeTxnHeader } from "../../src/protocol/txn.ts";
+import type { TxnBody } from "../../src/protocol/txn_types.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
 import { readBackup } from "../server_files/read_backup.ts";
 import type { CredentialFlags } from "../kit/connect/client_flags.ts";
 import { readCredentials } from "../kit/connect/credentials.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
+import { isServersOwn } from "../kit/explain_refusal.ts";
 import { loadMoment } from "../server_files/load_moment.ts";
 import { newTree } from "../kit/new_tree.ts";
 import { isMoment } from "../kit/text/times.ts";
@@ -39,6 +41,11 @@ export async function loadSide(text: string, path: string, flags: SideFlags): Pr
   return await loadMoment(flags.dataDir, text);
 }
 
+/** True if an operand names a running ensemble. */
+export function isEnsemble(text: string): boolean {
+  return !existsSync(text) && isConnectionString(text);
+}
+
 /** True for `host:port,…`, and neither for `14:00` nor for `2026-12-21T08:00`. */
 function isConnectionString(text: string): boolean {
   return /^\S+:\d+(,|\/|$)/.test(text) && !/^\d+[:-]/.test(text);
@@ -64,19 +71,30 @@ async function readEnsemble(servers: string, path: string, flags: CredentialFlag
 
 function treeOf(path: string, znodes: readonly ZnodeCopy[]): DataTree {
   const tree = newTree(false);
-  const create = (place: string, znode: Omit<ZnodeCopy, "relativePath" | "stat">, owner: bigint) => {
+  const apply = (body: TxnBody, owner = 0n) => {
     const writer = new JuteWriter();
-    const type = OpCode.create;
-    encodeTxnHeader(writer, { clientId: owner, cxid: 0, zxid: 1, timeMs: 0, type });
-    encodeTxnBody(writer, { ...znode, type, path: place, ephemeral: owner !== 0n, parentCVersion: -1 });
+    encodeTxnHeader(writer, { clientId: owner, cxid: 0, zxid: 1, timeMs: 0, type: body.type });
+    encodeTxnBody(writer, body);
     tree.apply(writer.bytes, 0, writer.length, null, null);
   };
+  const create = (place: string, { data, acl }: Pick<ZnodeCopy, "data" | "acl">, owner: bigint) =>
+    apply(
+      { type: OpCode.create, path: place, data, acl, ephemeral: owner !== 0n, parentCVersion: -1 },
+      owner,
+    );
   for (let slash = path.indexOf("/", 1); slash > 0; slash = path.indexOf("/", slash + 1)) {
     create(path.slice(0, slash), { data: null, acl: openAcl }, 0n);
   }
-  for (const { relativePath, data, acl, stat } of znodes) {
+  for (const znode of znodes) {
+    const place = placeIn(path, znode.relativePath);
+    if (place !== "/") create(place, znode, znode.stat.ephemeralOwner);
+  }
+  // A create does not set these: a new tree has them already, or computes their data (the usage of quotas).
+  for (const { relativePath, data, acl } of znodes) {
     const place = placeIn(path, relativePath);
-    if (place !== "/") create(place, { data, acl }, stat.ephemeralOwner);
+    if (place !== "/" && !isServersOwn(place)) continue;
+    apply({ type: OpCode.setData, path: place, data, version: 0 });
+    apply({ type: OpCode.setACL, path: place, acl, aversion: 0 });
   }
   return tree;
 }

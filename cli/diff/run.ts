@@ -1,12 +1,13 @@
 import type { Acl } from "../../src/protocol/acl.ts";
 import { dataExcerpt } from "../kit/text/data_excerpt.ts";
 import { CliError, ExitCode, wrongUsage } from "../kit/errors.ts";
+import { isServersOwn } from "../kit/explain_refusal.ts";
 import { LineOutput } from "../kit/output.ts";
 import { checkedPath } from "../kit/znode_path.ts";
 import { permsText } from "../kit/text/acl_text.ts";
 import { showText, toBase64 } from "../kit/text/show.ts";
 import { compareTrees, type Difference, type ZnodeState } from "./compare_trees.ts";
-import { loadSide, type SideFlags } from "./load_side.ts";
+import { isEnsemble, loadSide, type SideFlags } from "./load_side.ts";
 
 export interface DiffFlags extends SideFlags {
   readonly json?: true;
@@ -23,8 +24,11 @@ export async function runDiff(
 ): Promise<ExitCode> {
   checkedPath(path);
   const output = new LineOutput();
+  // Of a running ensemble, /zookeeper is read only if the path names it.
+  const skipsOwn = path === "/" && (isEnsemble(before) || isEnsemble(after));
   let count = 0;
   for (const difference of compareTrees(...await loadSides(before, after, path, flags), path)) {
+    if (skipsOwn && isServersOwn(difference.path)) continue;
     output.print(flags.json ? `${JSON.stringify(jsonOf(difference))}\n` : `${lineOf(difference)}\n`);
     count++;
   }

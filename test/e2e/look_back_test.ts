@@ -90,3 +90,14 @@ test("undelete puts a subtree back, with its parents and without ephemerals", as
     stderr: expect.stringContaining("have no deletion of /app"),
   });
 });
+
+test("diff finds no difference between a server and its files, with quotas and data in the root", () => {
+  const shell = (...words: string[]) => expect(zoon("shell", "-s", address, ...words).status).toBe(0);
+  shell("setquota", "-n", "10", "/app");
+  shell("set", "/", "root");
+  shell("setAcl", "/", "world:anyone:cdrw");
+  for (const path of ["/", "/zookeeper", "/zookeeper/quota/app"]) {
+    expect(zoon("diff", dataDir, address, path)).toEqual({ status: 0, stdout: "", stderr: "" });
+  }
+  expect(zoon("diff", "3", address, "--data-dir", dataDir).stdout).toStartWith("changed  /  (empty) -> root");
+});
