@@ -25,7 +25,11 @@ export function defineDoctorCommand() {
     .argument("[zoo_cfg]", "configuration to examine, with its directories")
     .option("-s, --server <hosts>", "servers to examine: host:port,host:port…")
     .option("--log <file>", "log of a server, Apache's too, to search for signs of trouble")
-    .option("--timeout <ms>", "how long each answer may take", milliseconds(600_000), 5_000)
+    .option(
+      "--timeout <ms>",
+      "how long each answer may take (default: 2000 for a server's first, then 5000)",
+      milliseconds(600_000),
+    )
     .option("--json", "print one JSON object")
     .addHelpText("after", more)
     .action(async (zooCfg, flags) => {

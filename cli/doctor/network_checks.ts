@@ -98,7 +98,7 @@ async function checkPortsOf(
       "start it if it does not run; open both ports of its server line between all members",
     );
   }
-  const finding = observer ? undefined : await quorumPortFinding(id, address, false, timeoutMs);
+  const finding = observer ? undefined : await quorumPortFinding(id, address, "other", timeoutMs);
   if (finding !== undefined) add(finding.severity, finding.seen, finding.advice);
 }
 

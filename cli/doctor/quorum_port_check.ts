@@ -1,7 +1,6 @@
 /**
- * Finds a member that can win an election and then not be followed: its election port can be reached from
- * this machine, and its quorum port cannot. If both are closed, this machine may just be outside the
- * firewall.
+ * Finds a member of which this machine reaches only one of the two ports between servers. If both are closed,
+ * this machine may just be outside the firewall.
  */
 import { hostAndPort } from "../../src/base/host.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
@@ -25,11 +24,13 @@ export async function checkQuorumPorts(
   const findings = await Promise.all(
     votersIn(servers[at].members!).flatMap(({ id, addresses: listed }) => {
       const asked = servers.find(({ conf }) => conf?.get("serverId") === String(id));
-      // Apache's servers listen on the quorum port only while they lead.
-      const listens = asked?.report?.mode === "leader" || asked?.report?.version.includes("-zoon-") === true;
+      // The leader has tried that port, and its finding says so.
+      if (servers.some(({ figures }) => figures?.has(`blocked_quorum_port_${id}`))) return [];
+      const isZoon = asked?.report?.version.includes("-zoon-") === true;
+      const kind = isZoon ? "Zoon" : asked?.report?.mode === "leader" ? "leader" : "other";
       return listed.map(async (address) => {
         const host = isWildcard(address.host) ? addresses[at].host : address.host;
-        const finding = await quorumPortFinding(id, { ...address, host }, listens, timeoutMs);
+        const finding = await quorumPortFinding(id, { ...address, host }, kind, timeoutMs);
         return finding === undefined ? [] : [{ ...finding, where: asked?.server ?? host }];
       });
     }),
@@ -37,17 +38,32 @@ export async function checkQuorumPorts(
   return findings.flat();
 }
 
-/** @param listens True if the server is known to listen, so that a refused connection is a fault, too. */
+/**
+ * @param kind Apache's servers listen on the quorum port only while they lead. And they log each trial of
+ *   their election port, so that is tried only if it matters.
+ */
 export async function quorumPortFinding(
   id: number,
   { host, quorumPort, electionPort }: EnsembleAddress,
-  listens: boolean,
+  kind: "Zoon" | "leader" | "other",
   timeoutMs: number,
 ): Promise<Omit<Finding, "where"> | undefined> {
   const probe = (port: number) => connectionProblem(host, port, Math.min(timeoutMs, probeMaxMs));
   const problem = await probe(quorumPort);
-  if (problem === undefined || (problem === nothingListensThere && !listens)) return undefined;
-  if (await probe(electionPort) !== undefined) return undefined;
+  if (problem === undefined ? kind !== "Zoon" : problem === nothingListensThere && kind === "other") {
+    return undefined;
+  }
+  const electionProblem = await probe(electionPort);
+  if (problem === undefined && electionProblem !== undefined) {
+    return {
+      severity: "warning",
+      seen: `server.${id} can be reached at its quorum port, but not at its election port ${
+        hostAndPort(host, electionPort)
+      }: ${electionProblem}`,
+      advice: "open that port for the other servers: they may not hear this one in the next election",
+    };
+  }
+  if (problem === undefined || electionProblem !== undefined) return undefined;
   return {
     severity: "warning",
     seen: `server.${id} can be reached at its election port, but not at its quorum port ${

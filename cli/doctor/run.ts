@@ -1,5 +1,7 @@
 import { hostsToAsk } from "../server_files/installed_server.ts";
 import { writeOut } from "../kit/output.ts";
+import { askOrExplain } from "../kit/connect/diagnosis.ts";
+import { askWord } from "../kit/connect/four_letter_word.ts";
 import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
 import { isScreen, type Paint, paintOf } from "../kit/text/style.ts";
 import { checkFiles } from "./file_checks.ts";
@@ -15,9 +17,13 @@ export interface DoctorFlags {
   readonly zooCfg: string | undefined;
   readonly server?: string;
   readonly log?: string;
-  readonly timeout: number;
+  readonly timeout?: number;
   readonly json?: true;
 }
+
+/** A frozen server shows at its first answer, which is short. Later ones may list thousands of clients. */
+const firstAnswerMsMax = 2000;
+const answerMsMax = 5000;
 
 const severities = ["error", "warning", "note"] as const;
 const styles = { error: "red", warning: "yellow", note: "dim" } as const;
@@ -27,13 +33,23 @@ const styles = { error: "red", warning: "yellow", note: "dim" } as const;
  *
  * @returns 0 when nothing was found, 1 for warnings, 2 for errors.
  */
-export async function runDoctor({ zooCfg, server, log, timeout, json }: DoctorFlags): Promise<number> {
+export async function runDoctor(flags: DoctorFlags): Promise<number> {
+  const { zooCfg, server, log, timeout = answerMsMax, json } = flags;
   const findings = zooCfg === undefined ? [] : await checkFiles(zooCfg, timeout);
   if (log !== undefined) findings.push(...checkLog(log));
   if ((zooCfg === undefined && log === undefined) || server !== undefined) {
     const hosts = server ?? await hostsToAsk();
     const addresses = await distinctServers(readConnectionString(hosts).servers);
-    const evidence = await Promise.all(addresses.map((each) => examineServer(each, timeout)));
+    const ask: typeof askWord = (address, word) =>
+      word === "srvr"
+        ? askOrExplain(address, word, flags.timeout ?? firstAnswerMsMax)
+        : askWord(address, word, timeout);
+    const evidence = await Promise.all(addresses.map(async (address) => {
+      const first = await examineServer(address, timeout, undefined, ask);
+      // It has got or lost its role between two words, so their replies do not fit together.
+      const isMixed = !first.isServing && (first.report !== undefined || first.figures?.has("server_state"));
+      return isMixed ? await examineServer(address, timeout, undefined, ask) : first;
+    }));
     // A server that did not answer would only take another timeout.
     const answering = addresses.filter((_, at) => evidence[at].problem === undefined);
     const ports = await Promise.all([

@@ -6,6 +6,7 @@ import { bytesText } from "../kit/text/quantities.ts";
 import type { Finding } from "../servers/finding.ts";
 import { type ServerEvidence, waitingIn } from "../servers/server_evidence.ts";
 import { limitFindings } from "../servers/limit_findings.ts";
+import { followerFaultsOf, followerFinding, slowDiskFinding } from "../servers/present_faults.ts";
 import { highestCounterOf, treeSizeOf } from "../servers/server_report.ts";
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
@@ -100,7 +101,16 @@ const serverChecks: readonly ServerCheck[] = [
   (server) => {
     const average = figure(server, "avg_fsynctime"), worst = figure(server, "max_fsynctime");
     if (server.sickness?.cause === "disk") return undefined;
-    if (average <= fsyncAverageMs && worst <= fsyncWorstMs) return undefined;
+    const recent = server.figures?.has("recent_fsync_ms") ? figure(server, "recent_fsync_ms") : undefined;
+    const slowNow = slowDiskFinding(recent);
+    if (slowNow !== undefined || (average <= fsyncAverageMs && worst <= fsyncWorstMs)) return slowNow;
+    if (recent !== undefined && Math.min(recent, average) <= fsyncAverageMs) {
+      return {
+        severity: "note",
+        seen: `its disk is quick now, but the slowest fsync since its start took ${worst} ms`,
+        advice: "look for the cause in the system's log (dmesg); this line goes with its next start",
+      };
+    }
     return {
       severity: "warning",
       seen: `its disk is slow: an fsync takes ${average} ms, the slowest took ${worst} ms`,
@@ -216,6 +226,10 @@ const serverChecks: readonly ServerCheck[] = [
 
 const ensembleChecks: readonly EnsembleCheck[] = [
   checkElections,
+  (servers) =>
+    servers.flatMap(({ server, figures = new Map() }) =>
+      (followerFaultsOf(figures) ?? []).map((fault) => ({ ...followerFinding(fault), where: server }))
+    ),
   (servers) => {
     const leader = servers.find(({ figures }) => figures?.get("server_state") === "leader");
     const lines = leader?.members?.length ? `: ${leader.members.join(" ")}` : "";

@@ -6,6 +6,7 @@ import type { HighCounter } from "../../src/protocol/sequence_counter.ts";
 import { askOrExplain } from "../kit/connect/diagnosis.ts";
 import type { WordAnswer } from "../kit/connect/four_letter_word.ts";
 import { type Waiting, waitingOf } from "./waiting.ts";
+import { type FollowerFault, followerFaultsOf } from "./present_faults.ts";
 
 const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "observer", "read-only"];
 
@@ -152,6 +153,9 @@ export interface MonitorReport {
   /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
   readonly highestCounter?: HighCounter;
   readonly treeSize?: TreeSizeStatus;
+  /** The median of the last few fsyncs. */
+  readonly recentFsyncMs?: number;
+  readonly followerFaults?: readonly FollowerFault[];
 }
 
 /** Reads the reply to `mntr`. @returns Null if the server may not answer it. */
@@ -180,6 +184,8 @@ export function readMntr(text: string): MonitorReport | null {
     certificateDaysLeft: number("tls_certificate_days_left"),
     highestCounter: highestCounterOf(values),
     treeSize: treeSizeOf(values),
+    recentFsyncMs: number("recent_fsync_ms"),
+    followerFaults: followerFaultsOf(values),
   };
 }
 

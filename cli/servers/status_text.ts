@@ -3,7 +3,9 @@ import { counted, durationText, nounFor } from "../kit/text/quantities.ts";
 import { wrapText } from "../kit/text/wrap_text.ts";
 import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
+import type { Finding } from "./finding.ts";
 import { limitFindings } from "./limit_findings.ts";
+import { followerFinding, slowDiskFinding } from "./present_faults.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
 import {
@@ -57,7 +59,7 @@ export function statusText(servers: readonly ServerStatus[], paint: Paint, width
     say(showText(`${status.server}: ${sicknessAdvice(sickness)}.`), style);
   }
   const limits = limitFindings(servers.map(({ server, monitor }) => ({ server, ...monitor })));
-  for (const { severity, where, seen, advice } of limits) {
+  for (const { severity, where, seen, advice } of [...servers.flatMap(presentFaultsOf), ...limits]) {
     say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
   }
   for (const { server, monitor } of servers) {
@@ -89,6 +91,13 @@ export function statusText(servers: readonly ServerStatus[], paint: Paint, width
     say(`Add mntr to the 4lw.commands.whitelist of ${names} to see uptimes and followers in step.`, null);
   }
   return lines.map((line) => `${line}\n`).join("");
+}
+
+function presentFaultsOf(status: ServerStatus): Finding[] {
+  const { recentFsyncMs, followerFaults = [] } = status.monitor ?? {};
+  const slow = sicknessOf(status)?.cause === "disk" ? undefined : slowDiskFinding(recentFsyncMs);
+  return [...slow ? [slow] : [], ...followerFaults.map(followerFinding)]
+    .map((finding) => ({ ...finding, where: status.server }));
 }
 
 export function stateOf({ finding }: ServerStatus): string {
@@ -138,7 +147,9 @@ function verdict(servers: readonly ServerStatus[]): { text: string; style: Style
   }
   const learners = learnersText(leader.monitor);
   // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
-  const inStep = servers.some((each) => hasFallenBehind(sicknessOf(each))) ? "" : " in step";
+  const isOneBehind = servers.some((each) => hasFallenBehind(sicknessOf(each))) ||
+    leader.monitor?.followerFaults?.some((fault) => "lateAckMs" in fault);
+  const inStep = isOneBehind ? "" : " in step";
   return {
     text: `${leader.server} leads${learners === null ? "" : `, with ${learners}${inStep}`}.`,
     style: null,

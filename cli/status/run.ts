@@ -36,7 +36,7 @@ export interface StatusFlags {
 export async function runStatus({ server, timeout, json }: StatusFlags): Promise<ExitCode> {
   const hosts = server ?? await hostsToAsk();
   const addresses = await distinctServers(readConnectionString(hosts).servers);
-  const servers = seenTogether(await Promise.all(addresses.map((each) => statusOf(each, timeout))));
+  const servers = seenTogether(await askAll(addresses, timeout));
   const open = await openPorts(addresses, servers, timeout);
   const screen = isScreen();
   writeOut(
@@ -66,6 +66,18 @@ async function openPorts(
   const { findPorts } = await import("../servers/ensemble_ports.ts");
   const { ports } = await findPorts(serving, tls, timeoutMs);
   return (await tryPorts(ports, timeoutMs)).filter(({ open }) => open !== undefined);
+}
+
+/** While one server is waited for, the others may elect a leader. So after a long wait, it asks again. */
+async function askAll(addresses: readonly ServerAddress[], timeoutMs: number): Promise<ServerStatus[]> {
+  const beganMs = performance.now();
+  const first = await Promise.all(addresses.map((each) => statusOf(each, timeoutMs)));
+  if (performance.now() - beganMs < timeoutMs / 2) return first;
+  return await Promise.all(
+    first.map((status, at) =>
+      status.finding.kind === "unreachable" ? status : statusOf(addresses[at], timeoutMs)
+    ),
+  );
 }
 
 function openText(ports: readonly TriedPort[]): string {

@@ -75,6 +75,14 @@ groups:
           summary: "The process of {{ $labels.instance }} stood still"
           description: "Look for a used-up CPU quota, swapping or a paused machine. Its log says for how long."
 
+      - alert: ZooKeeperFollowerCouldNotLead
+        expr: zoon_blocked_quorum_ports > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "The leader {{ $labels.instance }} cannot reach the quorum port of a follower"
+          description: "`zoon status -s HOSTS` names it. Open that port for the other servers, or they cannot follow it after an election."
+
       - alert: ZooKeeperTreeNearlyFull
         expr: zoon_tree_bytes / (zoon_max_tree_bytes > 0) >= 0.8
         for: 1m

@@ -81,6 +81,10 @@ export interface EnsembleStatus {
   readonly member?: { readonly membership: Membership; readonly leaderId: ServerId | undefined };
   /** Only while leading. */
   readonly leader?: LeaderStatus;
+  /** The quorum ports of followers that this leader cannot reach, by server. */
+  readonly blockedPorts?: ReadonlyMap<ServerId, string>;
+  /** For how long followers have owed this leader an ack, in ms, if that is long. */
+  readonly lateAcks?: ReadonlyMap<ServerId, number> | undefined;
   /**
    * Connections of other servers that were refused since the start, by cause; undefined without TLS and
    * logins.
@@ -213,6 +217,8 @@ export interface StatusView {
   readonly diskError: DiskErrorStatus | undefined;
   /** Undefined while the server is healthy. */
   readonly sickness?: SicknessStatus | undefined;
+  /** How long an fsync of the txn log takes now, ms; undefined if there were too few of late. */
+  readonly recentFsyncMs?: number | undefined;
 
   /** Whole days until the first of this server's certificates expires; undefined without TLS. */
   readonly certificateDaysLeft?: number;

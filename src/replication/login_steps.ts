@@ -142,6 +142,8 @@ export interface IncomingLoginRules {
 /** Also hears of a login that failed without consequences; {@link LoginEnd.done} follows. */
 export interface IncomingLoginEnd extends LoginEnd {
   tolerated(reason: string): void;
+  /** Instead of an end: the other side has closed without a word, as after a trial of the port. */
+  left(): void;
 }
 
 /**
@@ -197,7 +199,9 @@ export class IncomingLogin extends LoginSteps<IncomingLoginEnd> {
   }
 
   protected onEnd(): void {
-    this.onOther();
+    if (this.#hasBegun || this.bytes.length > 0 || !this.#rules.isRequired) return this.onOther();
+    this.finish();
+    this.end.left();
   }
 
   protected onOther(): void {

@@ -112,6 +112,7 @@ export class PeerLogins implements Network {
         this.refusedCount++;
         this.#log.warn("A server failed to log in; its connection is closed", { from, reason });
       },
+      left: () => this.#pending.delete(login),
       tolerated: (reason) => {
         if (this.#tolerated.has(from) || this.#tolerated.size >= limits.peerLoginsMax) return;
         this.#tolerated.add(from);

@@ -66,15 +66,26 @@ export class LifeSigns {
   #try(server: ServerId): Promise<string | null> {
     const { network, self, find, clientPort } = this.#parts;
     const { addresses = [], client, secureClient } = find(server) ?? {};
-    const dials = addresses.filter(({ host }) => !isWildcard(host)).flatMap(({ host, quorumPort }) => {
+    const ports = addresses.filter(({ host }) => !isWildcard(host)).flatMap(({ host, quorumPort }) => {
       // On this machine, the guessed port would be this server's own.
       const isHere = isLoopback(host) || find(self)?.addresses.some((own) => own.host === host);
       const port = (client ?? secureClient)?.port ?? (isHere ? undefined : clientPort);
-      return [quorumPort, ...port ? [port] : []].map(async (each) => {
-        (await network.dial(host, each, dialMsMax, () => ignoringEvents)).destroy();
-        return hostAndPort(host, each);
-      });
+      return [{ host, port: quorumPort }, ...port ? [{ host, port }] : []];
     });
-    return Promise.any(dials).catch(() => null);
+    return firstOpen(network, ports);
   }
+}
+
+/** Connects, and sends nothing. @returns The first address that takes the connection; null for none. */
+export function firstOpen(
+  network: Pick<Network, "dial">,
+  addresses: readonly { readonly host: string; readonly port: number }[],
+): Promise<string | null> {
+  const dials = addresses.map(({ host, port }) =>
+    network.dial(host, port, dialMsMax, () => ignoringEvents).then((socket) => socket.destroy(), (error) => {
+      // Release 0.2 resets the connection at once.
+      if (!String(error).includes("ECONNRESET")) throw error;
+    }).then(() => hostAndPort(host, port))
+  );
+  return Promise.any(dials).catch(() => null);
 }

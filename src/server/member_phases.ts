@@ -20,6 +20,7 @@ import { QuorumPort } from "../replication/leader/quorum_port.ts";
 import { Availability } from "../serving/availability.ts";
 import type { Recovered } from "../storage/database.ts";
 import { orphansOf } from "../storage/recovery/recovery.ts";
+import { FollowerPorts } from "./follower_ports.ts";
 import { HandOver } from "./hand_over.ts";
 import { MemberElection, type MemberElectionHost } from "./member_election.ts";
 import { MemberPorts } from "./member_ports.ts";
@@ -37,6 +38,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   readonly ports: MemberPorts;
   readonly #quorumPort: QuorumPort;
   readonly #handOver: HandOver;
+  readonly #followerPorts: FollowerPorts;
   readonly #election: MemberElection;
   readonly #backoff: ElectionBackoff;
   readonly #heartbeat: Heartbeat;
@@ -69,6 +71,13 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
       members,
       host: this,
       isPreferred,
+    });
+    this.#followerPorts = new FollowerPorts({
+      clock,
+      network: core.world.network,
+      logger,
+      find: (id) => members.find(id),
+      followers: () => this.leader?.followers?.successors ?? [],
     });
     this.#sick = new SickMember(core);
     core.sickness.onChecked = () => this.#onSicknessChecked();
@@ -108,6 +117,8 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
       quorumSize: votersOf(membership).length,
       member: { membership, leaderId: peer && this.leaderId },
       leader: this.leader?.status,
+      blockedPorts: this.#followerPorts.blocked,
+      lateAcks: this.leader?.followers?.lateAcks(this.core.world.clock.monotonicMs()),
       refusedPeers: this.network.refused,
       healed: this.#waiting.healed,
       waiting: this.#waiting.status,
@@ -195,6 +206,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.#availability.onElected(clock.monotonicMs());
     const peer = state === "LEADING" ? this.#makeLeader() : this.#makeFollower(vote.leader, state, runsZoon);
     this.reconfiguration.onElected();
+    this.#waiting.onElected();
     this.participation = { peer };
     if (peer instanceof LeaderPeer) { for (const link of this.#quorumPort.takeEarly()) peer.accept(link); }
     else this.#quorumPort.refuseEarly();
@@ -421,6 +433,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     const { peer } = participation;
     if (peer instanceof FollowerPeer) peer.tellSickness(sickness.status !== undefined);
     else this.#handOver.check(hub.turn.nowMs, this.#sick.reasonToHandOver);
+    this.#followerPorts.check(hub.turn.nowMs);
     const verdict = this.#sick.judge(participation, hub.turn.nowMs);
     if (verdict?.keepsLeader) this.#keepLeader();
     if (verdict !== null) this.scheduleEnd(verdict.reason);

@@ -51,7 +51,7 @@ export class Sickness {
       return { cause: "disk", reason: `an fsync in ${world.absolutePath(slow.directory)} ${time}`, isBehind };
     }
     const cause = (["port", "standstill"] as const).find((each) => this.#past.has(each));
-    return cause && { cause, reason: this.#past.get(cause)!.reason, isBehind };
+    return cause && { cause, reason: this.#past.get(cause)!.reason, isBehind: false };
   }
 
   /** When the process last stood still, monotonic ms; -Infinity if that no longer counts. */

@@ -25,7 +25,7 @@ export interface StatusParts {
   readonly hub: ClientHub;
   readonly treeSize: TreeSize;
   readonly sickness: Pick<Sickness, "status">;
-  readonly database: Pick<Database, "diskError" | "snapshots">;
+  readonly database: Pick<Database, "diskError" | "snapshots" | "log">;
   /** The port that clients connect to, once it is open. */
   readonly ports: { readonly port: number | undefined };
   /** Monotonic ms. */
@@ -64,6 +64,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     outstandingRequests: hub.flow.pendingCount,
     diskError: database.diskError ?? undefined,
     sickness: parts.sickness.status,
+    recentFsyncMs: database.log.recentFsyncs.medianMs(clock.monotonicMs()),
     certificateDaysLeft: expiresMs && Math.floor((expiresMs - clock.wallMs()) / dayMs),
     znodeCount: tree.store.size,
     ephemeralCount: tree.ephemerals.count,

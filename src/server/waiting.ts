@@ -15,6 +15,8 @@ import type { ServerCore } from "./server_core.ts";
 
 /** A server says why it serves nobody after this time, ms. Most elections end sooner. */
 const tellAfterMs = 1000;
+/** An elected server that takes longer to be reached may have a blocked port, ms. */
+const reachedMsMax = 500;
 /** Bound of the lines about one wait. */
 const reportedMax = 16;
 
@@ -33,6 +35,8 @@ export class Waiting {
   #damage: string | null = null;
   /** Infinity while it serves. */
   #sinceMs = Infinity;
+  /** When the present leader was elected; Infinity while there is none. */
+  #electedMs = Infinity;
   /** Connections may come and go, so each line is logged once. */
   readonly #reported = new Set<string>();
   /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
@@ -109,8 +113,13 @@ export class Waiting {
 
   /** An election begins. */
   onLooking(): void {
+    this.#electedMs = Infinity;
     this.#sinceMs = Math.min(this.#sinceMs, this.#core.world.clock.monotonicMs());
     this.#damage = this.#core.database.damage?.problems[0] ?? this.#damage;
+  }
+
+  onElected(): void {
+    this.#electedMs = this.#core.world.clock.monotonicMs();
   }
 
   /** The data here differs from the leader's, which replaces it. */
@@ -167,7 +176,7 @@ export class Waiting {
     switch (action) {
       case "wait": {
         const leader = this.#unreached();
-        if (leader === undefined) return "wait";
+        if (leader === undefined || world.clock.monotonicMs() - this.#electedMs < reachedMsMax) return "wait";
         const ports = leader.addresses.map(({ host, quorumPort }) => hostAndPort(host, quorumPort));
         return `check that the others reach ${
           ports.join(" or ")

@@ -60,8 +60,9 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
       b: [{ ...leader, 'zoon_sick cause="port"': "0x12 1 0 0" }],
       c: [{ ...leader, 'zoon_sick cause="standstill"': "0x12 1 0 0" }],
       d: [{ ...leader, 'zoon_sick cause="disk"': "1x5 0x9" }],
+      e: [{ ...leader, zoon_blocked_quorum_ports: 1 }],
     },
-    ["DiskHangs a", "QuorumPortBlocked b", "ServerStoodStill c"],
+    ["DiskHangs a", "FollowerCouldNotLead e", "QuorumPortBlocked b", "ServerStoodStill c"],
   ],
   "counters grow": [
     {

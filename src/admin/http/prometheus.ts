@@ -32,6 +32,9 @@ export function prometheusText(view: StatusView): string {
   out.single("zoon_disk_error", "gauge", view.diskError === undefined ? 0 : 1);
   const causes = sicknessCauses.map((cause) => [cause, view.sickness?.cause === cause ? 1 : 0] as const);
   out.labelled("zoon_sick", "gauge", "cause", new Map(causes));
+  if (view.ensemble?.leader !== undefined) {
+    out.single("zoon_blocked_quorum_ports", "gauge", view.ensemble.blockedPorts?.size ?? 0);
+  }
   out.single("zoon_tree_bytes", "gauge", view.treeSize.bytes);
   out.single("zoon_max_tree_bytes", "gauge", view.treeSize.bytesMax);
   out.single("zoon_tree_full_refused_writes", "counter", view.treeSize.refusedWrites);

@@ -39,6 +39,9 @@ export function mntr(view: StatusView): string {
   if (view.diskError !== undefined) show("disk_error_code", view.diskError.code);
   show("sick", view.sickness === undefined ? 0 : 1);
   lines.push(textLines(sicknessFields(view.sickness)));
+  if (view.recentFsyncMs !== undefined) show("recent_fsync_ms", Number(view.recentFsyncMs.toFixed(1)));
+  for (const [id, address] of view.ensemble?.blockedPorts ?? []) show(`blocked_quorum_port_${id}`, address);
+  for (const [id, ms] of view.ensemble?.lateAcks ?? []) show(`late_ack_ms_${id}`, Math.round(ms));
   if (view.ensemble !== undefined) show("recent_elections", view.metrics.recentElections);
   const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
   show("tree_bytes", bytes);

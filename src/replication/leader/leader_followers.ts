@@ -13,6 +13,8 @@ export interface Successor {
   readonly isSick: boolean;
   /** Since when it is up to date, monotonic ms. */
   readonly sinceMs: number;
+  /** When it was last heard, monotonic ms. */
+  readonly heardMs: number;
 }
 
 export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "host" | "mayLead"> {
@@ -23,6 +25,8 @@ export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "ho
 
 /** A successor's acks may take this much longer than those of the quickest follower, ms. */
 const lagMsMax = 400;
+/** An ack is late after this time, ms. One of Zoon's followers has said by then that its disk is sick. */
+const lateAckMs = 1500;
 
 /**
  * What an established leader does with learners that know more than Apache's protocol: beats and hand-overs.
@@ -62,10 +66,18 @@ export class LeaderFollowers {
       isPreferred: learner.has(LearnerFeature.isPreferred),
       isSick: learner.isSick,
       sinceMs: learner.upToDateMs,
+      heardMs: learner.progress.heardMs,
     })).filter(({ id }) => mayLead(id)).sort((one, other) =>
       Number(one.isSick) - Number(other.isSick) || Number(other.isPreferred) - Number(one.isPreferred) ||
       role.ackedBy(other.id) - role.ackedBy(one.id)
     );
+  }
+
+  /** For how long followers have owed an ack, in ms, if that is long and they do not say why themselves. */
+  lateAcks(nowMs: number): Map<ServerId, number> {
+    const lags = this.#voters(null).filter(({ isSick }) => !isSick)
+      .map(({ progress }) => [progress.serverId, progress.ackLagMs(nowMs)] as const);
+    return new Map(lags.filter(([, ms]) => ms >= lateAckMs));
   }
 
   /** True if the followers that are not sick are a quorum without this leader. */

@@ -5,6 +5,7 @@ import type { Logger } from "../../base/log.ts";
 import { counterOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { LogEntryBuffer } from "./log_entry_buffer.ts";
 import { type LogFile, makeLogFile, type NewLogOptions, NextLogFile } from "./log_file.ts";
+import type { RecentFsyncs } from "./recent_fsyncs.ts";
 import type { RollPolicy } from "./roll_policy.ts";
 
 /** How a log reports to its owner, from within {@link LogWriter.flush} or when an fsync ends. */
@@ -45,6 +46,7 @@ export interface LogWriterOptions {
   readonly fsyncWarningMs: number;
   /** @returns The newest durable txn of the server. A log that begins an epoch names it in its header. */
   durableZxid?(): Zxid;
+  readonly recentFsyncs?: RecentFsyncs;
 }
 
 /** Totals since the start. */
@@ -380,6 +382,7 @@ export class LogWriter {
     const ms = clock.monotonicMs() - this.#fsyncStartMs;
     this.counters.fsyncs++;
     this.counters.lastFsyncMs = ms;
+    this.#options.recentFsyncs?.record(ms, this.#fsyncStartMs + ms);
     if (ms <= fsyncWarningMs) return;
     logger.warn("Slow fsync of the txn log", {
       ms: Math.round(ms),

@@ -14,6 +14,7 @@ import { type DiskWork, runNow } from "../disk_work.ts";
 import { CorruptLogError } from "../errors.ts";
 import { FsyncPacer } from "./fsync_pacer.ts";
 import { type LogEffects, LogWriter } from "./log_writer.ts";
+import { RecentFsyncs } from "./recent_fsyncs.ts";
 import { RollPolicy } from "./roll_policy.ts";
 
 /** Is told what becomes of the txns in a {@link ServerLog}. */
@@ -58,6 +59,7 @@ export class ServerLog implements LogEffects {
   durableZxid: Zxid = -1;
   /** The newest txn that was appended. `durableZxid <= lastZxid` */
   lastZxid: Zxid = -1;
+  readonly recentFsyncs = new RecentFsyncs();
   readonly #parts: ServerLogParts;
   readonly #user: ServerLogUser;
   #writer: LogWriter;
@@ -279,6 +281,7 @@ export class ServerLog implements LogEffects {
       fileBytesLimit: storage.logFileBytesMax ?? 0,
       fsyncWarningMs: storage.syncWarningMs,
       durableZxid: () => this.durableZxid,
+      recentFsyncs: this.recentFsyncs,
     });
   }
 }

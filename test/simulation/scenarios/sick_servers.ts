@@ -8,6 +8,7 @@ import { ports } from "../sim_config.ts";
 import type { Scenario } from "./scenario.ts";
 import { Stage, type StageOptions } from "./stage.ts";
 import { expectDone, set, usualTimes } from "./unnoticed_elections.ts";
+import { viewOf } from "../../kit/status.ts";
 
 /** An ensemble with a writer and a reader at each server. */
 class Ward extends Stage {
@@ -138,6 +139,28 @@ const blockedQuorumPort: Scenario = {
       ward.ensemble.network.blockPort(leader.host, ports.quorum, rule);
       ward.pass(sickMs).expectServed(others, 3000).settle();
     }
+  },
+};
+
+const followersPortBlocked: Scenario = {
+  name: "followers-port-blocked",
+  summary: "The leader names a follower whose quorum port is blocked, and none that is cut off or restarts",
+  run(trace) {
+    const stage = new Stage({ ...usualTimes, trace }).start();
+    const { leader, others: [follower], ensemble } = stage;
+    const named = () => [...viewOf(leader.running!).ensemble!.blockedPorts!.keys()].join();
+    const expectNone = (ms: number) =>
+      stage.expect(!ensemble.run(ms, () => named() !== ""), "a port is named");
+    stage.cut(follower, leader);
+    expectNone(15_000);
+    stage.heal(follower, leader);
+    follower.kill();
+    follower.start();
+    expectNone(15_000);
+    ensemble.network.blockPort(follower.host, ports.quorum, "drops");
+    stage.until("the port to be named", () => named() === String(follower.id), 13_000);
+    ensemble.network.healAll();
+    stage.until("all to be well", () => named() === "", 3000).settle();
   },
 };
 
@@ -356,6 +379,7 @@ export const sickServers: readonly Scenario[] = [
   slowDisk,
   sessionEndsAtASlowDisk,
   blockedQuorumPort,
+  followersPortBlocked,
   blockedElectionPorts,
   handOverCalledOff,
   winnerWithAHangingDisk,

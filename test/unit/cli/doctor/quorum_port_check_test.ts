@@ -32,3 +32,10 @@ test("a closed quorum port is a finding if the server listens there, and its ele
   expect(await seen(closed, alsoClosed, "3.9.5-zoon-0.2.0")).toEqual([]);
   expect(await seen(alsoOpen, open, "3.9.5-zoon-0.2.0")).toEqual([]);
 });
+
+test("a closed election port is a finding if the quorum port is open", async () => {
+  expect(await seen(open, closed, "3.9.5-zoon-0.2.0")).toEqual([
+    "zk1:2181: server.1 can be reached at its quorum port, " +
+    `but not at its election port 127.0.0.1:${closed}: nothing listens there`,
+  ]);
+});

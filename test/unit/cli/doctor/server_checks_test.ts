@@ -26,6 +26,22 @@ test("a healthy ensemble has no findings", () => {
   expect(seen(well(1), well(2), well(3))).toEqual([]);
 });
 
+test("a disk is slow by its last fsyncs, and one that has recovered is only a note", () => {
+  const found = (figures: Record<string, number>) =>
+    checkServers([well(1, { figures: new Map(Object.entries(figures).map(([name, n]) => [name, `${n}`])) })])
+      .map(({ severity, seen }) => `${severity}: ${seen}`);
+  expect(found({ recent_fsync_ms: 310.9, avg_fsynctime: 1 })).toEqual([
+    "warning: its disk is slow: an fsync takes 311 ms",
+  ]);
+  expect(found({ recent_fsync_ms: 20, avg_fsynctime: 1 })).toEqual([]);
+  expect(found({ recent_fsync_ms: 1, avg_fsynctime: 13, max_fsynctime: 2585 })).toEqual([
+    "note: its disk is quick now, but the slowest fsync since its start took 2585 ms",
+  ]);
+  expect(found({ recent_fsync_ms: 25, avg_fsynctime: 25, max_fsynctime: 40 })).toEqual([
+    "warning: its disk is slow: an fsync takes 25 ms, the slowest took 40 ms",
+  ]);
+});
+
 test("frequent elections are found by their recent number, or else by the counter", () => {
   const found = (figures: Record<string, number>) =>
     seen(well(1), well(2, { figures: new Map(Object.entries(figures).map(([name, n]) => [name, `${n}`])) }));

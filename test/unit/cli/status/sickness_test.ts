@@ -75,6 +75,25 @@ test.each<[string, SicknessStatus, string, { ready: number; doctor: number }]>([
   expect(servers[1]).toMatchObject({ state: "observer", sickness });
 }, 60_000);
 
+test("status and doctor name a slow disk, and what a leader has noticed of its followers", async () => {
+  const leader = await server({
+    mode: "leader",
+    recentFsyncMs: 310.94,
+    ensemble: {
+      peerState: "leading - broadcast",
+      quorumSize: 3,
+      blockedPorts: new Map([[2, "zk2:2888"]]),
+      lateAcks: new Map([[3, 2140]]),
+    },
+  }, "mntr");
+  for (const command of ["status", "doctor"]) {
+    const { text } = await zoon(command, "-s", leader);
+    expect(text).toContain("its disk is slow: an fsync takes 311 ms");
+    expect(text).toContain("server 2 could not lead: its quorum port zk2:2888 takes no connection");
+    expect(text).toContain("server 3 has acknowledged no write for 2.1 s");
+  }
+}, 60_000);
+
 const waiting = (serverId: number, cause: string, reason: string, next: string): Partial<StatusView> => ({
   serving: false,
   config: { ...statusOf().config, serverId },

@@ -1,0 +1,89 @@
+/**
+ * A leader tries the quorum ports of its followers. Nobody else uses such a port, so a firewall in front of
+ * it would show only at the next election. It also shows why an earlier leader has lost its followers.
+ *
+ * The result is only reported. It changes no vote, as the fault may be on the leader's side.
+ */
+import { sicknessRemedy } from "../admin/sickness_text.ts";
+import type { Clock } from "../base/clock.ts";
+import type { Logger } from "../base/log.ts";
+import { hostAndPort } from "../base/host.ts";
+import type { Network } from "../base/network.ts";
+import type { EnsembleMember } from "../quorum/membership.ts";
+import type { ServerId } from "../quorum/quorum.ts";
+import type { Successor } from "../replication/leader/leader_followers.ts";
+import { firstOpen } from "./life_signs.ts";
+
+/** Time until the next trial of an open port, and of a blocked one, ms. */
+const openAgainMs = 10_000;
+const blockedAgainMs = 1000;
+/** A follower that was not heard for this long may be cut off altogether, ms. */
+const silenceMsMax = 1500;
+
+export interface FollowerPortsParts {
+  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly network: Pick<Network, "dial">;
+  readonly logger: Logger;
+  find(server: ServerId): EnsembleMember | undefined;
+  /** The followers that could lead; none unless this server leads. */
+  followers(): readonly Pick<Successor, "id" | "sinceMs" | "heardMs">[];
+}
+
+interface Port {
+  /** Tells one connection of the follower from the next. */
+  readonly sinceMs: number;
+  /** Infinity during a trial. */
+  dueMs: number;
+  /** Its addresses, if they took no connection. */
+  blocked?: string;
+}
+
+export class FollowerPorts {
+  readonly #parts: FollowerPortsParts;
+  /** Bound: the servers that have been voters. */
+  readonly #ports = new Map<ServerId, Port>();
+
+  constructor(parts: FollowerPortsParts) {
+    this.#parts = parts;
+  }
+
+  /** The addresses that take no connection, by server. */
+  get blocked(): ReadonlyMap<ServerId, string> {
+    return new Map(
+      this.#parts.followers().flatMap(({ id, sinceMs }) => {
+        const port = this.#ports.get(id);
+        return port?.sinceMs === sinceMs && port.blocked !== undefined ? [[id, port.blocked]] : [];
+      }),
+    );
+  }
+
+  /** Begins the trials that are due. */
+  check(nowMs: number): void {
+    for (const { id, sinceMs } of this.#parts.followers()) {
+      let port = this.#ports.get(id);
+      if (port?.sinceMs !== sinceMs) this.#ports.set(id, port = { sinceMs, dueMs: nowMs });
+      if (port.dueMs <= nowMs) void this.#try(id, port, nowMs);
+    }
+  }
+
+  async #try(server: ServerId, port: Port, beganMs: number): Promise<void> {
+    const { clock, network, logger, find, followers } = this.#parts;
+    port.dueMs = Infinity;
+    const addresses = (find(server)?.addresses ?? []).map(({ host, quorumPort }) => ({
+      host,
+      port: quorumPort,
+    }));
+    // One lost packet, or a standstill of this process, is no firewall.
+    const isOpen = (await firstOpen(network, addresses) ?? await firstOpen(network, addresses)) !== null;
+    port.dueMs = beganMs + (isOpen ? openAgainMs : blockedAgainMs);
+    const isHeard = followers().some(({ id, sinceMs, heardMs }) =>
+      id === server && sinceMs === port.sinceMs && clock.monotonicMs() - heardMs <= silenceMsMax
+    );
+    if (!isHeard || isOpen === (port.blocked === undefined)) return;
+    const address = addresses.map(({ host, port }) => hostAndPort(host, port)).join(" or ");
+    port.blocked = isOpen ? undefined : address;
+    if (isOpen) return logger.info("A follower's quorum port is open again", { server, address });
+    const remedy = sicknessRemedy({ cause: "port" });
+    logger.warn("A follower could not lead: its quorum port is blocked", { server, address, remedy });
+  }
+}
