@@ -221,6 +221,14 @@ describe("on the quorum port", () => {
     expect(server.lines).toHaveLength(1);
   });
 
+  test("a trial of the port, which ends without a word, is no failed login", async () => {
+    const server = logins(secured);
+    await server.network.listen("", 2888, (socket) => new Raw(socket));
+    (await world.raw(2888, new Uint8Array(0))).socket.destroy();
+    await world.pass(6000);
+    expect(server.lines).toEqual([]);
+  });
+
   test("connections without a login are bounded in time and number, and so is the log", async () => {
     const server = logins(secured);
     await server.network.listen("", 2888, (socket) => new Raw(socket));
