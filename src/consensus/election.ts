@@ -22,21 +22,24 @@ import { VoterLinks } from "./voter_links.ts";
 const nonVoterNotificationMsMax = 1000;
 
 /**
- * An observer that finds no leader for this time, in ms, takes part. A reconfiguration that only the others
- * know of may have given it a vote, which they then need. (Apache's observers always take part.)
+ * After this time without a leader, in ms, a server assumes that the others need it:
+ * - An observer takes part. A reconfiguration that only the others know of may have given it a vote.
+ *   (Apache's observers always take part.)
+ * - A voter follows a leader if it completes that leader's quorum itself.
  */
-const observerWaitMs = 1000;
+const neededAfterMs = 1000;
 
 /**
  * Fast leader election, as one server takes part in it from start to stop: it looks for a leader, decides,
  * and while it has a leader it answers those that look.
  *
  * Messages, the order of votes and the conditions of a result are Apache's
- * (FastLeaderElection.lookForLeader). Two things differ, to make failover fast:
+ * (FastLeaderElection.lookForLeader). Three things differ:
  * - Apache always waits 200 ms once a quorum agrees. This election waits only for voters that can still say
  *   something, and so not at all once all have voted or are unreachable ({@link VoterLinks}).
  * - A vote is forgotten when the connection that brought it breaks. The server sends it again over the next
  *   one.
+ * - After 1 s a server counts itself among the followers of a leader, since it may not reach the others.
  *
  * It counts every vote that it is given. Which votes those are, and whether this server is a candidate, is
  * decided in `standing.ts`.
@@ -57,8 +60,8 @@ export class Election {
   #initial: InitialVote | undefined;
   /** This server only waits for the result of the others. */
   #observes = false;
-  /** When an observer takes part after all. */
-  #takesPartMs = Infinity;
+  /** See {@link neededAfterMs}. */
+  #neededFromMs = Infinity;
   /** This server is no candidate and backs nobody yet, so its vote does not count. */
   #abstains = false;
   #hasVouched = true;
@@ -141,7 +144,7 @@ export class Election {
     this.#unfinishedWith = undefined;
     this.#initial = own;
     this.#observes = this.#membership.selfObserves;
-    this.#takesPartMs = nowMs + observerWaitMs;
+    this.#neededFromMs = nowMs + neededAfterMs;
     if (own.isCandidate && last?.zxid === own.zxid && last.peerEpoch === own.peerEpoch) {
       // Within a round a server never returns to a worse vote.
       this.#startVoting(this.#elected!.vote, nowMs);
@@ -222,7 +225,7 @@ export class Election {
     this.#links.setVoters(this.#voters);
     if (this.#initial !== undefined) {
       this.#settled.clear();
-      this.#observes = this.#membership.selfObserves && nowMs < this.#takesPartMs;
+      this.#observes = this.#membership.selfObserves && nowMs < this.#neededFromMs;
       this.#beginRound(nowMs);
     }
   }
@@ -250,7 +253,7 @@ export class Election {
 
   onTimer(nowMs: number): void {
     if (this.#initial === undefined) return;
-    if (this.#observes && nowMs >= this.#takesPartMs) {
+    if (this.#observes && nowMs >= this.#neededFromMs) {
       this.#observes = false;
       this.#beginRound(nowMs);
     }
@@ -397,11 +400,20 @@ export class Election {
       this.#notifyAtMs = Math.min(this.#notifyAtMs, nowMs + this.#times.notificationMsMin);
     }
     this.#settled.set(from, vote);
-    if (this.#isDecisive(this.#settled, vote)) {
+    if (this.#isDecisive(this.#settledWithOwn(vote, nowMs), vote)) {
       this.#round = vote.electionEpoch;
       return this.#decide(vote);
     }
     this.#evaluate(nowMs);
+  }
+
+  /** Only a server that knows all that it has acknowledged may help a leader to a quorum. */
+  #settledWithOwn(vote: HeardVote, nowMs: number): Votes {
+    const { isCandidate, peerEpoch, awaitsAllUntilMs } = this.#initial!;
+    const { self } = this.#membership;
+    const mayJoin = isCandidate && 0 < peerEpoch && peerEpoch <= vote.peerEpoch && vote.leader !== self;
+    const isNeeded = nowMs >= Math.max(this.#neededFromMs, awaitsAllUntilMs);
+    return mayJoin && isNeeded ? new Map(this.#settled).set(self, vote) : this.#settled;
   }
 
   /** True if a quorum has this vote's leader, and the leader says that it leads. */

@@ -92,6 +92,11 @@ export class LeaderProtocol {
     return !this.#isQuorum(idsOf(this.#learners.all().filter((learner) => this.#votes(learner))));
   }
 
+  /** True from W1 on: a quorum has connected, whether or not it has stayed. */
+  get wasReached(): boolean {
+    return this.#phase !== "epoch";
+  }
+
   learners(): Iterable<LearnerProgress> {
     return this.#learners.all();
   }
@@ -287,10 +292,25 @@ export class LeaderProtocol {
   onTimer(nowMs: number, ownZxid: Zxid): void {
     if (this.#isOver) return;
     for (const learner of this.#learners.all()) this.#checkSilence(learner, nowMs);
+    if (this.#needsAnotherEpoch) {
+      return this.#stepDown(
+        `too few acks of epoch ${this.epoch} count: a follower may have accepted it before`,
+      );
+    }
     if (nowMs >= this.#pingMs) this.#pingAll(nowMs, ownZxid);
     if (nowMs < this.#dueMs) return;
     if (this.#phase === "broadcast") this.checkQuorum(nowMs);
     else this.#giveUp();
+  }
+
+  /**
+   * True if a quorum is connected, and W2 cannot end all the same. That happens if a voter of W1 has left,
+   * and another one has come whose ack does not count. In the next epoch it will.
+   */
+  get #needsAnotherEpoch(): boolean {
+    if (this.#phase !== "history" || this.isWithoutFollowers) return false;
+    const awaited = this.#learners.all().filter((one) => one.isIntroducing && this.#votes(one));
+    return !this.#isQuorum(this.#accepted.union(idsOf(awaited)));
   }
 
   #checkSilence(learner: LearnerProgress, nowMs: number): void {

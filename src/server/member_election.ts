@@ -101,6 +101,11 @@ export class MemberElection {
     return this.#voter.election.state;
   }
 
+  /** True from {@link look} until there is a leader. Only then can this server be elected. */
+  get isLooking(): boolean {
+    return this.#isLooking;
+  }
+
   /** Id of the last leader, elected or designated; -1 before the first. */
   get leader(): ServerId {
     return this.#voter.election.currentVote?.leader ?? -1;

@@ -261,8 +261,8 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   /** A learner connected. "early": this server may be about to lead. */
   #onLearner(link: QuorumLink): "taken" | "early" | "refused" {
     if (this.isStopped) return "refused";
-    if (this.participation === null || this.#mayBeDesignated) return "early";
-    if (this.participation.isEnding || this.leader === null) return "refused";
+    if (this.#election.isLooking || this.#mayBeDesignated) return "early";
+    if (this.leader === null || this.participation!.isEnding) return "refused";
     this.leader.accept(link);
     return "taken";
   }

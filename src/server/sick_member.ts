@@ -105,6 +105,6 @@ export class SickMember {
     // The two sides have begun at different times.
     const tookLong = nowMs - this.#electedMs >= this.patienceMs / 2;
     if (!(peer instanceof LeaderPeer)) this.patienceMs *= tookLong ? 2 : 1;
-    else if (tookLong && peer.isWithoutFollowers) this.#core.sickness.onUnreached(quorumAddress);
+    else if (tookLong && !peer.wasReached) this.#core.sickness.onUnreached(quorumAddress);
   }
 }

@@ -97,9 +97,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return { heardMs: this.#protocol.quorumHeardMs(this.#parts.host.turn.nowMs) };
   }
 
-  /** See {@link LeaderProtocol.isWithoutFollowers}. */
-  get isWithoutFollowers(): boolean {
-    return this.#protocol.isWithoutFollowers;
+  /** See {@link LeaderProtocol.wasReached}. */
+  get wasReached(): boolean {
+    return this.#protocol.wasReached;
   }
 
   /** For `mntr`. */

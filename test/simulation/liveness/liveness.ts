@@ -28,10 +28,13 @@ const recoveryMs = 12_000;
 const weights: Record<Sickness, number> = {
   hangingDisk: 4,
   slowDisk: 4,
+  fullDisk: 2,
   quorumPort: 3,
   electionPort: 2,
   oneWayLinks: 2,
   oneWayLink: 1,
+  flappingLinks: 2,
+  crashLoop: 2,
   standstills: 3,
   frozen: 1,
   dead: 1,
@@ -99,6 +102,7 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   const sick = new Map<SimServer, Sickness>();
   const lossesMs: number[] = [];
   const changes: Course["changes"][number][] = [];
+  const firstLeader = ensemble.leader();
   ensemble.listeners.push({
     onTrace: (leader, { kind }) => kind === "established" && changes.push({ leader, atMs: ensemble.nowMs }),
   });
@@ -112,7 +116,10 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
     const sickness = chance.weighted(weights);
     const role = server.state;
     sick.set(server, sickness);
-    const details = sicknesses[sickness]({ ensemble, server, chance, untilMs });
+    const onRelapse = () => {
+      if ((ensemble.leader() ?? server) === server) lossesMs.push(ensemble.nowMs);
+    };
+    const details = sicknesses[sickness]({ ensemble, server, chance, untilMs, onRelapse });
     tell(`server ${server.id} (${role}) has ${sickness}${details ? ` (${details})` : ""}`);
   }
   if (![...sick.values()].every(isOfDisk)) lossesMs.push(ensemble.nowMs);
@@ -142,7 +149,8 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   ensemble.run(sickMs);
   for (const probe of probes) probe.end();
   ensemble.restartMs = restartMs;
-  for (const complaint of probes.map((probe) => complaintOf(probe, { sick, lossesMs, changes }))) {
+  const leaders = new Set([firstLeader, ...changes.map(({ leader }) => leader)]);
+  for (const complaint of probes.map((probe) => complaintOf(probe, { sick, lossesMs, leaders, changes }))) {
     if (complaint !== null) ensemble.report(complaint[0], [complaint[1], ...story].join("\n  "));
   }
   return [...sick.values()];

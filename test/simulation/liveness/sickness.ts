@@ -11,6 +11,8 @@ export interface Patient {
   readonly chance: Chance;
   /** The end of the run, in virtual ms. */
   readonly untilMs: number;
+  /** Its links or its process fail again. */
+  onRelapse(): void;
 }
 
 /** Each causes a fault, and may return its details for the report. */
@@ -23,21 +25,40 @@ export const sicknesses = {
     server.diskTimes.slowed = { byMs, untilMs };
     return `${byMs} ms`;
   },
+  fullDisk({ server: { disk } }) {
+    disk.capacityBytes = 0;
+  },
   quorumPort: (patient) => blockPort(patient, ports.quorum),
   electionPort: (patient) => blockPort(patient, ports.election),
   oneWayLinks: (patient) => cutOneWay(patient, othersThan(patient)),
   oneWayLink: (patient) => cutOneWay(patient, [patient.chance.pick(othersThan(patient))]),
-  standstills({ ensemble, server, chance, untilMs }) {
-    const stillMs = chance.pick([300, 700, 1500, 3000]);
-    const runsMs = chance.pick([200, 1000, 5000]);
-    for (let atMs = ensemble.nowMs; atMs < untilMs; atMs += stillMs + runsMs * chance.between(0.5, 1.5)) {
-      ensemble.scheduler.at(atMs, () => processesOf(server).forEach((process) => process?.pause()));
-      ensemble.scheduler.at(
-        atMs + stillMs,
-        () => processesOf(server).forEach((process) => process?.resume()),
-      );
-    }
-    return `${stillMs} ms, with some ${runsMs} ms between`;
+  flappingLinks(patient) {
+    const { ensemble: { network }, server: { host }, chance, onRelapse } = patient;
+    const forLinks = (act: "cut" | "heal") => {
+      for (const other of othersThan(patient)) {
+        network[act](host, other.host);
+        network[act](other.host, host);
+      }
+    };
+    const cut = () => {
+      onRelapse();
+      forLinks("cut");
+    };
+    return repeat(patient, chance.pick([300, 700, 1500, 3000]), cut, () => forLinks("heal"));
+  },
+  crashLoop(patient) {
+    const { server, chance, onRelapse } = patient;
+    const crash = () => {
+      onRelapse();
+      server.kill();
+    };
+    return repeat(patient, chance.pick([1, 100, 1000]), crash, () => server.start());
+  },
+  standstills(patient) {
+    const forProcesses = (act: "pause" | "resume") => () =>
+      processesOf(patient.server).forEach((process) => process?.[act]());
+    const stillMs = patient.chance.pick([300, 700, 1500, 3000]);
+    return repeat(patient, stillMs, forProcesses("pause"), forProcesses("resume"));
   },
   frozen({ server }) {
     for (const process of processesOf(server)) process?.pause();
@@ -53,6 +74,21 @@ export type Sickness = keyof typeof sicknesses;
 
 export function isOfDisk(sickness: Sickness): boolean {
   return sickness === "hangingDisk" || sickness === "slowDisk";
+}
+
+/** Causes a fault that lasts `faultMs`, again and again. */
+function repeat(
+  { ensemble, chance, untilMs }: Patient,
+  faultMs: number,
+  begin: () => void,
+  end: () => void,
+): string {
+  const pauseMs = chance.pick([200, 1000, 5000]);
+  for (let atMs = ensemble.nowMs; atMs < untilMs; atMs += faultMs + pauseMs * chance.between(0.5, 1.5)) {
+    ensemble.scheduler.at(atMs, begin);
+    ensemble.scheduler.at(atMs + faultMs, end);
+  }
+  return `${faultMs} ms, with some ${pauseMs} ms between`;
 }
 
 function blockPort({ ensemble, server, chance }: Patient, port: number): string {

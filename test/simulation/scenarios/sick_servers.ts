@@ -295,6 +295,22 @@ const sickLeaderOfFive: Scenario = {
   },
 };
 
+const followerOutOfReach: Scenario = {
+  name: "follower-out-of-reach",
+  summary: "A server restarts, and cannot reach the election port of the only follower. It joins the leader",
+  run(trace) {
+    const stage = new Stage({ ...usualTimes, trace }).start().pass(500);
+    const [first, second, third] = stage.ensemble.servers;
+    stage.ensemble.sendWord(second, "rqld");
+    stage.until("server 2 to lead", () => stage.ensemble.leader() === second).pass(500);
+    stage.ensemble.network.blockPort(third.host, ports.election, "refuses");
+    first.kill();
+    stage.pass(100);
+    first.start();
+    stage.until("server 1 to follow", () => first.isServing, 3000).settle();
+  },
+};
+
 const allDisksSlow: Scenario = {
   name: "all-disks-slow",
   summary: "All fsyncs take 300 ms, and the leader is killed. Writes go on sooner than Apache's 2.9 s",
@@ -386,6 +402,7 @@ export const sickServers: readonly Scenario[] = [
   handOverToAnIdleDisk,
   twoSickOfFive,
   sickLeaderOfFive,
+  followerOutOfReach,
   allDisksSlow,
   leaderStandsStill,
   powerCutAheadOfDisk,
