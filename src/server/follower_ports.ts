@@ -17,8 +17,8 @@ import { firstOpen } from "./life_signs.ts";
 /** Time until the next trial of an open port, and of a blocked one, ms. */
 const openAgainMs = 10_000;
 const blockedAgainMs = 1000;
-/** A follower that was not heard for this long may be cut off altogether, ms. */
-const silenceMsMax = 1500;
+/** Time for one of the two attempts of a trial, ms. */
+const dialMsMax = 700;
 
 export interface FollowerPortsParts {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -74,12 +74,14 @@ export class FollowerPorts {
       port: quorumPort,
     }));
     // One lost packet, or a standstill of this process, is no firewall.
-    const isOpen = (await firstOpen(network, addresses) ?? await firstOpen(network, addresses)) !== null;
+    const attempt = () => firstOpen(network, addresses, dialMsMax);
+    const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? openAgainMs : blockedAgainMs);
+    // A follower that was silent during the last attempt may be cut off altogether.
     const isHeard = followers().some(({ id, sinceMs, heardMs }) =>
-      id === server && sinceMs === port.sinceMs && clock.monotonicMs() - heardMs <= silenceMsMax
+      id === server && sinceMs === port.sinceMs && clock.monotonicMs() - heardMs < dialMsMax
     );
-    if (!isHeard || isOpen === (port.blocked === undefined)) return;
+    if (isOpen ? port.blocked === undefined : port.blocked !== undefined || !isHeard) return;
     const address = addresses.map(({ host, port }) => hostAndPort(host, port)).join(" or ");
     port.blocked = isOpen ? undefined : address;
     if (isOpen) return logger.info("A follower's quorum port is open again", { server, address });

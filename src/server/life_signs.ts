@@ -72,7 +72,7 @@ export class LifeSigns {
       const port = (client ?? secureClient)?.port ?? (isHere ? undefined : clientPort);
       return [{ host, port: quorumPort }, ...port ? [{ host, port }] : []];
     });
-    return firstOpen(network, ports);
+    return firstOpen(network, ports, dialMsMax);
   }
 }
 
@@ -80,9 +80,10 @@ export class LifeSigns {
 export function firstOpen(
   network: Pick<Network, "dial">,
   addresses: readonly { readonly host: string; readonly port: number }[],
+  timeoutMs: number,
 ): Promise<string | null> {
   const dials = addresses.map(({ host, port }) =>
-    network.dial(host, port, dialMsMax, () => ignoringEvents).then((socket) => socket.destroy(), (error) => {
+    network.dial(host, port, timeoutMs, () => ignoringEvents).then((socket) => socket.destroy(), (error) => {
       // Release 0.2 resets the connection at once.
       if (!String(error).includes("ECONNRESET")) throw error;
     }).then(() => hostAndPort(host, port))
