@@ -35,6 +35,27 @@ export const damage: readonly Mutation[] = [
     noticedBy: [standingTest],
   },
   {
+    bug: "a server backs a candidate without txns that another voter knows were committed",
+    file: standing,
+    from: "[data, ...backers].some(",
+    to: "[data].some(",
+    noticedBy: [standingTest],
+  },
+  {
+    bug: "a restored server leads although more voters could follow another one",
+    file: standing,
+    from: "refusals(other) < refusals(data)",
+    to: "false",
+    noticedBy: [standingTest],
+  },
+  {
+    bug: "a currentEpoch that is cut short passes for Apache's",
+    file: "src/storage/recovery/verdict.ts",
+    from: "current.isPlain === true && !hasChecksum(accepted)",
+    to: "current.isPlain === true",
+    noticedBy: [damagedTest],
+  },
+  {
     bug: "an emptied server votes like one that has all data",
     file: standing,
     from: 'if (data.state !== "whole") return "lacks data";',
