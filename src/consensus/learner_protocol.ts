@@ -169,6 +169,11 @@ export class LearnerProtocol {
     return this.#options.wantsSnapshot || this.#replaces;
   }
 
+  /** True once the leader has begun to send its history. It does so when a quorum has accepted its epoch. */
+  get getsHistory(): boolean {
+    return this.#phase !== "info" && this.#phase !== "sync";
+  }
+
   get isUpToDate(): boolean {
     return this.#phase === "broadcast";
   }

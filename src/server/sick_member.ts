@@ -81,7 +81,7 @@ export class SickMember {
   }
 
   /** @returns Null if the role may go on. */
-  judge({ role }: Attempt, nowMs: number): Verdict | null {
+  judge({ peer, role }: Attempt, nowMs: number): Verdict | null {
     if (this.isOverBound) return { reason: "too many txns wait for the disk" };
     if (!this.#observesInstead) {
       // If it was sick before, the others cannot do without it.
@@ -91,7 +91,7 @@ export class SickMember {
     if (role !== undefined) {
       return this.#isDiskSick ? null : { reason: "the disk has recovered", keepsLeader: true };
     }
-    const isLate = nowMs - this.#electedMs > patienceMsMin;
+    const isLate = nowMs - this.#electedMs > patienceMsMin && !(peer as FollowerPeer).getsHistory;
     return isLate ? { reason: "the leader does not serve without this server's vote" } : null;
   }
 

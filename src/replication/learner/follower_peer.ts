@@ -139,6 +139,11 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     return this.#link;
   }
 
+  /** See {@link LearnerProtocol.getsHistory}. */
+  get getsHistory(): boolean {
+    return this.#protocol.getsHistory;
+  }
+
   get isUpToDate(): boolean {
     return this.#protocol.isUpToDate;
   }

@@ -22,6 +22,8 @@ export interface Course {
   readonly sick: ReadonlyMap<SimServer, Sickness>;
   /** Times at which the ensemble may have lost its leader without a hand-over. */
   readonly lossesMs: readonly number[];
+  /** The servers that were told to truncate their log, or to take a snapshot. That needs their disk. */
+  readonly resynced: ReadonlySet<SimServer>;
   /** The servers that have led. */
   readonly leaders: ReadonlySet<SimServer | undefined>;
   /** Each time that a leader began to serve. */
@@ -57,14 +59,14 @@ export function complaintOf(probe: Probe, course: Course): [property: string, me
 /**
  * A healthy server serves its clients, and so does one with a sick disk, unless a sick leader keeps it out.
  */
-function mustServe(server: SimServer, { sick, leaders }: Course): boolean {
+function mustServe(server: SimServer, { sick, leaders, resynced }: Course): boolean {
   const own = sick.get(server);
   // Such a leader keeps its quorum. Of two servers, the one with the higher id dials the other's election
   // port.
   const mayStayOut = [...sick].some(([other, sickness]) =>
     leaders.has(other) && (sickness === "oneWayLink" || (sickness === "electionPort" && other.id < server.id))
   );
-  return (own === undefined || isOfDisk(own)) && !mayStayOut;
+  return (own === undefined || (isOfDisk(own) && !resynced.has(server))) && !mayStayOut;
 }
 
 /** @returns When a wait has to end. */

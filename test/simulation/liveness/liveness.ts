@@ -102,9 +102,17 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   const sick = new Map<SimServer, Sickness>();
   const lossesMs: number[] = [];
   const changes: Course["changes"][number][] = [];
-  const firstLeader = ensemble.leader();
+  const leaders = new Set([ensemble.leader()]);
+  const resynced = new Set<SimServer>();
   ensemble.listeners.push({
-    onTrace: (leader, { kind }) => kind === "established" && changes.push({ leader, atMs: ensemble.nowMs }),
+    onTrace(server, event) {
+      if (event.kind === "receive" && (event.packet === "TRUNC" || event.packet === "SNAP")) {
+        resynced.add(server);
+      }
+      if (event.kind !== "established") return;
+      leaders.add(server);
+      changes.push({ leader: server, atMs: ensemble.nowMs });
+    },
   });
 
   const likely = [servers[preferredLeader - 1], chance.happens(0.5) ? ensemble.leader() : undefined];
@@ -149,8 +157,8 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   ensemble.run(sickMs);
   for (const probe of probes) probe.end();
   ensemble.restartMs = restartMs;
-  const leaders = new Set([firstLeader, ...changes.map(({ leader }) => leader)]);
-  for (const complaint of probes.map((probe) => complaintOf(probe, { sick, lossesMs, leaders, changes }))) {
+  const course = { sick, lossesMs, leaders, resynced, changes };
+  for (const complaint of probes.map((probe) => complaintOf(probe, course))) {
     if (complaint !== null) ensemble.report(complaint[0], [complaint[1], ...story].join("\n  "));
   }
   return [...sick.values()];

@@ -311,6 +311,27 @@ const followerOutOfReach: Scenario = {
   },
 };
 
+const snapshotOnASickDisk: Scenario = {
+  name: "snapshot-on-a-sick-disk",
+  summary: "A server whose fsync takes 1.1 s has fallen far behind. It takes one snapshot, and serves",
+  run(trace) {
+    const stage = new Stage({ ...usualTimes, trace, snapCount: 4, committedTxnsKept: 2 }).start().pass(500);
+    const { leader, others: [sick, other], ensemble: { network } } = stage;
+    const client = stage.client(leader);
+    sick.diskTimes.slowed = { byMs: 1100, untilMs: Infinity };
+    client.create("/a");
+    stage.pass(3000);
+    for (const { host } of [leader, other]) network.cut(host, sick.host);
+    const write = () => expectDone(stage.pass(200), [set(client.session)], 1000);
+    for (let count = 0; count < 30; count++) write();
+    network.healAll();
+    for (let count = 0; count < 150 && !sick.isServing; count++) write();
+    stage.expect(sick.isServing, "it has not joined in 30 s");
+    sick.diskTimes.slowed = undefined;
+    stage.settle();
+  },
+};
+
 const allDisksSlow: Scenario = {
   name: "all-disks-slow",
   summary: "All fsyncs take 300 ms, and the leader is killed. Writes go on sooner than Apache's 2.9 s",
@@ -403,6 +424,7 @@ export const sickServers: readonly Scenario[] = [
   twoSickOfFive,
   sickLeaderOfFive,
   followerOutOfReach,
+  snapshotOnASickDisk,
   allDisksSlow,
   leaderStandsStill,
   powerCutAheadOfDisk,
