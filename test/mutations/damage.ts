@@ -81,7 +81,7 @@ export const damage: readonly Mutation[] = [
     file: database,
     from: "      if (!isDoubted) yield* writingDoubt(disk, dirs, this.#lastZxid);\n",
     to: "",
-    noticedBy: [databaseTest],
+    noticedBy: [`${databaseTest}#with txns that follow the tree`],
   },
   {
     bug: "a healed server heals again at each start",

@@ -17,18 +17,18 @@ export const storage: readonly Mutation[] = [
     noticedBy: ["zookeeper-2354", "test/unit/storage/verdict_test.ts", "seeds"],
   },
   {
-    bug: "an epoch file is not fsynced",
+    bug: "a small file is not fsynced",
     file: "src/storage/small_files.ts",
     from: "    yield file;\n",
     to: "",
-    noticedBy: ["zookeeper-4646", "seeds"],
+    noticedBy: ["test/unit/storage/dynamic_config_test.ts"],
   },
   {
-    bug: "the new name of an epoch file is not fsynced",
+    bug: "the new name of a small file is not fsynced",
     file: "src/storage/small_files.ts",
     from: "  disk.rename(next, path);\n  yield namesIn(disk, parentOf(path));",
     to: "  disk.rename(next, path);",
-    noticedBy: ["zookeeper-4646", "seeds"],
+    noticedBy: ["test/unit/storage/dynamic_config_test.ts"],
   },
   {
     bug: "the txn log is not fsynced",

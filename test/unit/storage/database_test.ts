@@ -493,11 +493,18 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     () => {
       const later = zxids(["3.1-3.4"]);
       const newState = statesOf([...common, ...later]).at(-1)!;
-      crashAtEachCall(ownDisk(2), (open) => replace(open, common, later), (disk, isDone) => {
+      // Only the log has this txn: it came after the start, so no other file names it.
+      const newest = zxid("2.5"), oldState = statesOf([...own, newest]).at(-1)!;
+      const copy = ownDisk(2);
+      const make = () => {
+        const made = copy();
+        logTxns(made.open, [newest]);
+        return made;
+      };
+      crashAtEachCall(make, (open) => replace(open, common, later), (disk, isDone) => {
         const { database, tree } = openDatabase(disk);
-        if (database.damage !== null && !isDone) {
-          expect(database.damage.had).toBeGreaterThanOrEqual(own.at(-1)!);
-        } else expect(isDone ? [newState] : [newState, ownStates.at(-1)!]).toContain(stateOf(tree));
+        if (database.damage !== null && !isDone) expect(database.damage.had).toBeGreaterThanOrEqual(newest);
+        else expect(isDone ? [newState] : [newState, oldState]).toContain(stateOf(tree));
       });
     },
     60_000,
