@@ -83,16 +83,19 @@ export class SickMember {
   /** @returns Null if the role may go on. */
   judge({ peer, role }: Attempt, nowMs: number): Verdict | null {
     if (this.isOverBound) return { reason: "too many txns wait for the disk" };
-    if (!this.#observesInstead) {
-      // If it was sick before, the others cannot do without it.
-      const fellSick = role === undefined && this.#isDiskSick && !this.#wasSickWhenElected;
-      return fellSick ? { reason: this.#core.sickness.status!.reason } : null;
-    }
     if (role !== undefined) {
-      return this.#isDiskSick ? null : { reason: "the disk has recovered", keepsLeader: true };
+      const mayVoteAgain = this.#observesInstead && !this.#isDiskSick;
+      return mayVoteAgain ? { reason: "the disk has recovered", keepsLeader: true } : null;
     }
-    const isLate = nowMs - this.#electedMs > patienceMsMin && !(peer as FollowerPeer).getsHistory;
-    return isLate ? { reason: "the leader does not serve without this server's vote" } : null;
+    const learner = peer instanceof LeaderPeer ? null : peer;
+    if (this.#observesInstead) {
+      const isLate = nowMs - this.#electedMs > patienceMsMin && !learner!.getsHistory;
+      return isLate ? { reason: "the leader does not serve without this server's vote" } : null;
+    }
+    // A new attempt lets the others go on without this disk. It would not help if the disk was sick before
+    // the election, or if it has to take TRUNC or SNAP.
+    const beginsAnew = this.#isDiskSick && !this.#wasSickWhenElected && !learner?.replacesData;
+    return beginsAnew ? { reason: this.#core.sickness.status!.reason } : null;
   }
 
   onServing(): void {

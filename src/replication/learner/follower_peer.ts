@@ -88,6 +88,8 @@ export interface FollowerPeerParts extends LeaderConnectorParts {
  * its {@link LearnerRole}. The rules of the quorum protocol are in {@link LearnerProtocol}.
  */
 export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
+  /** True once the leader has ordered TRUNC or SNAP. Then this server needs its disk in any role. */
+  replacesData = false;
   readonly #parts: FollowerPeerParts;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
@@ -300,6 +302,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   truncate(zxid: Zxid, then: (isCut: boolean) => void): void {
     const { host, database, membership } = this.#parts;
+    this.replacesData = true;
     host.held.closeAll("the leader has this server cut its log back");
     this.#awaitDisk<boolean>((done) => database.truncate(zxid, this.#protocol.leader.data, done), (isCut) => {
       if (isCut) membership.onTreeLoaded();
@@ -492,6 +495,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   #beginReceiving(): void {
+    this.replacesData = true;
     this.#parts.host.held.closeAll("this server takes all data from the leader");
     this.#parts.database.beginReceiving();
   }
