@@ -15,16 +15,18 @@
  * takes steps 2 and 3 only.
  */
 import type { Clock } from "../base/clock.ts";
+import { hostAndPort } from "../base/host.ts";
 import type { Logger } from "../base/log.ts";
-import { ignoringEvents, type Network } from "../base/network.ts";
+import type { Network } from "../base/network.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { LeaderFollowers } from "../replication/leader/leader_followers.ts";
 import type { MembershipKeeper } from "../replication/membership_keeper.ts";
+import { firstOpen } from "./life_signs.ts";
 import type { ReconfigurationHost } from "./reconfiguration.ts";
 
-/** Longest wait of a server that stops, for each trial of step 1, and in steps 3 and 4, ms. */
+/** Longest wait of a server that stops, for the ack of step 1, and in steps 3 and 4, ms. */
 const stopWaitMsMax = 200;
-const trialMsMax = 1000;
+const ackMsMax = 1000;
 const stepMsMax = 750;
 /**
  * Longest wait for the other learners to leave, ms. One that has not heard finds the new leader by asking.
@@ -128,20 +130,15 @@ export class HandOver {
     const { logger, network, members } = this.#parts;
     logger.info("Handing the leadership over", { to: id, reason });
     this.#inProgress = followers;
-    const dials = (members.find(id)?.addresses ?? []).map(({ host, quorumPort }) =>
-      network.dial(host, quorumPort, trialMsMax, () => ignoringEvents).then(
-        (socket) => socket.destroy(),
-        (error) => {
-          // Release 0.2 resets the connection at once, so it was reached.
-          if (!String(error).includes("ECONNRESET")) throw error;
-        },
-      )
-    );
-    Promise.any(dials).then(
-      () => this.#tryDisk(followers, id),
-      ({ errors: [error] }: AggregateError) =>
-        this.#callOff(id, `its quorum port cannot be reached: ${error?.message}`),
-    );
+    const addresses = (members.find(id)?.addresses ?? []).map(({ host, quorumPort: port }) => ({
+      host,
+      port,
+    }));
+    void firstOpen(network, addresses).then((open) => {
+      if (open !== null) return this.#tryDisk(followers, id);
+      const ports = addresses.map(({ host, port }) => hostAndPort(host, port)).join(" or ");
+      this.#callOff(id, `its quorum port ${ports} cannot be reached`);
+    });
   }
 
   /** In an idle ensemble nothing else would show that the disk hangs. */
@@ -149,7 +146,7 @@ export class HandOver {
     if (this.#followers !== followers) return;
     const hasAcked = followers.proposeNothing(id);
     const keepsUp = () => followers.successors.some((successor) => successor.id === id);
-    this.#when(followers, () => hasAcked() || !keepsUp(), trialMsMax, () => {
+    this.#when(followers, () => hasAcked() || !keepsUp(), ackMsMax, () => {
       if (hasAcked() && keepsUp()) this.#drain(followers, id);
       else this.#callOff(id, "its acks are too slow: check its disk and its network");
     });
