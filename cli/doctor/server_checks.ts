@@ -113,7 +113,7 @@ const serverChecks: readonly ServerCheck[] = [
     }
     return {
       severity: "warning",
-      seen: `its disk is slow: an fsync takes ${average.toFixed(1)} ms, the slowest took ${worst} ms`,
+      seen: `its disk is slow: an fsync takes ${Number(average.toFixed(1))} ms, the slowest took ${worst} ms`,
       advice: "give the log a device of its own with dataLogDir; slow fsyncs end sessions and leaderships",
     };
   },

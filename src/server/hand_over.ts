@@ -24,9 +24,9 @@ import type { MembershipKeeper } from "../replication/membership_keeper.ts";
 import { firstOpen } from "./life_signs.ts";
 import type { ReconfigurationHost } from "./reconfiguration.ts";
 
-/** Longest wait of a server that stops, for the ack of step 1, and in steps 3 and 4, ms. */
+/** Longest wait of a server that stops, for each trial of step 1, and in steps 3 and 4, ms. */
 const stopWaitMsMax = 200;
-const ackMsMax = 1000;
+const trialMsMax = 1000;
 const stepMsMax = 750;
 /**
  * Longest wait for the other learners to leave, ms. One that has not heard finds the new leader by asking.
@@ -134,7 +134,7 @@ export class HandOver {
       host,
       port,
     }));
-    void firstOpen(network, addresses).then((open) => {
+    void firstOpen(network, addresses, trialMsMax).then((open) => {
       if (open !== null) return this.#tryDisk(followers, id);
       const ports = addresses.map(({ host, port }) => hostAndPort(host, port)).join(" or ");
       this.#callOff(id, `its quorum port ${ports} cannot be reached`);
@@ -146,7 +146,7 @@ export class HandOver {
     if (this.#followers !== followers) return;
     const hasAcked = followers.proposeNothing(id);
     const keepsUp = () => followers.successors.some((successor) => successor.id === id);
-    this.#when(followers, () => hasAcked() || !keepsUp(), ackMsMax, () => {
+    this.#when(followers, () => hasAcked() || !keepsUp(), trialMsMax, () => {
       if (hasAcked() && keepsUp()) this.#drain(followers, id);
       else this.#callOff(id, "its acks are too slow: check its disk and its network");
     });
