@@ -88,7 +88,10 @@ export function statusText(servers: readonly ServerStatus[], paint: Paint, width
   const silent = servers.filter((each) => reportOf(each) !== null && each.monitor === null);
   if (silent.length > 0) {
     const names = silent.map(({ server }) => server).join(", ");
-    say(`Add mntr to the 4lw.commands.whitelist of ${names} to see uptimes and followers in step.`, null);
+    say(
+      `Add mntr to the 4lw.commands.whitelist of ${names} to see faults of disks, ports and the tree.`,
+      null,
+    );
   }
   return lines.map((line) => `${line}\n`).join("");
 }
@@ -149,11 +152,19 @@ function verdict(servers: readonly ServerStatus[]): { text: string; style: Style
   // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
   const isOneBehind = servers.some((each) => hasFallenBehind(sicknessOf(each))) ||
     leader.monitor?.followerFaults?.some((fault) => "lateAckMs" in fault);
-  const inStep = isOneBehind ? "" : " in step";
+  const inStep = isOneBehind || countsOneThatLeft(leader, servers) ? "" : " in step";
   return {
     text: `${leader.server} leads${learners === null ? "" : `, with ${learners}${inStep}`}.`,
     style: null,
   };
+}
+
+/** A leader notices only after `syncLimit` that a learner is cut off. The learner knows it sooner. */
+function countsOneThatLeft({ monitor }: ServerStatus, servers: readonly ServerStatus[]): boolean {
+  const states = servers.map(stateOf);
+  const learners = states.filter((state) => state === "follower" || state === "observer").length;
+  return states.includes("looking") &&
+    (monitor?.syncedFollowers ?? 0) + (monitor?.syncedObservers ?? 0) > learners;
 }
 
 /** Days ahead at which the end of a certificate is worth a line. */

@@ -124,11 +124,22 @@ describe("statusText()", () => {
       .toEndWith("\na:1 leads, with 3 followers (1 of them without a vote) and 2 observers in step.\n");
   });
 
+  test("does not call followers in step if the leader still counts one that looks for a leader", () => {
+    const led = (syncedFollowers: number) =>
+      text([
+        serving("a:1", "leader", { syncedFollowers }),
+        serving("b:1", "follower"),
+        { server: "c:1", finding: { kind: "looking" }, monitor },
+      ]);
+    expect(led(2)).toContain("a:1 leads, with 2 followers.\n");
+    expect(led(1)).toContain("a:1 leads, with 1 follower in step.\n");
+  });
+
   test("asks for mntr where a server may not answer it", () => {
     const shown = text([serving("a:1", "leader", null), serving("b:1", "follower")]);
     expect(shown).toContain("\na:1 leads.\n");
     expect(shown).toEndWith(
-      "Add mntr to the 4lw.commands.whitelist of a:1 to see uptimes and followers in step.\n",
+      "Add mntr to the 4lw.commands.whitelist of a:1 to see faults of disks, ports and the tree.\n",
     );
   });
 
