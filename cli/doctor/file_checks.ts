@@ -89,10 +89,12 @@ export function checkConfig(
   const findings = notices.filter(({ fields }) => Object.keys(fields).length > 0).map((
     { message, fields },
   ): Finding => ({
-    severity: "warning",
     where: zooCfg,
     seen: `${message}: ${Object.values(fields).join(", ")}`,
-    advice: "remove or correct the lines",
+    // JVM flags are advice for Apache's servers. The lines themselves are right.
+    ...fields.flags === undefined
+      ? { severity: "warning", advice: "remove or correct the lines" }
+      : { severity: "note", advice: "nothing, if all servers run Zoon" },
   }));
   const add = collector(findings, zooCfg);
   checkAccess(config, add);

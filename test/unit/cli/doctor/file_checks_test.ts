@@ -42,6 +42,11 @@ test("many snapshots and too little space are reported", () => {
   expect(examine(["preAllocSize=2000000000"]).seen).toContain("left, and the next snapshot and log need");
 });
 
+test("a key that Apache takes only as a JVM flag need not be removed", () => {
+  expect(examine(["znode.container.checkIntervalMs=1000"]).seen)
+    .toContain("-Dznode.container.checkIntervalMs=1000 → nothing, if all servers run Zoon");
+});
+
 test("a port that two lines name is reported, unless both are for HTTP", () => {
   const secure = ["secureClientPort=2181", "ssl.keyStore.location=/none", "ssl.clientAuth=none"];
   expect(examine(secure).seen).toContain("clientPort and secureClientPort are the same port, 2181");
