@@ -54,8 +54,14 @@ export interface GivenUp {
 
 /** @returns The txns that the old data had after `kept`; undefined if it had none. */
 export function givenUpOf(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
-  const had = Math.max(...old.map(({ zxid }) => zxid));
+  const had = Math.max(...old.map(({ zxid, history }) => newestTxnBefore(zxid, history)));
   return had > kept ? rangeOf(kept, had) : undefined;
+}
+
+/** The zxid with which a decision begins is no txn. That data ends with what it was made from. */
+function newestTxnBefore(zxid: Zxid, history: History): Zxid {
+  const decision = history.find((entry) => entry.decision?.begins === zxid)?.decision;
+  return decision === undefined || decision.from >= zxid ? zxid : newestTxnBefore(decision.from, history);
 }
 
 export function rangeOf(after: Zxid, upTo: Zxid): GivenUp {
