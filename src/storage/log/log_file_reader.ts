@@ -268,7 +268,8 @@ export class LogFileReader {
   }
 
   #damage(problem: Problem, { count, lastZxid }: EntriesBehind): CorruptLogError {
-    const behind = count === 0 ? "" : `Behind it are ${count} whole txns, up to 0x${zxidToHex(lastZxid)}`;
+    const txns = count === 1 ? "is 1 whole txn" : `are ${count} whole txns`;
+    const behind = count === 0 ? "" : `Behind it ${txns}, up to 0x${zxidToHex(lastZxid)}`;
     const { offset } = this.#window;
     return new CorruptLogError(this.#textOf(problem), { file: this.path, offset, behind }, logRemedy);
   }
