@@ -167,10 +167,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   beat(): void {
     if (this.hasEnded) return;
     const { peer: { promisedMs = noPromise }, clock } = this.#parts;
+    // Read first, since the process may stand still while it sends.
+    const nowMs = clock.monotonicMs();
     for (const learner of this.#learners.values()) this.#beatEarly(learner);
     this.pauseAfterStandstill();
     const isPromised = this.#followers?.beat(promisedMs) === true;
-    this.#promiseEndsMs = isPromised ? clock.monotonicMs() + promisedMs : Infinity;
+    this.#promiseEndsMs = isPromised ? nowMs + promisedMs : Infinity;
   }
 
   /** A learner that waits for this leader need not wait for initLimit if it freezes. */

@@ -371,6 +371,27 @@ const leaderStandsStill: Scenario = {
   },
 };
 
+const leaderStandsStillInABeat: Scenario = {
+  name: "leader-stands-still-in-a-beat",
+  summary: "The leader stands still for 0.7 s while it sends its beats. It keeps its clients",
+  run(trace) {
+    for (let seed = 1; seed <= 6; seed++) {
+      const ward = new Ward({ trace, seed });
+      const { leader, ensemble: { servers, listeners } } = ward;
+      let hasStoodStill = false;
+      listeners.push({
+        onTrace(server, event) {
+          if (server !== leader || hasStoodStill || event.kind !== "send" || event.packet !== "BEAT") return;
+          hasStoodStill = true;
+          leader.process!.block(700);
+        },
+      });
+      ward.pass(2000).expect(ward.leader !== leader, "the followers have waited for it");
+      ward.expectServed(servers, 1000).expectConnected(servers).settle();
+    }
+  },
+};
+
 /**
  * The power fails while a server shows txns that its log does not have. No server may take that for damage.
  */
@@ -427,6 +448,7 @@ export const sickServers: readonly Scenario[] = [
   snapshotOnASickDisk,
   allDisksSlow,
   leaderStandsStill,
+  leaderStandsStillInABeat,
   powerCutAheadOfDisk,
   blackoutAheadOfDisk,
 ];
