@@ -41,8 +41,8 @@ test.skipIf(Bun.which("dpkg-deb") === null)(
 );
 
 /**
- * Runs a shell script as root on a copy of this system without a ZooKeeper configuration. The copy is gone
- * afterwards.
+ * Runs a shell script as root on a copy of this system without a ZooKeeper configuration. The copy is
+ * discarded when the script ends.
  */
 function onSystemCopy(script: string) {
   const prepare = `
