@@ -37,7 +37,7 @@ export async function commitOnce(
         if (!(error instanceof MultiError) || error.index > 0) throw error;
         if (error.cause instanceof NodeExistsError) break;
         if (!(error.cause instanceof NoNodeError)) throw error;
-        await session.makeContainers(parent, acl);
+        await session.makeParent(parent, acl);
       }
     }
     void session.remove(marker);

@@ -15,7 +15,7 @@ import { childPath, nodeName } from "../protocol/path.ts";
 import { sequenceNumbersLeft, sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import "./_dispose.ts";
-import type { EndingNode, RecipeSession } from "./_session.ts";
+import type { EndingNode, ParentMode, RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 
 /** Name of a sequential znode, without its number. */
@@ -36,6 +36,8 @@ export interface OwnNodeOptions {
   readonly data?: DataInput | undefined;
   /** Also for missing parents. */
   readonly acl?: readonly Acl[] | undefined;
+  /** Default: `container`. */
+  readonly parentMode?: ParentMode;
 }
 
 const watchDelayMs = 50;
@@ -157,7 +159,7 @@ export class OwnNode implements EndingNode, Disposable {
 
   async #create(): Promise<string[]> {
     const { zk, clock, lease } = this.#session;
-    const { data, acl } = this.#options;
+    const { data, acl, parentMode } = this.#options;
     for (;;) {
       const sentMs = clock.monotonicMs();
       const created = zk.create(childPath(this.#parent, this.#stem), data ?? "", {
@@ -174,7 +176,7 @@ export class OwnNode implements EndingNode, Disposable {
         this.#exists(path, stat.czxid);
       } catch (error) {
         if (error instanceof NoNodeError) {
-          await this.#session.makeContainers(this.#parent, acl);
+          await this.#session.makeParent(this.#parent, acl, parentMode);
         } else if (!isLostReply(error)) {
           throw error;
         } else if (!(error instanceof ConnectionLossError) || error.mayHaveHappened) {

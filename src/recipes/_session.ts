@@ -19,6 +19,11 @@ export const busyPauseMs = 100;
 
 const sessions = new WeakMap<ZooKeeper, RecipeSession>();
 
+/**
+ * Parents that kazoo shares must be persistent: it creates them once, and fails if they are deleted later.
+ */
+export type ParentMode = "container" | "persistent";
+
 /** A znode of a recipe, for other recipes of the same client that wait for its end. */
 export interface EndingNode {
   /** True if it held a lock: nobody was before it in the line. */
@@ -150,16 +155,20 @@ export class RecipeSession {
       if (error instanceof NodeExistsError) return "exists";
       // The root's parent lies outside of the chroot, where recipes create nothing.
       if (!(error instanceof NoNodeError) || path === "/") throw error;
-      await this.makeContainers(parentPath(path), options.acl);
+      await this.makeParent(parentPath(path), options.acl);
       return "again";
     }
   }
 
   /**
-   * Creates a path and its missing parents, as containers. Servers delete empty containers, so a later create
-   * may find its parent missing again.
+   * Creates the parent of a recipe's znodes. What is missing above it is created as containers. Servers
+   * delete empty containers, so a later create may find its parent missing again.
    */
-  async makeContainers(path: string, acl: readonly Acl[] | undefined): Promise<void> {
-    while (await this.create(path, null, { mode: "container", acl }) === "again");
+  async makeParent(
+    path: string,
+    acl: readonly Acl[] | undefined,
+    mode: ParentMode = "container",
+  ): Promise<void> {
+    while (await this.create(path, null, { mode, acl }) === "again");
   }
 }

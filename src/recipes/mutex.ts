@@ -22,7 +22,8 @@ export class LineLock extends Lockable {
     const session = RecipeSession.of(this.zk);
     checkHoldOptions(session, this.path, this.options);
     const { layout = "curator", data, acl } = this.options;
-    const node = { label: labelOf(layout, this.#role), data, acl };
+    const parentMode = layout === "kazoo" ? "persistent" : "container";
+    const node = { label: labelOf(layout, this.#role), data, acl, parentMode } as const;
     using deadline = new LockDeadline(session, this.path, options);
     const own = await takeTurn({ session, parent: this.path, claim: this.claim, node }, deadline, waits);
     return own && new Holding(session, own, this.options);

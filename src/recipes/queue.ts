@@ -94,7 +94,7 @@ export class Queue extends Recipe {
           return await commitOnce(session, deadline, this.path, create, this.acl);
         } catch (error) {
           if (!(error instanceof MultiError && error.cause instanceof NoNodeError)) throw error;
-          await deadline.race(session.makeContainers(this.#entries, this.acl));
+          await deadline.race(session.makeParent(this.#entries, this.acl, "persistent"));
         }
       }
     });
@@ -155,7 +155,7 @@ export class Queue extends Recipe {
   async #waitForItem(session: RecipeSession, deadline: Deadline): Promise<QueueItem> {
     const paths = [this.#entries, this.#taken];
     for (;;) {
-      for (const path of paths) await deadline.race(session.makeContainers(path, this.acl));
+      for (const path of paths) await deadline.race(session.makeParent(path, this.acl, "persistent"));
       const watches = await Promise.all(
         paths.map((path) => watchChildren(session, deadline, path).catch(ifMissing)),
       );
@@ -179,7 +179,11 @@ export class Queue extends Recipe {
     const claimed = new Set(taken);
     const free = entries.filter((name) => !claimed.has(name) && entryName.test(name)).sort(compareEntries);
     for (const name of free) {
-      using claim = new OwnNode(session, this.#taken, { label: name, acl: this.acl });
+      using claim = new OwnNode(session, this.#taken, {
+        label: name,
+        acl: this.acl,
+        parentMode: "persistent",
+      });
       if (await claim.create().catch(ifExists) === null) continue;
       const path = childPath(this.#entries, name);
       const entry = await session.read(path);
