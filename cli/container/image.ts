@@ -35,7 +35,8 @@ function otherImage(
   if (exists(bitnamiVolume)) {
     return { confDir: "/opt/bitnami/zookeeper/conf", dataDir: `${bitnamiVolume}/data` };
   }
-  // Confluent's image does not start without one of these.
+  // Confluent's image does not start without one of these. An empty one counts, too: otherwise the server
+  // would start without the data in that image's volume.
   const isConfluent = variables.has("ZOOKEEPER_CLIENT_PORT") || variables.has("ZOOKEEPER_SECURE_CLIENT_PORT");
   if (!isConfluent || !exists(confluentVolumes) || exists(`${ownPaths.ZOO_DATA_DIR}/version-2`)) {
     return undefined;

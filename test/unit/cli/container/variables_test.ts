@@ -209,6 +209,14 @@ describe("Confluent's variables", () => {
     expect(pathsWith(home)).toMatchObject({ dataDir: `${home}/data`, dataLogDir: undefined });
     expect(pathsWith(home, "/data/version-2")).toMatchObject({ dataDir: "/data", dataLogDir: "/datalog" });
   });
+
+  test.each(["ZOOKEEPER_CLIENT_PORT", "ZOOKEEPER_SECURE_CLIENT_PORT"])(
+    "select those volumes even if %s is empty",
+    (name) => {
+      const paths = imagePaths(variablesOf({ [name]: "" }), (path) => path === "/var/lib/zookeeper");
+      expect(paths.dataDir).toBe("/var/lib/zookeeper/data");
+    },
+  );
 });
 
 test("a value that is neither yes nor no is refused", () => {
