@@ -9,6 +9,7 @@ import { countPlans, distinctPlans } from "../test/simulation/operator/all_plans
 import { playBadDay } from "../test/simulation/operator/bad_day.ts";
 import {
   actions,
+  markerPlans,
   type Plan,
   randomPlan,
   replacementPlans,
@@ -28,6 +29,7 @@ Then an operator does whatever they advise.
   --every K    of those, only each Kth (default: 1)
   --part P     which of those K parts, from 0 (default: 0)
   --replace N  all plans of N steps that stop or replace running servers, without waiting until they serve
+  --markers    all plans that harm .zoon.heard or .zoon.doubt, and take one more step; takes --every and --part
   --seeds N    that many random plans of up to 12 steps, also on five servers with a mirror
   --length N   makes those plans N steps long, on three servers
   --seed N     the first of them (default: 1)
@@ -49,6 +51,7 @@ const { values } = parseArgs({
     "no-small": { type: "boolean" },
     "by-verdict": { type: "boolean" },
     replace: text,
+    markers: { type: "boolean" },
     length: text,
     every: text,
     part: text,
@@ -60,15 +63,19 @@ const { values } = parseArgs({
     help: { type: "boolean", short: "h" },
   },
 });
-if (values.help || (values.steps ?? values.replace ?? values.seeds ?? values.plan) === undefined) {
+if (
+  values.help ||
+  (values.steps ?? values.replace ?? values.markers ?? values.seeds ?? values.plan) === undefined
+) {
   console.log(help);
   process.exit(values.help ? 0 : 2);
 }
 
 function* plans(): Generator<[Plan, Scene?]> {
   if (values.plan !== undefined) yield [JSON.parse(values.plan) as Plan];
+  const [every, part] = [values.every ?? 1, values.part ?? 0].map(Number);
   if (values.steps !== undefined) {
-    const [steps, every, part] = [values.steps, values.every ?? 1, values.part ?? 0].map(Number);
+    const steps = Number(values.steps);
     const kinds = values["no-small"] ? serverActions : actions;
     let distinct = 0;
     const sameBy = values["by-verdict"] ? "verdictKey" : "key";
@@ -78,6 +85,9 @@ function* plans(): Generator<[Plan, Scene?]> {
   }
   if (values.replace !== undefined) {
     for (const plan of replacementPlans(Number(values.replace))) yield [plan];
+  }
+  if (values.markers) {
+    yield* markerPlans().filter((_, at) => at % every === part).map((plan): [Plan] => [plan]);
   }
   const length = values.length === undefined ? undefined : Number(values.length);
   for (let at = 0; at < Number(values.seeds ?? 0); at++) {

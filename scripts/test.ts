@@ -98,7 +98,7 @@ const suites: Groups = {
     scriptSuite(
       "bad days",
       "scripts/bad_days.ts",
-      isQuick ? ["--seeds", "10"] : "--steps 3 --no-small --every 127 --seeds 60".split(" "),
+      isQuick ? ["--seeds", "10"] : "--steps 3 --no-small --markers --every 127 --seeds 60".split(" "),
     ),
   ],
 };

@@ -12,8 +12,19 @@ import { noZnode } from "../../../src/tree/znode_store.ts";
 import { machineOf, type SimServer } from "../../kit/sim_server.ts";
 import { Stage } from "../scenarios/stage.ts";
 import { installConfig, ports } from "../sim_config.ts";
-import { type Image, imageOf, initialize, readImage, repair, setBack, waitingOf } from "./machines.ts";
-import { type Plan, type Step, stopsOf } from "./plans.ts";
+import {
+  hasDoubt,
+  hasSnapshot,
+  type Image,
+  imageOf,
+  initialize,
+  logsOf,
+  readImage,
+  repair,
+  setBack,
+  waitingOf,
+} from "./machines.ts";
+import { type Interruption, isInterruption, type Plan, type Step, stopsOf } from "./plans.ts";
 import {
   act,
   Files,
@@ -108,7 +119,7 @@ class BadDay {
     const { steps, order } = this.#plan;
     const stage = this.#stage;
     const isComplete = this.#voters.every(({ isOn }) => !isOn) && order === null &&
-      steps.every(([action]) => action !== "start" && action !== "replace");
+      steps.every(([action]) => action !== "start" && action !== "replace" && !isInterruption(action));
     for (const group of order?.map((id) => [stage.server(id)]) ?? [this.#voters]) {
       if (group.every(({ isOn }) => isOn)) continue;
       this.#start(group);
@@ -133,7 +144,8 @@ class BadDay {
     for (const [how, each] of stopsOf(step, this.#voters.map(({ id }) => id))) {
       this.#stop(this.#stage.server(each), how);
     }
-    if (isAllowed(action, id, this.#notes)) {
+    if (isInterruption(action)) this.#interrupt(server, action);
+    else if (isAllowed(action, id, this.#notes)) {
       const effect = act(action, server, this.#removed.get(server) ?? null, props, this.#notes);
       this.#removed.set(server, effect.removed);
       this.#notes = noteStep(this.#notes, action, id, effect);
@@ -147,6 +159,20 @@ class BadDay {
     if (how === "kill") server.kill();
     else if (server.isOn) server.stop();
     this.#stage.until("a server to stop", () => !server.isOn);
+  }
+
+  #interrupt(server: SimServer, interruption: Interruption): void {
+    const { disk } = server;
+    const oldLogs = logsOf(server);
+    const isDue = {
+      "interrupt early": () => true,
+      "interrupt midway": () => oldLogs.some((path) => !disk.exists(path)),
+      "interrupt late": () => oldLogs.every((path) => !disk.exists(path)) && hasSnapshot(server),
+    }[interruption];
+    server.start();
+    this.#stage.ensemble.run(settleMs, () => server.isServing || (hasDoubt(server) && isDue()));
+    this.#note(hasDoubt(server) ? "it has a doubt" : "it has no doubt");
+    this.#stop(server, "kill");
   }
 
   /** Starts servers and lets them settle. Property 1: what a disk had before, a disk has afterwards. */

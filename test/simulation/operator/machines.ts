@@ -7,7 +7,7 @@ import { latin1 } from "../../../src/base/text.ts";
 import type { Decision } from "../../../src/protocol/data_summary.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";
-import { zxidOfName } from "../../../src/storage/file_names.ts";
+import { doubtName, zxidOfName } from "../../../src/storage/file_names.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survivor.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -50,6 +50,14 @@ export function logsOf(server: Machine): string[] {
   return [...imageOf(server).keys()].filter((path) => zxidOf(path) >= 0).sort((one, other) =>
     zxidOf(one) - zxidOf(other)
   );
+}
+
+export function hasSnapshot({ disk }: Machine): boolean {
+  return disk.list(directory).some((name) => zxidOfName(name, "snapshot") !== null);
+}
+
+export function hasDoubt({ disk }: Machine): boolean {
+  return disk.exists(`${directory}/${doubtName}`);
 }
 
 /** Changes a byte of the txn that created a znode. @returns False if no log has it. */

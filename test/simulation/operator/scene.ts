@@ -176,10 +176,11 @@ export function noteStep(notes: Notes, action: Action, id: number, { isDecision 
     };
   }
   const isNewDisk = action === "wipe" || action === "replace" || action === "set back";
+  const hasForgotten = isNewDisk || action === "initialize" || action === "drop: .zoon.heard";
   return {
     ...notes,
     alone: isNewDisk && notes.alone === id ? null : notes.alone,
-    sawData: notes.sawData.filter((each) => each !== id || !(isNewDisk || action === "initialize")),
+    sawData: notes.sawData.filter((each) => each !== id || !hasForgotten),
   };
 }
 
