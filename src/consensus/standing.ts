@@ -5,18 +5,15 @@
  * that it has acknowledged, and all share one history (history.ts). Otherwise a server keeps these rules:
  *
  * 1. It backs no server that lacks a committed txn of its data. Another voter may tell it of the commit.
- * 2. After its start it waits a moment for all voters, and backs no server that it has not heard itself.
- *    If it has forgotten its accepted epoch, that wait has no end.
+ * 2. After its start it waits a moment to hear all voters; for ever if it has forgotten its accepted epoch.
  * 3. Without whole data it is no candidate. It backs the best candidate if (a) that has all that it can have
  *    acknowledged, (b) those who may have had more are no quorum, or (c) all are there and none had more.
  * 4. A quorum of empty servers begins anew after 5 s, unless a client or a member has told one of data.
- * 5. It gives way to a voter that has all of its txns, if (a) the election would erase committed txns of that
- *    voter, (b) that voter leads with the same restored backup, or (c) fewer voters refuse that voter.
+ * 5. It gives way to a voter that has all of its txns, if the order of data would elect the worse of the two.
  * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
  * 7. If the ensemble has gone on without it, it counts no vote for older data, not even for its own.
- * 8. If it cannot lead, it stands back, and backs only a candidate that has all of its txns. It is a
- *    candidate again if the others cannot elect one without it, or have not done so within 5 s. While
- *    its log is behind its tree it backs nobody, and only looks for a leader that others have elected.
+ * 8. If it cannot lead, it backs only a candidate with all of its txns, and none while its log is behind its
+ *    tree. It is a candidate only if the others cannot elect one without it, or have not within 5 s.
  *
  * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
  */
@@ -155,7 +152,11 @@ function stanceOf(view: View): Stance {
   return view.hindrance === null ? "candidate" : "stands back";
 }
 
-/** Rule 5, for a whole voter that this server leads or would beat in the order of data. */
+/**
+ * Rule 5, for a whole voter that this server leads or would beat in the order of data. That voter is better
+ * if (a) it has committed txns that this server lacks, (b) it leads with the same restored backup, or (c)
+ * fewer voters refuse it.
+ */
 function hasBetterVoter(view: View): boolean {
   const { data, state } = view;
   const voters = dataOfVoters(view);
@@ -311,7 +312,7 @@ function acceptedVotes(view: View, stance: Stance): Votes {
   return votes;
 }
 
-/** Rule 2. */
+/** Rule 2: while it waits, it counts no vote for a server that it has not heard itself. */
 function isHearsay(
   { membership, heard, nowMs, startEndsMs }: View,
   { state, leader }: Notification,
