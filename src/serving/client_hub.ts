@@ -308,7 +308,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
    *
    * @param sinceMs When the first of these txns was applied.
    */
-  mustYield(sinceMs: number): boolean {
+  mustPause(sinceMs: number): boolean {
     // Without a role no onTurnEnd() would follow.
     if (this.#role === null) return false;
     this.turn.begin();

@@ -202,7 +202,7 @@ export class Connection
         const mustWait = !this.#paused && turn.isLong &&
           (this.#slice.isExpensive || this.#splitter.heldBytes > smallRequestBytesMax ||
             !beginsWithSmallRead(bytes));
-        if (mustWait) this.#yield();
+        if (mustWait) this.#pauseForOthers();
         else this.#slice.begin(turn.nowMs);
       }
       // The client cannot ping in the middle of a request.
@@ -282,7 +282,7 @@ export class Connection
     this.requests.take(bytes, start, end);
     if (this.#output.isLarge) this.flush();
     if (this.#slice.isOver(this.host.flow, length)) {
-      if (this.#phase === "connected") this.#yield();
+      if (this.#phase === "connected") this.#pauseForOthers();
       return false;
     }
     return !this.#mustPause();
@@ -549,7 +549,7 @@ export class Connection
   }
 
   /** Pauses, so that other clients have their turn. */
-  #yield(): void {
+  #pauseForOthers(): void {
     this.#pause();
     this.host.flow.queueForTime(this);
   }

@@ -56,7 +56,7 @@ export class CellPages {
   /** Size of each page's cells. */
   #cellBytes = new Int32Array(64);
   readonly #mover: CellMover;
-  readonly #freeMarkAt: number;
+  readonly #freeFlagAt: number;
   readonly #classes: (SizeClass | undefined)[] = [];
   readonly #freePages: number[] = [];
   #pageClass = new Int32Array(64);
@@ -71,11 +71,11 @@ export class CellPages {
   #totalBytes = 0;
 
   /**
-   * @param freeMarkAt Offset of an int32 that is {@link freeMark} in free cells and never in records.
+   * @param freeFlagAt Offset of an int32 that is {@link freeFlag} in free cells and never in records.
    */
-  constructor(mover: CellMover, freeMarkAt: number) {
+  constructor(mover: CellMover, freeFlagAt: number) {
     this.#mover = mover;
-    this.#freeMarkAt = freeMarkAt;
+    this.#freeFlagAt = freeFlagAt;
   }
 
   /** Bytes of all pages. */
@@ -133,7 +133,7 @@ export class CellPages {
     const at = this.offsetOf(address);
     const view = this.#views[page];
     view.setInt32(at, this.#pageFree[page], true);
-    view.setInt32(at + this.#freeMarkAt, freeMark, true);
+    view.setInt32(at + this.#freeFlagAt, freeFlag, true);
     this.#pageFree[page] = (address & cellMask) + 1;
     this.#pageUsed[page]--;
     sizeClass.used--;
@@ -190,7 +190,7 @@ export class CellPages {
     for (let cell = 0; this.#pageUsed[page] > 0; cell++) {
       assert(cell < fresh, "a page's count of live cells is right");
       const at = cell * cellBytes;
-      if (this.#views[page].getInt32(at + this.#freeMarkAt, true) === freeMark) continue;
+      if (this.#views[page].getInt32(at + this.#freeFlagAt, true) === freeFlag) continue;
       const to = this.#take(sizeClass);
       const target = this.#bytes[to >>> cellBits];
       target.set(this.#bytes[page].subarray(at, at + cellBytes), (to & cellMask) * cellBytes);
@@ -262,7 +262,7 @@ export class CellPages {
 }
 
 /** Marks a free cell; see the constructor of {@link CellPages}. */
-const freeMark = -0x80000000;
+const freeFlag = -0x80000000;
 
 const ownPage = -1;
 const noBytes = new Uint8Array(0);

@@ -4,24 +4,24 @@ import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
 /** Most znodes that wait to be hashed. To hash them all takes less than a millisecond. */
-const markedMax = 2048;
+const staleMax = 2048;
 const initialWords = 8;
 
 /**
- * The digest of a tree. A change only marks the znode, and marked znodes are hashed when the digest is read.
+ * The digest of a tree. A changed znode is only noted as stale, and is hashed when the digest is read.
  * So one that was set many times in between is hashed once. To compute the digest after each txn would take
  * 13 % of the CPU time of a write.
  */
 export class TreeDigest {
   readonly #store: ZnodeStore;
   readonly #sum = new DigestSum();
-  /** What each znode adds to the sum; 0 while it is marked. */
+  /** What each znode adds to the sum; 0 while it is stale. */
   readonly #crcs = new ZnodeNumbers();
-  /** A bit for each znode, set if it is marked. */
-  #marks = new Int32Array(initialWords);
-  /** All marked znodes. Some may have been unmarked since. */
-  readonly #marked = new Int32Array(markedMax);
-  #markedCount = 0;
+  /** A bit for each znode, set if it is stale. */
+  #staleBits = new Int32Array(initialWords);
+  /** All stale znodes. Some may have been hashed or removed since. */
+  readonly #stale = new Int32Array(staleMax);
+  #staleCount = 0;
 
   constructor(store: ZnodeStore) {
     this.#store = store;
@@ -47,19 +47,19 @@ export class TreeDigest {
 
   /** @returns What a znode adds to the digest: a CRC32, as an int32. */
   of(ref: ZnodeRef): number {
-    if (this.#isMarked(ref)) this.#count(ref);
+    if (this.#isStale(ref)) this.#count(ref);
     return this.#crcs.of(ref);
   }
 
   /** A znode is new, or has changed. */
   onChanged(ref: ZnodeRef): void {
-    if (this.#isMarked(ref)) return;
-    if (this.#markedCount === markedMax) this.#update();
+    if (this.#isStale(ref)) return;
+    if (this.#staleCount === staleMax) this.#update();
     this.#subtract(ref);
     const word = ref >>> 5;
-    if (word >= this.#marks.length) this.#marks = grown(this.#marks, word);
-    this.#marks[word] |= 1 << (ref & 31);
-    this.#marked[this.#markedCount++] = ref;
+    if (word >= this.#staleBits.length) this.#staleBits = grown(this.#staleBits, word);
+    this.#staleBits[word] |= 1 << (ref & 31);
+    this.#stale[this.#staleCount++] = ref;
   }
 
   /** A znode of a snapshot is new. @param crc What it adds. */
@@ -75,19 +75,19 @@ export class TreeDigest {
 
   /** Must be called before a znode is removed from the store, which reuses its number. */
   onRemove(ref: ZnodeRef): void {
-    this.#marks[ref >>> 5] &= ~(1 << (ref & 31));
+    this.#staleBits[ref >>> 5] &= ~(1 << (ref & 31));
     this.#subtract(ref);
   }
 
   clear(): void {
     this.#sum.set(0, 0);
     this.#crcs.clear();
-    this.#marks = new Int32Array(initialWords);
-    this.#markedCount = 0;
+    this.#staleBits = new Int32Array(initialWords);
+    this.#staleCount = 0;
   }
 
-  #isMarked(ref: ZnodeRef): boolean {
-    return (this.#marks[ref >>> 5] & (1 << (ref & 31))) !== 0;
+  #isStale(ref: ZnodeRef): boolean {
+    return (this.#staleBits[ref >>> 5] & (1 << (ref & 31))) !== 0;
   }
 
   #subtract(ref: ZnodeRef): void {
@@ -96,16 +96,16 @@ export class TreeDigest {
   }
 
   #update(): void {
-    for (let index = 0; index < this.#markedCount; index++) {
-      const ref = this.#marked[index];
-      if (this.#isMarked(ref)) this.#count(ref);
+    for (let index = 0; index < this.#staleCount; index++) {
+      const ref = this.#stale[index];
+      if (this.#isStale(ref)) this.#count(ref);
     }
-    this.#markedCount = 0;
+    this.#staleCount = 0;
   }
 
   #count(ref: ZnodeRef): void {
     const crc = this.#store.digestOf(ref);
-    this.#marks[ref >>> 5] &= ~(1 << (ref & 31));
+    this.#staleBits[ref >>> 5] &= ~(1 << (ref & 31));
     this.#crcs.set(ref, crc);
     this.#sum.add(crc);
   }

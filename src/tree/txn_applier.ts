@@ -19,7 +19,7 @@ const textEncoder = new TextEncoder();
 /** Offset of the zxid in a txn. Its time follows. */
 const zxidOffset = 12;
 /** Makes an ephemeralOwner a TTL: its highest byte is 0xff. */
-const ttlMark = -0x100000000000000n;
+const ttlBits = -0x100000000000000n;
 
 /**
  * Applies txns to the tree: those that a quorum committed, and those of the log in replay.
@@ -202,7 +202,7 @@ export class TxnApplier {
     } else {
       parentCversion = reader.int();
       // EphemeralType.TTL.toEphemeralOwner. The leader has checked the time to live.
-      owner = type === OpCode.createTTL ? reader.long() | ttlMark : containerOwner;
+      owner = type === OpCode.createTTL ? reader.long() | ttlBits : containerOwner;
     }
 
     const store = this.#store;

@@ -19,10 +19,10 @@ test("a follower applies committed txns for 10 ms per event-loop turn, and answe
   };
   // All writes are to be committed together.
   hub.flow.bulk.admits = () => true;
-  const mustYield = hub.mustYield.bind(hub);
+  const mustPause = hub.mustPause.bind(hub);
   let pauses = 0;
-  hub.mustYield = (sinceMs) => {
-    const isOver = mustYield(sinceMs);
+  hub.mustPause = (sinceMs) => {
+    const isOver = mustPause(sinceMs);
     if (isOver) pauses++;
     return isOver;
   };
