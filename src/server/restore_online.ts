@@ -20,7 +20,7 @@ export interface OnlineRestore {
 /**
  * Receives a snapshot, checks it, and makes it the first state of a new epoch.
  *
- * @returns The history of the tree, for `replaceData`.
+ * @returns The history of the tree, for `replacingData`.
  * @throws {RestoreError} If the snapshot is not complete and exact, or cannot be written to disk.
  */
 export async function readUploaded(

@@ -166,7 +166,15 @@ export class ServerCore {
 
   /** Loads the state from the disk. @throws {RecoveryError | CorruptLogError | DiskError} */
   load(beforeFirstSnapshot?: () => void): Recovered {
-    const recovered = this.database.load(beforeFirstSnapshot);
+    return this.#onLoaded(this.database.load(beforeFirstSnapshot));
+  }
+
+  /** See {@link Database.loadLater}. */
+  loadLater(): Recovered {
+    return this.#onLoaded(this.database.loadLater());
+  }
+
+  #onLoaded(recovered: Recovered): Recovered {
     // Recovery has decided what they mean.
     this.findsDigestMismatch();
     recordStart(recovered, this.metrics, this.world.logger);
@@ -240,6 +248,14 @@ export class ServerCore {
     this.closePorts();
     this.database.close();
     this.hub.stop();
+  }
+
+  /** Like {@link stop}, without blocking, before other data replaces the files. */
+  abandon(): Promise<void> {
+    this.closePorts();
+    this.hub.becomeIdle({ reason: "the data is replaced" });
+    this.hub.stop();
+    return new Promise((resolve) => this.database.abandon(resolve));
   }
 }
 

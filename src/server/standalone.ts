@@ -1,15 +1,17 @@
 import { RestoreError } from "../admin/http/restore_command.ts";
 import type { AdminServiceParts } from "../admin/http/admin_service.ts";
-import { diskErrorOf } from "../base/disk.ts";
+import { DiskError } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { ServerMode } from "../admin/status_view.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { epochOf, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import { Majority } from "../quorum/majority.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
+import type { Recovered } from "../storage/database.ts";
+import { runAsync } from "../storage/disk_work.ts";
 import { orphansOf } from "../storage/recovery/recovery.ts";
 import { movedName } from "../storage/recovery/moved_files.ts";
-import { findOldData, replaceData } from "../storage/recovery/restore.ts";
+import { findOldData, type NewData, replacingData } from "../storage/recovery/restore.ts";
 import { CommitTracker } from "../consensus/commit_tracker.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
 import { adminPartsOf } from "./admin_parts.ts";
@@ -31,13 +33,15 @@ export class StandaloneServer implements RunningServer {
   #core: ServerCore;
   #stopped = false;
   #isRestoring = false;
+  /** Set while a restore replaces the files and starts the server again. Never rejects. */
+  #replacement: Promise<unknown> | null = null;
 
   /** @throws {RecoveryError | CorruptLogError | DiskError} */
   constructor(config: ServerConfig, world: ServerEnvironment, dirs: DataDirs) {
     this.#config = config;
     this.#world = world;
     this.#dirs = dirs;
-    this.#core = this.#load();
+    this.#core = this.#lead((core) => core.load());
   }
 
   get failed(): Promise<Error> {
@@ -62,14 +66,14 @@ export class StandaloneServer implements RunningServer {
     return this.#core.ports.listen(this.#config.client);
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
+    if (this.#replacement !== null) await this.#replacement;
     if (!this.#stopped) this.#core.stop();
     this.#stopped = true;
-    return Promise.resolve();
   }
 
   /** Loads the state from disk and begins to lead. */
-  #load(): ServerCore {
+  #lead(load: (core: ServerCore) => Recovered): ServerCore {
     const config = this.#config, world = this.#world;
     const serverId = config.serverId ?? standaloneId;
     const core: ServerCore = new ServerCore({
@@ -82,7 +86,7 @@ export class StandaloneServer implements RunningServer {
         this.#failed.resolve(error);
       },
     });
-    const recovered = core.load();
+    const recovered = load(core);
     core.database.beginServing();
     const { hub, tree } = core;
     hub.clients.load();
@@ -123,28 +127,37 @@ export class StandaloneServer implements RunningServer {
     if (this.#isRestoring) throw new RestoreError("another restore has not finished");
     this.#isRestoring = true;
     try {
-      const { clock, disk, logger } = this.#world;
+      const { clock, disk } = this.#world;
       const [dirs, tree, wallMs] = [this.#dirs, this.#core.makeTree(), clock.wallMs()];
       const history = await readUploaded({ disk, dirs, tree, wallMs }, snapshot);
       if (this.#stopped) throw new RestoreError("the server stops");
-      const { port } = this;
-      this.#core.stop();
-      const failure = diskErrorOf(() => {
-        const aside = movedName("before", wallMs);
-        replaceData(disk, { dirs, tree, history, old: findOldData(disk, dirs), aside });
-        logger.warn(
-          "All data was replaced by a snapshot; the old files were moved to a directory beside it",
-          {
-            zxid: `0x${zxidToHex(tree.lastProcessedZxid)}`,
-            znodes: tree.store.size,
-          },
-        );
-      });
-      await this.#reopen(port);
-      if (failure !== null) throw new RestoreError(`cannot use ${failure.path}: ${failure.reason}`);
+      const replacement = this.#replace({ dirs, tree, history, aside: movedName("before", wallMs) });
+      this.#replacement = replacement.catch(() => {});
+      await replacement;
       return tree.lastProcessedZxid;
     } finally {
       this.#isRestoring = false;
+      this.#replacement = null;
+    }
+  }
+
+  /** No fsync blocks, so the HTTP ports answer meanwhile. @throws {RestoreError} */
+  async #replace(data: Omit<NewData, "old">): Promise<void> {
+    const { disk, logger } = this.#world;
+    const { port } = this;
+    await this.#core.abandon();
+    try {
+      await runAsync(replacingData(disk, { ...data, old: findOldData(disk, data.dirs) }));
+      logger.warn("All data was replaced by a snapshot; the old files were moved to a directory beside it", {
+        zxid: `0x${zxidToHex(data.tree.lastProcessedZxid)}`,
+        znodes: data.tree.store.size,
+      });
+    } catch (error) {
+      throw error instanceof DiskError
+        ? new RestoreError(`cannot use ${error.path}: ${error.reason}`)
+        : error;
+    } finally {
+      await this.#reopen(port);
     }
   }
 
@@ -152,7 +165,7 @@ export class StandaloneServer implements RunningServer {
   async #reopen(port: number | undefined): Promise<void> {
     const { client } = this.#config;
     try {
-      this.#core = this.#load();
+      this.#core = this.#lead((core) => core.loadLater());
       await this.#core.ports.listen(client && { ...client, port: port ?? client.port });
     } catch (error) {
       this.#failed.resolve(error as Error);

@@ -408,18 +408,24 @@ export class Database {
     this.committedLog.appendKept(entry);
   }
 
-  /**
-   * Loads the tree from disk again. The log is busy until all that was read is durable.
-   *
-   * @throws {RecoveryError | CorruptLogError | DiskError}
-   */
+  /** Loads the tree from disk again, as {@link loadLater} does. */
   reload(): void {
     this.#releaseFiles();
     this.hasLostTxns = false;
+    this.loadLater();
+  }
+
+  /**
+   * Loads the tree without blocking for an fsync. The log is busy until all that was read is durable.
+   *
+   * @throws {RecoveryError | CorruptLogError | DiskError}
+   */
+  loadLater(): Recovered {
     const recovered = this.#read();
     this.#addStep(this.#makingDurable(recovered), (error) => {
       if (error instanceof DiskError) this.#user.onFatal(error);
     });
+    return recovered;
   }
 
   /** Runs work in its place among the txns and epochs. A disk error before it is its error, too. */
@@ -606,6 +612,21 @@ export class Database {
     this.endServing();
     if (!this.log.hasFailed) this.#noteEnd();
     this.#record.close();
+  }
+
+  /**
+   * Like {@link close}, without blocking. It does not note the end of the log: other data will replace it.
+   */
+  abandon(done: () => void): void {
+    this.log.add({
+      onEnd: () =>
+        this.#parts.clock.endOfTurn(() => {
+          this.#stopSnapshots();
+          this.log.close();
+          this.#record.abandon();
+          done();
+        }),
+    });
   }
 
   #noteEnd(): void {

@@ -56,6 +56,13 @@ export function runLater<Result>(work: DiskWork<Result>, done: WorkDone<Result>)
   goOn(null);
 }
 
+/** {@link runLater} as a promise. @throws {StorageError} */
+export function runAsync<Result>(work: DiskWork<Result>): Promise<Result> {
+  return new Promise((resolve, reject) =>
+    runLater(work, (error, result) => error === null ? resolve(result!) : reject(error))
+  );
+}
+
 function isStorageError(error: unknown): error is StorageError {
   return error instanceof DiskError || error instanceof RecoveryError || error instanceof CorruptLogError;
 }

@@ -296,12 +296,17 @@ export class DataRecord {
     if (zxid > this.stored.committed) this.stored = { ...this.stored, committed: zxid };
   }
 
-  /** The server stops. */
-  close(): void {
+  /** Writes nothing more. */
+  abandon(): void {
     this.#timer?.cancel();
     this.#timer = null;
     this.#copying = null;
     this.#dropStagedEpochs();
+  }
+
+  /** The server stops. */
+  close(): void {
+    this.abandon();
     const isAhead = this.#planned.splice(0).length > 0;
     if (isAhead || (this.stored.isStopped && this.stored === this.#written)) return;
     this.#write(this.stored.committed <= this.#loggedZxid);

@@ -9,7 +9,7 @@ import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { beginAnew } from "../snapshots/backup.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { runNow } from "../disk_work.ts";
+import { type DiskWork, namesIn, runNow } from "../disk_work.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
 import {
@@ -106,7 +106,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   return withEntries(before.history, [entry]);
 }
 
-/** What {@link replaceData} writes. */
+/** What {@link replacingData} writes. */
 export interface NewData {
   readonly dirs: DataDirs;
   /** After {@link decide}. */
@@ -126,17 +126,29 @@ export interface NewData {
  * @returns The directories with the old files.
  * @throws {DiskError}
  */
-export function replaceData(disk: Disk, { dirs, tree, history, old, aside }: NewData): string[] {
+export function* replacingData(disk: Disk, { dirs, tree, history, old, aside }: NewData): DiskWork<string[]> {
   assert(history.at(-1)?.decision?.begins === tree.lastProcessedZxid, "new data begins with a decision");
   assert(epochOf(tree.lastProcessedZxid) > old.epoch, "new data is newer than all old files");
   const directory = dirs.snapshots;
   disk.makeDirectory(directory);
-  disk.fsyncDirectory(parentOf(directory));
+  yield namesIn(disk, parentOf(directory));
   if (old.files.length === 0) removeLeftovers(disk, dirs);
-  SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+  yield* SnapshotWriter.writingAtOnce({
+    disk,
+    directory,
+    tree,
+    compression: "none",
+    packer: null,
+    withLastZxid: true,
+  });
   const moved = new MovedFiles(disk, aside);
-  for (const path of old.files) runNow(moved.moving(path));
-  if (disk.exists(dirs.logs)) disk.fsyncDirectory(dirs.logs);
-  runNow(writingHistory(disk, directory, { history, committed: tree.lastProcessedZxid, isStopped: true }));
+  for (const path of old.files) yield* moved.moving(path);
+  if (disk.exists(dirs.logs)) yield namesIn(disk, dirs.logs);
+  yield* writingHistory(disk, directory, { history, committed: tree.lastProcessedZxid, isStopped: true });
   return moved.directories;
+}
+
+/** {@link replacingData}, blocking. @throws {DiskError} */
+export function replaceData(disk: Disk, data: NewData): string[] {
+  return runNow(replacingData(disk, data));
 }
