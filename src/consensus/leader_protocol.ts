@@ -293,14 +293,17 @@ export class LeaderProtocol {
     if (this.#isOver) return;
     for (const learner of this.#learners.all()) this.#checkSilence(learner, nowMs);
     if (this.#needsAnotherEpoch) {
-      return this.#stepDown(
+      return this.#giveUp(
         `too few acks of epoch ${this.epoch} count: a follower may have accepted it before`,
       );
     }
     if (nowMs >= this.#pingMs) this.#pingAll(nowMs, ownZxid);
     if (nowMs < this.#dueMs) return;
-    if (this.#phase === "broadcast") this.checkQuorum(nowMs);
-    else this.#giveUp();
+    if (this.#phase === "broadcast") return this.checkQuorum(nowMs);
+    const step = { epoch: "to connect", history: "to accept the epoch", newLeader: "to be synchronized" };
+    this.#giveUp(
+      `no quorum within initLimit, ${this.#initMs} ms: it waited for followers ${step[this.#phase]}`,
+    );
   }
 
   /**
@@ -361,21 +364,15 @@ export class LeaderProtocol {
     this.#stepDown(`only the servers ${left} are left, which is no quorum`);
   }
 
-  #giveUp(): void {
+  /**
+   * Too few voters have followed. If others were too far ahead, the next leadership begins nearer to them.
+   */
+  #giveUp(reason: string): void {
     const { votersAhead, newestAhead } = this.#choice;
-    if (this.#phase === "epoch" && votersAhead.size > 0) {
-      this.#acceptUpTo(newestAhead);
-      const servers = [...votersAhead].join(", ");
-      return this.#stepDown(`the servers ${servers} have accepted later epochs, up to ${newestAhead}`);
-    }
-    const step = {
-      epoch: "to connect",
-      history: "to accept the epoch",
-      newLeader: "to be synchronized",
-      broadcast: "",
-    };
+    if (votersAhead.size === 0) return this.#stepDown(reason);
+    this.#acceptUpTo(newestAhead);
     this.#stepDown(
-      `no quorum within initLimit, ${this.#initMs} ms: it waited for followers ${step[this.#phase]}`,
+      `the servers ${[...votersAhead].join(", ")} have accepted later epochs, up to ${newestAhead}`,
     );
   }
 

@@ -97,6 +97,12 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     [["stop", 2], ["replace", 3], ["stop", 1], ["kill", 3], ["wipe", 2]],
     [3, 2, 1],
   ],
+  [
+    "a leader reaches the epoch of a repaired server if the third one is empty",
+    "run",
+    [["wipe", 1], ["damage", 2], ["repair", 2]],
+    null,
+  ],
 ];
 
 test.each(failed)("%s", (_what, first, steps, order) => {
