@@ -253,7 +253,6 @@ export class ServerCore {
   /** Like {@link stop}, without blocking, before other data replaces the files. */
   abandon(): Promise<void> {
     this.closePorts();
-    this.hub.becomeIdle({ reason: "the data is replaced" });
     this.hub.stop();
     return new Promise((resolve) => this.database.abandon(resolve));
   }

@@ -243,6 +243,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       connection.flush();
     }
     this.#pendingHandshakes.end();
+    this.#role = this.clients.role = null;
   }
 
   onConnectRequest(connection: Connection, request: ConnectRequest): void {
