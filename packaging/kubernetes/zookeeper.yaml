@@ -25,7 +25,7 @@ spec:
     - { name: election, port: 3888 }
     - { name: metrics, port: 7000 }
 ---
-# Nodes may be drained while two of three servers run.
+# A drain of Kubernetes nodes stops at most one server at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -69,7 +69,7 @@ spec:
       containers:
         - name: zookeeper
           image: zoon
-          # Without a tag, Kubernetes would fetch it from a registry even if the machine has it.
+          # By default Kubernetes always pulls an image without a tag, even if the machine has it.
           imagePullPolicy: IfNotPresent
           env:
             - name: ZOO_MY_ID
@@ -92,7 +92,7 @@ spec:
             - { name: quorum, containerPort: 2888 }
             - { name: election, containerPort: 3888 }
             - { name: metrics, containerPort: 7000 }
-          # Loading a large database takes time: 20 minutes at most.
+          # Allows 20 minutes to load a large database.
           startupProbe:
             exec: { command: [zoon, health] }
             periodSeconds: 2
