@@ -5,6 +5,8 @@ import { selfCommand } from "../kit/self.ts";
 import { findUser } from "../kit/process/system_users.ts";
 import type { ImagePaths } from "./variables.ts";
 
+const imageUser = "zookeeper";
+
 /**
  * Gives the directories of a container that was started as root to the user `$ZOO_USER`, and starts this
  * program again as that user. So a new volume, which belongs to root, can be used. Returns if there is
@@ -13,9 +15,12 @@ import type { ImagePaths } from "./variables.ts";
  * @throws {CliError} If there is no such user, or root may not become another user.
  */
 export function continueAsOwnUser({ confDir, dataDir, dataLogDir }: ImagePaths): void {
-  const name = process.env.ZOO_USER ?? "";
-  if (process.getuid?.() !== 0 || name === "" || name === "root") return;
+  const given = process.env.ZOO_USER;
+  if (process.getuid?.() !== 0 || given === undefined || given === "root") return;
+  // An empty variable hides the one that the image sets. That must not leave the server running as root.
+  const name = given || imageUser;
   const user = findUser((each) => each.name === name);
+  if (user === undefined && given === "") return;
   if (user === undefined) throw wrongUsage(`ZOO_USER: /etc/passwd has no user "${name}"`);
   const { uid, gid, home } = user;
   // A mounted zoo.cfg keeps its owner. If there is none, the server's user must be able to write one.

@@ -1,6 +1,14 @@
 /** `zoon container`: what a start with wrong variables leaves for the next one. */
 import { spawnSync } from "node:child_process";
-import { chmodSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { zoonBinary } from "../interop/apache_server.ts";
@@ -52,16 +60,18 @@ test("an id that differs from the volume's myid stops a member of an ensemble", 
   expect(status).toBe(2);
 });
 
-test.skipIf(process.getuid?.() !== 0)(
-  "a volume that belongs to root is given to the image's user",
-  async () => {
+const hasImageUser = existsSync("/etc/passwd") && /^zookeeper:/m.test(readFileSync("/etc/passwd", "utf8"));
+
+test.skipIf(process.getuid?.() !== 0).each(hasImageUser ? ["nobody", ""] : ["nobody"])(
+  "a volume that belongs to root is given to the image's user, with ZOO_USER=%s",
+  async (name) => {
     const root = `${freshPath()}-volumes`;
     mkdirSync(join(root, "data", "version-2"), { recursive: true });
     // The test's own directory is closed to other users.
     chmodSync(dirname(root), 0o755);
     const run = runZoon(["container"], {
       env: {
-        ZOO_USER: "nobody",
+        ZOO_USER: name,
         ZOO_CONF_DIR: join(root, "conf"),
         ZOO_DATA_DIR: join(root, "data"),
         ZOO_PORT_NUMBER: "0",
@@ -69,11 +79,11 @@ test.skipIf(process.getuid?.() !== 0)(
       },
     });
     await run.line(readyPattern);
-    const nobody = statSync(join(root, "data")).uid;
-    expect(nobody).not.toBe(0);
-    expect(statSync(join(root, "data", "version-2")).uid).toBe(nobody);
+    const { uid } = statSync(join(root, "data"));
+    expect(uid).not.toBe(0);
+    expect(statSync(join(root, "data", "version-2")).uid).toBe(uid);
     expect(readFileSync(`/proc/${run.child.pid}/status`, "utf8")).toContain(
-      `Uid:\t${nobody}\t${nobody}\t${nobody}`,
+      `Uid:\t${uid}\t${uid}\t${uid}`,
     );
     expect((await run.stop()).code).toBe(0);
   },
