@@ -70,7 +70,7 @@ const serverChecks: readonly ServerCheck[] = [
     refused.length === 0 ? undefined : {
       severity: "note",
       seen: `may not answer ${refused.join(", ")}, so part of this examination is missing`,
-      advice: `4lw.commands.whitelist=srvr,conf,mntr,cons,hash`,
+      advice: `add ${refused.join(",")} to 4lw.commands.whitelist`,
     },
   ({ figures }) => {
     const code = figures?.get("disk_error_code");
