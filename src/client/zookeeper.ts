@@ -50,16 +50,15 @@ export interface ZooKeeper extends AsyncDisposable {
   /** The granted timeout in ms; before the first session the requested one. */
   readonly sessionTimeoutMs: number;
   /**
-   * The session cannot expire before this time, even if no server can be reached. In ms of the client's
+   * Estimates when the session would expire if the connection were lost now. In ms of the client's
    * monotonic clock (`performance.now()`); -Infinity without a session.
    *
    * It is the time at which the newest answered request was sent, plus the session timeout. Replies to
    * requests and pings extend it, so read it again before you stop work. To allow for clock drift, stop a
    * twentieth of the session timeout earlier.
    *
-   * One case is not covered: a follower that has lost its leader sends replies for up to `syncLimit` ticks
-   * (default: 10 s), and the leader may end the session meanwhile. The locks of `zoon/recipes` have a shorter
-   * lease that covers this, too.
+   * The session can expire earlier if the server has lost its leader and still replies: Zoon does so for up
+   * to 30 % of the session timeout, Apache for `syncLimit` ticks. The locks of `zoon/recipes` allow for that.
    */
   readonly leaseEndMs: number;
   /** The newest zxid in any reply. */
