@@ -76,14 +76,19 @@ export class LifeSigns {
   }
 }
 
-/** Connects, and sends nothing. @returns The first address that takes the connection; null for none. */
+/**
+ * Connects, sends nothing, and closes. It does not reset the connection: with TLS the other server would log
+ * that as a failed handshake.
+ *
+ * @returns The first address that takes the connection; null for none.
+ */
 export function firstOpen(
   network: Pick<Network, "dial">,
   addresses: readonly { readonly host: string; readonly port: number }[],
   timeoutMs: number,
 ): Promise<string | null> {
   const dials = addresses.map(({ host, port }) =>
-    network.dial(host, port, timeoutMs, () => ignoringEvents).then((socket) => socket.destroy(), (error) => {
+    network.dial(host, port, timeoutMs, () => ignoringEvents).then((socket) => socket.end(), (error) => {
       // Release 0.2 resets the connection at once.
       if (!String(error).includes("ECONNRESET")) throw error;
     }).then(() => hostAndPort(host, port))

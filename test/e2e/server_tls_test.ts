@@ -1,21 +1,19 @@
-/**
- * An ensemble whose servers begin to speak TLS to each other, as docs/guide/security.md tells it, while a
- * client writes.
- */
+/** Ensembles whose servers speak TLS to each other, or begin to, as docs/guide/security.md tells it. */
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect, ConnectionLossError } from "../../mod.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
+import { othersThan } from "../kit/leader_faults.ts";
+import { until } from "../wire/until.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
+const stores = {
+  "ssl.quorum.keyStore.location": store("plain.pem"),
+  "ssl.quorum.trustStore.location": store("ca.pem"),
+};
 
 test("three rolling restarts turn TLS on, and no write is lost", async () => {
-  await using ensemble = await createEnsemble(alike("zoon"), {
-    cfg: {
-      "ssl.quorum.keyStore.location": store("plain.pem"),
-      "ssl.quorum.trustStore.location": store("ca.pem"),
-    },
-  });
+  await using ensemble = await createEnsemble(alike("zoon"), { cfg: stores });
   await ensemble.start();
   await using client = await connect(ensemble.connectString);
   await client.create("/writes");
@@ -52,4 +50,15 @@ test("three rolling restarts turn TLS on, and no write is lost", async () => {
       /TLS connection of another server refused|speaks TLS/,
     );
   }
+}, 60_000);
+
+test("a hand-over tries the successor's port, which is no failed handshake", async () => {
+  await using ensemble = await createEnsemble(alike("zoon"), { cfg: { ...stores, sslQuorum: "true" } });
+  await ensemble.start();
+  const leader = await ensemble.settled();
+  const successor = await until("another leader", async () => {
+    await leader.word("ydld");
+    return await ensemble.leader(othersThan(ensemble, leader));
+  });
+  expect(await successor.word("mntr")).toContain("zk_refused_peers_tls\t0\n");
 }, 60_000);
