@@ -119,7 +119,8 @@ export class HandOver {
     const [id] = followers.successors.map(({ id }) => id).filter((id) => id === (to ?? id))
       .sort((one, other) => lastFailedMs(one) - lastFailedMs(other));
     if (id === undefined) {
-      return "no follower can take over now. It must be up to date and keep up, and a quorum must run Zoon 0.2 or later";
+      const who = to === undefined ? "no follower can" : `server ${to} cannot`;
+      return `${who} take over now. It must be up to date and keep up, and a quorum must run Zoon 0.2 or later`;
     }
     this.#begin(followers, id, reason);
     return null;

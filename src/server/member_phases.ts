@@ -390,7 +390,11 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   // The end, and the way back to an election.
 
   onLeadershipEnded(reason: string): void {
-    this.scheduleEnd(reason);
+    // At the end of a hand-over the followers leave, which is no loss of the quorum.
+    const successor = this.designated?.leader ?? this.parts.self;
+    this.scheduleEnd(
+      successor === this.parts.self ? reason : `the leadership is handed over to server ${successor}`,
+    );
   }
 
   protected leave(participation: Participation<LeaderPeer | FollowerPeer>, reason: string): void {

@@ -49,6 +49,28 @@ const leadershipByWord: Scenario = {
   },
 };
 
+const quickFollowers: Scenario = {
+  name: "hand-over-with-quick-followers",
+  summary:
+    "All followers leave before the old leader has ended. Its log names the hand-over, not a lost quorum",
+  run(trace) {
+    const stage = new Stage({ trace, ...usualTimes, latencyMs: 0.1 }).start().pass(500);
+    const reasons: string[] = [];
+    stage.ensemble.listeners.push({
+      onLog: (_server, _level, message, { reason }) => {
+        if (message === "No longer leading") reasons.push(String(reason));
+      },
+    });
+    // The leader checks its quorum with each beat, so the word comes at every moment between two of them.
+    for (let round = 0; round < 125; round++) {
+      stage.ensemble.sendWord(stage.leader, "ydld");
+      stage.until("the leadership to end", () => reasons.length > round).pass(20 + round);
+      stage.expect(reasons[round].includes("handed over"), `the leader has logged: ${reasons[round]}`);
+    }
+    stage.settle();
+  },
+};
+
 const frozenSuccessor: Scenario = {
   name: "frozen-successor",
   summary: "ydld passes over a follower that has fallen silent",
@@ -97,6 +119,7 @@ const preferredLeader: Scenario = {
 export const handOvers: readonly Scenario[] = [
   stoppingLeader,
   leadershipByWord,
+  quickFollowers,
   frozenSuccessor,
   preferredLeader,
 ];
