@@ -73,7 +73,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The process of {{ $labels.instance }} stood still"
-          description: "Look for a used-up CPU quota, swapping or a paused machine. Its log says for how long."
+          description: "Look for a used-up CPU quota, swapping, a paused machine, or a disk that blocks writes. Its log says for how long."
 
       - alert: ZooKeeperFollowerCouldNotLead
         expr: zoon_blocked_quorum_ports > 0
@@ -121,8 +121,9 @@ groups:
           summary: "{{ $labels.path }} has {{ $value | humanize }} sequence numbers left; then sequential creates below it fail"
           description: "Delete the znode while it has no children and create it again, or let its clients use another path."
 
+      # A hand-over needs no election, so only unavailable_time counts it.
       - alert: ZooKeeperManyElections
-        expr: increase(looking_count[1h]) > 5
+        expr: increase(looking_count[1h]) > 5 or increase(unavailable_time_count[1h]) > 5
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has lost its leader {{ printf \"%.0f\" $value }} times in an hour"

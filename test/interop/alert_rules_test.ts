@@ -75,6 +75,13 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
     },
     ["DataDiffers a", "ManyElections a", "ConnectionsRefused a"],
   ],
+  "the leadership is handed over again and again, or in one rolling restart": [
+    {
+      a: [{ ...leader, looking_count: 1, unavailable_time_count: "1+1x15" }],
+      b: [{ ...leader, looking_count: 1, unavailable_time_count: "1x5 2 3 1 2x6" }],
+    },
+    ["ManyElections a"],
+  ],
   "the tree is nearly full, is full, or has no limit": [
     {
       a: [{ ...leader, zoon_tree_bytes: 80, zoon_max_tree_bytes: 100, zoon_tree_full_refused_writes: 7 }],
