@@ -203,9 +203,9 @@ export class Waiting {
             path(`${parentOf(directory)}/${kept}`, `DATADIR/${kept}`)
           }`
         );
-        return `to keep the data of the others, stop ${where}, ${
+        return `to give up the data of ${where} and use that of the others, stop ${where}, ${
           run([...new Set(moves)].join(" && "))
-        }, and start it. To keep its data instead, save it with zoon backup save, and restore that on all servers`;
+        }, and start it. To keep that data instead, save it with zoon backup save, and restore that on all servers`;
       }
     }
   }
