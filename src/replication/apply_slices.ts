@@ -49,6 +49,6 @@ export class ApplySlices {
     this.#eventCount = eventCount;
     if (this.#work < workPerClockRead) return;
     this.#work = 0;
-    this.isPaused = this.#host.mustPause(this.#beganMs ??= this.#host.turn.nowMs);
+    this.isPaused = this.#host.mustStopApplying(this.#beganMs ??= this.#host.turn.nowMs);
   }
 }

@@ -309,7 +309,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
    *
    * @param sinceMs When the first of these txns was applied.
    */
-  mustPause(sinceMs: number): boolean {
+  mustStopApplying(sinceMs: number): boolean {
     // Without a role no onTurnEnd() would follow.
     if (this.#role === null) return false;
     this.turn.begin();

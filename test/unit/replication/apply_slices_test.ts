@@ -19,10 +19,10 @@ test("a follower applies committed txns for 10 ms per event-loop turn, and answe
   };
   // All writes are to be committed together.
   hub.flow.bulk.admits = () => true;
-  const mustPause = hub.mustPause.bind(hub);
+  const mustStopApplying = hub.mustStopApplying.bind(hub);
   let pauses = 0;
-  hub.mustPause = (sinceMs) => {
-    const isOver = mustPause(sinceMs);
+  hub.mustStopApplying = (sinceMs) => {
+    const isOver = mustStopApplying(sinceMs);
     if (isOver) pauses++;
     return isOver;
   };

@@ -154,7 +154,7 @@ describe("a sync", () => {
     const first = desk.propose(large("/a"));
     const second = desk.propose(create("/b"));
     // Applying is paused after the first txn, as after long work.
-    desk.bench.hub.mustPause = () => true;
+    desk.bench.hub.mustStopApplying = () => true;
     desk.role.onCommit(first);
     desk.role.onCommit(second);
     desk.role.onSynced();
