@@ -82,6 +82,7 @@ export class ServerCore {
   readonly #refusals: LimitedLog;
   #housekeeping: Housekeeping | null = null;
   #knownMismatches = 0;
+  #isAbandoned = false;
 
   constructor(options: ServerCoreOptions) {
     this.#options = options;
@@ -245,6 +246,8 @@ export class ServerCore {
 
   /** Fsyncs the log, and drops the clients. */
   stop(): void {
+    // The files are no longer its own.
+    if (this.#isAbandoned) return;
     this.closePorts();
     this.database.close();
     this.hub.stop();
@@ -252,6 +255,7 @@ export class ServerCore {
 
   /** Like {@link stop}, without blocking, before other data replaces the files. */
   abandon(): Promise<void> {
+    this.#isAbandoned = true;
     this.closePorts();
     this.hub.stop();
     return new Promise((resolve) => this.database.abandon(resolve));

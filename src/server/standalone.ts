@@ -67,7 +67,7 @@ export class StandaloneServer implements RunningServer {
   }
 
   async stop(): Promise<void> {
-    if (this.#replacement !== null) await this.#replacement;
+    if (this.#replacement !== null) await Promise.race([this.#replacement, this.failed]);
     if (!this.#stopped) this.#core.stop();
     this.#stopped = true;
   }

@@ -63,3 +63,15 @@ test("if the new snapshot cannot be written, the server serves its old data agai
   });
   expect(viewOf(server)).toMatchObject({ serving: true, lastZxid: 3 });
 });
+
+test("if the server cannot start again, its stop leaves the new data alone", async () => {
+  const { disk, server, outcome } = await beginRestore();
+  disk.settle();
+  disk.fault = ({ operation }) => operation === "list" ? "EIO" : null;
+  expect(await outcome).toMatchObject({ message: expect.stringContaining("could not start again") });
+  disk.fault = null;
+  const before = disk.files();
+  await server.stop();
+  before.delete("/data/.zoon.lock");
+  expect(disk.files()).toEqual(before);
+});
