@@ -4,18 +4,19 @@
  * ZAB elects the first server in the order of data (data_order.ts). That is safe while each voter has all
  * that it has acknowledged, and all share one history (history.ts). Otherwise a server keeps these rules:
  *
- * 1. It backs no server that lacks a committed txn of its data. Another voter may tell it of the commit.
- * 2. After its start it waits a moment to hear all voters; for ever if it has forgotten its accepted epoch.
- * 3. Without whole data it is no candidate. It backs the best candidate if (a) that has all that it can have
- *    acknowledged, (b) those who may have had more are no quorum, or (c) all are there and none had more.
- * 4. A quorum of empty servers begins anew after 5 s, unless a client or a member has told one of data.
- * 5. It gives way to a voter that has all of its txns, if the order of data would elect the worse of the two.
- * 6. It stays out if a server has led another history: each of the two lacks a committed txn of the other.
- * 7. If the ensemble has gone on without it, it counts no vote for older data, not even for its own.
- * 8. If it cannot lead, it backs only a candidate with all of its txns, and none while its log is behind its
- *    tree. It is a candidate only if the others cannot elect one without it, or have not within 5 s.
+ * 1. It backs no server that lacks a txn which it has, and which it knows or hears to be committed.
+ * 2. At its start it waits up to 1 s to hear all voters; without limit if it has lost its accepted epoch.
+ * 3. If empty or damaged, it is no candidate. It backs the best one if (a) that has all that it may have
+ *    acked, (b) no quorum can have acked more, or (c) all are there and none is known to have had more.
+ * 4. An empty quorum begins anew when all voters are there, or after 5 s if none has heard of earlier data.
+ * 5. It gives way to a voter that has all of its txns, and either more commits or fewer voters against it.
+ * 6. It stays out if it and a present or recent leader each lack a committed txn of the other.
+ * 7. If an ensemble that no longer lists it has gone on, it counts no vote for older data, not even its own.
+ * 8. If sick, it backs only a candidate with all of its txns. It is a candidate only if the others cannot
+ *    elect one without it, or have not within 5 s. While its log is behind its tree, it does not vote at all.
  *
- * With a file named `initialize` an operator says that absent voters do not count in rules 2 to 4.
+ * A txn that an operator's decision covers counts as given up. With a file named `initialize`, a server waits
+ * for absent voters only at its start, and gives up the txns that it cannot read.
  */
 import { assert } from "../base/assert.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
