@@ -313,7 +313,7 @@ export class LeaderProtocol {
   get #needsAnotherEpoch(): boolean {
     if (this.#phase !== "history" || this.isWithoutFollowers) return false;
     const awaited = this.#learners.all().filter((one) => one.isIntroducing && this.#votes(one));
-    return !this.#isQuorum(this.#accepted.union(idsOf(awaited)));
+    return !this.#mayBeginWith(this.#accepted.union(idsOf(awaited)));
   }
 
   #checkSilence(learner: LearnerProgress, nowMs: number): void {
@@ -390,6 +390,18 @@ export class LeaderProtocol {
     return this.#quorums.every((quorum) => quorum.contains(all));
   }
 
+  /**
+   * W2. In a proposed configuration it is enough that the remaining voters are no quorum: then they cannot
+   * have committed anything. A wait for a quorum might never end, because a voter that is being added may
+   * have newer data, and cannot lead.
+   */
+  #mayBeginWith(accepted: ReadonlySet<ServerId>): boolean {
+    const all = new Set(accepted).add(this.#options.self);
+    const [committed, ...proposed] = this.#quorums;
+    return committed.contains(all) &&
+      proposed.every((quorum) => !quorum.contains(new Set(quorum.voters).difference(all)));
+  }
+
   /** Voters that are up to date. */
   get #followers(): LearnerProgress[] {
     return this.#learners.all().filter((one) => one.phase === "broadcast" && this.#votes(one));
@@ -427,7 +439,7 @@ export class LeaderProtocol {
   }
 
   #maybeBeginEpoch(nowMs: number): void {
-    if (this.#phase !== "history" || this.#writing !== null || !this.#isQuorum(this.#accepted)) return;
+    if (this.#phase !== "history" || this.#writing !== null || !this.#mayBeginWith(this.#accepted)) return;
     this.#dueMs = nowMs + this.#initMs;
     this.#writing = "currentEpoch";
     this.#effects.beginEpoch(this.epoch, (nowMs) => {

@@ -9,10 +9,7 @@ export interface LeaderProtocolOptions {
   readonly currentEpoch: number;
   /** Newest zxid in the log. All txns up to it are durable and applied. */
   readonly lastZxid: Zxid;
-  /**
-   * Of the committed configuration, and of the last seen one when that is newer: each step needs a quorum of
-   * each.
-   */
+  /** Of the committed configuration first, then of the last seen one if that is newer. */
   readonly quorums: readonly Quorum[];
   readonly tickMs: number;
   readonly initLimitTicks: number;

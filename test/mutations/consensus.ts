@@ -99,6 +99,13 @@ export const consensus: readonly Mutation[] = [
     noticedBy: ["test/unit/consensus/leader_protocol_test.ts", "seeds"],
   },
   {
+    bug: "a leader cuts off txns that a proposed membership may have committed",
+    file: leader,
+    from: "!quorum.contains(new Set(quorum.voters).difference(all))",
+    to: "quorum.voters.length > 0",
+    noticedBy: ["joiners-may-have-committed", "test/unit/consensus/leader_protocol_test.ts"],
+  },
+  {
     bug: "a leader serves before a quorum has its history",
     file: leader,
     from: `if (this.#phase !== "newLeader" || !this.#isQuorum(this.#synced)) return;`,

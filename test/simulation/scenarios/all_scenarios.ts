@@ -41,6 +41,7 @@ import { lateWriteOfAClosedSession } from "./late_write_of_a_closed_session.ts";
 import { reconnectKeepsNothingAside, slowCatchUp } from "./slow_catch_up.ts";
 import { newMajority } from "./new_majority.ts";
 import { handOvers } from "./hand_overs.ts";
+import { joinerAhead, joinersMayHaveCommitted } from "./joiners_ahead.ts";
 import { joinersNeeded } from "./joiners_needed.ts";
 import { observerHelps } from "./observer_helps.ts";
 import { powerFailsDuringChanges } from "./power_fails_during_changes.ts";
@@ -107,6 +108,8 @@ export const scenarios: readonly Scenario[] = [
   emptyDiskWithoutVote,
   fuzzySnapshot,
   joinersNeeded,
+  joinerAhead,
+  joinersMayHaveCommitted,
   killedBeforeItsFsync,
   leaderByAnotherName,
   listsThatDiffer,
