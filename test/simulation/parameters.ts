@@ -223,13 +223,14 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
     // The checker has to know which servers have the committed txns.
     faults.reconfig = 0;
   }
-  // Each server gets an equal part of the session timeout to open a session: round trips for the connection,
-  // the login and the txn, and fsyncs on two disks, which may have to finish another one first.
-  const roundTripMs = 2 * (latencyMs + jitterMs + drawn.turnMsMax);
+  // A client lists each server twice, and gives each entry an equal part of the session timeout. That must be
+  // enough to open a session over the slowest links: round trips for the connection, the login and the txn,
+  // and fsyncs on two disks, which may have to finish another one first.
+  const roundTripMs = 2 * (1.5 * latencyMs + jitterMs + drawn.turnMsMax);
   const openingMs = (3 + loginSteps) * roundTripMs + 4 * drawn.syncMs;
   const container = chance.pick([0, 0, 3, 8]);
   const keeper = chance.pick([0, 0, 2, 6]);
-  const sessionTicksMin = Math.ceil(openingMs * servers / tickMs);
+  const sessionTicksMin = Math.ceil(openingMs * 2 * servers / tickMs);
   // A reconfiguration could give the mirror a vote.
   const hasMirror = observers > 0 && faults.reconfig === 0 && serversWithWorkers < servers &&
     chance.happens(0.5);
