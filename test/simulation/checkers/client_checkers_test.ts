@@ -566,6 +566,14 @@ describe("SessionsEndByLeader", () => {
     expect(written.failures).toEqual([]);
   });
 
+  test("leaves alone a session that became global after its client had left, until it connects again", () => {
+    const link = { client: "client1", session, server: 1, isReadOnly: false };
+    const expired = { kind: "ended", session, how: "told expired" } as const;
+    const left = () => judged().lead(1, 1).client({ kind: "disconnected", ...link }).agree(1, z(1, 1), opens);
+    expect(left().client(expired).failures).toEqual([]);
+    expect(left().client({ kind: "connected", ...link }).client(expired).failures).toHaveLength(1);
+  });
+
   test("finds a server that ends a session without leading", () => {
     const written = judged().lead(1, 1).trace(1, { kind: "state", state: "LOOKING" }).propose(
       1,

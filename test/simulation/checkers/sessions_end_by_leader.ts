@@ -11,6 +11,11 @@ export class SessionsEndByLeader implements Checker {
   readonly #history: AgreedHistory;
   readonly #fail: Fail;
   readonly #leading = new Set<number>();
+  /**
+   * Sessions that were local when their clients lost the connection. Other servers call them expired, even if
+   * a request on the old connection makes them global meanwhile.
+   */
+  readonly #leftAsLocal = new Set<bigint>();
 
   constructor(history: AgreedHistory, fail: Fail) {
     this.#history = history;
@@ -33,9 +38,14 @@ export class SessionsEndByLeader implements Checker {
   }
 
   onClient(event: ClientEvent): void {
-    if (event.kind !== "ended" || event.how !== "told expired") return;
-    // A local session ends with its server.
-    if (this.#history.wasEndProposed(event.session) || !this.#history.hasBegun(event.session)) return;
+    const history = this.#history;
+    if (event.kind === "connected") this.#leftAsLocal.delete(event.session);
+    if (event.kind === "disconnected" && !history.hasBegun(event.session)) {
+      this.#leftAsLocal.add(event.session);
+    }
+    if (event.kind !== "ended") return;
+    const isLocal = this.#leftAsLocal.delete(event.session) || !history.hasBegun(event.session);
+    if (event.how !== "told expired" || isLocal || history.wasEndProposed(event.session)) return;
     this.#fail(
       `session ${sessionIdToHex(event.session)} was said to have expired, and no leader has proposed that`,
     );
