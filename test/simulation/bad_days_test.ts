@@ -74,6 +74,12 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
     [3, 1, 2],
   ],
   [
+    "the others follow an operator who gives up all txns",
+    "stop",
+    [["remove log", 1], ["remove log", 1], ["recover quorum", 1]],
+    [2, 1, 3],
+  ],
+  [
     "a leader moves to a later epoch for a damaged server that claims one",
     "run",
     [["damage", 2], ["cut: currentEpoch", 2], ["damage: currentEpoch", 2]],

@@ -209,6 +209,8 @@ class BadDay {
     }
     const leader = this.#stage.ensemble.leader();
     if (leader === undefined || !this.#voters.some(hasData) || this.#voters.length > 3) return;
+    // An operator may decide for an empty tree.
+    if (readImage(imageOf(leader)).data.history.some(({ decision }) => decision !== undefined)) return;
     const knowing = running.filter(({ id, isServing }) => isServing && sawData.includes(id));
     this.#stage.expect(
       knowing.length === 0,

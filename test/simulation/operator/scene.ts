@@ -170,8 +170,6 @@ export function noteStep(notes: Notes, action: Action, id: number, { isDecision 
       ...notes,
       undecided: [],
       hasChosen: true,
-      // An operator may decide for an empty tree.
-      sawData: notes.sawData.filter((each) => each !== id),
       alone: action === "recover quorum" ? id : notes.alone,
     };
   }
