@@ -1,7 +1,8 @@
-import { counterOf } from "../../src/protocol/zxid.ts";
+import { counterOf, epochOf } from "../../src/protocol/zxid.ts";
 import { votersOf } from "../../src/quorum/membership.ts";
 import type { SimServer } from "../kit/sim_server.ts";
 import { Faults } from "./faults.ts";
+import { imageOf, readImage } from "./operator/machines.ts";
 import { drawParameters, type ParameterChanges, type Parameters } from "./parameters.ts";
 import { SimEnsemble, type Violation } from "./sim_ensemble.ts";
 import { TraceWriter } from "./trace_writer.ts";
@@ -133,6 +134,14 @@ function heal(ensemble: SimEnsemble, faults: Faults, writer: TraceWriter | null)
     wentOn = goesOn();
     if (wentOn || ensemble.violations.length > 0) break;
   }
+  const outside = wentOn ? [] : beforeLostHistory(ensemble);
+  for (const server of outside) {
+    writer?.note(`an operator empties server ${server.id}`);
+    server.kill();
+    ensemble.wipe(server);
+    server.start();
+  }
+  if (outside.length > 0) wentOn = goesOn();
   if (ensemble.violations.length > 0 || isHopeless(ensemble)) return isHopeless(ensemble);
   if (!wentOn) {
     ensemble.report(
@@ -169,6 +178,22 @@ function undecided(ensemble: SimEnsemble, faults: Faults): SimServer[] {
   return mayHaveMore && ensemble.isQuorum(new Set(without.map(({ id }) => id)))
     ? without.filter(({ zxid }) => zxid < 0)
     : [];
+}
+
+/**
+ * A leader that has lost both files of its history cannot show that it has the txns of earlier epochs.
+ *
+ * @returns The servers that stay out for that reason, until an operator does what their logs say.
+ */
+function beforeLostHistory(ensemble: SimEnsemble): SimServer[] {
+  const dataOf = (server: SimServer) => readImage(imageOf(server)).data;
+  const leader = ensemble.leader();
+  const gap = leader && dataOf(leader).history.findLast(({ isGap }) => isGap);
+  if (gap === undefined) return [];
+  return ensemble.servers.filter((server) => !server.isServing).filter((server) => {
+    const { committed } = dataOf(server);
+    return committed > 0 && epochOf(committed) < gap.epoch;
+  });
 }
 
 function isHopeless(ensemble: SimEnsemble): boolean {
