@@ -380,6 +380,12 @@ describe("WorkersFollow", () => {
     ]);
   });
 
+  test("allows a late worker what its main process has applied, and then lost to a full disk", () => {
+    const written = judged().agree(1, z(1, 1)).agree(1, z(1, 2)).apply(worker, z(1, 1))
+      .trace(2, { kind: "load", from: "disk", zxid: z(1, 1), digest: 0n });
+    expect(written.apply(worker, z(1, 2)).failures).toEqual([]);
+  });
+
   test("is pleased by one that is behind or level", () => {
     const written = judged().agree(1, z(1, 1)).agree(1, z(1, 2)).apply(worker, z(1, 1)).apply(
       worker,

@@ -1,24 +1,31 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import { type Checker, type Fail, isWorker, serverOf, zxidText } from "./checker.ts";
 
-/** A worker is never ahead of its main process: it applies no txn that the main process has not applied. */
+/** A worker applies no txn that its main process has not applied. */
 export class WorkersFollow implements Checker {
   readonly property = "WorkersFollow";
   readonly #fail: Fail;
-  /** Newest zxid in the tree of each main process. */
+  /**
+   * The newest zxid that each main process has had in its tree. A full disk may set the tree back while a
+   * slow worker has yet to read what it was sent.
+   */
   readonly #held = new Map<number, number>();
 
   constructor(fail: Fail) {
     this.#fail = fail;
   }
 
+  onEnded(node: number): void {
+    this.#held.delete(node);
+  }
+
   onTrace(node: number, event: TraceEvent): void {
     if (event.kind !== "apply" && event.kind !== "load") return;
+    const held = this.#held.get(serverOf(node)) ?? 0;
     if (!isWorker(node)) {
-      this.#held.set(node, event.zxid);
+      this.#held.set(node, Math.max(held, event.zxid));
       return;
     }
-    const held = this.#held.get(serverOf(node)) ?? 0;
     if (event.kind === "load" || event.zxid <= held) return;
     this.#fail(
       `a worker of server ${serverOf(node)} applied ${
