@@ -258,12 +258,23 @@ export class MemberElection {
     const result = this.#result;
     this.#result = null;
     if (result !== null) {
-      this.#database.recallAcceptedEpoch(this.#voter.newestAcceptedEpoch);
+      if (this.#mayHaveForgottenEpoch(result)) {
+        this.#database.recallAcceptedEpoch(this.#voter.newestAcceptedEpoch);
+      }
       this.#host.onElected(result, this.state);
       // A voter that stood back may have committed txns that this server lacks.
       if (this.state === "LEADING") this.#voter.review(this.#clock.monotonicMs());
     }
     this.#host.onElectionStep();
+  }
+
+  /**
+   * An empty server may have lost an accepted epoch with its files. That matters only if it has voted for a
+   * leader with data: a new ensemble must not overtake the epochs of an old one.
+   */
+  #mayHaveForgottenEpoch(result: Vote): boolean {
+    const { state, isAcceptedKnown } = this.#database.summary;
+    return !isAcceptedKnown || (state === "empty" && result.zxid > 0 && this.hasVouched);
   }
 
   #voterHost(): VoterHost {

@@ -318,7 +318,7 @@ export class Database {
    */
   saveEpochLater(name: EpochName, epoch: number, done: (error: DiskError | null) => void): void {
     assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with whole data");
-    if (name === "currentEpoch" && !this.#record.isAcceptedKnown) {
+    if (name === "currentEpoch" && !this.#record.isAcceptedSaved) {
       this.saveEpochLater("acceptedEpoch", this.acceptedEpoch, () => {});
     }
     this.expectEpoch(epoch);
@@ -344,14 +344,14 @@ export class Database {
   }
 
   /**
-   * Another server has accepted this epoch. If this one has forgotten its own, it may have been the same: a
+   * Another server has accepted this epoch. This one has forgotten its own, which may have been the same: a
    * leader accepts its epoch before it asks others to.
    */
   recallAcceptedEpoch(epoch: number): void {
-    const { epochs, isAcceptedKnown } = this.#record;
-    if (!isAcceptedKnown && epoch > epochs.acceptedEpoch) {
-      this.#record.epochs = { ...epochs, acceptedEpoch: epoch };
-    }
+    const { epochs } = this.#record;
+    if (epoch <= epochs.acceptedEpoch) return;
+    this.#record.epochs = { ...epochs, acceptedEpoch: epoch };
+    this.#record.isAcceptedSaved = false;
   }
 
   /** See {@link DataRecord.heardOf}. */

@@ -205,6 +205,13 @@ export const damage: readonly Mutation[] = [
     noticedBy: ["forgotten-epoch"],
   },
   {
+    bug: "a server with an empty disk accepts an epoch from a second leader",
+    file: "src/server/member_election.ts",
+    from: ' || (state === "empty" && result.zxid > 0 && this.hasVouched)',
+    to: "",
+    noticedBy: ["epoch-of-an-emptied-disk"],
+  },
+  {
     bug: "a server with a wrong tree is a candidate",
     file: "src/server/member_election.ts",
     from: '"log behind" || !this.#host.wantsSnapshot',

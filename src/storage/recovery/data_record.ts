@@ -41,6 +41,8 @@ export class DataRecord {
   readonly #planned: Partial<Epochs>[] = [];
   /** See {@link Verdict.isAcceptedKnown}. */
   isAcceptedKnown = true;
+  /** False if the accepted epoch is a guess that its file does not have yet. */
+  isAcceptedSaved = true;
   /** For an empty server: a txn that it has heard of; 0 for none. */
   heardOf: Zxid = 0;
   readonly #parts: ServerLogParts;
@@ -81,7 +83,7 @@ export class DataRecord {
     const { disk, dirs, logger } = this.#parts;
     const { state, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
     this.epochs = { currentEpoch, acceptedEpoch };
-    this.isAcceptedKnown = isAcceptedKnown;
+    this.isAcceptedKnown = this.isAcceptedSaved = isAcceptedKnown;
     this.stored = this.#written = stored;
     this.#copied = isCopied ? stored.history : null;
     this.#loggedZxid = small.current.loggedZxid;
@@ -166,7 +168,7 @@ export class DataRecord {
   #onSaved(name: EpochName, epoch: number, loggedZxid: Zxid): void {
     const isCurrent = name === "currentEpoch";
     this.epochs = { ...this.epochs, [name]: epoch };
-    this.isAcceptedKnown = true;
+    this.isAcceptedKnown = this.isAcceptedSaved = true;
     if (isCurrent) this.#loggedZxid = loggedZxid;
     if (isCurrent) this.#isTruncating = false;
     if (isCurrent && this.heardOf > 0) this.#forgetHeardOf();

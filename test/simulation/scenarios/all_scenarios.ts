@@ -35,7 +35,7 @@ import { zookeeper4925 } from "./zookeeper_4925.ts";
 import { zookeeper569 } from "./zookeeper_569.ts";
 import { zookeeper764 } from "./zookeeper_764.ts";
 import { zookeeper790 } from "./zookeeper_790.ts";
-import { forgottenEpoch } from "./forgotten_epoch.ts";
+import { epochOfAnEmptiedDisk, forgottenEpoch } from "./forgotten_epoch.ts";
 import { fullDiskHeals } from "./full_disk_heals.ts";
 import { lateWriteOfAClosedSession } from "./late_write_of_a_closed_session.ts";
 import { reconnectKeepsNothingAside, slowCatchUp } from "./slow_catch_up.ts";
@@ -123,6 +123,7 @@ export const scenarios: readonly Scenario[] = [
   ...bulkWrites,
   reconnectKeepsNothingAside,
   forgottenEpoch,
+  epochOfAnEmptiedDisk,
   readErrorAtTheStart,
   wrongTreeAsksAgain,
   wrongTreeStandsBack,

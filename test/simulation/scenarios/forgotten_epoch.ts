@@ -30,3 +30,32 @@ export const forgottenEpoch: Scenario = {
     stage.settle();
   },
 };
+
+/** Server 5 has begun epoch 2 and stays away. Of the others that had accepted it, only server 3 remembers. */
+export const epochOfAnEmptiedDisk: Scenario = {
+  name: "epoch-of-an-emptied-disk",
+  summary: "A server that has lost all its files does not help a second leader to the same epoch",
+  run(trace) {
+    const stage = new Stage({ trace, voters: 5 }).start();
+    const { ensemble } = stage;
+    const [one, two, three, four, five] = ensemble.servers;
+    stage.client(one).create("/a");
+    stage.settle();
+
+    for (const server of ensemble.servers) server.kill();
+    stage.at(
+      (server, event) => server === five && event.kind === "currentEpoch" && event.epoch === 2,
+      () => five.kill(),
+    );
+    for (const server of [one, three, five]) server.start();
+    stage.until("server 5 to die at the beginning of its epoch", () => !five.isOn);
+    for (const server of [one, three]) server.kill();
+    ensemble.damage(one, () => one.disk.wipe());
+
+    stage.cut(three, four);
+    for (const server of [one, two, three, four]) server.start();
+    stage.until("a leader", () => one.isServing && four.isServing);
+    stage.expect(four.currentEpoch === 3, `server 4 leads in epoch ${four.currentEpoch}`);
+    stage.settle();
+  },
+};
