@@ -54,7 +54,7 @@ export async function workersText(rig: Rig): Promise<string> {
   }
   const [main, worker] = await readCostsUs(rig, two);
   return [
-    "`zoon server --workers 2` beside one process; 50 connections. Servers and generator share " +
+    "`zoon server --workers 2` compared with one process; 50 connections. Servers and generator share " +
     `the cores. Medians of ${rounds} alternating rounds.`,
     ratioTable("one process", rows, "two processes"),
     `A get that the worker serves takes it ${

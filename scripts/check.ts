@@ -1,8 +1,8 @@
 #!/usr/bin/env bun
-/** Every check that reads the sources without running them: format, lint, types, import floors, mutations. */
+/** Every check that reads the sources without running them: format, lint, types, import layers, mutations. */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { entryPoints } from "./floors.ts";
+import { entryPoints } from "./layers.ts";
 import { bin, commandSuite, root, runSuites, type Suite, tsc } from "./suites.ts";
 
 export function checks(): Suite[] {
@@ -14,7 +14,7 @@ export function checks(): Suite[] {
     commandSuite("types of the page", "node", [tsc, "--project", "web"]),
     // A put-back bug that no longer fits the sources would silently prove nothing.
     commandSuite("mutations", process.execPath, [join(root, "scripts", "mutations.ts"), "--check"]),
-    commandSuite("floors", process.execPath, [join(root, "scripts", "floors.ts")]),
+    commandSuite("layers", process.execPath, [join(root, "scripts", "layers.ts")]),
     // The client must load in Deno, too, which is stricter about type imports.
     commandSuite("types in Deno", bin("deno"), [
       "check",
@@ -30,7 +30,7 @@ if (import.meta.main) {
   if (values.help) {
     console.log(`Usage: npm run check
 
-Checks format (deno fmt), lint (deno lint), types (tsc, deno check) and import floors (scripts/floors.ts),
+Checks format (deno fmt), lint (deno lint), types (tsc, deno check) and import layers (scripts/layers.ts),
 and that the bugs of scripts/mutations.ts still fit the sources.
 "npm run fmt" repairs the format.`);
     process.exit(0);

@@ -195,7 +195,7 @@ export const failures: Record<string, Failure> = {
     },
   },
   "standstill": {
-    text: "the leader stands still for 0.7 s",
+    text: "the leader pauses for 0.7 s",
     async play(scene) {
       const { leader } = scene;
       leader.pause();

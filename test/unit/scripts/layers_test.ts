@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { posix } from "node:path";
-import { checkImports } from "../../../scripts/floors.ts";
+import { checkImports } from "../../../scripts/layers.ts";
 
 /** Checks files that each import some others. */
 function found(files: Record<string, readonly string[]>): string[] {
@@ -20,20 +20,20 @@ const refused = (file: string, specifier: string) =>
   found({ [file]: [specifier] }).map((line) => line.slice(`${file}:1 `.length));
 
 describe("imports", () => {
-  test("point to lower floors or stay in their folder", () => {
+  test("point to lower layers or stay in their folder", () => {
     expect(found({ "src/pipeline/prepare.ts": ["../base/a.ts", "./ops/b.ts"] })).toEqual([]);
     expect(refused("src/pipeline/ops/b.ts", "../prepare.ts")).toEqual([]);
     expect(refused("src/jute/a.ts", "../tree/x.ts")).toEqual([
-      "jute (floor 2) imports tree (floor 4): imports point down",
+      "jute (layer 2) imports tree (layer 4): imports point down",
     ]);
     expect(refused("src/watch/a.ts", "../tree/x.ts")).toEqual([
-      "watch (floor 4) imports tree (floor 4): imports point down",
+      "watch (layer 4) imports tree (layer 4): imports point down",
     ]);
   });
 
-  test("of a command lead to the shared rooms of cli/, and to no other command", () => {
+  test("of a command lead to the shared modules of cli/, and to no other command", () => {
     const refusal = (from: string, to: string) => [
-      `cli/${from} imports cli/${to}: move what both need into one of the shared rooms below them ` +
+      `cli/${from} imports cli/${to}: move what both need into one of the shared modules below them ` +
       "(kit, server_files, servers, znodes)",
     ];
     expect(found({ "cli/top/run.ts": ["../servers/a.ts", "./load.ts"] })).toEqual([]);
@@ -45,12 +45,12 @@ describe("imports", () => {
     expect(refused("cli/kit/a.ts", "../servers/a.ts")).toEqual(refusal("kit", "servers"));
   });
 
-  test("of src/ lead neither to tests nor to scripts, and a file outside any floor is named", () => {
+  test("of src/ lead neither to tests nor to scripts, and a file outside any layer is named", () => {
     expect(refused("src/tree/a.ts", "../../test/wire/codes.ts")).toEqual([
-      `imports "../../test/wire/codes.ts", which is on no floor`,
+      `imports "../../test/wire/codes.ts", which is in no layer`,
     ]);
-    expect(found({ "src/misc/a.ts": [] })[0]).toStartWith("src/misc/a.ts:1 misc/ has no floor");
-    expect(found({ "src/a.ts": [] })[0]).toStartWith("src/a.ts:1 src/ has no floor");
+    expect(found({ "src/misc/a.ts": [] })[0]).toStartWith("src/misc/a.ts:1 misc/ has no layer");
+    expect(found({ "src/a.ts": [] })[0]).toStartWith("src/a.ts:1 src/ has no layer");
   });
 
   test("of another folder's private file are refused", () => {
@@ -67,7 +67,7 @@ describe("imports", () => {
   });
 });
 
-test("a circle of imports is reported once, with all its files", () => {
+test("a cycle of imports is reported once, with all its files", () => {
   expect(
     found({
       "src/tree/a.ts": ["../base/x.ts", "./b.ts"],

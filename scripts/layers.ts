@@ -1,9 +1,9 @@
 #!/usr/bin/env bun
 /**
  * Checks rules that keep the state machines pure and the files readable one by one:
- * - Imports point down a floor or stay in their folder. So no circle leads through several folders.
- * - A command imports nothing from another command: what two of them need lies in a room below them.
- * - No circle of imports leads through several files.
+ * - Imports point to a lower layer or stay in their folder. So there is no cycle between folders.
+ * - A command imports nothing from another command: what two of them need lies in a module below them.
+ * - There is no import cycle between files.
  * - Inside src/ only io/ imports modules of the runtime. scripts/lint_plugin.ts checks the globals.
  */
 import { execFileSync } from "node:child_process";
@@ -14,8 +14,8 @@ import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
 import { bin, root } from "./suites.ts";
 
-/** Folder → floor. A file may import from its own folder and from floors below. */
-export const floors: Readonly<Record<string, number>> = {
+/** Folder → layer. A file may import from its own folder and from layers below. */
+export const layers: Readonly<Record<string, number>> = {
   base: 1,
   metrics: 1,
   jute: 2,
@@ -45,8 +45,8 @@ export const floors: Readonly<Record<string, number>> = {
   cli: 14,
 };
 
-/** Rooms that commands share → floor inside cli/. All other folders of cli/ are commands, above them. */
-export const commandRooms: Readonly<Record<string, number>> = {
+/** Modules that commands share → layer inside cli/. All other folders of cli/ are commands, above them. */
+export const sharedModules: Readonly<Record<string, number>> = {
   kit: 1,
   server_files: 2,
   servers: 3,
@@ -61,7 +61,7 @@ export interface Violation {
   message: string;
 }
 
-/** The folder that decides a file's floor; undefined for files that no floor is given to. */
+/** The folder that decides a file's layer; undefined for files outside the layers. */
 function folderOf(file: string): string | undefined {
   const parts = file.split("/");
   if (parts.length === 1 || parts[0] === "cli" || parts[0] === "testing") return parts[0];
@@ -91,8 +91,8 @@ export function checkImports(imports: Imports): Violation[] {
   for (const [file, its] of imports) {
     if (file.startsWith("test/")) continue;
     const folder = folderOf(file);
-    if (folder === undefined || !(folder in floors)) {
-      const message = `${folder ?? "src"}/ has no floor; known: ${Object.keys(floors).join(" ")}`;
+    if (folder === undefined || !(folder in layers)) {
+      const message = `${folder ?? "src"}/ has no layer; known: ${Object.keys(layers).join(" ")}`;
       found.push({ file, line: 1, message });
       continue;
     }
@@ -105,7 +105,7 @@ export function checkImports(imports: Imports): Violation[] {
       if (message !== undefined) found.push({ file, line, message });
     }
   }
-  return [...found, ...checkCircles(imports)];
+  return [...found, ...checkCycles(imports)];
 }
 
 function checkRelative(
@@ -115,14 +115,14 @@ function checkRelative(
   target: string | undefined,
 ): string | undefined {
   if (target === undefined) return `imports "${specifier}", which does not exist`;
-  // The version stands there alone.
+  // It holds the version.
   if (target === "package.json") return undefined;
   const other = folderOf(target);
-  if (other === undefined || !(other in floors)) return `imports "${specifier}", which is on no floor`;
+  if (other === undefined || !(other in layers)) return `imports "${specifier}", which is in no layer`;
   if (other === folder) return folder === "cli" ? checkCommandImport(file, target) : undefined;
   if (posix.basename(target).startsWith("_")) return `imports "${specifier}", which is private to ${other}/`;
-  if (floors[other] < floors[folder]) return undefined;
-  const place = (name: string) => `${name} (floor ${floors[name]})`;
+  if (layers[other] < layers[folder]) return undefined;
+  const place = (name: string) => `${name} (layer ${layers[name]})`;
   return `${place(folder)} imports ${place(other)}: imports point down`;
 }
 
@@ -130,14 +130,14 @@ function checkRelative(
 function checkCommandImport(file: string, target: string): string | undefined {
   const [, from, inFolder] = file.split("/");
   const to = target.split("/")[1];
-  const floorOf = (room: string) => commandRooms[room] ?? 4;
-  if (inFolder === undefined || from === to || floorOf(to) < floorOf(from)) return undefined;
-  return `cli/${from} imports cli/${to}: move what both need into one of the shared rooms below them ` +
-    `(${Object.keys(commandRooms).join(", ")})`;
+  const layerOf = (folder: string) => sharedModules[folder] ?? 4;
+  if (inFolder === undefined || from === to || layerOf(to) < layerOf(from)) return undefined;
+  return `cli/${from} imports cli/${to}: move what both need into one of the shared modules below them ` +
+    `(${Object.keys(sharedModules).join(", ")})`;
 }
 
-/** Reports each group of files that import each other in a circle, at its first file. Types count, too. */
-function checkCircles(imports: Imports): Violation[] {
+/** Reports each group of files that import each other in a cycle, at its first file. Types count, too. */
+function checkCycles(imports: Imports): Violation[] {
   const between = new Map(
     [...imports].map(([file, its]) => [
       file,
@@ -146,7 +146,7 @@ function checkCircles(imports: Imports): Violation[] {
       ),
     ]),
   );
-  return groupsInCircles(between).map((group) => {
+  return groupsInCycles(between).map((group) => {
     const [file] = group.sort();
     const { line } = between.get(file)!.find(({ target }) => group.includes(target))!;
     const message = `imports itself by way of ${group.slice(1).join(", ") || "nothing"}: ` +
@@ -156,7 +156,7 @@ function checkCircles(imports: Imports): Violation[] {
 }
 
 /** Strongly connected components with more than one file, or with a file that imports itself (Tarjan). */
-function groupsInCircles(imports: ReadonlyMap<string, readonly { readonly target: string }[]>): string[][] {
+function groupsInCycles(imports: ReadonlyMap<string, readonly { readonly target: string }[]>): string[][] {
   const groups: string[][] = [];
   const order = new Map<string, number>();
   const lowest = new Map<string, number>();
@@ -201,7 +201,7 @@ interface ResolvedImport {
   readonly span: { readonly start: { readonly line: number } };
 }
 
-/** Reads the imports of all files that have a floor, and of test/kit, which must be free of circles. */
+/** Reads the imports of all files that have a layer, and of test/kit, which must be free of cycles. */
 function readImports(): Imports {
   const files = ["src", "cli", "testing", "test/kit"].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
@@ -209,7 +209,7 @@ function readImports(): Imports {
   ).concat(entryPoints);
   const home = `${pathToFileURL(root).href}/`;
   const urlOf = (file: string) => home + encodeURI(file);
-  const directory = mkdtempSync(join(tmpdir(), "zoon-floors-"));
+  const directory = mkdtempSync(join(tmpdir(), "zoon-layers-"));
   try {
     const all = join(directory, "all.ts");
     writeFileSync(all, files.map((file) => `import "${urlOf(file)}";\n`).join(""));
@@ -237,18 +237,18 @@ function readImports(): Imports {
 if (import.meta.main) {
   const { values } = parseArgs({ options: { help: { type: "boolean", short: "h", default: false } } });
   if (values.help) {
-    const byFloor = Map.groupBy(Object.keys(floors), (folder) => floors[folder]);
-    const list = [...byFloor].map(([floor, folders]) => `  ${floor}  ${folders.join("  ")}`).reverse();
-    console.log(`Usage: bun scripts/floors.ts
+    const byLayer = Map.groupBy(Object.keys(layers), (folder) => layers[folder]);
+    const list = [...byLayer].map(([layer, folders]) => `  ${layer}  ${folders.join("  ")}`).reverse();
+    console.log(`Usage: bun scripts/layers.ts
 
-Checks that imports in src/, cli/, testing/ and the package's entry points point to a lower floor or stay in their folder,
-that commands import nothing from each other, that no files import each other in a circle, and that inside src/ only io/ imports modules of the runtime.
+Checks that imports in src/, cli/, testing/ and the package's entry points point to a lower layer or stay in their folder,
+that commands import nothing from each other, that no files import each other in a cycle, and that inside src/ only io/ imports modules of the runtime.
 Prints FILE:LINE: what is wrong.
 
 ${list.join("\n")}
 
 Exit code: 0 no violations, 1 violations.
-Example: bun scripts/floors.ts`);
+Example: bun scripts/layers.ts`);
     process.exit(0);
   }
   const imports = readImports();
