@@ -7,7 +7,7 @@ import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { bestOf } from "./data_order.ts";
 import { hasAllTxns, lacksCommitted, lacksDecision, newestTxnOf } from "./history.ts";
-import { hasQuorum, isLeftBehind, otherVoters, type View } from "./view.ts";
+import { type ElectionInput, hasQuorum, isLeftBehind, otherVoters } from "./election_input.ts";
 
 export interface Step {
   readonly action:
@@ -54,29 +54,31 @@ const wait: Step = { action: "wait", servers: [] };
  */
 const quietMs = 1000;
 
-/** The rules of `standing.ts` that the advice depends on. */
+/** The rules of `eligibility.ts` that the advice depends on. */
 export interface Rules {
   refuses(vote: Notification): boolean;
   /** True if this server would begin a new ensemble with the senders of these votes. */
   areAllNew(votes: ReadonlyMap<ServerId, Notification>): boolean;
 }
 
-/** A part of `standingOf`. */
-export function advise(view: View, rules: Rules): Advice {
-  const { data, membership, nowMs } = view;
+/** A part of `eligibilityOf`. */
+export function advise(input: ElectionInput, rules: Rules): Advice {
+  const { data, membership, nowMs } = input;
   const id = membership.self;
   const election: Advice = { cause: "election", about: [], next: wait };
-  if (view.state !== "LOOKING") return election;
+  if (input.state !== "LOOKING") return election;
   // A server that stands still keeps its connection.
   const present = new Map(
-    [...view.heard].filter(([, { isLinked, atMs }]) => isLinked && atMs >= view.idleSinceMs),
+    [...input.heard].filter(([, { isLinked, atMs }]) => isLinked && atMs >= input.idleSinceMs),
   );
-  const elsewhere = isLeftBehind(view, data.currentEpoch, data) ? view.elsewhere!.member : null;
+  const elsewhere = isLeftBehind(input, data.currentEpoch, data) ? input.elsewhere!.member : null;
   for (const [server, { vote, hasLedOtherHistory }] of present) {
     const isRefused = data.state === "whole"
       ? hasLedOtherHistory
       : vote.state === "LEADING" && rules.refuses(vote);
-    if (isRefused || server === elsewhere) return adviseBeside(view, server, vote.data, server === elsewhere);
+    if (isRefused || server === elsewhere) {
+      return adviseBeside(input, server, vote.data, server === elsewhere);
+    }
   }
   const heard = [...present.values()];
   if (heard.some(({ vote }) => vote.state === "LEADING" && vote.data?.currentEpoch === vote.peerEpoch)) {
@@ -115,7 +117,7 @@ export function advise(view: View, rules: Rules): Advice {
  * @param isUnlisted That server's list of members lacks this one.
  */
 function adviseBeside(
-  { data, membership }: View,
+  { data, membership }: ElectionInput,
   server: ServerId,
   other: DataSummary | undefined,
   isUnlisted: boolean,

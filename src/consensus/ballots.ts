@@ -1,8 +1,8 @@
-/** What the votes of the other voters show about their data. `standing.ts` draws the conclusions. */
+/** What the votes of the other voters show about their data. `eligibility.ts` draws the conclusions. */
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { Rank } from "./data_order.ts";
-import { otherVoters, type View } from "./view.ts";
+import { type ElectionInput, otherVoters } from "./election_input.ts";
 import { abstains, beats, isLaterRound, type Vote, voteOf } from "./vote.ts";
 import { finalizeMs } from "./voter_links.ts";
 
@@ -24,7 +24,7 @@ export interface Ballots {
   readonly certainFromMs: number;
 }
 
-export function ballotsOf({ membership, heard }: View, votes: Votes): Ballots {
+export function ballotsOf({ membership, heard }: ElectionInput, votes: Votes): Ballots {
   const voters = otherVoters(membership);
   const weightOf = (server: ServerId) => membership.weightOf(server);
   const cast = new Map(

@@ -42,7 +42,7 @@ const neededAfterMs = 1000;
  * - After 1 s a server counts itself among the followers of a leader, since it may not reach the others.
  *
  * It counts every vote that it is given. Which votes those are, and whether this server is a candidate, is
- * decided in `standing.ts`.
+ * decided in `eligibility.ts`.
  */
 export class Election {
   readonly #effects: ElectionEffects;
@@ -154,7 +154,7 @@ export class Election {
   }
 
   /** This server is a candidate after all, in the same round. The votes of the others must be given again. */
-  stand(nowMs: number): void {
+  becomeCandidate(nowMs: number): void {
     assert(this.#initial?.isCandidate === false, "a server stands while it looks, and once");
     this.#initial = { ...this.#initial, isCandidate: true };
     this.#startVoting(this.#ownVote(), nowMs);
@@ -163,7 +163,7 @@ export class Election {
   /**
    * This server is no candidate, and votes for another one. Within a round it never returns to a worse vote.
    */
-  back(vote: Vote, nowMs: number): void {
+  voteFor(vote: Vote, nowMs: number): void {
     assert(this.#initial?.isCandidate === false, "a candidate chooses its vote by itself");
     if (this.#observes) return;
     if (this.#abstains) this.#round = vote.electionEpoch;

@@ -55,7 +55,7 @@ export interface ElectionTimes {
 
 /** What a server votes with when it starts to look: its own data. */
 export interface InitialVote {
-  /** If false, it votes only as `Election.back` says. */
+  /** If false, it votes only as `Election.voteFor` says. */
   readonly isCandidate: boolean;
   /** Newest zxid of its log, committed or not; `untrustedZxid` if others must not elect it. */
   readonly zxid: number;

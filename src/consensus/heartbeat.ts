@@ -23,7 +23,7 @@ const workFactor = 3;
 const workRememberedMs = 120_000;
 
 /** A BEAT with this limit promises nothing. */
-export const noPromise = 0;
+export const noTimeout = 0;
 
 export class Heartbeat {
   /** When to call {@link beat}, monotonic ms. */
@@ -44,8 +44,8 @@ export class Heartbeat {
   }
 
   /** The longest silence that this server promises now, ms. */
-  get promisedMs(): number {
-    if (this.#announcedMs >= announcedMsMax) return noPromise;
+  get heartbeatTimeoutMs(): number {
+    if (this.#announcedMs >= announcedMsMax) return noTimeout;
     return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
   }
 
@@ -55,7 +55,7 @@ export class Heartbeat {
   beat(nowMs: number, cpuMs: number, isServing: boolean): void {
     const everyMs = this.#limitMs / beatsPerLimit;
     const workMs = Math.min(nowMs - this.dueMs, cpuMs - this.#cpuMs - everyMs);
-    const wasPromised = this.#wasServing && this.promisedMs !== noPromise;
+    const wasPromised = this.#wasServing && this.heartbeatTimeoutMs !== noTimeout;
     if (nowMs >= this.#workUntilMs) this.#workMs = 0;
     if (workMs > this.#workMs && wasPromised) {
       this.#workMs = workMs;

@@ -277,7 +277,7 @@ export class LeaderProtocol {
    * This process, its disk or its machine stood still for `ms`. What learners sent meanwhile waits in the
    * sockets, so that time does not count as their silence.
    */
-  onStandstill(ms: number): void {
+  onPause(ms: number): void {
     for (const learner of this.#learners.all()) learner.forgive(ms);
     if (this.#phase !== "broadcast") this.#dueMs += ms;
   }
@@ -356,7 +356,7 @@ export class LeaderProtocol {
     const present = idsOf(
       this.#learners.all().filter((one) =>
         !one.isIntroducing && !one.isObserver &&
-        nowMs <= Math.min(one.deadlineMs, one.heardMs + 2 * one.promisedMs)
+        nowMs <= Math.min(one.deadlineMs, one.heardMs + 2 * one.heartbeatTimeoutMs)
       ),
     );
     if (this.#isQuorum(present)) return;

@@ -63,7 +63,7 @@ export class LearnerConnections {
    */
   isAlive(learner: LearnerProgress, nowMs: number): boolean {
     return learner.phase === "broadcast" &&
-      nowMs - learner.heardMs <= Math.min(this.#options.tickMs, learner.promisedMs);
+      nowMs - learner.heardMs <= Math.min(this.#options.tickMs, learner.heartbeatTimeoutMs);
   }
 
   /** True if this server follows already, over a connection that is alive as far as is known. */

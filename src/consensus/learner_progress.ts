@@ -42,7 +42,7 @@ export class LearnerProgress {
   /** When its last packet arrived, monotonic ms. */
   heardMs: number;
   /** The longest silence that its last BEAT promised, ms; Infinity for none. */
-  promisedMs = Infinity;
+  heartbeatTimeoutMs = Infinity;
   /** Until when it counts for the leader's quorum, monotonic ms (Leader.lead, tickOfNextAckDeadline). */
   deadlineMs: number;
   /** PINGs since it is up to date. It answers each one, in order. */

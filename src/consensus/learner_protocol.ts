@@ -110,7 +110,7 @@ export interface LearnerProtocolEffects {
   /** Bulk writes have to wait for a slow follower, or may go on. */
   onBacklog(isFull: boolean): void;
   /** BEAT: the leader will not be silent for longer than this. */
-  onBeat(promisedMs: number): void;
+  onHeartbeat(heartbeatTimeoutMs: number): void;
   /** The leader leaves, and names the next one. */
   onHandOver(successor: number): void;
   /** Disconnects from the leader: what it sent does not fit this server's data or the protocol. */
@@ -210,7 +210,9 @@ export class LearnerProtocol {
 
   /** The leader sent a packet. @throws {JuteError} If its data cannot be decoded. */
   onPacket(packet: QuorumPacket): void {
-    if (packet.type === PacketType.beat && this.#phase !== "over") return this.#effects.onBeat(packet.zxid);
+    if (packet.type === PacketType.beat && this.#phase !== "over") {
+      return this.#effects.onHeartbeat(packet.zxid);
+    }
     switch (this.#phase) {
       case "info":
         return this.#onLeaderInfo(packet);
@@ -233,7 +235,7 @@ export class LearnerProtocol {
       this.#options;
     const leaderData = this.#leaderData = decodeLeaderInfo(packet)?.data;
     const answer = data && leaderData && answerOf(data, leaderData);
-    if (answer === "lacks") return this.#stayOut();
+    if (answer === "lacks") return this.#leaveDiverged();
     this.#replaces = answer === "replaces";
     const wantsSnapshot = this.wantsSnapshot;
     // An observer's accepted epoch counts nowhere, so it accepts one only when it begins. An older accepted
@@ -271,7 +273,7 @@ export class LearnerProtocol {
     this.#acceptedEpoch = this.#epoch;
   }
 
-  #stayOut(): void {
+  #leaveDiverged(): void {
     const { committed, zxid } = this.#options.data!;
     this.#leave(
       `its history does not contain the data here, which goes up to txn 0x${
@@ -287,7 +289,7 @@ export class LearnerProtocol {
       packet.type === PacketType.snap;
     if (
       isKind && this.#leaderData === undefined && packet.zxid < (this.#options.data?.committed ?? -Infinity)
-    ) return this.#stayOut();
+    ) return this.#leaveDiverged();
     switch (packet.type) {
       case PacketType.diff:
         if (this.wantsSnapshot) {

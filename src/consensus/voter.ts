@@ -4,14 +4,14 @@ import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import { Election } from "./election.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes } from "./election_host.ts";
 import {
+  type Candidacy,
+  type Eligibility,
+  eligibilityOf,
   noProgress,
   type OwnVote,
   type Progress,
-  type Stance,
-  type Standing,
-  standingOf,
-} from "./standing.ts";
-import { Hearing, type Self, type View } from "./view.ts";
+} from "./eligibility.ts";
+import { type ElectionInput, ReceivedVotes, type Self } from "./election_input.ts";
 import { untrustedZxid, type Vote } from "./vote.ts";
 
 /** What a {@link Voter} asks of the server around it. Calls only queue work and never call the voter back. */
@@ -22,7 +22,7 @@ export interface VoterHost extends ElectionEffects {
   hearOf(zxid: Zxid): void;
   isMember(server: ServerId): boolean;
   /** This server leads, and must not go on. */
-  stepDown(stance: "gives way" | "is left behind"): void;
+  stepDown(candidacy: "forfeits" | "left behind"): void;
 }
 
 export interface VoterTimes extends ElectionTimes {
@@ -32,12 +32,12 @@ export interface VoterTimes extends ElectionTimes {
 
 /**
  * A member's part in elections, as a pure machine. It has no rules of its own. After each input it asks
- * {@link standingOf}, and gives the {@link Election} the votes that may count.
+ * {@link eligibilityOf}, and gives the {@link Election} the votes that may count.
  */
 export class Voter {
   readonly #host: VoterHost;
   readonly #election: Election;
-  readonly #hearing = new Hearing();
+  readonly #received = new ReceivedVotes();
   readonly #startWaitMs: number;
   #membership: ElectionMembership;
   /** "between": its role has ended or is about to, and {@link look} follows. Votes are kept for that. */
@@ -64,7 +64,7 @@ export class Voter {
       },
       configSeen: (from, text) => {
         const isNewer = host.configSeen(from, text);
-        if (isNewer) this.#hearing.outdate(from);
+        if (isNewer) this.#received.outdate(from);
         return isNewer;
       },
       leaderLeft: () => {
@@ -81,19 +81,19 @@ export class Voter {
     return this.#election;
   }
 
-  /** The stance of the present search for a leader, or of the last one until its leader is established. */
-  get stance(): Stance {
-    return this.#progress.stance;
+  /** The candidacy of the present search for a leader, or of the last one until its leader is established. */
+  get candidacy(): Candidacy {
+    return this.#progress.candidacy;
   }
 
-  /** See {@link Hearing.newestAcceptedEpoch}. */
+  /** See {@link ReceivedVotes.newestAcceptedEpoch}. */
   get newestAcceptedEpoch(): number {
-    return this.#hearing.newestAcceptedEpoch;
+    return this.#received.newestAcceptedEpoch;
   }
 
   /** True if the last vote of that server was one of Zoon 0.2 or later. */
   runsZoon(server: ServerId): boolean {
-    return this.#hearing.heard.get(server)?.vote.data !== undefined;
+    return this.#received.heard.get(server)?.vote.data !== undefined;
   }
 
   /** When to call {@link onTimer}; Infinity for never. */
@@ -101,8 +101,8 @@ export class Voter {
     return Math.min(this.#election.deadlineMs, this.#dueMs);
   }
 
-  standing(nowMs: number): Standing {
-    return standingOf(this.#view(nowMs), this.#progress);
+  eligibility(nowMs: number): Eligibility {
+    return eligibilityOf(this.#input(nowMs), this.#progress);
   }
 
   /** Begins to search for a leader. */
@@ -111,7 +111,7 @@ export class Voter {
     this.#startEndsMs = Math.min(this.#startEndsMs, nowMs + this.#startWaitMs);
     if (!this.#election.isRoundUnfinished) this.#progress = noProgress;
     this.#phase = "looking";
-    this.#beginWith(this.standing(nowMs), nowMs);
+    this.#beginWith(this.eligibility(nowMs), nowMs);
     this.review(nowMs);
   }
 
@@ -147,12 +147,12 @@ export class Voter {
 
   /** There is a new connection. The server sends its vote again. */
   onLinkUp(server: ServerId, nowMs: number): void {
-    this.#hearing.outdate(server);
+    this.#received.outdate(server);
     this.#election.onLinkUp(server, nowMs);
   }
 
   onLinkDown(server: ServerId, nowMs: number): void {
-    this.#hearing.onLinkDown(server);
+    this.#received.onLinkDown(server);
     this.#election.onLinkDown(server, nowMs);
     this.review(nowMs);
   }
@@ -164,11 +164,11 @@ export class Voter {
 
   onNotification(from: ServerId, vote: Notification, nowMs: number): void {
     if (!this.#host.isMember(from)) return this.#election.onNotification(from, vote, nowMs);
-    this.#hearing.onVote(from, vote, this.#view(nowMs));
+    this.#received.onVote(from, vote, this.#input(nowMs));
     this.#counted.delete(from);
     this.review(nowMs, from);
     // A server that finds its leader tells nobody. So a vote from before a search says nothing in it.
-    if (this.#phase === "settled") this.#hearing.outdate(from);
+    if (this.#phase === "settled") this.#received.outdate(from);
   }
 
   /** A client that was refused has seen this txn. */
@@ -176,20 +176,22 @@ export class Voter {
     if (this.#hearOf(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.review(nowMs);
   }
 
-  /** Acts on the standing. Call it if {@link VoterHost.self} has changed. @param from Has just voted. */
+  /** Acts on the eligibility. Call it if {@link VoterHost.self} has changed. @param from Has just voted. */
   review(nowMs: number, from?: ServerId): void {
-    const standing = this.standing(nowMs);
-    const { stance, votes, backs, heardOf } = standing;
-    this.#hearOf(heardOf, nowMs);
-    if (this.#phase === "looking") this.#follow(standing, nowMs);
-    else if (this.#election.state === "LEADING" && (stance === "gives way" || stance === "is left behind")) {
-      this.#host.stepDown(stance);
+    const eligibility = this.eligibility(nowMs);
+    const { candidacy, votes, votesFor, highestZxidSeen } = eligibility;
+    this.#hearOf(highestZxidSeen, nowMs);
+    if (this.#phase === "looking") this.#follow(eligibility, nowMs);
+    else if (
+      this.#election.state === "LEADING" && (candidacy === "forfeits" || candidacy === "left behind")
+    ) {
+      this.#host.stepDown(candidacy);
     }
     for (const [server, vote] of votes) {
       const isAwaited = this.#phase === "looking" && votesInAny(this.#membership.quorums, server);
       if (isAwaited || server === from) this.#count(server, vote, nowMs);
     }
-    if (this.#phase === "looking" && backs !== null) this.#election.back(backs, nowMs);
+    if (this.#phase === "looking" && votesFor !== null) this.#election.voteFor(votesFor, nowMs);
   }
 
   /** @returns True if this server is empty, and had not heard of any txn. */
@@ -202,28 +204,28 @@ export class Voter {
     return true;
   }
 
-  #follow(standing: Standing, nowMs: number): void {
-    const [{ stance, own }, last] = [standing, this.#own!];
+  #follow(eligibility: Eligibility, nowMs: number): void {
+    const [{ candidacy, own }, last] = [eligibility, this.#own!];
     // Apache's servers have counted the vote of a new server already, so it stays in its round.
-    const stands = stance === "begins anew" && !last.isCandidate;
-    if (own.zxid !== last.zxid || (stance !== this.stance && !stands)) {
-      return this.#beginWith(standing, nowMs);
+    const stands = candidacy === "bootstraps" && !last.isCandidate;
+    if (own.zxid !== last.zxid || (candidacy !== this.candidacy && !stands)) {
+      return this.#beginWith(eligibility, nowMs);
     }
-    this.#take(standing);
+    this.#take(eligibility);
     if (!stands) return;
     this.#counted.clear();
-    this.#election.stand(nowMs);
+    this.#election.becomeCandidate(nowMs);
   }
 
-  #beginWith(standing: Standing, nowMs: number): void {
-    this.#take(standing);
+  #beginWith(eligibility: Eligibility, nowMs: number): void {
+    this.#take(eligibility);
     this.#counted.clear();
-    this.#election.look(standing.own, nowMs);
+    this.#election.look(eligibility.own, nowMs);
   }
 
-  #take({ stance, waitsSinceMs, own, dueMs }: Standing): void {
+  #take({ candidacy, waitsSinceMs, own, dueMs }: Eligibility): void {
     this.#own = own;
-    this.#progress = { stance, waitsSinceMs };
+    this.#progress = { candidacy, waitsSinceMs };
     this.#dueMs = dueMs;
   }
 
@@ -239,11 +241,11 @@ export class Voter {
   #onSettled(): void {
     this.#phase = "settled";
     this.#dueMs = Infinity;
-    for (const server of this.#hearing.heard.keys()) this.#hearing.outdate(server);
+    for (const server of this.#received.heard.keys()) this.#received.outdate(server);
   }
 
-  #view(nowMs: number): View {
-    const { heard, elsewhere } = this.#hearing;
+  #input(nowMs: number): ElectionInput {
+    const { heard, elsewhere } = this.#received;
     return {
       ...this.#host.self(),
       membership: this.#membership,

@@ -6,9 +6,9 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
 import { adminPartsOf } from "./admin_parts.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
-import { MemberPhases } from "./member_phases.ts";
-import { MirrorPhases } from "./mirror_phases.ts";
-import type { Phases } from "./phases.ts";
+import { MemberPhases } from "./member/member_phases.ts";
+import { MirrorPhases } from "./member/mirror_phases.ts";
+import type { Phases } from "./member/phases.ts";
 import { ServerCore } from "./server_core.ts";
 
 /** Top byte of the ids of read-only sessions on a mirror. Members usually have higher ones. */
@@ -72,7 +72,7 @@ export class EnsembleServer implements RunningServer {
   async listen(): Promise<void> {
     await this.#phases.ports?.listen();
     await this.#core.ports.listen(this.#core.config.client);
-    this.#core.startHousekeeping(this.#recovered);
+    this.#core.startPeriodicTasks(this.#recovered);
     this.#phases.look();
   }
 

@@ -20,11 +20,11 @@ import { WatchManager } from "../watch/watch_manager.ts";
 import { Database, type DatabaseParts, type DatabaseUser, type Recovered } from "../storage/database.ts";
 import { authProviders } from "./auth_providers.ts";
 import { ClientPorts } from "./client_ports.ts";
-import { serverChores } from "./server_chores.ts";
-import { Sickness } from "./sickness.ts";
+import { serverTasks } from "./periodic/server_tasks.ts";
+import { Sickness } from "./periodic/sickness.ts";
 import { readStatus } from "./status.ts";
 import { defaultTreeBytesMax, TreeSize } from "./tree_size.ts";
-import { type Chore, Housekeeping } from "./housekeeping.ts";
+import { type PeriodicTask, PeriodicTasks } from "./periodic/periodic_tasks.ts";
 import { ClientHub } from "../serving/client_hub.ts";
 import type { ServerEnvironment } from "./environment.ts";
 import { batchedWritesMin } from "../replication/leader/proposal_batching.ts";
@@ -80,7 +80,7 @@ export class ServerCore {
   readonly #options: ServerCoreOptions;
   readonly #ownerRules: OwnerRules;
   readonly #refusals: LimitedLog;
-  #housekeeping: Housekeeping | null = null;
+  #periodicTasks: PeriodicTasks | null = null;
   #knownMismatches = 0;
   #isAbandoned = false;
 
@@ -207,20 +207,20 @@ export class ServerCore {
   }
 
   /** Starts what is to be done at intervals. */
-  startHousekeeping(recovered: Recovered): void {
+  startPeriodicTasks(recovered: Recovered): void {
     const { config: { storage }, world: { clock }, database, hub, tree } = this;
-    const chores = serverChores({ config: this.config, clock, hub, tree, database });
+    const tasks = serverTasks({ config: this.config, clock, hub, tree, database });
     database.snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
-    this.#housekeeping = new Housekeeping(clock, [
-      ...chores,
-      ...this.sickness.chores(),
+    this.#periodicTasks = new PeriodicTasks(clock, [
+      ...tasks,
+      ...this.sickness.tasks(),
       this.treeSize,
-      ...this.regularChores(),
+      ...this.commonTasks(),
     ]);
   }
 
-  /** @returns The chores of all processes that have a tree, workers included. */
-  regularChores(): Chore[] {
+  /** @returns The tasks of all processes that have a tree, workers included. */
+  commonTasks(): PeriodicTask[] {
     const checkDigest = () => {
       if (this.findsDigestMismatch()) this.#options.onDigestMismatch?.();
     };
@@ -238,10 +238,10 @@ export class ServerCore {
     return this.#knownMismatches > before;
   }
 
-  /** Closes the ports for clients and ends the chores: the process is about to end. */
+  /** Closes the ports for clients and ends the tasks: the process is about to end. */
   closePorts(): void {
     this.ports.close();
-    this.#housekeeping?.stop();
+    this.#periodicTasks?.stop();
   }
 
   /** Fsyncs the log, and drops the clients. */

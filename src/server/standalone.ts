@@ -113,7 +113,7 @@ export class StandaloneServer implements RunningServer {
     world.trace?.({ kind: "state", state: "LEADING" });
     world.trace?.({ kind: "established", epoch: epochOf(recovered.lastZxid) });
     hub.clients.closeOrphans(orphansOf(tree));
-    core.startHousekeeping(recovered);
+    core.startPeriodicTasks(recovered);
     return core;
   }
 

@@ -15,7 +15,7 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Database } from "../storage/database.ts";
 import { joinPath, listDated } from "../storage/file_names.ts";
 import type { ServerEnvironment } from "./environment.ts";
-import type { Sickness } from "./sickness.ts";
+import type { Sickness } from "./periodic/sickness.ts";
 import type { TreeSize } from "./tree_size.ts";
 
 export interface StatusParts {

@@ -2,7 +2,7 @@ import { type TreeSizeStatus, treeWarningPart } from "../admin/status_view.ts";
 import type { LogFields, Logger } from "../base/log.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { stepZnodes, type Subtree, SubtreeSearch } from "../tree/subtree_search.ts";
-import type { Chore } from "./housekeeping.ts";
+import type { PeriodicTask } from "./periodic/periodic_tasks.ts";
 
 /** Memory of a busy server beside its tree, in bytes: the runtime, recent txns, buffers. */
 const baseBytes = 150 * 2 ** 20;
@@ -21,7 +21,7 @@ export function defaultTreeBytesMax(memoryBytes: number): number {
 const searchEveryMs = 60_000;
 
 /** Tells operators that the tree is near `maxTreeBytes` or has reached it, and which subtree fills it. */
-export class TreeSize implements Chore {
+export class TreeSize implements PeriodicTask {
   readonly everyMs = 100;
   /** Infinity for no limit. */
   readonly bytesMax: number;
@@ -83,7 +83,7 @@ export class TreeSize implements Chore {
     return this.#tree.bytes >= treeWarningPart * this.bytesMax;
   }
 
-  /** Searches at once if the chore has not yet, and one step is enough. */
+  /** Searches at once if the task has not yet, and one step is enough. */
   #largestNow(): Subtree | undefined {
     const { store } = this.#tree;
     return this.#largest ??= store.refsEnd <= stepZnodes ? new SubtreeSearch(store).step() : undefined;

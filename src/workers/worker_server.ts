@@ -11,7 +11,7 @@ import {
 } from "../protocol/worker_packet.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import { Connection } from "../serving/connection.ts";
-import { agingChore, Housekeeping } from "../server/housekeeping.ts";
+import { agingTask, PeriodicTasks } from "../server/periodic/periodic_tasks.ts";
 import type { WordRelay } from "../serving/word_answers.ts";
 import {
   type FollowerMembership,
@@ -56,7 +56,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   readonly #index: number;
   readonly #core: ServerCore;
   readonly #database: VolatileDatabase;
-  readonly #housekeeping: Housekeeping;
+  readonly #periodicTasks: PeriodicTasks;
   readonly #words = new Map<number, { readonly pieces: Pieces; readonly done: (text: string) => void }>();
   #lastWord = 0;
   #main: ObservingMain | null = null;
@@ -84,10 +84,10 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     this.#database = database;
     this.#core.hub.words.relay = this;
     const everyMs = Math.min(roundMsMax, config.tickMs);
-    this.#housekeeping = new Housekeeping(world.clock, [
+    this.#periodicTasks = new PeriodicTasks(world.clock, [
       { everyMs, run: (nowMs, lateMs) => this.#onRound(nowMs, lateMs) },
-      ...this.#core.regularChores(),
-      agingChore(this.#core.metrics),
+      ...this.#core.commonTasks(),
+      agingTask(this.#core.metrics),
     ]);
   }
 
@@ -129,7 +129,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
-    this.#housekeeping.stop();
+    this.#periodicTasks.stop();
     this.#core.stop();
     this.#main?.close("the worker stops");
   }
@@ -182,7 +182,7 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     const main = this.#main;
     this.#core.hub.tick(lateMs);
     if (main === null) return;
-    if (lateMs > roundMsMax) main.onStandstill(lateMs);
+    if (lateMs > roundMsMax) main.onPause(lateMs);
     if (main.deadlineMs <= nowMs) main.onTimer(nowMs);
   }
 

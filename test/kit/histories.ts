@@ -1,5 +1,5 @@
 /** Summaries of servers' data, written in a few words. */
-import type { Hindrance, Self } from "../../src/consensus/view.ts";
+import type { IneligibleReason, Self } from "../../src/consensus/election_input.ts";
 import type { SenderData } from "../../src/protocol/notification.ts";
 import type { DataSummary, Decision, HistoryEntry } from "../../src/protocol/data_summary.ts";
 import { epochOf, makeZxid, type Zxid } from "../../src/protocol/zxid.ts";
@@ -50,12 +50,12 @@ export interface Disk {
   readonly zxid: Zxid;
   readonly peerEpoch: number;
   readonly sender?: SenderData;
-  readonly hindrance?: Hindrance;
+  readonly ineligibleReason?: IneligibleReason;
 }
 
 /** @returns Such a server, without a history and without a txn that it knows was committed. */
 export function selfOf(
-  { zxid, peerEpoch, sender, hindrance }: Disk,
+  { zxid, peerEpoch, sender, ineligibleReason }: Disk,
   changes: Partial<DataSummary> = {},
 ): Self {
   const acknowledgedMax = sender?.acknowledgedMax ?? null;
@@ -67,5 +67,5 @@ export function selfOf(
     hadAtLeast: Math.max(0, zxid, acknowledgedMax ?? 0),
     ...changes,
   });
-  return { data, zxid, acknowledgedMax, hindrance: hindrance ?? null };
+  return { data, zxid, acknowledgedMax, ineligibleReason: ineligibleReason ?? null };
 }

@@ -7,7 +7,7 @@ const learner = "src/consensus/learner_protocol.ts";
 export const consensus: readonly Mutation[] = [
   {
     bug: "servers that an ensemble has gone on without elect a leader beside it",
-    file: "src/consensus/view.ts",
+    file: "src/consensus/election_input.ts",
     from: "nowMs >= elsewhere.atMs + rememberedMs",
     to: "nowMs >= 0",
     noticedBy: ["test/simulation/lost_quorum_test.ts"],

@@ -1,9 +1,9 @@
 import type { Mutation } from "./mutation.ts";
 
-const standing = "src/consensus/standing.ts";
+const eligibility = "src/consensus/eligibility.ts";
 const database = "src/storage/database.ts";
-const mirror = "src/server/mirror_phases.ts";
-const standingTest = "test/unit/consensus/standing_test.ts";
+const mirror = "src/server/member/mirror_phases.ts";
+const eligibilityTest = "test/unit/consensus/eligibility_test.ts";
 const damagedTest = "test/unit/storage/damaged_data_test.ts";
 const databaseTest = "test/unit/storage/database_test.ts";
 const recoveryTest = "test/e2e/recover_quorum_test.ts";
@@ -15,10 +15,10 @@ const recoveryTest = "test/e2e/recover_quorum_test.ts";
 export const damage: readonly Mutation[] = [
   {
     bug: "a server without data helps to elect one that may lack writes",
-    file: standing,
+    file: eligibility,
     from: "const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));",
     to: "const isSafe = mayHaveHadMore.size > 0;",
-    noticedBy: [standingTest, "weak-servers-wait"],
+    noticedBy: [eligibilityTest, "weak-servers-wait"],
   },
   {
     bug: "a server that may have forgotten an epoch votes before all others are there",
@@ -29,24 +29,24 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a server without data votes before it has heard all of this round",
-    file: standing,
+    file: eligibility,
     from: "vote.electionEpoch !== best.electionEpoch",
     to: "vote.electionEpoch < 0",
-    noticedBy: [standingTest],
+    noticedBy: [eligibilityTest],
   },
   {
     bug: "a server backs a candidate without txns that another voter knows were committed",
-    file: standing,
+    file: eligibility,
     from: "[data, ...backers].some(",
     to: "[data].some(",
-    noticedBy: [standingTest],
+    noticedBy: [eligibilityTest],
   },
   {
     bug: "a restored server leads although more voters could follow another one",
-    file: standing,
+    file: eligibility,
     from: "refusals(other) < refusals(data)",
     to: "false",
-    noticedBy: [standingTest],
+    noticedBy: [eligibilityTest],
   },
   {
     bug: "a currentEpoch that is cut short passes for Apache's",
@@ -57,9 +57,9 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "an emptied server votes like one that has all data",
-    file: standing,
+    file: eligibility,
     from: 'if (data.state !== "whole") return "lacks data";',
-    to: 'if (data.state !== "whole") return data.zxid > 0 ? "lacks data" : "begins anew";',
+    to: 'if (data.state !== "whole") return data.zxid > 0 ? "lacks data" : "bootstraps";',
     noticedBy: ["weak-servers-wait"],
   },
   {
@@ -143,7 +143,7 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a leader does not ask whether the ensemble has gone on without it",
-    file: "src/server/member_election.ts",
+    file: "src/server/member/member_election.ts",
     from: "this.#voter.election.announce(voter);",
     to: "continue;",
     noticedBy: ["bad days"],
@@ -185,35 +185,35 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "an empty server forgets that a voter has told of data",
-    file: standing,
-    from: "return heardOf(view) > 0 && ",
-    to: "return heardOf(view) < 0 && ",
-    noticedBy: [standingTest],
+    file: eligibility,
+    from: "return highestZxidSeen(input) > 0 && ",
+    to: "return highestZxidSeen(input) < 0 && ",
+    noticedBy: [eligibilityTest],
   },
   {
     bug: "a server with a wrong tree asks for a snapshot only once",
-    file: "src/server/member_phases.ts",
+    file: "src/server/member/member_phases.ts",
     from: '    const isObserver = state === "OBSERVING";\n',
     to: '    const isObserver = state === "OBSERVING";\n    this.wantsSnapshot = false;\n',
     noticedBy: ["wrong-tree-asks-again"],
   },
   {
     bug: "a server that has lost acceptedEpoch accepts that epoch from a second leader",
-    file: "src/server/member_election.ts",
+    file: "src/server/member/member_election.ts",
     from: "this.#voter.newestAcceptedEpoch",
     to: "0",
     noticedBy: ["forgotten-epoch"],
   },
   {
     bug: "a server with an empty disk accepts an epoch from a second leader",
-    file: "src/server/member_election.ts",
+    file: "src/server/member/member_election.ts",
     from: ' || (state === "empty" && result.zxid > 0 && this.hasVouched)',
     to: "",
     noticedBy: ["epoch-of-an-emptied-disk"],
   },
   {
     bug: "a server with a wrong tree is a candidate",
-    file: "src/server/member_election.ts",
+    file: "src/server/member/member_election.ts",
     from: '"log behind" || !this.#host.wantsSnapshot',
     to: '"log behind" || this.#host !== null',
     noticedBy: ["wrong-tree-stands-back"],

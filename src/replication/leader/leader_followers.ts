@@ -1,4 +1,4 @@
-import { noPromise } from "../../consensus/heartbeat.ts";
+import { noTimeout } from "../../consensus/heartbeat.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { LeaderRole } from "./leader_role.ts";
@@ -39,23 +39,23 @@ export class LeaderFollowers {
   }
 
   /** Sends a BEAT at once. @returns True if it has promised something. */
-  beat(promisedMs: number): boolean {
+  sendHeartbeat(heartbeatTimeoutMs: number): boolean {
     // To give this leader up early is of no use if those who would do so must wait for another follower.
     const beating = this.#voters(LearnerFeature.beats);
     const promises = this.#isQuorum(beating) || this.#voters(null).length === beating.length;
     for (const learner of this.#parts.learners()) {
       if (learner.has(LearnerFeature.beats)) {
-        learner.link.sendNow(PacketType.beat, promises ? promisedMs : noPromise);
+        learner.link.sendNow(PacketType.beat, promises ? heartbeatTimeoutMs : noTimeout);
       }
     }
-    return promises && promisedMs !== noPromise;
+    return promises && heartbeatTimeoutMs !== noTimeout;
   }
 
   /** Followers to which the leadership can be handed over now, the best one first. */
   get successors(): Successor[] {
     const { self, role, quorums, mayLead, host: { turn } } = this.#parts;
     const voters = this.#voters(LearnerFeature.handsOver).filter(({ progress }) =>
-      turn.nowMs - progress.heardMs <= progress.promisedMs
+      turn.nowMs - progress.heardMs <= progress.heartbeatTimeoutMs
     );
     if (quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
     const quickestMs = Math.min(...voters.map(({ progress }) => progress.ackMs(turn.nowMs)));

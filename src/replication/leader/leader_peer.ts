@@ -3,7 +3,7 @@ import type { LeaderStatus } from "../../admin/status_view.ts";
 import { DiskError } from "../../base/disk.ts";
 import { limits } from "../../base/limits.ts";
 import { CommitTracker } from "../../consensus/commit_tracker.ts";
-import { noPromise } from "../../consensus/heartbeat.ts";
+import { noTimeout } from "../../consensus/heartbeat.ts";
 import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/leader_protocol.ts";
 import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
@@ -58,7 +58,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
    */
   readonly #refused = new Set<ServerId>();
   /** Without another BEAT, followers may leave from then on, monotonic ms. */
-  #promiseEndsMs = Infinity;
+  #heartbeatExpiresMs = Infinity;
   #nextLink = 1;
   #quorums: readonly Quorum[];
 
@@ -137,9 +137,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     this.#catchDiskErrors(() => this.#protocol.onTimer(nowMs, ownZxid));
   }
 
-  /** See {@link LeaderProtocol.onStandstill}. */
-  onStandstill(ms: number): void {
-    this.#protocol.onStandstill(ms);
+  /** See {@link LeaderProtocol.onPause}. */
+  onPause(ms: number): void {
+    this.#protocol.onPause(ms);
   }
 
   /**
@@ -164,21 +164,21 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   }
 
   /** Sends a BEAT at once. */
-  beat(): void {
+  sendHeartbeat(): void {
     if (this.hasEnded) return;
-    const { peer: { promisedMs = noPromise }, clock } = this.#parts;
+    const { peer: { heartbeatTimeoutMs = noTimeout }, clock } = this.#parts;
     // Read first, since the process may stand still while it sends.
     const nowMs = clock.monotonicMs();
-    for (const learner of this.#learners.values()) this.#beatEarly(learner);
+    for (const learner of this.#learners.values()) this.#sendEarlyHeartbeat(learner);
     this.pauseAfterStandstill();
-    const isPromised = this.#followers?.beat(promisedMs) === true;
-    this.#promiseEndsMs = isPromised ? nowMs + promisedMs : Infinity;
+    const isPromised = this.#followers?.sendHeartbeat(heartbeatTimeoutMs) === true;
+    this.#heartbeatExpiresMs = isPromised ? nowMs + heartbeatTimeoutMs : Infinity;
   }
 
   /** A learner that waits for this leader need not wait for initLimit if it freezes. */
-  #beatEarly({ link, features, progress }: LearnerLink): void {
+  #sendEarlyHeartbeat({ link, features, progress }: LearnerLink): void {
     if (progress.phase === "broadcast" || (features & LearnerFeature.beatsEarly) === 0) return;
-    link.sendNow(PacketType.beat, this.#parts.peer.promisedMs ?? noPromise);
+    link.sendNow(PacketType.beat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /**
@@ -186,8 +186,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
    * log, which costs this server its clients.
    */
   pauseAfterStandstill(): void {
-    if (this.#parts.clock.monotonicMs() <= this.#promiseEndsMs) return;
-    this.#promiseEndsMs = Infinity;
+    if (this.#parts.clock.monotonicMs() <= this.#heartbeatExpiresMs) return;
+    this.#heartbeatExpiresMs = Infinity;
     const resume = this.role!.pause();
     if (!this.whenConfirmed(resume)) resume();
   }
@@ -234,7 +234,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   onIntroduced(learner: LearnerLink, info: Omit<LearnerIntroduction, "isBehind">): void {
     const { link, progress } = learner;
-    this.#beatEarly(learner);
+    this.#sendEarlyHeartbeat(learner);
     const { serverId, isObserver, acceptedEpoch } = info;
     const { logger, trace, host } = this.#parts;
     logger[this.#logLevelOf(serverId)]("Learner connected", {
@@ -344,7 +344,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     learner.upToDateMs = this.#parts.host.turn.nowMs;
     learner.link.packetBytesMax = Infinity;
     learner.link.send(PacketType.upToDate, -1, null);
-    this.beat();
+    this.sendHeartbeat();
   }
 
   ping(progress: LearnerProgress): void {

@@ -14,7 +14,7 @@ export interface LeaderPeerHost {
   /** The disk did not take an epoch or a txn. */
   onDiskFailed(): void;
   /** What this server's beats promise. */
-  readonly promisedMs?: number;
+  readonly heartbeatTimeoutMs?: number;
   /** Work of about this time, ms, follows in this event-loop turn. */
   announceWork?(ms: number): void;
   /** A follower asks for the leadership. */

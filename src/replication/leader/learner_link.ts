@@ -148,7 +148,7 @@ export class LearnerLink implements QuorumLinkOwner {
         onActiveSessions(packet, this.#parts.host);
         return this.#protocol.onPong(progress);
       case PacketType.beat:
-        progress.promisedMs = packet.zxid > 0 ? packet.zxid : Infinity;
+        progress.heartbeatTimeoutMs = packet.zxid > 0 ? packet.zxid : Infinity;
         return;
       case PacketType.sick:
         this.isSick = packet.zxid === 1;

@@ -16,7 +16,7 @@ import type { WorkDone } from "../../storage/disk_work.ts";
 import { CorruptLogError, RecoveryError } from "../../storage/errors.ts";
 import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
-import { noPromise } from "../../consensus/heartbeat.ts";
+import { noTimeout } from "../../consensus/heartbeat.ts";
 import {
   LearnerProtocol,
   type LearnerProtocolEffects,
@@ -40,7 +40,7 @@ export interface FollowerPeerHost {
   /** This server has left its leader. It cleans up at the end of the event-loop turn. */
   onFollowingEnded(reason: string, cause?: LeaveCause): void;
   /** What this server's beats promise. */
-  readonly promisedMs?: number;
+  readonly heartbeatTimeoutMs?: number;
   /** The leader has been silent for too long. {@link onFollowingEnded} follows. */
   onLeaderSilent?(leader: ServerId): void;
   /** The leader has handed its leadership over to this server or another one. */
@@ -96,8 +96,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   /** For txns that come during synchronization. Held clients may wait for them. */
   readonly #delivery: TxnDelivery;
   /** What the leader's last BEAT promised, ms; null before the first. */
-  #promisedMs: number | null = null;
-  #hasBeaten = false;
+  #heartbeatTimeoutMs: number | null = null;
+  #hasSentHeartbeat = false;
   #isToldSick = false;
   #link: QuorumLink | null = null;
   #role: LearnerRole | null = null;
@@ -189,15 +189,15 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   /** This process did not run for `ms`: the leader's packets wait in the socket, so it was not silent. */
-  onStandstill(ms: number): void {
+  onPause(ms: number): void {
     this.#heardMs = Math.min(this.#heardMs + ms, this.#parts.clock.monotonicMs());
   }
 
   /** Sends a BEAT at once, if the leader sends some. */
-  beat(): void {
-    if (this.#promisedMs === null || this.#hasEnded || !this.isUpToDate) return;
-    this.#hasBeaten = true;
-    this.#link!.sendNow(PacketType.beat, this.#parts.peer.promisedMs ?? noPromise);
+  sendHeartbeat(): void {
+    if (this.#heartbeatTimeoutMs === null || this.#hasEnded || !this.isUpToDate) return;
+    this.#hasSentHeartbeat = true;
+    this.#link!.sendNow(PacketType.beat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /** Tells the leader if that is news to it, and if it would understand. */
@@ -454,9 +454,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#parts.host.onBacklog(isFull);
   }
 
-  onBeat(promisedMs: number): void {
-    this.#promisedMs = promisedMs;
-    if (!this.#hasBeaten) this.beat();
+  onHeartbeat(heartbeatTimeoutMs: number): void {
+    this.#heartbeatTimeoutMs = heartbeatTimeoutMs;
+    if (!this.#hasSentHeartbeat) this.sendHeartbeat();
   }
 
   onHandOver(successor: ServerId): void {
@@ -515,13 +515,13 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   get #silenceMsMax(): number {
-    const { tickMs, initLimitTicks, syncLimitTicks, patienceMs = Infinity } = this.#parts;
+    const { tickMs, initLimitTicks, syncLimitTicks, joinTimeoutMs = Infinity } = this.#parts;
     const limitMs = tickMs * (this.#protocol.isSynced ? syncLimitTicks : initLimitTicks);
-    if (this.isUpToDate) return Math.min(limitMs, this.#promisedMs || Infinity);
+    if (this.isUpToDate) return Math.min(limitMs, this.#heartbeatTimeoutMs || Infinity);
     // Only a leader that beats early has sent a BEAT before its LEADERINFO.
-    const isFirstPacketDue = this.#link !== null && this.epoch === 0 && this.#promisedMs === null;
-    const promisedMs = isFirstPacketDue ? 0 : this.#promisedMs || Infinity;
-    return Math.min(limitMs, Math.max(promisedMs, patienceMs));
+    const isFirstPacketDue = this.#link !== null && this.epoch === 0 && this.#heartbeatTimeoutMs === null;
+    const heartbeatTimeoutMs = isFirstPacketDue ? 0 : this.#heartbeatTimeoutMs || Infinity;
+    return Math.min(limitMs, Math.max(heartbeatTimeoutMs, joinTimeoutMs));
   }
 
   #onConnected(socket: Socket): QuorumLink {

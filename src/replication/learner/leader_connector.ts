@@ -11,7 +11,7 @@ export interface LeaderConnectorParts extends PeerParts {
   /** Time for all attempts to connect, in ticks (`connectToLearnerMasterLimit`). */
   readonly connectLimitTicks: number;
   /** A shorter limit for all attempts, and for a leader's silence until this server is up to date, ms. */
-  readonly patienceMs?: number;
+  readonly joinTimeoutMs?: number;
   /** Wait between attempts after the first few, ms. */
   readonly redialMs: number;
 }
@@ -68,7 +68,7 @@ export class LeaderConnector {
   /** Tries all addresses at once. */
   async #connect(): Promise<void> {
     const { leader, addresses, network, clock, logger, tickMs, connectLimitTicks, redialMs } = this.#parts;
-    const limitMs = Math.min(tickMs * connectLimitTicks, this.#parts.patienceMs ?? Infinity);
+    const limitMs = Math.min(tickMs * connectLimitTicks, this.#parts.joinTimeoutMs ?? Infinity);
     let reason = "the membership has no address for it";
     const leftMs = this.#beganMs + limitMs - clock.monotonicMs();
     try {

@@ -126,8 +126,8 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(isFull ? "bulk writes wait" : "bulk writes go on");
   }
 
-  onBeat(promisedMs: number): void {
-    this.#do(`beat ${promisedMs}`);
+  onHeartbeat(heartbeatTimeoutMs: number): void {
+    this.#do(`beat ${heartbeatTimeoutMs}`);
   }
 
   onHandOver(successor: number): void {

@@ -86,7 +86,7 @@ export class ElectionScript {
             self: () => this.#self,
             hearOf: (hadAtLeast) => this.#self = { ...this.#self, data: { ...this.#self.data, hadAtLeast } },
             isMember: () => true,
-            stepDown: (stance) => this.#seen.push(`steps down: ${stance}`),
+            stepDown: (candidacy) => this.#seen.push(`steps down: ${candidacy}`),
             send: (to, notification) => this.#sent(to, notification),
             connect: (peers) => this.#seen.push(`connect ${peers.join(",")}`),
             decided: (vote, state) => this.#seen.push(`decided ${state} ${voteText(vote)}`),
@@ -149,7 +149,7 @@ export class ElectionScript {
       case "state": {
         const { election: { state, round, hasVouched }, deadlineMs } = this.#voter;
         const due = deadlineMs === Infinity ? "never" : `in ${deadlineMs - this.#nowMs} ms`;
-        const waits = this.#voter.standing(this.#nowMs).advice().cause === "new ensemble"
+        const waits = this.#voter.eligibility(this.#nowMs).advice().cause === "new ensemble"
           ? ", begins a new ensemble soon"
           : hasVouched
           ? ""

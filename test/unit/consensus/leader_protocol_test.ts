@@ -205,8 +205,8 @@ test("a leader does what leader_protocol.txt says", () => {
         case "membership":
           leader.protocol.setMembership(link.split("+").map(quorum), zxid(option(rest, "config") ?? "0.0"));
           break;
-        case "standstill":
-          leader.protocol.onStandstill(Number(link));
+        case "paused":
+          leader.protocol.onPause(Number(link));
           break;
         case "at":
           leader.nowMs = Number(link);

@@ -251,10 +251,10 @@ describe("a learner that knows of committed txns", () => {
   test.each([PacketType.trunc, PacketType.snap, PacketType.diff])(
     "refuses packet %d for older data, if the leader tells no history",
     (type) => {
-      for (const [last, staysOut] of [["1.4", true], ["1.5", false]] as const) {
+      for (const [last, isDiverged] of [["1.4", true], ["1.5", false]] as const) {
         const recorded = told("1a5", undefined, 2);
         recorded.onPacket(leaderPacket(type, zxid(last)));
-        expect(recorded.take().some((line) => line.endsWith("it stays out"))).toBe(staysOut);
+        expect(recorded.take().some((line) => line.endsWith("it stays out"))).toBe(isDiverged);
       }
     },
   );

@@ -111,10 +111,10 @@ describe("servers that cannot lead", () => {
   /** Hinders each voter with a chance of one half. @returns The others. */
   function hinderSome(random: Random, voters: Map<ServerId, Disk>): ServerId[] {
     for (const [sid, disk] of voters) {
-      const hindrance = (["sick disk", "no followers"] as const)[randomBelow(random, 4)];
-      voters.set(sid, { ...disk, hindrance });
+      const ineligibleReason = (["sick disk", "unreachable"] as const)[randomBelow(random, 4)];
+      voters.set(sid, { ...disk, ineligibleReason });
     }
-    return [...voters.keys()].filter((sid) => voters.get(sid)!.hindrance === undefined);
+    return [...voters.keys()].filter((sid) => voters.get(sid)!.ineligibleReason === undefined);
   }
 
   test("are not elected while the others are a quorum, also in a new ensemble", () => {

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { CommitTimer } from "../../../src/server/commit_timer.ts";
+import { CommitTimer } from "../../../src/server/periodic/commit_timer.ts";
 
 test("commits count as slow from a slow one until the next quick one", () => {
   const timer = new CommitTimer();

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import { MembershipKeeper } from "../../../src/replication/membership_keeper.ts";
-import { MemberElection, type MemberElectionHost } from "../../../src/server/member_election.ts";
+import { MemberElection, type MemberElectionHost } from "../../../src/server/member/member_election.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { emptyDisk, openDatabase } from "../../kit/databases.ts";
 import { load } from "../../kit/load_config.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { Reaper } from "../../../src/server/reaper.ts";
+import { Reaper } from "../../../src/server/periodic/reaper.ts";
 import { DataTree } from "../../../src/tree/data_tree.ts";
 import { makeTree } from "../../kit/pipeline.ts";
 import { encodeTxnBody, encodeTxnHeader, type TxnBody } from "../../../src/protocol/txn.ts";

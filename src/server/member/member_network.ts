@@ -1,7 +1,7 @@
-import type { Network } from "../base/network.ts";
-import type { EnsembleConfig } from "../config/server_config.ts";
-import { PeerLogins } from "../replication/peer_logins.ts";
-import type { ServerEnvironment } from "./environment.ts";
+import type { Network } from "../../base/network.ts";
+import type { EnsembleConfig } from "../../config/server_config.ts";
+import { PeerLogins } from "../../replication/peer_logins.ts";
+import type { ServerEnvironment } from "../environment.ts";
 
 /** The network between the servers of an ensemble, with TLS and SASL logins if they are configured. */
 export class MemberNetwork {

@@ -30,61 +30,61 @@ import type { InitialVote } from "./election_host.ts";
 import { allCommitted, hasAllTxns, lacksCommitted, replaces } from "./history.ts";
 import {
   dataOfVoters,
+  type ElectionInput,
   hasQuorum,
   historyOf,
   isLeftBehind,
   isOtherHistory,
   otherVoters,
   rememberedMs,
-  type View,
-} from "./view.ts";
+} from "./election_input.ts";
 import { abstains, untrustedZxid, type Vote } from "./vote.ts";
 
 /** How long a quorum of empty servers waits for the other voters, ms. */
 export const newEnsembleWaitMs = 5000;
 /** How long a server that cannot lead leaves the election to others that could hold it, ms. */
-const standBackMs = 5000;
+const ineligibleMsMax = 5000;
 /** How long it waits if those that it has heard cannot, ms: for absent voters, and for less hindered ones. */
 const graceMs = 500;
 
-export type Stance =
+export type Candidacy =
   | "candidate"
   /** Rule 3. */
   | "lacks data"
   /** Rule 4: a candidate with an empty disk. */
-  | "begins anew"
+  | "bootstraps"
   /** Rule 5: it takes a snapshot of the next leader. A leader steps down for that. */
-  | "gives way"
+  | "forfeits"
   /** Rule 6: it keeps its files. */
-  | "stays out"
+  | "diverged"
   /** Rule 7: it votes as its data allows, and cannot win. A leader steps down. */
-  | "is left behind"
+  | "left behind"
   /** Rule 8. */
-  | "stands back"
+  | "ineligible"
   /** Rule 8: a candidate although it cannot lead well. */
-  | "is needed";
+  | "last resort";
 
 /** The part of an answer that the next one in the same search for a leader builds on. */
 export interface Progress {
-  readonly stance: Stance;
+  readonly candidacy: Candidacy;
   /** When the wait of rule 4 or 8 began; Infinity before. Connections that come and go do not change it. */
   readonly waitsSinceMs: number;
 }
 
-export const noProgress: Progress = { stance: "candidate", waitsSinceMs: Infinity };
+export const noProgress: Progress = { candidacy: "candidate", waitsSinceMs: Infinity };
 
-export interface Standing extends Progress {
+export interface Eligibility extends Progress {
   /** What this server votes with, and whether it is a candidate. */
   readonly own: OwnVote;
   /** The current votes of the others, as the election may count them. A candidate may back each of them. */
   readonly votes: Votes;
   /** If it is no candidate: the one vote that it may back now, or null. */
-  readonly backs: Vote | null;
+  readonly votesFor: Vote | null;
   /** When a wait ends, so that the answer changes without news; Infinity for never. */
   readonly dueMs: number;
   advice(): Advice;
   /** If it is empty: the newest txn that it has heard of, which it must remember and tell others. Else 0. */
-  readonly heardOf: Zxid;
+  readonly highestZxidSeen: Zxid;
 }
 
 export interface OwnVote extends InitialVote {
@@ -93,46 +93,65 @@ export interface OwnVote extends InitialVote {
 }
 
 /** The one function. It changes nothing, and reads no clock. */
-export function standingOf(view: View, last: Progress): Standing {
-  const first = stanceOf(view);
-  const accepted = acceptedVotes(view, first);
-  const ballots = ballotsOf(view, accepted);
-  const { stance, waitsSinceMs, standsAtMs } = afterWaiting(view, first, accepted, ballots, last);
-  const own = ownVoteOf(view, stance);
-  const choice = own.isCandidate ? null : choiceOf(view, stance, own, ballots);
-  const backs = choice !== null && view.nowMs >= choice.fromMs ? choice.vote : null;
-  const dueMs = Math.min(standsAtMs, choice === null || backs !== null ? Infinity : choice.fromMs);
+export function eligibilityOf(input: ElectionInput, last: Progress): Eligibility {
+  const first = candidacyOf(input);
+  const accepted = acceptedVotes(input, first);
+  const ballots = ballotsOf(input, accepted);
+  const { candidacy, waitsSinceMs, candidateAtMs } = afterWaiting(input, first, accepted, ballots, last);
+  const own = ownVoteOf(input, candidacy);
+  const choice = own.isCandidate ? null : choiceOf(input, candidacy, own, ballots);
+  const votesFor = choice !== null && input.nowMs >= choice.fromMs ? choice.vote : null;
+  const dueMs = Math.min(candidateAtMs, choice === null || votesFor !== null ? Infinity : choice.fromMs);
   const votes = forElection(accepted, own);
   // Most inputs of an election need no advice.
   const advice = () =>
-    advise(view, {
-      refuses: (vote) => refuses(view, stance, vote),
-      areAllNew: (present) => stance === "lacks data" && areAllNew(view, ballotsOf(view, present)),
+    advise(input, {
+      refuses: (vote) => refuses(input, candidacy, vote),
+      areAllNew: (present) => candidacy === "lacks data" && areAllNew(input, ballotsOf(input, present)),
     });
-  const standing = { stance, waitsSinceMs, own, votes, backs, dueMs, advice, heardOf: heardOf(view) };
-  assertInvariants(view, standing);
-  return standing;
+  const eligibility = {
+    candidacy,
+    waitsSinceMs,
+    own,
+    votes,
+    votesFor,
+    dueMs,
+    advice,
+    highestZxidSeen: highestZxidSeen(input),
+  };
+  assertInvariants(input, eligibility);
+  return eligibility;
 }
 
-function assertInvariants(view: View, { stance, own, votes, backs, dueMs }: Standing): void {
-  const { data, membership: { self }, nowMs } = view;
+function assertInvariants(
+  input: ElectionInput,
+  { candidacy, own, votes, votesFor, dueMs }: Eligibility,
+): void {
+  const { data, membership: { self }, nowMs } = input;
   assert(
     !own.isCandidate || data.state === "whole" || own.sender?.isNew === true,
     "a candidate is whole or new",
   );
   assert(own.isCandidate || abstains(own), "others can tell that a server is no candidate");
-  assert(backs === null || !own.isCandidate, "a candidate follows the order of data");
-  assert(backs === null || (backs.leader !== self && backs.zxid >= 0), "it backs another server, with data");
+  assert(votesFor === null || !own.isCandidate, "a candidate follows the order of data");
   assert(
-    backs === null || stance !== "stands back" || compare(backs, rankOf(data)) >= 0,
+    votesFor === null || (votesFor.leader !== self && votesFor.zxid >= 0),
+    "it backs another server, with data",
+  );
+  assert(
+    votesFor === null || candidacy !== "ineligible" || compare(votesFor, rankOf(data)) >= 0,
     "the vote of a whole server says that the candidate has all of its txns",
   );
-  const demand = demandOf(data, stance);
+  const demand = demandOf(data, candidacy);
   assert(
-    backs === null || !lacksCommitted(historyOf(view.heard.get(backs.leader)?.vote, backs.zxid), demand),
+    votesFor === null ||
+      !lacksCommitted(historyOf(input.heard.get(votesFor.leader)?.vote, votesFor.zxid), demand),
     "it backs no server that lacks a committed txn",
   );
-  assert(backs === null || view.hindrance !== "log behind", "it backs nobody while its log is behind");
+  assert(
+    votesFor === null || input.ineligibleReason !== "log behind",
+    "it backs nobody while its log is behind",
+  );
   const leaders = [...votes.values()].filter(({ state, zxid }) => state === "LEADING" && zxid >= 0);
   assert(
     leaders.every((vote) => vote.leader === self || !lacksCommitted(historyOf(vote), demand)),
@@ -143,14 +162,14 @@ function assertInvariants(view: View, { stance, own, votes, backs, dueMs }: Stan
 
 // Is it a candidate?
 
-function stanceOf(view: View): Stance {
-  const { data, state } = view;
+function candidacyOf(input: ElectionInput): Candidacy {
+  const { data, state } = input;
   // Only a decision deposes a leader: its own followers would show it a later epoch.
-  if (isLeftBehind(view, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "is left behind";
+  if (isLeftBehind(input, state === "LEADING" ? Infinity : data.currentEpoch, data)) return "left behind";
   if (data.state !== "whole") return "lacks data";
-  if (state !== "LEADING" && staysOut(view)) return "stays out";
-  if (hasBetterVoter(view) || (state !== "LEADING" && wouldHelpToErase(view))) return "gives way";
-  return view.hindrance === null ? "candidate" : "stands back";
+  if (state !== "LEADING" && isDiverged(input)) return "diverged";
+  if (hasBetterVoter(input) || (state !== "LEADING" && wouldHelpToErase(input))) return "forfeits";
+  return input.ineligibleReason === null ? "candidate" : "ineligible";
 }
 
 /**
@@ -158,9 +177,9 @@ function stanceOf(view: View): Stance {
  * if (a) it has committed txns that this server lacks, (b) it leads with the same restored backup, or (c)
  * fewer voters refuse it.
  */
-function hasBetterVoter(view: View): boolean {
-  const { data, state } = view;
-  const voters = dataOfVoters(view);
+function hasBetterVoter(input: ElectionInput): boolean {
+  const { data, state } = input;
+  const voters = dataOfVoters(input);
   const refusals = (candidate: DataSummary) =>
     voters.filter((voter) => lacksCommitted(candidate, voter.data)).length;
   return voters.some(({ vote, data: other }) => {
@@ -174,9 +193,9 @@ function hasBetterVoter(view: View): boolean {
 }
 
 /** Rule 5a, if the best candidate lacks those txns. Here a damaged voter counts, too. */
-function wouldHelpToErase(view: View): boolean {
-  const { data } = view;
-  const others = dataOfVoters(view).map(({ data }) => data);
+function wouldHelpToErase(input: ElectionInput): boolean {
+  const { data } = input;
+  const others = dataOfVoters(input).map(({ data }) => data);
   const best = others.filter((other) => other.state === "whole" && !lacksCommitted(other, data))
     .reduce((best, other) => compare(rankOf(other), rankOf(best)) > 0 ? other : best, data);
   return others.some((other) => {
@@ -186,49 +205,55 @@ function wouldHelpToErase(view: View): boolean {
 }
 
 /** Rule 6. */
-function staysOut({ data, heard, nowMs }: View): boolean {
+function isDiverged({ data, heard, nowMs }: ElectionInput): boolean {
   return heard.values().some(({ vote, hasLedOtherHistory, isLinked, atMs }) =>
     hasLedOtherHistory && (isLinked || nowMs < atMs + rememberedMs) && isOtherHistory(data, vote)
   );
 }
 
 /** Rules 4 and 8: it becomes a candidate after a wait, and stays one until the search ends. */
-function afterWaiting(view: View, stance: Stance, votes: Votes, ballots: Ballots, last: Progress) {
-  const { data, hindrance, membership, nowMs } = view;
-  const unchanged = { stance, waitsSinceMs: last.waitsSinceMs, standsAtMs: Infinity };
-  const isEmpty = stance === "lacks data" && data.state === "empty";
-  if ((!isEmpty && stance !== "stands back") || hindrance === "log behind") return unchanged;
-  const next: Stance = hindrance === null ? "begins anew" : "is needed";
-  if (last.stance === next && !waitsForData(view, ballots)) return { ...unchanged, stance: next };
+function afterWaiting(
+  input: ElectionInput,
+  candidacy: Candidacy,
+  votes: Votes,
+  ballots: Ballots,
+  last: Progress,
+) {
+  const { data, ineligibleReason, membership, nowMs } = input;
+  const unchanged = { candidacy, waitsSinceMs: last.waitsSinceMs, candidateAtMs: Infinity };
+  const isEmpty = candidacy === "lacks data" && data.state === "empty";
+  if ((!isEmpty && candidacy !== "ineligible") || ineligibleReason === "log behind") return unchanged;
+  const next: Candidacy = ineligibleReason === null ? "bootstraps" : "last resort";
+  if (last.candidacy === next && !waitsForData(input, ballots)) return { ...unchanged, candidacy: next };
 
   const couldWin = isEmpty
-    ? areAllNew(view, ballots)
+    ? areAllNew(input, ballots)
     : hasQuorum(membership, [membership.self, ...votes.keys()]);
   if (!couldWin) return unchanged;
   const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
-  const readyMs = isEmpty ? beginsAnewAtMs(view, ballots, waitsSinceMs) : 0;
-  const standsAtMs = Math.max(readyMs, waitsSinceMs) + standsBackForMs(view, votes, ballots);
-  return nowMs < standsAtMs
-    ? { stance, waitsSinceMs, standsAtMs }
-    : { ...unchanged, stance: next, waitsSinceMs };
+  const readyMs = isEmpty ? bootstrapsAtMs(input, ballots, waitsSinceMs) : 0;
+  const candidateAtMs = Math.max(readyMs, waitsSinceMs) + ineligibleForMs(input, votes, ballots);
+  return nowMs < candidateAtMs
+    ? { candidacy, waitsSinceMs, candidateAtMs }
+    : { ...unchanged, candidacy: next, waitsSinceMs };
 }
 
 /** Rule 4: this server and the voters that are there are empty, and a quorum. */
-function areAllNew(view: View, ballots: Ballots): boolean {
-  const { data, zxid, membership } = view;
+function areAllNew(input: ElectionInput, ballots: Ballots): boolean {
+  const { data, zxid, membership } = input;
   const others = [...ballots.cast].filter(([voter]) => membership.weightOf(voter) > 0).map(([, vote]) =>
     vote
   );
   if (data.state !== "empty" || zxid === untrustedZxid || !others.every(isNew)) return false;
-  return !waitsForData(view, ballots) && hasQuorum(membership, [membership.self, ...ballots.cast.keys()]);
+  return !waitsForData(input, ballots) && hasQuorum(membership, [membership.self, ...ballots.cast.keys()]);
 }
 
 /** Rule 4: there was data, and an absent voter may have it. */
-function waitsForData(view: View, ballots: Ballots): boolean {
-  return heardOf(view) > 0 && waitsForAbsent(view, ballots);
+function waitsForData(input: ElectionInput, ballots: Ballots): boolean {
+  return highestZxidSeen(input) > 0 && waitsForAbsent(input, ballots);
 }
 
-function heardOf({ data, heard }: View): Zxid {
+function highestZxidSeen({ data, heard }: ElectionInput): Zxid {
   if (data.state !== "empty") return 0;
   const told = heard.values().map(({ vote }) =>
     // Damaged data may not show which txns it had.
@@ -239,47 +264,50 @@ function heardOf({ data, heard }: View): Zxid {
   return Math.min(Math.max(data.hadAtLeast, ...told), Number.MAX_SAFE_INTEGER);
 }
 
-function beginsAnewAtMs(view: View, ballots: Ballots, waitsSinceMs: number): number {
+function bootstrapsAtMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: number): number {
   const isApacheThere = ballots.cast.values().some(({ sender }) => sender === undefined);
   const certainMs = isApacheThere ? ballots.certainFromMs : 0;
   if (!ballots.isAnyAbsent) return certainMs;
-  return Math.max(certainMs, view.data.isDeclaredNew ? view.startEndsMs : waitsSinceMs + newEnsembleWaitMs);
+  return Math.max(certainMs, input.data.isDeclaredNew ? input.startEndsMs : waitsSinceMs + newEnsembleWaitMs);
 }
 
 /** Rule 8. */
-function standsBackForMs(view: View, votes: Votes, { best }: Ballots): number {
-  const { data, hindrance, membership } = view;
-  if (hindrance === null) return 0;
+function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
+  const { data, ineligibleReason, membership } = input;
+  if (ineligibleReason === null) return 0;
   // Empty servers are candidates beside each other.
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
-  if (hasQuorum(membership, able.map(([voter]) => voter))) return standBackMs;
-  if (best !== null && compare(best, rankOf(data)) >= 0) return standBackMs;
+  if (hasQuorum(membership, able.map(([voter]) => voter))) return ineligibleMsMax;
+  if (best !== null && compare(best, rankOf(data)) >= 0) return ineligibleMsMax;
   // A standstill may not happen again, so it is not worth an outage.
-  if (hindrance === "standstill") return 0;
+  if (ineligibleReason === "paused") return 0;
   const isAnyUnheard = otherVoters(membership).some((voter) => !votes.has(voter));
   // A leader with a slow disk is better than one that nobody can reach.
-  return (isAnyUnheard ? graceMs : 0) + (hindrance === "no followers" ? graceMs : 0);
+  return (isAnyUnheard ? graceMs : 0) + (ineligibleReason === "unreachable" ? graceMs : 0);
 }
 
-function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View, stance: Stance): OwnVote {
+function ownVoteOf(
+  { data, zxid, acknowledgedMax, ineligibleReason, startEndsMs }: ElectionInput,
+  candidacy: Candidacy,
+): OwnVote {
   const { state, currentEpoch, isDeclaredNew, isAcceptedKnown } = data;
   // Rule 2. A leader that it has followed may still be at work, and a second one could get the same epoch.
   const awaitsAllUntilMs = isAcceptedKnown || isDeclaredNew ? startEndsMs : Infinity;
-  if (isAside(stance)) {
+  if (withholdsData(candidacy)) {
     const sender = { acknowledgedMax: 0, isNew: false };
     return { isCandidate: false, zxid: untrustedZxid, peerEpoch: 0, sender, awaitsAllUntilMs };
   }
-  if (stance === "stands back") {
+  if (candidacy === "ineligible") {
     const sender = { acknowledgedMax: data.zxid, isNew: false };
     return { isCandidate: false, zxid: untrustedZxid, peerEpoch: currentEpoch, sender, awaitsAllUntilMs };
   }
   if (state === "whole") return { isCandidate: true, zxid, peerEpoch: currentEpoch, awaitsAllUntilMs };
-  const isCandidate = stance === "begins anew" || stance === "is needed";
+  const isCandidate = candidacy === "bootstraps" || candidacy === "last resort";
   const mayBeNew = state === "empty" && zxid !== untrustedZxid;
   return {
     isCandidate,
     // A new server names itself from the start, as Apache's servers could not elect it otherwise.
-    zxid: isCandidate || (mayBeNew && hindrance === null) ? 0 : untrustedZxid,
+    zxid: isCandidate || (mayBeNew && ineligibleReason === null) ? 0 : untrustedZxid,
     // With `initialize` only what can be read counts.
     peerEpoch: isDeclaredNew ? epochOf(data.zxid) : currentEpoch,
     sender: { acknowledgedMax: isDeclaredNew ? data.zxid : acknowledgedMax, isNew: mayBeNew },
@@ -288,23 +316,23 @@ function ownVoteOf({ data, zxid, acknowledgedMax, hindrance, startEndsMs }: View
 }
 
 /** True if a server has whole data that must not be spread: rules 5 and 6. */
-export function isAside(stance: Stance): boolean {
-  return stance === "gives way" || stance === "stays out";
+export function withholdsData(candidacy: Candidacy): boolean {
+  return candidacy === "forfeits" || candidacy === "diverged";
 }
 
 /** @returns What a leader's history must contain. Under rules 5 and 6 a server gives up no txn at all. */
-export function demandOf(data: DataSummary, stance: Stance): DataSummary {
-  return isAside(stance) ? allCommitted(data) : data;
+export function demandOf(data: DataSummary, candidacy: Candidacy): DataSummary {
+  return withholdsData(candidacy) ? allCommitted(data) : data;
 }
 
 // Whom may it back?
 
 /** A refused vote for a candidate becomes an abstention. One for a leader is left out. */
-function acceptedVotes(view: View, stance: Stance): Votes {
+function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
   const votes = new Map<ServerId, Notification>();
-  for (const [server, { vote, isCurrent }] of view.heard) {
-    if (!isCurrent || isHearsay(view, vote)) continue;
-    if (!refuses(view, stance, vote)) votes.set(server, vote);
+  for (const [server, { vote, isCurrent }] of input.heard) {
+    if (!isCurrent || isSecondHand(input, vote)) continue;
+    if (!refuses(input, candidacy, vote)) votes.set(server, vote);
     else if (vote.state === "LOOKING") {
       const sender = { acknowledgedMax: null, isNew: false };
       votes.set(server, { ...vote, zxid: untrustedZxid, peerEpoch: 0, sender, data: undefined });
@@ -314,8 +342,8 @@ function acceptedVotes(view: View, stance: Stance): Votes {
 }
 
 /** Rule 2: while it waits, it counts no vote for a server that it has not heard itself. */
-function isHearsay(
-  { membership, heard, nowMs, startEndsMs }: View,
+function isSecondHand(
+  { membership, heard, nowMs, startEndsMs }: ElectionInput,
   { state, leader }: Notification,
 ): boolean {
   return state === "LOOKING" && nowMs < startEndsMs && otherVoters(membership).includes(leader) &&
@@ -323,46 +351,46 @@ function isHearsay(
 }
 
 /** Rules 1 and 7. */
-function refuses(view: View, stance: Stance, vote: Notification): boolean {
-  const { data, membership, heard } = view;
+function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification): boolean {
+  const { data, membership, heard } = input;
   const isLooking = vote.state === "LOOKING";
   if (vote.zxid < 0 || (isLooking && abstains(vote))) return false;
-  if (vote.leader === membership.self) return isLeftBehind(view, vote.peerEpoch, data);
+  if (vote.leader === membership.self) return isLeftBehind(input, vote.peerEpoch, data);
   const told = vote.state === "LEADING" ? vote : heard.get(vote.leader)?.vote;
   const candidate = historyOf(told, isLooking ? vote.zxid : undefined);
-  if (isLeftBehind(view, vote.peerEpoch, told && candidate)) return true;
+  if (isLeftBehind(input, vote.peerEpoch, told && candidate)) return true;
   // A follower's vote elects nobody without that of its leader.
-  if (!isLooking) return vote.state === "LEADING" && lacksCommitted(candidate, demandOf(data, stance));
-  if (data.state === "whole" && !isAside(stance)) {
+  if (!isLooking) return vote.state === "LEADING" && lacksCommitted(candidate, demandOf(data, candidacy));
+  if (data.state === "whole" && !withholdsData(candidacy)) {
     // A candidate behind this server loses anyway.
     if (compare(vote, rankOf(data)) < 0) return false;
     // If this server has what another voter knows was committed, it must not give that up either.
-    const backers = dataOfVoters(view).map(({ data }) => data).filter((each) => !lacksCommitted(data, each));
+    const backers = dataOfVoters(input).map(({ data }) => data).filter((each) => !lacksCommitted(data, each));
     return [data, ...backers].some((each) => lacksCommitted(candidate, each));
   }
   // A server without usable data must not choose between two histories. So it refuses a candidate that
   // another voter refuses, unless that voter abstains or has agreed.
-  const opposed = dataOfVoters(view).filter((other) =>
+  const opposed = dataOfVoters(input).filter((other) =>
     other.data.state === "damaged" || (other.vote.leader !== vote.leader && !abstains(other.vote))
   );
-  return [demandOf(data, stance), ...opposed.map(({ data }) => data)]
+  return [demandOf(data, candidacy), ...opposed.map(({ data }) => data)]
     .some((each) => lacksCommitted(candidate, each));
 }
 
 /** Rules 3 and 8. @returns The vote that a server which is no candidate may cast, and from when on. */
 function choiceOf(
-  view: View,
-  stance: Stance,
+  input: ElectionInput,
+  candidacy: Candidacy,
   own: OwnVote,
   ballots: Ballots,
 ): { vote: Vote; fromMs: number } | null {
-  const { data, membership } = view;
+  const { data, membership } = input;
   const { best } = ballots;
-  if (best === null || view.hindrance === "log behind" || areAllNew(view, ballots)) return null;
+  if (best === null || input.ineligibleReason === "log behind" || areAllNew(input, ballots)) return null;
   // A leader gives up if a follower that has voted for it turns out to have more.
-  if (stance === "stands back") {
+  if (candidacy === "ineligible") {
     // A leader waits for the disks of those who have elected it, so the others get time to elect one alone.
-    const fromMs = view.hindrance === "sick disk" ? ballots.certainFromMs + graceMs : 0;
+    const fromMs = input.ineligibleReason === "sick disk" ? ballots.certainFromMs + graceMs : 0;
     return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs } : null;
   }
   const had = hadOf({ ...own, data });
@@ -382,12 +410,12 @@ function choiceOf(
   ]);
   // Rules 3b and 3c.
   const isSafe = !membership.quorums.some((quorum) => quorum.contains(mayHaveHadMore));
-  const isAllThereIs = !waitsForAbsent(view, ballots) &&
+  const isAllThereIs = !waitsForAbsent(input, ballots) &&
     [had, ...others].every((each) => compare(best, each) >= 0);
   return isSafe || isAllThereIs ? { vote: best, fromMs: ballots.certainFromMs } : null;
 }
 
-function waitsForAbsent({ data }: View, { isAnyAbsent }: Ballots): boolean {
+function waitsForAbsent({ data }: ElectionInput, { isAnyAbsent }: Ballots): boolean {
   return isAnyAbsent && !data.isDeclaredNew;
 }
 

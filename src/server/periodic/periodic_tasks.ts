@@ -1,11 +1,11 @@
-import type { Clock, Timer } from "../base/clock.ts";
-import type { ServerMetrics } from "../metrics/server_metrics.ts";
+import type { Clock, Timer } from "../../base/clock.ts";
+import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 
-/** Longest time between two checks for due chores, in ms. */
+/** Longest time between two checks for due tasks, in ms. */
 const roundMsMax = 1000;
 
 /** A function that is called at an interval. */
-export interface Chore {
+export interface PeriodicTask {
   /** Time between two calls, in ms. */
   readonly everyMs: number;
   /** @param lateMs Delay in ms. It is long if the process or the machine was suspended. */
@@ -13,23 +13,23 @@ export interface Chore {
 }
 
 /**
- * @returns The chore that makes quantiles cover the last four to five minutes, so that they show the present.
+ * @returns The task that makes quantiles cover the last four to five minutes, so that they show the present.
  */
-export function agingChore({ summaries, histograms }: ServerMetrics): Chore {
+export function agingTask({ summaries, histograms }: ServerMetrics): PeriodicTask {
   const all = [...summaries, ...histograms].map(([, histogram]) => histogram);
   return { everyMs: 60_000, run: () => all.forEach((histogram) => histogram.age(4)) };
 }
 
-/** Runs all chores of a server on one timer: expire sessions, delete containers, purge files. */
-export class Housekeeping {
+/** Runs all tasks of a server on one timer: expire sessions, delete containers, purge files. */
+export class PeriodicTasks {
   readonly #clock: Clock;
-  readonly #chores: { readonly chore: Chore; dueMs: number }[];
+  readonly #tasks: { readonly task: PeriodicTask; dueMs: number }[];
   #timer: Timer | null = null;
 
-  constructor(clock: Clock, chores: readonly Chore[]) {
+  constructor(clock: Clock, tasks: readonly PeriodicTask[]) {
     this.#clock = clock;
     const nowMs = clock.monotonicMs();
-    this.#chores = chores.map((chore) => ({ chore, dueMs: nowMs + chore.everyMs }));
+    this.#tasks = tasks.map((task) => ({ task, dueMs: nowMs + task.everyMs }));
     this.#arm(nowMs);
   }
 
@@ -39,20 +39,20 @@ export class Housekeeping {
   }
 
   #arm(nowMs: number): void {
-    const nextMs = Math.min(...this.#chores.map((entry) => entry.dueMs), nowMs + roundMsMax);
+    const nextMs = Math.min(...this.#tasks.map((entry) => entry.dueMs), nowMs + roundMsMax);
     this.#timer = this.#clock.setTimer(Math.max(1, nextMs - nowMs), () => this.#round());
   }
 
   #round(): void {
     if (this.#timer === null) return;
     const nowMs = this.#clock.monotonicMs();
-    for (const entry of this.#chores) {
+    for (const entry of this.#tasks) {
       if (entry.dueMs > nowMs) continue;
       const lateMs = nowMs - entry.dueMs;
-      entry.dueMs = nowMs + entry.chore.everyMs;
-      entry.chore.run(nowMs, lateMs);
+      entry.dueMs = nowMs + entry.task.everyMs;
+      entry.task.run(nowMs, lateMs);
     }
-    // A chore may have stopped the server.
+    // A task may have stopped the server.
     if (this.#timer !== null) this.#arm(nowMs);
   }
 }

@@ -1,17 +1,17 @@
-import { sicknessRemedy } from "../admin/sickness_text.ts";
-import type { HealedStatus, WaitingStatus } from "../admin/status_view.ts";
-import { isDiskFull } from "../base/disk.ts";
-import { hostAndPort } from "../base/host.ts";
-import type { Advice, Step } from "../consensus/advice.ts";
-import { newEnsembleWaitMs } from "../consensus/standing.ts";
-import type { DataSummary } from "../protocol/data_summary.ts";
-import { zxidToHex } from "../protocol/zxid.ts";
-import type { EnsembleMember } from "../quorum/membership.ts";
-import type { ServerId } from "../quorum/quorum.ts";
-import { parentOf, quoted } from "../storage/file_names.ts";
-import { movedName } from "../storage/recovery/moved_files.ts";
-import { LifeSigns, type LifeSignsParts } from "./life_signs.ts";
-import type { ServerCore } from "./server_core.ts";
+import { sicknessRemedy } from "../../admin/sickness_text.ts";
+import type { HealedStatus, WaitingStatus } from "../../admin/status_view.ts";
+import { isDiskFull } from "../../base/disk.ts";
+import { hostAndPort } from "../../base/host.ts";
+import type { Advice, Step } from "../../consensus/advice.ts";
+import { newEnsembleWaitMs } from "../../consensus/eligibility.ts";
+import type { DataSummary } from "../../protocol/data_summary.ts";
+import { zxidToHex } from "../../protocol/zxid.ts";
+import type { EnsembleMember } from "../../quorum/membership.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import { parentOf, quoted } from "../../storage/file_names.ts";
+import { movedName } from "../../storage/recovery/moved_files.ts";
+import { PortProbes, type PortProbesParts } from "./port_probes.ts";
+import type { ServerCore } from "../server_core.ts";
 
 /** A server says why it serves nobody after this time, ms. Most elections end sooner. */
 const tellAfterMs = 1000;
@@ -41,17 +41,17 @@ export class Waiting {
   readonly #reported = new Set<string>();
   /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
   readonly #startMs: number;
-  readonly #signs: LifeSigns;
+  readonly #signs: PortProbes;
 
   constructor(
     core: ServerCore,
-    members: Pick<LifeSignsParts, "self" | "find">,
+    members: Pick<PortProbesParts, "self" | "find">,
     advise: () => Advice,
     unreached: () => EnsembleMember | undefined,
   ) {
     const { clock, network } = core.world;
     const clientPort = (core.config.client ?? core.config.tls?.port)?.port;
-    this.#signs = new LifeSigns({ ...members, clock, network, clientPort, onTried: () => this.onStep() });
+    this.#signs = new PortProbes({ ...members, clock, network, clientPort, onTried: () => this.onStep() });
     this.#core = core;
     this.#advise = advise;
     this.#unreached = unreached;

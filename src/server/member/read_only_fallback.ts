@@ -1,6 +1,6 @@
-import type { Timer } from "../base/clock.ts";
-import { ReadOnlyRole } from "../serving/read_only_role.ts";
-import type { ServerCore } from "./server_core.ts";
+import type { Timer } from "../../base/clock.ts";
+import { ReadOnlyRole } from "../../serving/read_only_role.ts";
+import type { ServerCore } from "../server_core.ts";
 
 /**
  * The server becomes read-only if an election takes longer than this and than one tick, ms (QuorumPeer.run).

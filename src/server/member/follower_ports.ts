@@ -4,15 +4,15 @@
  *
  * The result is only reported. It changes no vote, as the fault may be on the leader's side.
  */
-import { sicknessRemedy } from "../admin/sickness_text.ts";
-import type { Clock } from "../base/clock.ts";
-import type { Logger } from "../base/log.ts";
-import { hostAndPort } from "../base/host.ts";
-import type { Network } from "../base/network.ts";
-import type { EnsembleMember } from "../quorum/membership.ts";
-import type { ServerId } from "../quorum/quorum.ts";
-import type { Successor } from "../replication/leader/leader_followers.ts";
-import { firstOpen } from "./life_signs.ts";
+import { sicknessRemedy } from "../../admin/sickness_text.ts";
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/log.ts";
+import { hostAndPort } from "../../base/host.ts";
+import type { Network } from "../../base/network.ts";
+import type { EnsembleMember } from "../../quorum/membership.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import type { Successor } from "../../replication/leader/leader_followers.ts";
+import { firstOpen } from "./port_probes.ts";
 
 /** Time until the next trial of an open port, and of a blocked one, ms. */
 const openAgainMs = 10_000;

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { purgeChore } from "../../../src/server/server_chores.ts";
+import { purgeTask } from "../../../src/server/periodic/server_tasks.ts";
 import type { Role } from "../../../src/serving/role.ts";
 
 /** @returns The minutes of three hours at which a server purges, if it serves from this minute on. */
@@ -8,7 +8,7 @@ function purgesOf(servesFrom: number, parts = 1): number[] {
   const minutes: number[] = [];
   let minute = 0;
   const snapshots = { planFirstPurge: () => 2000, purge: () => minutes.push(minute) < parts };
-  const chore = purgeChore({ keepSnapshots: 3, everyMs: 3_600_000 }, {
+  const chore = purgeTask({ keepSnapshots: 3, everyMs: 3_600_000 }, {
     clock: { monotonicMs: () => 0 },
     hub,
     snapshots,

@@ -3,15 +3,15 @@
  * could not be reached.
  *
  * A sick server says so in its log and in `mntr`. As a member it is no candidate while the others can do
- * without it (consensus/standing.ts), and it hands its leadership over (hand_over.ts).
+ * without it (consensus/eligibility.ts), and it hands its leadership over (hand_over.ts).
  */
-import { sicknessRemedy } from "../admin/sickness_text.ts";
-import type { SicknessStatus } from "../admin/status_view.ts";
-import type { Database } from "../storage/database.ts";
-import type { FsyncTimer } from "../storage/fsync_timer.ts";
+import { sicknessRemedy } from "../../admin/sickness_text.ts";
+import type { SicknessStatus } from "../../admin/status_view.ts";
+import type { Database } from "../../storage/database.ts";
+import type { FsyncTimer } from "../../storage/fsync_timer.ts";
 import { CommitTimer } from "./commit_timer.ts";
-import type { ServerEnvironment } from "./environment.ts";
-import type { Chore } from "./housekeeping.ts";
+import type { ServerEnvironment } from "../environment.ts";
+import type { PeriodicTask } from "./periodic_tasks.ts";
 
 const checkMs = 100;
 /** How long a standstill or an unreached port counts, ms. */
@@ -59,8 +59,8 @@ export class Sickness {
     return this.#past.get("standstill")?.atMs ?? -Infinity;
   }
 
-  /** @returns The chores that time the disk and the process, from now on. */
-  chores(): Chore[] {
+  /** @returns The tasks that time the disk and the process, from now on. */
+  tasks(): PeriodicTask[] {
     this.#cpuMs = this.#parts.world.process.cpuSeconds() * 1000;
     return [
       { everyMs: checkMs, run: (nowMs, lateMs) => this.#check(nowMs, lateMs) },

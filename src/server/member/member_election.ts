@@ -1,23 +1,23 @@
-import type { Clock } from "../base/clock.ts";
-import type { Logger } from "../base/log.ts";
-import type { EnsembleConfig } from "../config/server_config.ts";
-import type { Advice } from "../consensus/advice.ts";
-import { demandOf, isAside } from "../consensus/standing.ts";
-import type { Hindrance, Self } from "../consensus/view.ts";
-import type { Vote } from "../consensus/vote.ts";
-import { Voter, type VoterHost } from "../consensus/voter.ts";
-import type { DataSummary } from "../protocol/data_summary.ts";
+import type { Clock } from "../../base/clock.ts";
+import type { Logger } from "../../base/log.ts";
+import type { EnsembleConfig } from "../../config/server_config.ts";
+import type { Advice } from "../../consensus/advice.ts";
+import { demandOf, withholdsData } from "../../consensus/eligibility.ts";
+import type { IneligibleReason, Self } from "../../consensus/election_input.ts";
+import type { Vote } from "../../consensus/vote.ts";
+import { Voter, type VoterHost } from "../../consensus/voter.ts";
+import type { DataSummary } from "../../protocol/data_summary.ts";
 import {
   decodeNotification,
   encodeNotification,
   type Notification,
   type PeerState,
-} from "../protocol/notification.ts";
-import type { Zxid } from "../protocol/zxid.ts";
-import type { ServerId } from "../quorum/quorum.ts";
-import { ElectionPort, type ElectionPortWorld } from "../replication/election/election_port.ts";
-import type { MembershipKeeper } from "../replication/membership_keeper.ts";
-import type { Database } from "../storage/database.ts";
+} from "../../protocol/notification.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import { ElectionPort, type ElectionPortWorld } from "../../replication/election/election_port.ts";
+import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import type { Database } from "../../storage/database.ts";
 
 /** After its start a server waits two ticks for all voters, and at most this long, ms. */
 const startWaitMsMax = 1000;
@@ -59,7 +59,7 @@ export class MemberElection {
   /** The leader that {@link #warnOfMissingLeader} has logged in this election, so that it is logged once. */
   #missingLeader: ServerId | undefined;
   readonly #database: Data;
-  #hindrance: Hindrance | null = null;
+  #ineligibleReason: IneligibleReason | null = null;
   #askAtMs = Infinity;
   #isLooking = false;
   #isClosed = false;
@@ -117,17 +117,17 @@ export class MemberElection {
   }
 
   get advice(): Advice {
-    return this.#voter.standing(this.#clock.monotonicMs()).advice();
+    return this.#voter.eligibility(this.#clock.monotonicMs()).advice();
   }
 
   /** True if this server has usable data, and is no candidate all the same. */
-  get isAside(): boolean {
-    return isAside(this.#voter.stance);
+  get withholdsData(): boolean {
+    return withholdsData(this.#voter.candidacy);
   }
 
   /** See {@link demandOf}. */
   get demand(): DataSummary {
-    return demandOf(this.#database.summary, this.#voter.stance);
+    return demandOf(this.#database.summary, this.#voter.candidacy);
   }
 
   /**
@@ -145,8 +145,8 @@ export class MemberElection {
   }
 
   /** Begins an election. This server proposes itself, with the newest txn and the epoch on its disk. */
-  look(hindrance = this.#hindrance): void {
-    this.#hindrance = hindrance;
+  look(ineligibleReason = this.#ineligibleReason): void {
+    this.#ineligibleReason = ineligibleReason;
     this.#missingLeader = undefined;
     this.#isLooking = true;
     this.#step((nowMs) => this.#voter.look(nowMs));
@@ -155,9 +155,9 @@ export class MemberElection {
   /**
    * Says why this server cannot lead now; null if it can again. It acts on elections, and ends no leadership.
    */
-  setHindrance(hindrance: Hindrance | null): void {
-    if (hindrance === this.#hindrance) return;
-    this.#hindrance = hindrance;
+  setIneligible(ineligibleReason: IneligibleReason | null): void {
+    if (ineligibleReason === this.#ineligibleReason) return;
+    this.#ineligibleReason = ineligibleReason;
     if (this.#isLooking) this.#step((nowMs) => this.#voter.review(nowMs));
   }
 
@@ -220,8 +220,8 @@ export class MemberElection {
       data: data.state === "empty" ? { ...data, hadAtLeast: heardOf } : data,
       zxid: tree.lastProcessedZxid,
       acknowledgedMax: damage?.isExact ? damage.had : null,
-      hindrance: this.#hindrance === "log behind" || !this.#host.wantsSnapshot
-        ? this.#hindrance
+      ineligibleReason: this.#ineligibleReason === "log behind" || !this.#host.wantsSnapshot
+        ? this.#ineligibleReason
         : "wrong tree",
     };
   }
@@ -282,9 +282,9 @@ export class MemberElection {
       self: () => this.#self(),
       hearOf: (zxid) => this.#database.hearOf(zxid),
       isMember: (server) => this.#members.find(server) !== undefined,
-      stepDown: (stance) =>
+      stepDown: (candidacy) =>
         this.#host.scheduleEnd(
-          stance === "gives way"
+          candidacy === "forfeits"
             ? "a voter has all txns of this server, and committed ones that this server lacks"
             : "an operator has let a member go on without this server",
         ),

@@ -1,10 +1,10 @@
 /**
- * The table of `standingOf`. Server 1 of three hears the others; each row is one second after the last of
+ * The table of `eligibilityOf`. Server 1 of three hears the others; each row is one second after the last of
  * them.
  */
 import { expect, test } from "bun:test";
-import { noProgress, type Progress, standingOf } from "../../../src/consensus/standing.ts";
-import { Hearing, type View } from "../../../src/consensus/view.ts";
+import { eligibilityOf, noProgress, type Progress } from "../../../src/consensus/eligibility.ts";
+import { type ElectionInput, ReceivedVotes } from "../../../src/consensus/election_input.ts";
 import type { DataSummary } from "../../../src/protocol/data_summary.ts";
 import { longMin, type Notification } from "../../../src/protocol/notification.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
@@ -52,17 +52,17 @@ const earlierRelease = (letter: string) =>
     fingerprints: [{ epoch: 1, fingerprint: letter.charCodeAt(0) }],
   });
 const twoMinutesLater = { nowMs: 120_000 };
-const sick = { hindrance: "sick disk" } as const;
-const unreachable = { hindrance: "no followers" } as const;
+const sick = { ineligibleReason: "sick disk" } as const;
+const unreachable = { ineligibleReason: "unreachable" } as const;
 /** Its last txn is not known to be committed. */
 const ahead = dataOf("1a6", { committed: zxidOf("1.5") });
-const standsBack = (from: number) =>
+const ineligible = (from: number) =>
   looking(from, whole, { zxid: -1, sender: { acknowledgedMax: whole.zxid, isNew: false } });
 const leads = { state: "LEADING" } as const;
 
-/** The answer has: the stance; whom it refuses, or backs; the cause and the steps of the advice. */
+/** The answer has: the candidacy; whom it refuses, or votesFor; the cause and the steps of the advice. */
 type Row = [what: string, own: DataSummary, heard: Event[], answer: string, changes?: Changes];
-type Changes = Partial<View & Progress>;
+type Changes = Partial<ElectionInput & Progress>;
 
 // deno-fmt-ignore
 const table: Row[] = [
@@ -94,87 +94,87 @@ const table: Row[] = [
   // Rule 3.
   ["an empty server alone", empty, [], "lacks data; missing servers: start 2,3"],
   ["an empty server beside one whole one", empty, beside(whole), "lacks data; missing servers: start 3, else initialize 1"],
-  ["the same with initialize", dataOf("", { isDeclaredNew: true }), beside(whole), "lacks data; backs 2; missing servers: start 3"],
-  ["an empty server beside two whole ones", empty, beside(whole, whole), "lacks data; backs 3; election", { nowMs: 200 }],
+  ["the same with initialize", dataOf("", { isDeclaredNew: true }), beside(whole), "lacks data; votes for 2; missing servers: start 3"],
+  ["an empty server beside two whole ones", empty, beside(whole, whole), "lacks data; votes for 3; election", { nowMs: 200 }],
   ["the same before their votes are certain", empty, beside(whole, whole), "lacks data; until 200; election", { nowMs: 199 }],
   ["the same while one is in an earlier round", empty, [looking(2, whole, { electionEpoch: 2 }), looking(3, whole)], "lacks data; election", { nowMs: 200 }],
   ["a voter takes itself for an observer, and hides its data", empty, [looking(2, empty), looking(3, whole, { leader: longMin, zxid: longMin, peerEpoch: longMin })], "lacks data; election", { nowMs: 200 }],
   ["an empty server beside a damaged one", empty, beside(damaged("1a5")), "lacks data; missing servers: start 3, else repair 2"],
-  ["a damaged server that knows its end", damaged("1a5"), beside(whole), "lacks data; backs 2; missing servers: start 3, else initialize 1", { acknowledgedMax: zxidOf("1.5") }],
+  ["a damaged server that knows its end", damaged("1a5"), beside(whole), "lacks data; votes for 2; missing servers: start 3, else initialize 1", { acknowledgedMax: zxidOf("1.5") }],
   ["one that does not", damaged("1a5"), beside(whole), "lacks data; missing servers: start 3, else initialize 1"],
-  ["all are there, and the whole one has what the others had", damaged("1a5"), beside(whole, empty), "lacks data; backs 2; election", { nowMs: 200 }],
+  ["all are there, and the whole one has what the others had", damaged("1a5"), beside(whole, empty), "lacks data; votes for 2; election", { nowMs: 200 }],
   ["all are there, and it has less", { ...damaged("1a5"), committed: 0 }, beside(dataOf("1a4"), empty), "lacks data; lost data: repair 1"],
   ["an empty voter follows a leader that lacks a committed txn", { ...damaged("1a5"), isDeclaredNew: true }, [leading(2, setBack), looking(3, empty, { state: "FOLLOWING", leader: 2, zxid: setBack.zxid, peerEpoch: 2 })], "lacks data; refuses 2; other history: move away 1"],
   ["damage on all", damaged("1a5"), beside(damaged("1a6"), damaged("1a4")), "lacks data; lost data: repair 2"],
 
   // Rule 4.
-  ["three empty servers", empty, beside(empty, empty), "begins anew; election", { nowMs: 0 }],
+  ["three empty servers", empty, beside(empty, empty), "bootstraps; election", { nowMs: 0 }],
   ["two empty servers", empty, beside(empty), "lacks data; until 6000; new ensemble"],
-  ["the same after 5 s", empty, beside(empty), "begins anew; missing servers: start 3, else initialize 1,2", { nowMs: 5000, waitsSinceMs: 0 }],
+  ["the same after 5 s", empty, beside(empty), "bootstraps; missing servers: start 3, else initialize 1,2", { nowMs: 5000, waitsSinceMs: 0 }],
   ["a client has told one of them of data", empty, beside({ ...empty, hadAtLeast: 1 }), "lacks data; missing servers: start 3, else initialize 1,2"],
   ["a voter has told of data, and has gone", empty, [looking(2, whole), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
   ["it was one of Apache's", empty, [looking(2, whole, { data: undefined }), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
   ["it had lost all that shows its txns", empty, [looking(2, damaged("")), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
-  ["it came after the others had begun anew", empty, [looking(2, whole), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3", { stance: "begins anew" }],
+  ["it came after the others had begun anew", empty, [looking(2, whole), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3", { candidacy: "bootstraps" }],
   ["a voter with data follows a leader", empty, [looking(2, empty), looking(3, whole, { state: "FOLLOWING" })], "lacks data; election"],
-  ["it has heard of data, and has a file named initialize", { ...empty, hadAtLeast: 1, isDeclaredNew: true }, beside(empty), "begins anew; missing servers: start 3, else initialize 2"],
-  ["it has heard of data, and all voters are there and empty", { ...empty, hadAtLeast: 1 }, beside(empty, empty), "begins anew; election", { nowMs: 0 }],
+  ["it has heard of data, and has a file named initialize", { ...empty, hadAtLeast: 1, isDeclaredNew: true }, beside(empty), "bootstraps; missing servers: start 3, else initialize 2"],
+  ["it has heard of data, and all voters are there and empty", { ...empty, hadAtLeast: 1 }, beside(empty, empty), "bootstraps; election", { nowMs: 0 }],
 
   // Rule 5.
-  ["a voter has committed txns that it lacks", setBack, beside(whole), "gives way; backs 2; missing servers: start 3"],
-  ["the same while it leads", setBack, beside(whole), "gives way; backs 2; election", leads],
+  ["a voter has committed txns that it lacks", setBack, beside(whole), "forfeits; votes for 2; missing servers: start 3"],
+  ["the same while it leads", setBack, beside(whole), "forfeits; votes for 2; election", leads],
   ["that voter has gone", setBack, [...beside(whole), { down: 2 }], "candidate; missing servers: start 2,3, else recover quorum 1"],
   ["it has a txn of its own", dataOf("1a3 2b1", { committed: zxidOf("1.3") }), beside(whole), "candidate; missing servers: start 3, else move away 2"],
-  ["a damaged voter has more of its history", dataOf("1a3"), beside(damaged("1a5"), empty), "gives way; lost data: repair 2"],
+  ["a damaged voter has more of its history", dataOf("1a3"), beside(damaged("1a5"), empty), "forfeits; lost data: repair 2"],
   ["the same while it leads", dataOf("1a3"), beside(damaged("1a5")), "candidate; election", leads],
   ["a whole voter has that, too", dataOf("1a3"), beside(damaged("1a5"), whole), "candidate; election", { nowMs: 0 }],
   ["a damaged voter has another history", dataOf("1a3"), beside(damaged("1x5")), "candidate; missing servers: start 3, else repair 2"],
-  ["nobody can read the txns that it lacks", dataOf("1a3"), beside(empty, damaged("1a3", "1a5")), "gives way; lost data: initialize 2,3"],
+  ["nobody can read the txns that it lacks", dataOf("1a3"), beside(empty, damaged("1a3", "1a5")), "forfeits; lost data: initialize 2,3"],
   ["a repair of older data", dataOf("1a3 1001r0:repair:1.3"), beside(damaged("1a5"), damaged("1a5")), "candidate; lost data: repair 3"],
-  ["a leader has the same backup in an earlier epoch", dataOf("1003r0:restore:1.2"), [leading(2, dataOf("1001r0:restore:1.2", { currentEpoch: 1002 }))], "gives way; election"],
-  ["a restore of the same backup covers a voter's txns, and its own does not", coversLess, beside(coversAll, whole), "gives way; refuses 3; backs 2; election"],
+  ["a leader has the same backup in an earlier epoch", dataOf("1003r0:restore:1.2"), [leading(2, dataOf("1001r0:restore:1.2", { currentEpoch: 1002 }))], "forfeits; election"],
+  ["a restore of the same backup covers a voter's txns, and its own does not", coversLess, beside(coversAll, whole), "forfeits; refuses 3; votes for 2; election"],
   ["both cover them", coversLess, beside(coversAll, dataOf("1a3")), "candidate; election"],
   ["a deposed leader has an uncommitted txn", dataOf("1a5", { currentEpoch: 2 }), [leading(2, dataOf("1a6", { committed: zxidOf("1.5") }))], "candidate; election"],
 
   // Rule 6.
-  ["another history leads", whole, [leading(2, other)], "stays out; refuses 2; other history: move away 1"],
-  ["an earlier release leads one", whole, [earlierRelease("x")], "stays out; refuses 2; other history: move away 1"],
-  ["it has led, and looks now", whole, [leading(2, other), looking(2, other)], "stays out; refuses 2; other history: move away 1", twoMinutesLater],
-  ["it has led, and has just gone", whole, [leading(2, other), { down: 2 }], "stays out; missing servers: start 2,3, else recover quorum 1"],
+  ["another history leads", whole, [leading(2, other)], "diverged; refuses 2; other history: move away 1"],
+  ["an earlier release leads one", whole, [earlierRelease("x")], "diverged; refuses 2; other history: move away 1"],
+  ["it has led, and looks now", whole, [leading(2, other), looking(2, other)], "diverged; refuses 2; other history: move away 1", twoMinutesLater],
+  ["it has led, and has just gone", whole, [leading(2, other), { down: 2 }], "diverged; missing servers: start 2,3, else recover quorum 1"],
   ["the same two minutes later", whole, [leading(2, other), { down: 2 }], "candidate; missing servers: start 2,3, else recover quorum 1", twoMinutesLater],
   ["it has led, and is empty now", whole, [leading(2, other), looking(2, empty)], "candidate; missing servers: start 3, else initialize 2"],
-  ["it has lost its history, and has every txn of this server", dataOf("1a5 7b1", { committed: zxidOf("1.5") }), [leading(2, { ...noHistory, committed: noHistory.zxid })], "stays out; other history: move away 1"],
+  ["it has lost its history, and has every txn of this server", dataOf("1a5 7b1", { committed: zxidOf("1.5") }), [leading(2, { ...noHistory, committed: noHistory.zxid })], "diverged; other history: move away 1"],
   ["it has never led", whole, beside(other), "candidate; refuses 2; missing servers: start 3, else move away 1"],
 
   // Rule 7.
-  ["a member has gone on alone", whole, [alone, looking(3, whole)], "is left behind; refuses 3; left behind: add 1"],
+  ["a member has gone on alone", whole, [alone, looking(3, whole)], "left behind; refuses 3; left behind: add 1"],
   ["the same two minutes later", whole, [alone, looking(3, whole)], "candidate; election", twoMinutesLater],
-  ["it lacks a txn of this server", dataOf("1a6"), [alone], "is left behind; refuses 2; left behind: move away 1"],
-  ["this server is empty", empty, [alone], "is left behind; not a member: add 1"],
-  ["a leader hears of that decision", dataOf("1a5 2b1"), [alone], "is left behind; refuses 2; election", leads],
+  ["it lacks a txn of this server", dataOf("1a6"), [alone], "left behind; refuses 2; left behind: move away 1"],
+  ["this server is empty", empty, [alone], "left behind; not a member: add 1"],
+  ["a leader hears of that decision", dataOf("1a5 2b1"), [alone], "left behind; refuses 2; election", leads],
   ["a leader hears of a later epoch only", whole, [leading(2, dataOf("1a5 7c0", { committed: 0 }), { configText: "server.2=b" })], "candidate; election", leads],
 
   // Rule 8.
-  ["it cannot lead, and is alone", whole, [], "stands back; missing servers: start 2,3, else recover quorum 1", sick],
-  ["the others have its txns", whole, beside(whole, whole), "stands back; backs 3; until 6000; election", sick],
-  ["they may still elect one without it", whole, beside(whole, whole), "stands back; until 700; election", { ...sick, nowMs: 100 }],
-  ["one other has them", whole, beside(whole), "stands back; backs 2; until 6000; missing servers: start 3", unreachable],
-  ["the others have less, and are a quorum", ahead, beside(whole, whole), "stands back; until 6000; election", sick],
-  ["they have elected nobody in 5 s", ahead, beside(whole, whole), "is needed; election", { ...sick, nowMs: 5000, waitsSinceMs: 0 }],
-  ["one other has less, and the third may come", ahead, beside(whole), "stands back; until 1500; missing servers: start 3", sick],
-  ["it does not come", ahead, beside(whole), "is needed; missing servers: start 3", { ...sick, waitsSinceMs: 500 }],
-  ["the others lack a committed txn", whole, beside(setBack, setBack), "is needed; refuses 2,3; election", { ...sick, nowMs: 0 }],
-  ["all are sick", whole, [standsBack(2), standsBack(3)], "is needed; election", sick],
-  ["a sick server goes before one that nobody could follow", whole, [standsBack(2), standsBack(3)], "stands back; until 1500; election", unreachable],
-  ["it was needed, and stays a candidate", whole, beside(whole, whole), "is needed; election", { ...sick, stance: "is needed" }],
-  ["it has stood still, and does not wait for the third", ahead, beside(whole), "is needed; missing servers: start 3", { hindrance: "standstill" }],
-  ["its log is behind, so it backs nobody", whole, beside(whole, whole), "stands back; election", { hindrance: "log behind" }],
-  ["its log is behind, and all others are sick", whole, [standsBack(2), standsBack(3)], "stands back; election", { hindrance: "log behind" }],
-  ["its tree is wrong", whole, beside(whole), "stands back; backs 2; until 6000; missing servers: start 3", { hindrance: "wrong tree" }],
-  ["it was elected while a voter with more committed txns stood back", dataOf("1a3"), [standsBack(2)], "gives way; election", leads],
-  ["it has recovered", whole, beside(whole, whole), "candidate; election", { stance: "stands back" }],
+  ["it cannot lead, and is alone", whole, [], "ineligible; missing servers: start 2,3, else recover quorum 1", sick],
+  ["the others have its txns", whole, beside(whole, whole), "ineligible; votes for 3; until 6000; election", sick],
+  ["they may still elect one without it", whole, beside(whole, whole), "ineligible; until 700; election", { ...sick, nowMs: 100 }],
+  ["one other has them", whole, beside(whole), "ineligible; votes for 2; until 6000; missing servers: start 3", unreachable],
+  ["the others have less, and are a quorum", ahead, beside(whole, whole), "ineligible; until 6000; election", sick],
+  ["they have elected nobody in 5 s", ahead, beside(whole, whole), "last resort; election", { ...sick, nowMs: 5000, waitsSinceMs: 0 }],
+  ["one other has less, and the third may come", ahead, beside(whole), "ineligible; until 1500; missing servers: start 3", sick],
+  ["it does not come", ahead, beside(whole), "last resort; missing servers: start 3", { ...sick, waitsSinceMs: 500 }],
+  ["the others lack a committed txn", whole, beside(setBack, setBack), "last resort; refuses 2,3; election", { ...sick, nowMs: 0 }],
+  ["all are sick", whole, [ineligible(2), ineligible(3)], "last resort; election", sick],
+  ["a sick server goes before one that nobody could follow", whole, [ineligible(2), ineligible(3)], "ineligible; until 1500; election", unreachable],
+  ["it was needed, and stays a candidate", whole, beside(whole, whole), "last resort; election", { ...sick, candidacy: "last resort" }],
+  ["it has stood still, and does not wait for the third", ahead, beside(whole), "last resort; missing servers: start 3", { ineligibleReason: "paused" }],
+  ["its log is behind, so it votes for nobody", whole, beside(whole, whole), "ineligible; election", { ineligibleReason: "log behind" }],
+  ["its log is behind, and all others are sick", whole, [ineligible(2), ineligible(3)], "ineligible; election", { ineligibleReason: "log behind" }],
+  ["its tree is wrong", whole, beside(whole), "ineligible; votes for 2; until 6000; missing servers: start 3", { ineligibleReason: "wrong tree" }],
+  ["it was elected while a voter with more committed txns was ineligible", dataOf("1a3"), [ineligible(2)], "forfeits; election", leads],
+  ["it has recovered", whole, beside(whole, whole), "candidate; election", { candidacy: "ineligible" }],
   ["it leaves a new ensemble to the others", empty, beside(empty, empty), "lacks data; until 6000; new ensemble", unreachable],
-  ["an empty server beside one that stands back with more", empty, [standsBack(2), looking(3, dataOf("1a4", { committed: 0 }))], "lacks data; election", { nowMs: 200 }],
+  ["an empty server beside one that is ineligible with more", empty, [ineligible(2), looking(3, dataOf("1a4", { committed: 0 }))], "lacks data; election", { nowMs: 200 }],
 
   // Nobody is told to give up data too soon.
   ["votes still change", damaged("1a5"), beside(empty, empty), "lacks data; election", { nowMs: 999 }],
@@ -187,7 +187,7 @@ const table: Row[] = [
 ];
 
 test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, events, expected, changes]) => {
-  const hearing = new Hearing();
+  const hearing = new ReceivedVotes();
   const quorums = [new Majority([1, 2, 3])];
   const membership = {
     self: 1,
@@ -207,14 +207,14 @@ test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, eve
     data,
     zxid: data.state === "damaged" ? -1 : data.zxid,
     acknowledgedMax: null,
-    hindrance: null,
+    ineligibleReason: null,
   };
   const times = { nowMs: 1000, startEndsMs: 0, idleSinceMs: 0 };
-  const standing = standingOf(
+  const eligibility = eligibilityOf(
     { ...self, membership, state, heard, elsewhere, ...times, ...changes },
     { ...noProgress, ...changes },
   );
-  const [{ stance, own, votes, backs, dueMs }, advice] = [standing, standing.advice()];
+  const [{ candidacy, own, votes, votesFor, dueMs }, advice] = [eligibility, eligibility.advice()];
   const refused = [...heard].filter(([id, { vote, isCurrent }]) =>
     isCurrent && vote.zxid > 0 && votes.get(id)?.zxid !== vote.zxid
   ).map(([id]) => id);
@@ -222,10 +222,10 @@ test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, eve
     step === undefined || step.action === "wait" ? [] : [`${step.action} ${step.servers}`]
   );
   const answer = [
-    stance,
+    candidacy,
     own.awaitsAllUntilMs === Infinity && "awaits all",
     refused.length > 0 && `refuses ${refused}`,
-    backs !== null && `backs ${backs.leader}`,
+    votesFor !== null && `votes for ${votesFor.leader}`,
     dueMs < Infinity && `until ${dueMs}`,
     steps.length > 0 ? `${advice.cause}: ${steps.join(", else ")}` : advice.cause,
   ];

@@ -1,8 +1,8 @@
-import type { Network } from "../base/network.ts";
-import type { EnsembleConfig } from "../config/server_config.ts";
-import type { LoggedEntry } from "../consensus/committed_log.ts";
-import type { ReconfigContext } from "../pipeline/preparation.ts";
-import { makeZxid, type Zxid } from "../protocol/zxid.ts";
+import type { Network } from "../../base/network.ts";
+import type { EnsembleConfig } from "../../config/server_config.ts";
+import type { LoggedEntry } from "../../consensus/committed_log.ts";
+import type { ReconfigContext } from "../../pipeline/preparation.ts";
+import { makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import {
   type EnsembleMember,
   isWildcard,
@@ -11,14 +11,14 @@ import {
   membershipText,
   sameQuorumAddresses,
   votersOf,
-} from "../quorum/membership.ts";
-import type { ServerId } from "../quorum/quorum.ts";
-import type { FollowerMembership } from "../replication/learner/follower_peer.ts";
-import type { LeaderPeer } from "../replication/leader/leader_peer.ts";
-import type { LeaderMembership } from "../replication/leader/leader_peer_parts.ts";
-import type { MembershipKeeper } from "../replication/membership_keeper.ts";
-import type { Proposal } from "../replication/proposal.ts";
-import type { ServerCore } from "./server_core.ts";
+} from "../../quorum/membership.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import type { FollowerMembership } from "../../replication/learner/follower_peer.ts";
+import type { LeaderPeer } from "../../replication/leader/leader_peer.ts";
+import type { LeaderMembership } from "../../replication/leader/leader_peer_parts.ts";
+import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import type { Proposal } from "../../replication/proposal.ts";
+import type { ServerCore } from "../server_core.ts";
 
 /** The leader that a reconfiguration or a hand-over names. The members follow it without an election. */
 export interface DesignatedLeader {

@@ -1,4 +1,4 @@
-import type { Zxid } from "../protocol/zxid.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 
 /** Less than the 1 s of a slow fsync, because a sample may begin and end one check late. */
 const slowMs = 800;

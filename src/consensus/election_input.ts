@@ -1,4 +1,4 @@
-/** The input of `standing.ts`: a member's own data, and what it has heard and remembers of the others. */
+/** The input of `eligibility.ts`: a member's own data, and what it has heard and remembers of the others. */
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, PeerState } from "../protocol/notification.ts";
 import { epochMax, makeZxid, type Zxid } from "../protocol/zxid.ts";
@@ -13,14 +13,14 @@ import { abstains } from "./vote.ts";
 export const rememberedMs = 120_000;
 
 /** Why a server cannot lead now. */
-export type Hindrance =
+export type IneligibleReason =
   | "sick disk"
   /** Its disk lacks txns of its tree, so it has nothing to vote with. */
   | "log behind"
   /** Its process has stood still a moment ago. */
-  | "standstill"
+  | "paused"
   /** It has won an election, and nobody could follow it. */
-  | "no followers"
+  | "unreachable"
   /** Its tree differs from that of its last leader, whose snapshot has not arrived yet. */
   | "wrong tree";
 
@@ -32,11 +32,11 @@ export interface Self {
   readonly zxid: Zxid;
   /** For damaged data: the newest txn that it can have acknowledged; null if that is unknown. */
   readonly acknowledgedMax: Zxid | null;
-  readonly hindrance: Hindrance | null;
+  readonly ineligibleReason: IneligibleReason | null;
 }
 
 /** All times are monotonic ms. */
-export interface View extends Self {
+export interface ElectionInput extends Self {
   readonly membership: ElectionMembership;
   readonly state: PeerState;
   readonly heard: ReadonlyMap<ServerId, Heard>;
@@ -72,7 +72,7 @@ export interface Elsewhere {
 }
 
 /** Records what the other members say. It decides nothing. */
-export class Hearing {
+export class ReceivedVotes {
   /** Bound: one entry for each member. */
   readonly heard = new Map<ServerId, Heard>();
   elsewhere: Elsewhere | null = null;
@@ -80,7 +80,7 @@ export class Hearing {
   onVote(
     from: ServerId,
     vote: Notification,
-    { data, membership, state, nowMs }: Pick<View, "data" | "membership" | "state" | "nowMs">,
+    { data, membership, state, nowMs }: Pick<ElectionInput, "data" | "membership" | "state" | "nowMs">,
   ): void {
     const isListed = listsServer(vote.configText, membership.self);
     if (isListed && from === this.elsewhere?.member) this.elsewhere = null;
@@ -141,7 +141,9 @@ export function hasQuorum({ quorums }: ElectionMembership, servers: readonly Ser
 }
 
 /** @returns The connected voters that have weight, and whole or damaged data that they tell of. */
-export function dataOfVoters({ heard, membership }: View): { vote: Notification; data: DataSummary }[] {
+export function dataOfVoters(
+  { heard, membership }: ElectionInput,
+): { vote: Notification; data: DataSummary }[] {
   return [...heard].flatMap(([server, { vote, isLinked }]) => {
     const mayLead = votesInAny(membership.quorums, server) && membership.weightOf(server) > 0;
     return isLinked && mayLead && vote.data && vote.data.state !== "empty" ? [{ vote, data: vote.data }] : [];
@@ -153,7 +155,7 @@ export function dataOfVoters({ heard, membership }: View): { vote: Notification;
  * lacks.
  */
 export function isLeftBehind(
-  { elsewhere, nowMs }: View,
+  { elsewhere, nowMs }: ElectionInput,
   epoch: number,
   data: HistoryUpTo | undefined,
 ): boolean {

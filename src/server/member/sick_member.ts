@@ -9,16 +9,16 @@
  * - A learner waits 1 s for a winner, and a winner that too few have reached stands back. The time doubles
  *   whenever it runs out, so that a slow network gets its leader, too.
  */
-import { limits } from "../base/limits.ts";
-import type { Hindrance } from "../consensus/view.ts";
-import { LeaderPeer } from "../replication/leader/leader_peer.ts";
-import type { FollowerPeer } from "../replication/learner/follower_peer.ts";
+import { limits } from "../../base/limits.ts";
+import type { IneligibleReason } from "../../consensus/election_input.ts";
+import { LeaderPeer } from "../../replication/leader/leader_peer.ts";
+import type { FollowerPeer } from "../../replication/learner/follower_peer.ts";
 import type { Participation } from "./phases.ts";
-import type { ServerCore } from "./server_core.ts";
+import type { ServerCore } from "../server_core.ts";
 
-const patienceMsMin = 1000;
+const joinTimeoutMsMin = 1000;
 
-const hindrances = { disk: "sick disk", port: "no followers", standstill: "standstill" } as const;
+const ineligibleReasons = { disk: "sick disk", port: "unreachable", standstill: "paused" } as const;
 
 type Attempt = Participation<LeaderPeer | FollowerPeer>;
 
@@ -30,7 +30,7 @@ export interface Verdict {
 
 export class SickMember {
   /** How long a learner waits for a winner that runs Zoon, ms. */
-  patienceMs = patienceMsMin;
+  joinTimeoutMs = joinTimeoutMsMin;
   /** True if the present role is an observer's only because the disk is sick. */
   #observesInstead = false;
   #electedMs = 0;
@@ -42,10 +42,10 @@ export class SickMember {
   }
 
   /** Why this member should not lead, while it has no role. */
-  get hindrance(): Hindrance | null {
+  get ineligibleReason(): IneligibleReason | null {
     const { database, sickness: { status } } = this.#core;
     if (database.log.isBusy || database.hasLostTxns) return "log behind";
-    return status === undefined ? null : hindrances[status.cause];
+    return status === undefined ? null : ineligibleReasons[status.cause];
   }
 
   /** True if the next role need not wait until the log has caught up. */
@@ -89,7 +89,7 @@ export class SickMember {
     }
     const learner = peer instanceof LeaderPeer ? null : peer;
     if (this.#observesInstead) {
-      const isLate = nowMs - this.#electedMs > patienceMsMin && !learner!.getsHistory;
+      const isLate = nowMs - this.#electedMs > joinTimeoutMsMin && !learner!.getsHistory;
       return isLate ? { reason: "the leader does not serve without this server's vote" } : null;
     }
     // A new attempt lets the others go on without this disk. It would not help if the disk was sick before
@@ -99,15 +99,15 @@ export class SickMember {
   }
 
   onServing(): void {
-    this.patienceMs = patienceMsMin;
+    this.joinTimeoutMs = joinTimeoutMsMin;
   }
 
   /** A role has ended, or an attempt to get one. @param quorumAddress This member's. */
   onEnded({ peer, role }: Attempt, nowMs: number, quorumAddress: string): void {
     if (role !== undefined) return;
     // The two sides have begun at different times.
-    const tookLong = nowMs - this.#electedMs >= this.patienceMs / 2;
-    if (!(peer instanceof LeaderPeer)) this.patienceMs *= tookLong ? 2 : 1;
+    const tookLong = nowMs - this.#electedMs >= this.joinTimeoutMs / 2;
+    if (!(peer instanceof LeaderPeer)) this.joinTimeoutMs *= tookLong ? 2 : 1;
     else if (tookLong && !peer.wasReached) this.#core.sickness.onUnreached(quorumAddress);
   }
 }

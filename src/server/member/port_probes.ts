@@ -2,17 +2,17 @@
  * Finds out whether voters that are silent in the election still run: then another of their ports takes a
  * connection. Advice to go on without them would give up data, when only a firewall is in the way.
  */
-import type { Clock } from "../base/clock.ts";
-import { hostAndPort, isLoopback } from "../base/host.ts";
-import { ignoringEvents, type Network } from "../base/network.ts";
-import { type EnsembleMember, isWildcard } from "../quorum/membership.ts";
-import type { ServerId } from "../quorum/quorum.ts";
+import type { Clock } from "../../base/clock.ts";
+import { hostAndPort, isLoopback } from "../../base/host.ts";
+import { ignoringEvents, type Network } from "../../base/network.ts";
+import { type EnsembleMember, isWildcard } from "../../quorum/membership.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
 
 /** Time for a connection, and between two trials of a server, ms. */
 const dialMsMax = 1000;
 const againMs = 3000;
 
-export interface LifeSignsParts {
+export interface PortProbesParts {
   readonly clock: Pick<Clock, "monotonicMs">;
   /** Without TLS and logins: a wrong certificate or password may be the very fault. */
   readonly network: Pick<Network, "dial">;
@@ -30,12 +30,12 @@ interface Trial {
   address?: string | null;
 }
 
-export class LifeSigns {
-  readonly #parts: LifeSignsParts;
+export class PortProbes {
+  readonly #parts: PortProbesParts;
   /** Bound: the members. */
   readonly #trials = new Map<ServerId, Trial>();
 
-  constructor(parts: LifeSignsParts) {
+  constructor(parts: PortProbesParts) {
     this.#parts = parts;
   }
 

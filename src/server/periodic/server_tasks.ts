@@ -1,9 +1,9 @@
-import type { Clock } from "../base/clock.ts";
-import type { PurgeConfig, ServerConfig } from "../config/server_config.ts";
-import type { ClientHub } from "../serving/client_hub.ts";
-import type { Database } from "../storage/database.ts";
-import type { DataTree } from "../tree/data_tree.ts";
-import { agingChore, type Chore } from "./housekeeping.ts";
+import type { Clock } from "../../base/clock.ts";
+import type { PurgeConfig, ServerConfig } from "../../config/server_config.ts";
+import type { ClientHub } from "../../serving/client_hub.ts";
+import type { Database } from "../../storage/database.ts";
+import type { DataTree } from "../../tree/data_tree.ts";
+import { agingTask, type PeriodicTask } from "./periodic_tasks.ts";
 import { Reaper } from "./reaper.ts";
 
 /**
@@ -30,12 +30,12 @@ interface ServerParts {
 }
 
 /**
- * @returns The chores of a server with a disk: it expires sessions, deletes containers and purges old files.
+ * @returns The tasks of a server with a disk: it expires sessions, deletes containers and purges old files.
  */
-export function serverChores({ config, clock, hub, tree, database }: ServerParts): Chore[] {
+export function serverTasks({ config, clock, hub, tree, database }: ServerParts): PeriodicTask[] {
   const { purge } = config.storage;
   const reaper = new Reaper(tree, config.tree.containers, hub, clock.monotonicMs());
-  const chores: Chore[] = [
+  const tasks: PeriodicTask[] = [
     { everyMs: Math.min(config.tickMs, sessionCheckMsMax), run: (_nowMs, lateMs) => hub.tick(lateMs) },
     {
       everyMs: Math.min(checkMs, config.tree.containers.checkEveryMs),
@@ -43,21 +43,21 @@ export function serverChores({ config, clock, hub, tree, database }: ServerParts
         if (hub.leads) reaper.tick(now, clock.wallMs());
       },
     },
-    agingChore(hub.metrics),
+    agingTask(hub.metrics),
   ];
-  if (purge === undefined) return chores;
-  const { everyMs, run } = purgeChore(purge, { clock, hub, snapshots: database.snapshots });
-  return [...chores, { everyMs, run: (nowMs, lateMs) => database.isChanging || run(nowMs, lateMs) }];
+  if (purge === undefined) return tasks;
+  const { everyMs, run } = purgeTask(purge, { clock, hub, snapshots: database.snapshots });
+  return [...tasks, { everyMs, run: (nowMs, lateMs) => database.isChanging || run(nowMs, lateMs) }];
 }
 
-export function purgeChore(
+export function purgeTask(
   purge: PurgeConfig,
   { clock, hub, snapshots }: {
     readonly clock: Pick<Clock, "monotonicMs">;
     readonly hub: Pick<ClientHub, "role">;
     readonly snapshots: Pick<Database["snapshots"], "planFirstPurge" | "purge">;
   },
-): Chore {
+): PeriodicTask {
   const startMs = clock.monotonicMs();
   let dueMs = startMs + snapshots.planFirstPurge(purge);
   return {

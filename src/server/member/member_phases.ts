@@ -1,25 +1,25 @@
-import { assert } from "../base/assert.ts";
-import type { EnsembleStatus, LeadershipActions } from "../admin/status_view.ts";
-import { hostAndPort } from "../base/host.ts";
-import type { LogFields } from "../base/log.ts";
-import { Heartbeat, workMsOf } from "../consensus/heartbeat.ts";
-import type { Vote } from "../consensus/vote.ts";
-import type { PeerState } from "../protocol/notification.ts";
-import { LearnerFeature } from "../protocol/quorum_packet.ts";
-import { makeZxid, zxidOrNone, zxidToHex } from "../protocol/zxid.ts";
-import { membershipText, votersOf } from "../quorum/membership.ts";
-import type { ServerId } from "../quorum/quorum.ts";
-import { ElectionBackoff } from "../replication/election/election_backoff.ts";
-import { FollowerPeer } from "../replication/learner/follower_peer.ts";
-import { LeaderPeer } from "../replication/leader/leader_peer.ts";
-import type { LeaderPeerHost } from "../replication/leader/leader_peer_parts.ts";
-import type { LeaderRole } from "../replication/leader/leader_role.ts";
-import type { LearnerRole } from "../replication/learner/learner_role.ts";
-import type { QuorumLink } from "../replication/quorum_link.ts";
-import { QuorumPort } from "../replication/leader/quorum_port.ts";
-import { Availability } from "../serving/availability.ts";
-import type { Recovered } from "../storage/database.ts";
-import { orphansOf } from "../storage/recovery/recovery.ts";
+import { assert } from "../../base/assert.ts";
+import type { EnsembleStatus, LeadershipActions } from "../../admin/status_view.ts";
+import { hostAndPort } from "../../base/host.ts";
+import type { LogFields } from "../../base/log.ts";
+import { Heartbeat, workMsOf } from "../../consensus/heartbeat.ts";
+import type { Vote } from "../../consensus/vote.ts";
+import type { PeerState } from "../../protocol/notification.ts";
+import { LearnerFeature } from "../../protocol/quorum_packet.ts";
+import { makeZxid, zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
+import { membershipText, votersOf } from "../../quorum/membership.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import { ElectionBackoff } from "../../replication/election/election_backoff.ts";
+import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
+import { LeaderPeer } from "../../replication/leader/leader_peer.ts";
+import type { LeaderPeerHost } from "../../replication/leader/leader_peer_parts.ts";
+import type { LeaderRole } from "../../replication/leader/leader_role.ts";
+import type { LearnerRole } from "../../replication/learner/learner_role.ts";
+import type { QuorumLink } from "../../replication/quorum_link.ts";
+import { QuorumPort } from "../../replication/leader/quorum_port.ts";
+import { Availability } from "../../serving/availability.ts";
+import type { Recovered } from "../../storage/database.ts";
+import { orphansOf } from "../../storage/recovery/recovery.ts";
 import { FollowerPorts } from "./follower_ports.ts";
 import { HandOver } from "./hand_over.ts";
 import { MemberElection, type MemberElectionHost } from "./member_election.ts";
@@ -166,7 +166,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     });
     this.readOnly.onLooking();
     this.#waiting.onLooking();
-    this.#election.look(this.#sick.hindrance);
+    this.#election.look(this.#sick.ineligibleReason);
   }
 
   onElectionStep(): void {
@@ -238,7 +238,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   #makeFollower(leader: ServerId, state: PeerState, runsZoon: boolean): FollowerPeer {
     const { learnerParts, parts: { self, ensemble } } = this;
-    const { hasVouched, isAside, demand } = this.#election;
+    const { hasVouched, withholdsData, demand } = this.#election;
     const isObserver = state === "OBSERVING";
     const beats = ensemble.silentLeaderMs > 0;
     return new FollowerPeer({
@@ -249,11 +249,11 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
       data: demand,
       features: LearnerFeature.handsOver | (beats ? LearnerFeature.beats | LearnerFeature.beatsEarly : 0) |
         (ensemble.preferredLeaders.includes(self) ? LearnerFeature.isPreferred : 0),
-      wantsSnapshot: learnerParts.wantsSnapshot || isAside,
+      wantsSnapshot: learnerParts.wantsSnapshot || withholdsData,
       hasVouched,
       addresses: this.members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
-      patienceMs: beats && runsZoon ? this.#sick.patienceMs : undefined,
+      joinTimeoutMs: beats && runsZoon ? this.#sick.joinTimeoutMs : undefined,
       redialMs: ensemble.leaderRedialMs,
     });
   }
@@ -431,7 +431,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   #onSicknessChecked(): void {
     if (this.isStopped) return;
     const { participation, core: { hub, sickness } } = this;
-    if (participation === null) return this.#election.setHindrance(this.#sick.hindrance);
+    if (participation === null) return this.#election.setIneligible(this.#sick.ineligibleReason);
     if (participation.isEnding) return this.onLogProgress();
     hub.turn.readClock();
     const { peer } = participation;
@@ -481,12 +481,12 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   // The timer of the election, the peer and the heartbeat.
 
-  get promisedMs(): number {
-    return this.#heartbeat.promisedMs;
+  get heartbeatTimeoutMs(): number {
+    return this.#heartbeat.heartbeatTimeoutMs;
   }
 
   announceWork(ms: number): void {
-    if (this.#heartbeat.announce(ms)) this.participation?.peer.beat();
+    if (this.#heartbeat.announce(ms)) this.participation?.peer.sendHeartbeat();
   }
 
   get #cpuMs(): number {
@@ -513,13 +513,13 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     if (this.isStopped) return;
     const { hub, world: { clock } } = this.core;
     const nowMs = clock.monotonicMs();
-    if (nowMs > this.#timerMs) this.participation?.peer.onStandstill(nowMs - this.#timerMs);
+    if (nowMs > this.#timerMs) this.participation?.peer.onPause(nowMs - this.#timerMs);
     if (this.#election.deadlineMs <= nowMs) this.#election.onTimer();
     const peer = this.participation?.isEnding ? undefined : this.participation?.peer;
     hub.turn.readClock();
     if (this.#heartbeat.dueMs <= nowMs) {
       this.#heartbeat.beat(nowMs, this.#cpuMs, hub.role !== null);
-      peer?.beat();
+      peer?.sendHeartbeat();
       this.leader?.checkQuorum(nowMs);
     }
     if (peer !== undefined && peer.deadlineMs <= nowMs) {

@@ -1,9 +1,9 @@
-import type { EnsembleConfig } from "../config/server_config.ts";
-import { type ClientAddress, plainAmongProtected, plainPortWarning } from "../quorum/membership.ts";
-import type { ElectionPort } from "../replication/election/election_port.ts";
-import type { MembershipKeeper } from "../replication/membership_keeper.ts";
-import type { QuorumPort } from "../replication/leader/quorum_port.ts";
-import type { ServerCore } from "./server_core.ts";
+import type { EnsembleConfig } from "../../config/server_config.ts";
+import { type ClientAddress, plainAmongProtected, plainPortWarning } from "../../quorum/membership.ts";
+import type { ElectionPort } from "../../replication/election/election_port.ts";
+import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import type { QuorumPort } from "../../replication/leader/quorum_port.ts";
+import type { ServerCore } from "../server_core.ts";
 
 export interface MemberPortsParts {
   readonly core: ServerCore;

@@ -1,11 +1,11 @@
-import type { EnsembleStatus, MirrorStatus } from "../admin/status_view.ts";
-import { hostAndPort } from "../base/host.ts";
-import type { LeaveCause } from "../consensus/learner_protocol.ts";
-import { type EnsembleMember, votersOf } from "../quorum/membership.ts";
-import type { ServerId } from "../quorum/quorum.ts";
-import { FollowerPeer } from "../replication/learner/follower_peer.ts";
-import type { LearnerRole } from "../replication/learner/learner_role.ts";
-import { MirrorRole } from "../replication/learner/mirror_role.ts";
+import type { EnsembleStatus, MirrorStatus } from "../../admin/status_view.ts";
+import { hostAndPort } from "../../base/host.ts";
+import type { LeaveCause } from "../../consensus/learner_protocol.ts";
+import { type EnsembleMember, votersOf } from "../../quorum/membership.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
+import type { LearnerRole } from "../../replication/learner/learner_role.ts";
+import { MirrorRole } from "../../replication/learner/mirror_role.ts";
 import { type Participation, Phases } from "./phases.ts";
 
 /** Wait after no voter led, ms. */
@@ -44,7 +44,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
   /** True from the moment when {@link #voter} turned out to lead. */
   #isLed = false;
   /** True once the mirror has logged that the leader has another history, so that it logs that only once. */
-  #staysOut = false;
+  #isDiverged = false;
   /** Attempts in a row that reached the leader and failed. */
   #failures = 0;
   /** When the mirror began to follow, and when it last did, monotonic ms. */
@@ -142,7 +142,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     this.reconfiguration.onUpToDate();
     this.participation!.role = role;
     this.wantsSnapshot = false;
-    this.#staysOut = false;
+    this.#isDiverged = false;
     this.#followingSinceMs = core.world.clock.monotonicMs();
     core.database.beginServing();
     core.hub.clients.clear();
@@ -155,8 +155,8 @@ export class MirrorPhases extends Phases<FollowerPeer> {
   // The end, and the way back.
 
   override onFollowingEnded(reason: string, cause?: LeaveCause): void {
-    if (cause === "other history" && !this.#staysOut) {
-      this.#staysOut = true;
+    if (cause === "other history" && !this.#isDiverged) {
+      this.#isDiverged = true;
       this.core.world.logger.error(
         "The ensemble lacks committed txns that this copy has, so the copy stays as it is",
         {
@@ -214,7 +214,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     if (dueMs === Infinity) return;
     this.#setTimer(Math.max(0, dueMs - clock.monotonicMs()), () => {
       const nowMs = clock.monotonicMs();
-      peer.onStandstill(nowMs - dueMs);
+      peer.onPause(nowMs - dueMs);
       hub.turn.begin();
       peer.onTimer(nowMs);
       this.#watch(peer);

@@ -14,14 +14,14 @@
  * If one of the steps 1 to 4 fails, the hand-over is called off, and the leader goes on. A server that stops
  * takes steps 2 and 3 only.
  */
-import type { Clock } from "../base/clock.ts";
-import { hostAndPort } from "../base/host.ts";
-import type { Logger } from "../base/log.ts";
-import type { Network } from "../base/network.ts";
-import type { ServerId } from "../quorum/quorum.ts";
-import type { LeaderFollowers } from "../replication/leader/leader_followers.ts";
-import type { MembershipKeeper } from "../replication/membership_keeper.ts";
-import { firstOpen } from "./life_signs.ts";
+import type { Clock } from "../../base/clock.ts";
+import { hostAndPort } from "../../base/host.ts";
+import type { Logger } from "../../base/log.ts";
+import type { Network } from "../../base/network.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import type { LeaderFollowers } from "../../replication/leader/leader_followers.ts";
+import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
+import { firstOpen } from "./port_probes.ts";
 import type { ReconfigurationHost } from "./reconfiguration.ts";
 
 /** Longest wait of a server that stops, for each trial of step 1, and in steps 3 and 4, ms. */

@@ -1,10 +1,10 @@
-import type { ContainerConfig } from "../config/server_config.ts";
-import { JuteReader } from "../jute/reader.ts";
-import { JuteWriter } from "../jute/writer.ts";
-import type { WriteOp } from "../pipeline/op.ts";
-import { deleteContainer } from "../pipeline/ops/delete.ts";
-import type { DataTree } from "../tree/data_tree.ts";
-import type { ReapCandidate } from "../tree/reapable.ts";
+import type { ContainerConfig } from "../../config/server_config.ts";
+import { JuteReader } from "../../jute/reader.ts";
+import { JuteWriter } from "../../jute/writer.ts";
+import type { WriteOp } from "../../pipeline/op.ts";
+import { deleteContainer } from "../../pipeline/ops/delete.ts";
+import type { DataTree } from "../../tree/data_tree.ts";
+import type { ReapCandidate } from "../../tree/reapable.ts";
 
 /** The leader's role, which proposes the deletions of a {@link Reaper}. */
 export interface ReaperHost {
