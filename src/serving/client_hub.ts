@@ -279,6 +279,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     if (connection.session!.isLocal && !this.isReadOnly && needsGlobalSession(op, body)) {
       const error = this.clients.upgrade(connection, this.#role);
       if (error !== ErrorCode.ok) return error;
+      this.leases.onSession(connection, this.turn.nowMs);
     }
     const error = this.#role.submit(connection, op, request, body);
     if (error === ErrorCode.throttledOp) this.metrics.throttledOps.add(1);

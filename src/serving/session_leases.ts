@@ -19,6 +19,9 @@
  *
  * So a connection has a lease until `min(heard, followed) + 0.3 T`. Without one, its output waits.
  *
+ * Some clients have no read timeout, and trust their session for as long as they are connected. So if
+ * renewals stay unanswered, the server closes the connection by `min(heard, followed) + 0.8 T`.
+ *
  * Steps of a renewal:
  *
  * 1. A process notes the time, and asks the one above it: a worker its main process, a learner its leader. It
@@ -69,6 +72,8 @@ export interface LeaseHost {
 /** As fractions of the session timeout: the length of a lease, and the ping interval of an idle client. */
 const leasePart = 0.3;
 const pingPart = 1 / 3;
+/** A connection stays open for at most this fraction of the session timeout after its lease has ended. */
+const gracePart = 0.5;
 /**
  * Renewals per tick, and per shortest session timeout in this process. The higher of the two rates is used.
  */
@@ -97,6 +102,8 @@ export class SessionLeases {
   #isRenewalQueued = false;
   /** Time between two regular renewals, ms; Infinity while none is planned. */
   #intervalMs = Infinity;
+  /** When the next regular renewal begins; Infinity while none is planned. */
+  #dueMs = Infinity;
   #timer: Timer | null = null;
   /** Regular renewals in a row that found connections waiting. */
   #lateRenewals = 0;
@@ -113,7 +120,7 @@ export class SessionLeases {
     else this.#queueRenewal();
   }
 
-  /** @param askedMs When its client asked for the session, or earlier. A quorum has agreed to that since. */
+  /** @param askedMs A time before the leader was asked to create or continue the session. */
   onSession(connection: Leaseholder, askedMs: number): void {
     connection.leaseUntilMs = leaseEnd(connection.session!, askedMs);
     this.#planRenewal(connection.session!.timeoutMs);
@@ -169,9 +176,12 @@ export class SessionLeases {
     if (this.#followedMs === Infinity && this.#waiting.size === 0) return;
     this.#intervalMs = intervalMs;
     this.#timer?.cancel();
-    this.#timer = clock.setTimer(intervalMs, () => {
-      this.#intervalMs = Infinity;
+    const nowMs = clock.monotonicMs();
+    this.#dueMs = Math.min(this.#dueMs, nowMs + intervalMs);
+    this.#timer = clock.setTimer(Math.max(this.#dueMs - nowMs, 0), () => {
+      this.#intervalMs = this.#dueMs = Infinity;
       this.#warnIfLate();
+      this.#closeUnconfirmed(intervalMs);
       this.#renew();
     });
   }
@@ -189,10 +199,10 @@ export class SessionLeases {
   #renew(): void {
     const { role, leads, turn, connections } = this.#host;
     this.#askedMs = null;
-    if (role?.renew === undefined) return;
     const global = [...connections.all()].filter(({ session }) => session?.isLocal === false);
     if (global.length === 0) return;
     this.#planRenewal(global.reduce((ms, { session }) => Math.min(ms, session!.timeoutMs), Infinity));
+    if (role?.renew === undefined) return;
     const named = leads ? [] : global.filter((connection) => this.#needsMoreTime(connection));
     turn.begin();
     const askedMs = this.#askedMs = turn.nowMs;
@@ -217,6 +227,29 @@ export class SessionLeases {
     const waiting = [...this.#waiting];
     this.#waiting.clear();
     for (const connection of waiting) connection.onLeaseAnswered();
+  }
+
+  /** Closes each connection that may not stay open until the next call, `intervalMs` from now. */
+  #closeUnconfirmed(intervalMs: number): void {
+    const { leads, connections } = this.#host;
+    const nowMs = this.#parts.clock.monotonicMs();
+    const unconfirmed: Leaseholder[] = [];
+    for (const connection of connections.all()) {
+      const { session } = connection;
+      if (session === null || session.isLocal) continue;
+      if (leads && !session.closing) this.#extend(connection, Math.min(session.heardMs, this.#followedMs));
+      // While renewals are answered, only a silent client has an old lease. It gets its full timeout.
+      if (nowMs <= leaseEnd(session, this.#followedMs)) continue;
+      if (nowMs + intervalMs > connection.leaseUntilMs + gracePart * session.timeoutMs) {
+        unconfirmed.push(connection);
+      }
+    }
+    if (unconfirmed.length === 0) return;
+    this.#parts.logger.warn(
+      "Clients disconnected: their sessions may expire soon, as the leader and a quorum have not confirmed them. Check the leader and the network between the servers",
+      { clients: unconfirmed.length },
+    );
+    for (const connection of unconfirmed) connection.close();
   }
 
   #warnIfLate(): void {

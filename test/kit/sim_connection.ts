@@ -270,6 +270,7 @@ export class Endpoint implements Socket {
   #isForgotten = false;
   /** When the newest bytes that its program has read were sent, and when it read them. */
   lastInput = { sentMs: 0, readMs: 0 };
+  #longestSilenceMs = 0;
   /** Called with each write. */
   onWrite: ((bytes: Uint8Array) => void) | null = null;
 
@@ -288,6 +289,12 @@ export class Endpoint implements Socket {
 
   get isReadPaused(): boolean {
     return this.#isReadPaused && !this.#isClosed;
+  }
+
+  /** The longest time between two inputs. A silence that goes on counts only while its program reads. */
+  get longestSilenceMs(): number {
+    const { readMs } = this.lastInput;
+    return Math.max(this.#longestSilenceMs, this.#isReadPaused || readMs === 0 ? 0 : this.#nowMs - readMs);
   }
 
   get isClosed(): boolean {
@@ -346,6 +353,7 @@ export class Endpoint implements Socket {
   }
 
   pause(): void {
+    this.#longestSilenceMs = this.longestSilenceMs;
     if (!this.#isEnding) this.#isReadPaused = true;
   }
 
@@ -390,6 +398,7 @@ export class Endpoint implements Socket {
     // Input from before a reset can still be read by a program that was busy.
     this.process.take("io", () => {
       if (this.#isEnding || this.#isDropped) return;
+      this.#longestSilenceMs = this.longestSilenceMs;
       this.lastInput = { sentMs, readMs: this.#nowMs };
       this.#events?.onData(bytes);
     });

@@ -34,6 +34,13 @@ export const sessions: readonly Mutation[] = [
     noticedBy: ["cut-off-learner"],
   },
   {
+    bug: "a connection without a lease stays open until its session has expired",
+    file: leases,
+    from: "const gracePart = 0.5;",
+    to: "const gracePart = 1;",
+    noticedBy: ["cut-off-learner"],
+  },
+  {
     bug: "a leader replies without a quorum's confirmation",
     file: leases,
     from: "Math.min(session.heardMs, followedMs)",

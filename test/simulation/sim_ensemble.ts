@@ -190,6 +190,7 @@ export class SimEnsemble {
         sessionTimeoutMs: parameters.tickMs * parameters.sessionTicks,
         readOnlyAllowed: parameters.readOnlyMode && number % 3 !== 0,
         countsAnew: number % 2 === 0,
+        hasReadTimeout: number % 2 !== 0,
       },
       observer: this.#sessionObserver,
     });
@@ -204,6 +205,7 @@ export class SimEnsemble {
       readonly servers: readonly ServerAddress[];
       readonly timeoutMs: number;
       readonly readOnlyAllowed?: boolean;
+      readonly hasReadTimeout?: boolean;
     },
   ): SimSession {
     const number = this.network.hosts.length;
@@ -216,6 +218,7 @@ export class SimEnsemble {
       session: null,
       random: this.chance.fork(),
       countsAnew: false,
+      hasReadTimeout: options.hasReadTimeout ?? true,
     };
     return new SimSession(
       host.name,
@@ -358,8 +361,8 @@ export class SimEnsemble {
     onRenewed: ({ id }, before) => this.#onClient({ kind: "renewed", before, session: id }),
     onConnected: ({ client, id, isReadOnly }, server) =>
       this.#onClient({ kind: "connected", client, session: id, server, isReadOnly }),
-    onAssured: ({ id, machine: { timeoutMs } }, sentMs) =>
-      this.#onClient({ kind: "assured", session: id, sentMs, timeoutMs }),
+    onAssured: ({ id, serverEnd, machine: { timeoutMs } }, sentMs) =>
+      this.#onClient({ kind: "assured", session: id, sentMs, timeoutMs, serverEnd }),
     onDisconnected: ({ client, id, server, isReadOnly }) =>
       this.#onClient({ kind: "disconnected", client, session: id, server, isReadOnly }),
     onInvoked: (_session, operation) => this.#onClient({ kind: "invoked", operation }),

@@ -4,6 +4,8 @@ Arguments: host:port of the first, host:port of the second, path of the lock.
 """
 import os
 import sys
+import threading
+import time
 
 from kazoo.client import KazooClient
 from kazoo.retry import KazooRetry
@@ -12,6 +14,16 @@ first, second = KazooClient(sys.argv[1], timeout=4), KazooClient(sys.argv[2], ti
 first.start()
 second.start()
 first.Lock(sys.argv[3]).acquire()
+
+
+def stay_busy():
+    """Each request postpones kazoo's ping, and with it the read timeout."""
+    while True:
+        first.exists_async("/")
+        time.sleep(0.5)
+
+
+threading.Thread(target=stay_busy, daemon=True).start()
 print("holds", flush=True)
 KazooRetry(max_tries=-1, max_delay=0.2)(second.Lock(sys.argv[3]).acquire)
 print("two holders" if first.connected else "one holder", flush=True)

@@ -1,4 +1,5 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
+import type { Endpoint } from "../../kit/sim_connection.ts";
 import type { Operation } from "../clients/operation.ts";
 import type { Notification } from "../clients/sim_session.ts";
 
@@ -20,6 +21,7 @@ export type ClientEvent =
     readonly session: bigint;
     readonly sentMs: number;
     readonly timeoutMs: number;
+    readonly serverEnd: Endpoint;
   }
   | { readonly kind: "invoked" | "replied" | "lost"; readonly operation: Operation }
   | { readonly kind: "notified"; readonly session: bigint; readonly notification: Notification }

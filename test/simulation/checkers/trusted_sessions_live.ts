@@ -1,5 +1,6 @@
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
+import type { Endpoint } from "../../kit/sim_connection.ts";
 import type { AgreedHistory } from "./agreed_history.ts";
 import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.ts";
 
@@ -10,9 +11,19 @@ export interface Clocks {
   readonly spread: number;
 }
 
+/** The last sign that a connected client had of its session. */
+interface Assurance {
+  readonly trustedUntilMs: number;
+  readonly timeoutMs: number;
+  readonly serverEnd: Endpoint;
+  /** For how long the server's process had been paused or blocked until then. */
+  readonly stalledMs: number;
+}
+
 /**
- * No client trusts a session whose end is committed, so a lock has one holder. A client trusts its session
- * while it is connected, for two thirds of the timeout from the time when the last reply was sent.
+ * No client trusts a session whose end is committed, so a lock has one holder. A client with a read timeout
+ * trusts its session for two thirds of the timeout after the last reply was sent. A client without one trusts
+ * it until the server closes the connection.
  */
 export class TrustedSessionsLive implements Checker {
   readonly property = "TrustedSessionsLive";
@@ -20,7 +31,7 @@ export class TrustedSessionsLive implements Checker {
   readonly #fail: Fail;
   /** The part of its timeout for which a session is trusted. */
   readonly #trustedPart: number;
-  readonly #trustedUntilMs = new Map<bigint, number>();
+  readonly #assurances = new Map<bigint, Assurance>();
   /** The zxid of each closeSession. */
   readonly #ends = new Map<bigint, number>();
   readonly #closedByClient = new Set<bigint>();
@@ -39,12 +50,14 @@ export class TrustedSessionsLive implements Checker {
 
   onClient(event: ClientEvent): void {
     if (event.kind === "assured") {
-      const before = this.#trustedUntilMs.get(event.session) ?? 0;
-      const untilMs = event.sentMs + this.#trustedPart * event.timeoutMs;
-      this.#trustedUntilMs.set(event.session, Math.max(before, untilMs));
+      const { session, sentMs, timeoutMs, serverEnd } = event;
+      const before = this.#assurances.get(session)?.trustedUntilMs ?? 0;
+      const trustedUntilMs = Math.max(before, sentMs + this.#trustedPart * timeoutMs);
+      const { stalledMs } = serverEnd.process!;
+      this.#assurances.set(session, { trustedUntilMs, timeoutMs, serverEnd, stalledMs });
       this.#check(event.session);
     } else if (event.kind === "disconnected" || event.kind === "ended") {
-      this.#trustedUntilMs.delete(event.session);
+      this.#assurances.delete(event.session);
     } else if (event.kind === "invoked" && event.operation.request.kind === "closeSession") {
       this.#closedByClient.add(event.operation.session);
     }
@@ -52,13 +65,20 @@ export class TrustedSessionsLive implements Checker {
 
   #check(session: bigint): void {
     const end = this.#ends.get(session);
-    if (end === undefined || this.#closedByClient.has(session)) return;
-    const leftMs = (this.#trustedUntilMs.get(session) ?? 0) - this.#clocks.nowMs();
-    if (leftMs <= 0) return;
-    this.#fail(
-      `${zxidText(end)} has ended session ${sessionIdToHex(session)}, and its client trusts it for ${
-        Math.ceil(leftMs)
-      } ms more`,
-    );
+    const assurance = this.#assurances.get(session);
+    if (end === undefined || assurance === undefined || this.#closedByClient.has(session)) return;
+    const ended = `${zxidText(end)} has ended session ${sessionIdToHex(session)}`;
+    const leftMs = assurance.trustedUntilMs - this.#clocks.nowMs();
+    if (leftMs > 0) this.#fail(`${ended}, and its client trusts it for ${Math.ceil(leftMs)} ms more`);
+    else if (isLeftOpen(assurance)) {
+      this.#fail(`${ended}, and ${assurance.serverEnd.host.name} has not closed its connection`);
+    }
   }
+}
+
+/** The guide promises the close if the server runs, and the client's pings reach it. */
+function isLeftOpen({ serverEnd, timeoutMs, stalledMs }: Assurance): boolean {
+  const process = serverEnd.process!;
+  const hasRun = !process.isHeldUp && process.stalledMs - stalledMs < timeoutMs / 50;
+  return !serverEnd.isEnding && hasRun && serverEnd.longestSilenceMs < timeoutMs / 2;
 }

@@ -4,11 +4,11 @@ import type { Network } from "../../../src/base/network.ts";
 import type { Chance } from "../../kit/chance.ts";
 import type { SimProcess } from "../../kit/sim_process.ts";
 import { isDecided, isWrite, type Operation, type Request } from "./operation.ts";
-import { type SessionObserver, SimSession } from "./sim_session.ts";
+import { type ClientQuirks, type SessionObserver, SimSession } from "./sim_session.ts";
 import { basePaths, Workload, type WorkloadSettings } from "./workload.ts";
 
 /** How a client behaves. Times in ms. */
-export interface ClientSettings extends WorkloadSettings {
+export interface ClientSettings extends WorkloadSettings, ClientQuirks {
   readonly servers: readonly ServerAddress[];
   readonly sessionTimeoutMs: number;
   /** Mean time between a reply and the next request. */
@@ -21,8 +21,6 @@ export interface ClientSettings extends WorkloadSettings {
   readonly moveChance: number;
   /** Its sessions may be served by read-only servers. */
   readonly readOnlyAllowed: boolean;
-  /** Its request numbers begin at 1 again with each connection, as kazoo's do. */
-  readonly countsAnew: boolean;
 }
 
 /** What a {@link SimClient} is made of. */
@@ -153,6 +151,7 @@ export class SimClient implements SessionObserver {
         session: null,
         random: chance,
         countsAnew: settings.countsAnew,
+        hasReadTimeout: settings.hasReadTimeout,
       }, this);
       return;
     }

@@ -56,6 +56,14 @@ export interface SessionObserver {
   onBroken(session: SimSession, reason: string): void;
 }
 
+/** How other clients differ from the product's. */
+export interface ClientQuirks {
+  /** Its request numbers begin at 1 again with each connection, as kazoo's do. */
+  readonly countsAnew: boolean;
+  /** False if it stays with a silent server, as a busy kazoo and node-zookeeper-client do. */
+  readonly hasReadTimeout: boolean;
+}
+
 const frameBytesMax = 16 * 1024 * 1024;
 
 /**
@@ -72,7 +80,7 @@ export class SimSession implements SessionEffects, FrameHandler {
   /** That server is read-only. */
   isReadOnly = false;
   readonly #isReadOnlyAllowed: boolean;
-  readonly #countsAnew: boolean;
+  readonly #quirks: ClientQuirks;
   readonly #process: SimProcess;
   readonly #network: Network;
   readonly #observer: SessionObserver;
@@ -102,7 +110,7 @@ export class SimSession implements SessionEffects, FrameHandler {
   constructor(
     client: string,
     world: { readonly process: SimProcess; readonly network: Network },
-    config: SessionConfig & { readonly countsAnew: boolean },
+    config: SessionConfig & ClientQuirks,
     observer: SessionObserver,
   ) {
     this.client = client;
@@ -110,7 +118,7 @@ export class SimSession implements SessionEffects, FrameHandler {
     this.#network = world.network;
     this.#observer = observer;
     this.#isReadOnlyAllowed = config.readOnlyAllowed;
-    this.#countsAnew = config.countsAnew;
+    this.#quirks = config;
     this.machine = new SessionMachine(config, this);
     this.machine.start(this.#nowMs);
     this.#arm();
@@ -122,6 +130,11 @@ export class SimSession implements SessionEffects, FrameHandler {
 
   get isOver(): boolean {
     return this.#isOver;
+  }
+
+  /** The server's end of the connection; only while established. */
+  get serverEnd(): Endpoint {
+    return (this.#socket as Endpoint).peer;
   }
 
   /** Pending requests. */
@@ -216,7 +229,7 @@ export class SimSession implements SessionEffects, FrameHandler {
 
   sendConnectRequest(request: ConnectRequest): void {
     this.#isGreeted = false;
-    if (this.#countsAnew) this.#xid = 0;
+    if (this.#quirks.countsAnew) this.#xid = 0;
     this.#splitter = new FrameSplitter(frameBytesMax);
     this.#sendFrame((payload) => encodeConnectRequest(payload, request));
   }
@@ -421,6 +434,7 @@ export class SimSession implements SessionEffects, FrameHandler {
     const dueMs = this.machine.nextDeadlineMs();
     if (dueMs === Infinity) return;
     this.#timer = this.#process.setTimer(Math.max(dueMs - this.#nowMs, 0), () => {
+      if (!this.#quirks.hasReadTimeout && this.isEstablished) this.machine.onHeard(this.#nowMs);
       this.machine.onTime(this.#nowMs);
       this.#arm();
     });

@@ -8,13 +8,16 @@ import { movingSession, usualTimes } from "./unnoticed_elections.ts";
 function expectLocksToPass(stage: Stage, servers: readonly SimServer[], fault: () => void): void {
   const { history, parameters: { tickMs } } = stage.ensemble;
   // Several, so that they ping at different times, and workers get some.
-  const holders = [...servers, ...servers, ...servers].map((server, at) => {
-    const client = stage.pass(170).client(server, { ticks: 4000 / tickMs });
+  const holders = Array.from({ length: 6 }, () => servers).flat().map((server, at) => {
+    const hasReadTimeout = at >= 4 * servers.length;
+    const client = stage.pass(170).client(server, { ticks: 4000 / tickMs, hasReadTimeout });
     client.create(`/lock${at}`, "", true);
     return client.session;
   });
   stage.pass(3000);
   fault();
+  // Its pings wait behind this write, so the server has no reply to hold back.
+  holders[1].submit({ kind: "setData", path: "/", data: "", version: -1 });
   for (let count = 0; !holders.every(({ id }) => history.wasEndProposed(id)); count++) {
     stage.expect(count < 300, "a session does not end").pass(100);
     // One of them gets replies for as long as its server gives any.
@@ -41,7 +44,7 @@ const patientFollower: Scenario = {
  * As with Apache, nobody is given up before `syncLimit`. With short ticks, sessions end right at their
  * timeout.
  */
-const withoutBeats = { tickMs: 200, syncLimit: 50, silentLeaderMs: 0 } satisfies StageOptions;
+const withoutHeartbeats = { tickMs: 200, syncLimit: 50, silentLeaderMs: 0 } satisfies StageOptions;
 
 const cutOffLearner: Scenario = {
   name: "cut-off-learner",
@@ -50,7 +53,13 @@ const cutOffLearner: Scenario = {
     for (const workers of [0, 2]) {
       for (const id of [1, 4]) {
         for (const isOneWay of [false, true]) {
-          const stage = new Stage({ trace, ...withoutBeats, observers: 1, workers, serversWithWorkers: 4 });
+          const stage = new Stage({
+            trace,
+            ...withoutHeartbeats,
+            observers: 1,
+            workers,
+            serversWithWorkers: 4,
+          });
           const learner = stage.start().pass(500).server(id);
           expectLocksToPass(stage, [learner], () => {
             if (isOneWay) stage.ensemble.network.cut(learner.host, stage.leader.host);
@@ -62,11 +71,47 @@ const cutOffLearner: Scenario = {
   },
 };
 
+const heldAfterOneWayCut: Scenario = {
+  name: "held-after-a-one-way-cut",
+  summary:
+    "The leader cannot hear a follower. Shortly before its sessions expire, that follower loses its role",
+  run(trace) {
+    for (const workers of [0, 2]) {
+      const stage = new Stage({ trace, ...withoutHeartbeats, workers, serversWithWorkers: 3 }).start().pass(
+        500,
+      );
+      const { leader, others: [follower] } = stage;
+      expectLocksToPass(stage, [follower], () => {
+        stage.ensemble.network.cut(follower.host, leader.host);
+        stage.ensemble.scheduler.after(2700, () => stage.cut(follower).resetLink(follower, leader));
+      });
+    }
+  },
+};
+
+const upgradedSession: Scenario = {
+  name: "cut-off-after-an-upgrade",
+  summary:
+    "A local session takes a lock. Its follower, which has no other client, is cut off during its next write",
+  run(trace) {
+    const stage = new Stage({ trace, ...withoutHeartbeats, localSessions: true }).start();
+    const [follower] = stage.others;
+    const client = stage.client(follower, { hasReadTimeout: false });
+    stage.pass(500);
+    client.create("/lock", "", true);
+    stage.cut(follower);
+    client.send({ kind: "setData", path: "/lock", data: "", version: -1 });
+    stage.until("the session to end", () => stage.ensemble.history.wasEndProposed(client.session.id)).pass(
+      100,
+    );
+  },
+};
+
 const twoOfFive: Scenario = {
   name: "two-of-five-cut-off",
   summary: "A leader and one follower are cut off together, and the other three notice that at once",
   run(trace) {
-    const stage = new Stage({ trace, ...withoutBeats, voters: 5 }).start();
+    const stage = new Stage({ trace, ...withoutHeartbeats, voters: 5 }).start();
     const { leader, others: [follower, ...others] } = stage;
     expectLocksToPass(stage, [leader, follower], () => {
       stage.cut(leader, ...others).cut(follower, ...others);
@@ -120,6 +165,8 @@ const readsDoNotWait: Scenario = {
 export const oneHolder: readonly Scenario[] = [
   patientFollower,
   cutOffLearner,
+  heldAfterOneWayCut,
+  upgradedSession,
   twoOfFive,
   longerTimeout,
   readsDoNotWait,

@@ -210,6 +210,8 @@ export interface StageClientOptions {
   /** Session timeout, in ticks. */
   readonly ticks?: number;
   readonly readOnlyAllowed?: boolean;
+  /** Default: true. */
+  readonly hasReadTimeout?: boolean;
 }
 
 /** A client for a scenario, with one request at a time. */
@@ -224,6 +226,7 @@ class StageClient {
       servers: servers.map((id) => ({ host: machineOf(id).name, port: ports.client })),
       timeoutMs: (options.ticks ?? 20) * ensemble.parameters.tickMs,
       readOnlyAllowed: options.readOnlyAllowed,
+      hasReadTimeout: options.hasReadTimeout,
     });
     stage.until("a session", () => this.session.isEstablished);
   }
