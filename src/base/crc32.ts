@@ -1,3 +1,5 @@
+import { nativeBytesMin, nativeChecksums } from "./native_checksums.ts";
+
 /*
  * CRC-32 (IEEE 802.3, reflected polynomial 0xEDB88320), the one of java.util.zip.CRC32.
  *
@@ -22,13 +24,16 @@ function tableAfter(table: Int32Array): Int32Array {
 }
 
 /**
- * Computes the CRC-32 of the bytes `view[start, end)`. For the size of a usual znode the runtime's own
- * functions are no faster, as they need a new Uint8Array for each range.
+ * Computes the CRC-32 of the bytes `view[start, end)`.
  *
  * @param seed CRC of the bytes before these; 0 for the first range.
  * @returns The CRC as an int32, which the runtime handles faster than an unsigned one.
  */
 export function crc32(view: DataView, start: number, end: number, seed: number): number {
+  if (end - start >= nativeBytesMin && nativeChecksums !== null) {
+    const bytes = new Uint8Array(view.buffer, view.byteOffset + start, end - start);
+    return nativeChecksums.crc32(bytes, seed >>> 0) | 0;
+  }
   let crc = ~seed;
   let at = start;
   for (const last = end - 8; at <= last; at += 8) {

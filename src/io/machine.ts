@@ -1,3 +1,4 @@
+import { useNativeChecksums } from "../base/native_checksums.ts";
 import { resolve } from "node:path";
 import type { Logger } from "../base/log.ts";
 import type { ServerConfig } from "../config/server_config.ts";
@@ -27,6 +28,7 @@ export function machine(
   identity: TlsIdentity | undefined,
 ): ServerEnvironment {
   const random = systemRandom();
+  useNativeChecksums(Bun.hash);
   return {
     clock: new SystemClock(),
     disk: nodeDisk,

@@ -27,6 +27,20 @@ export function copyWords(
   for (; from < end; from++, to++) target.setUint8(to, source.getUint8(from));
 }
 
+/** Like {@link copyWords}, for any number of bytes. Each buffer comes with its DataView. */
+export function copyRun(
+  source: Uint8Array,
+  sourceView: DataView,
+  start: number,
+  count: number,
+  target: Uint8Array,
+  targetView: DataView,
+  at: number,
+): void {
+  if (count <= wordCopyMax) copyWords(sourceView, start, count, targetView, at);
+  else target.set(source.subarray(start, start + count), at);
+}
+
 /** Copies eight bytes from `source[start]` to `target[at]`. */
 export function copyLong(source: DataView, start: number, target: DataView, at: number): void {
   target.setInt32(at, source.getInt32(start, true), true);

@@ -62,8 +62,7 @@ export class ChunkIntake {
  */
 export class FrameSplitter {
   readonly #frameBytesMax: number;
-  /** An empty buffer is freed at once, as most connections are idle. */
-  readonly #held = new HeldBytes(0);
+  readonly #held = new HeldBytes();
   /** Paused by the handler or by {@link stop}. */
   #stopped = false;
   #splitting = false;

@@ -1,36 +1,35 @@
-const empty = new Uint8Array(0);
+import { chunks, newChunk } from "./chunk_pool.ts";
 
-/** Bytes of a stream that wait for the rest of their frame or packet. */
+const empty = newChunk(0);
+
+/** Bytes of a stream that wait for the rest of their frame or packet. Without any, it holds no buffer. */
 export class HeldBytes {
-  /** The waiting bytes are `bytes[start, end)`. */
-  bytes: Uint8Array = empty;
   start = 0;
   end = 0;
-  readonly #keepBytes: number;
+  #chunk = empty;
 
-  /** @param keepBytes A buffer that is larger than this is freed when it is empty. */
-  constructor(keepBytes: number) {
-    this.#keepBytes = keepBytes;
+  /** The waiting bytes are `bytes[start, end)`, until the next change. */
+  get bytes(): Uint8Array {
+    return this.#chunk.bytes;
   }
 
   get length(): number {
     return this.end - this.start;
   }
 
-  add(chunk: Uint8Array, from: number): void {
-    const more = chunk.length - from;
-    const held = this.end - this.start;
+  add(input: Uint8Array, from: number): void {
+    const more = input.length - from;
     if (this.end + more > this.bytes.length) {
-      // Move the bytes to the front only if they fill at most half of the buffer, else double it. So each
-      // byte is copied twice at most.
-      const fits = held + more <= this.bytes.length && this.start >= held;
-      const target = fits ? this.bytes : new Uint8Array(nextSize(2 * held + more));
-      target.set(this.bytes.subarray(this.start, this.end));
-      this.bytes = target;
+      const held = this.length;
+      // With room to spare, so that many small inputs do not move the bytes each time.
+      const next = chunks.take(held + Math.max(more, held >>> 1));
+      next.bytes.set(this.bytes.subarray(this.start, this.end));
+      chunks.give(this.#chunk);
+      this.#chunk = next;
       this.start = 0;
       this.end = held;
     }
-    this.bytes.set(from === 0 ? chunk : chunk.subarray(from), this.end);
+    this.bytes.set(from === 0 ? input : input.subarray(from), this.end);
     this.end += more;
   }
 
@@ -40,12 +39,7 @@ export class HeldBytes {
     if (start < this.end) return;
     this.start = 0;
     this.end = 0;
-    if (this.bytes.length > this.#keepBytes) this.bytes = empty;
+    chunks.give(this.#chunk);
+    this.#chunk = empty;
   }
-}
-
-function nextSize(bytes: number): number {
-  let size = 4096;
-  while (size < bytes) size *= 2;
-  return size;
 }

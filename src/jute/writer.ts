@@ -1,5 +1,6 @@
 import { assert } from "../base/assert.ts";
-import { copyWords, LastView, wordCopyMax } from "./byte_runs.ts";
+import { copyRun, LastView } from "./byte_runs.ts";
+import { chunkBytesMin, type ChunkPool, newChunk } from "./chunk_pool.ts";
 import { JuteError } from "./reader.ts";
 
 const textEncoder = new TextEncoder();
@@ -19,20 +20,23 @@ export class JuteWriter {
   dataView: DataView;
   /** The buffer does not grow beyond this many bytes. */
   bytesMax = Infinity;
+  readonly #pool: ChunkPool | null;
 
-  /** @param capacity First size of the buffer, in bytes. */
-  constructor(capacity = 1024) {
+  /**
+   * @param capacity First size of the buffer, in bytes.
+   * @param pool Provides later buffers, and gets the replaced ones. A view of the content must then not be
+   *   used after a write or a {@link reset}.
+   */
+  constructor(capacity = 1024, pool: ChunkPool | null = null) {
     this.bytes = new Uint8Array(capacity);
     this.dataView = new DataView(this.bytes.buffer);
+    this.#pool = pool;
   }
 
   /** Removes the content. @param keepBytes A larger buffer is replaced by one of this size. */
   reset(keepBytes = Infinity): void {
     this.length = 0;
-    if (this.bytes.length > keepBytes) {
-      this.bytes = new Uint8Array(keepBytes);
-      this.dataView = new DataView(this.bytes.buffer);
-    }
+    if (this.bytes.length > keepBytes) this.#resize(keepBytes);
   }
 
   /** Makes room for `count` more bytes. @throws {JuteError} If {@link bytesMax} would be exceeded. */
@@ -40,10 +44,17 @@ export class JuteWriter {
     const needed = this.length + count;
     if (needed <= this.bytes.length) return;
     if (needed > this.bytesMax) throw new JuteError(`more than ${this.bytesMax} bytes to write`);
-    const larger = new Uint8Array(Math.max(needed, Math.min(this.bytes.length * 2, this.bytesMax)));
-    larger.set(this.bytes.subarray(0, this.length));
-    this.bytes = larger;
-    this.dataView = new DataView(larger.buffer);
+    this.#resize(Math.max(needed, Math.min(this.bytes.length * 2, this.bytesMax)));
+  }
+
+  #resize(size: number): void {
+    // A pooled chunk may have twice the size, and `bytesMax` is only checked when the buffer is full.
+    const isPooled = this.#pool !== null && size >= chunkBytesMin && 2 * size <= this.bytesMax;
+    const { bytes, dataView } = isPooled ? this.#pool.take(size) : newChunk(size);
+    if (this.length > 0) bytes.set(this.view());
+    this.#pool?.give({ bytes: this.bytes, dataView: this.dataView });
+    this.bytes = bytes;
+    this.dataView = dataView;
   }
 
   /** Keeps only the first `length` bytes. */
@@ -115,8 +126,7 @@ export class JuteWriter {
   /** Like {@link rawRange}, for callers that have a view of the source. */
   rawRun(source: Uint8Array, view: DataView, start: number, count: number): void {
     this.reserve(count);
-    if (count <= wordCopyMax) copyWords(view, start, count, this.dataView, this.length);
-    else this.bytes.set(source.subarray(start, start + count), this.length);
+    copyRun(source, view, start, count, this.bytes, this.dataView, this.length);
     this.length += count;
   }
 

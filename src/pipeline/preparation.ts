@@ -1,5 +1,6 @@
 import type { Logger } from "../base/log.ts";
 import { JuteError, type JuteReader } from "../jute/reader.ts";
+import { chunks } from "../jute/chunk_pool.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { type Acl, type AuthId, encodeAcl, openAcl } from "../protocol/acl.ts";
 import type { OwnerRules } from "../protocol/create_mode.ts";
@@ -113,7 +114,7 @@ export class Preparation {
   /** For the present op: the path in its request. */
   readonly path: RequestPath = new RequestPath();
   /** For the present op: it writes the txn's body here. */
-  readonly txn: JuteWriter = new JuteWriter(1024);
+  readonly txn: JuteWriter = new JuteWriter(1024, chunks);
   /** For a multi txn: the parts of {@link txn}. */
   readonly parts: TxnParts = new TxnParts(this.txn);
   /** The txn's type. An op sets it if it differs from the request's. */

@@ -166,9 +166,6 @@ export interface PacketHandler {
   onBadPacket(reason: string): void;
 }
 
-/** A buffer for incomplete packets that is larger than this is freed when it is empty. */
-const heldBytesKept = 64 * 1024;
-
 /** Cuts the stream of a quorum connection into packets. */
 export class PacketSplitter {
   /** Largest size of a packet in bytes. A larger one ends the stream. */
@@ -177,7 +174,7 @@ export class PacketSplitter {
   isHeld = false;
   readonly #dataBytesMax: number;
   readonly #packet = new QuorumPacket();
-  readonly #held = new HeldBytes(heldBytesKept);
+  readonly #held = new HeldBytes();
   #raw: RawConsumer | null = null;
   #stopped = false;
 

@@ -2,6 +2,8 @@ import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import type { Trace } from "../base/trace.ts";
 import type { AuthId } from "../protocol/acl.ts";
+import { ByteQueue } from "../jute/byte_queue.ts";
+import { chunks } from "../jute/chunk_pool.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import {
   decodeLearnerInfo,
@@ -61,10 +63,10 @@ interface Pieces {
 }
 
 /**
- * Size of the write buffer that a connection keeps; a larger one is freed after use. The proposals of one
- * event-loop turn should fit, even with 1500 clients that write 100 bytes each.
+ * Packets are collected until the event-loop turn ends, or until they have this many bytes. The proposals of
+ * 1500 clients that write 100 bytes each should fit.
  */
-const outBytesKept = 512 * 1024;
+const outBytesMax = 256 * 1024;
 /** Bytes of a piece, one in each event-loop turn. Other work is done in between. */
 const pieceBytes = 256 * 1024;
 
@@ -87,12 +89,13 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   readonly #host: QuorumLinkHost;
   readonly #trace: Trace | undefined;
   readonly #splitter: PacketSplitter;
-  readonly #out = new JuteWriter(4096);
+  readonly #out = new JuteWriter(4096, chunks);
   #owner: QuorumLinkOwner | null = null;
   /** Input from before there was an owner. */
   #early: Uint8Array[] = [];
   #earlyBytes = 0;
-  #transfer: { pieces: Pieces; sending: TreeSending; out: JuteWriter } | null = null;
+  /** `behind` has the packets that follow the last piece. */
+  #transfer: { pieces: Pieces; sending: TreeSending; out: JuteWriter; behind: ByteQueue } | null = null;
   #unsentBytes = 0;
   /** The present read has completed a packet. */
   #hasPacket = false;
@@ -115,7 +118,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
 
   /** Bytes that the network has not taken yet. */
   get waitingBytes(): number {
-    return this.#unsentBytes + this.#out.length;
+    return this.#unsentBytes + (this.#transfer?.behind.length ?? 0) + this.#out.length;
   }
 
   get isClosed(): boolean {
@@ -292,9 +295,8 @@ export class QuorumLink implements SocketEvents, PacketHandler {
 
   #sendPieces(pieces: Pieces, sending: TreeSending): void {
     if (this.#closed) return pieces.close();
-    this.#unsentBytes = this.socket.write(this.#out.view());
-    this.#out.reset();
-    this.#transfer = { pieces, sending, out: new JuteWriter(2 * pieceBytes) };
+    this.#passOn();
+    this.#transfer = { pieces, sending, out: new JuteWriter(2 * pieceBytes), behind: new ByteQueue() };
     this.#markDirty();
   }
 
@@ -302,39 +304,47 @@ export class QuorumLink implements SocketEvents, PacketHandler {
   flush(): void {
     this.#dirty = false;
     if (this.#closed) return;
-    if (this.#transfer !== null) return this.#pumpPieces();
-    if (this.#out.length === 0) return;
-    this.#unsentBytes = this.socket.write(this.#out.view());
-    this.#out.reset(outBytesKept);
-    if (this.#unsentBytes > limits.learnerOutboundBytesMax) this.close("it does not read what it is sent");
+    if (this.#transfer === null) this.#passOn();
+    else if (this.#unsentBytes === 0) this.#sendPiece();
+    if (this.waitingBytes > limits.learnerOutboundBytesMax) this.close("it does not read what it is sent");
+  }
+
+  /** Moves the collected packets to the socket, or behind the transfer. */
+  #passOn(): void {
+    const out = this.#out;
+    if (out.length === 0) return;
+    if (this.#transfer === null) this.#unsentBytes = this.socket.write(out.view());
+    else this.#transfer.behind.push(out.view());
+    out.reset(2 * outBytesMax);
   }
 
   /** Closes the connection and tells the owner. Bytes that the network does not take at once are lost. */
   close(reason: string): void {
     if (this.#closed) return;
-    if (this.#transfer === null && this.#out.length > 0) this.socket.write(this.#out.view());
+    if (this.#transfer === null) this.#passOn();
     this.socket.destroy();
     this.#end(reason);
   }
 
-  #pumpPieces(): void {
-    const { pieces, sending, out } = this.#transfer!;
-    if (this.#unsentBytes > 0) {
-      if (this.#out.length > limits.learnerOutboundBytesMax) this.close("it does not read what it is sent");
-      return;
-    }
+  #sendPiece(): void {
+    const { pieces, sending, out, behind } = this.#transfer!;
     out.reset();
     const done = pieces.writeSome(out);
     this.#unsentBytes = this.socket.write(out.view());
     sending.onPiece();
     if (done) {
       this.#transfer = null;
+      behind.drain((part) => {
+        this.#unsentBytes = this.socket.write(part);
+        return part.length;
+      });
       sending.onSent();
     }
     if (done || this.#unsentBytes === 0) this.#markDirty();
   }
 
   #markDirty(): void {
+    if (this.#out.length >= outBytesMax) this.#passOn();
     if (this.#dirty) return;
     this.#dirty = true;
     this.#host.turn.onLinkOutput(this);

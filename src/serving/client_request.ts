@@ -51,7 +51,7 @@ export class ClientRequest {
   }
 
   get keptBody(): Uint8Array {
-    return this.keptIn!.out.bytes.subarray(this.keptAt, this.keptAt + this.keptBytes);
+    return this.keptIn!.chunk.bytes.subarray(this.keptAt, this.keptAt + this.keptBytes);
   }
 
   /** Fails a pending write. The error is sent after the replies to earlier requests. */

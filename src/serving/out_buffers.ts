@@ -1,3 +1,4 @@
+import { chunks } from "../jute/chunk_pool.ts";
 import { JuteWriter } from "../jute/writer.ts";
 
 /** Enough for one or two small replies. */
@@ -29,7 +30,7 @@ export class OutBuffers {
   /** @returns An empty buffer, for use until {@link give}. */
   take(): JuteWriter {
     const buffer = this.#free.pop();
-    if (buffer === undefined) return new JuteWriter(bytesAtFirst);
+    if (buffer === undefined) return new JuteWriter(bytesAtFirst, chunks);
     this.#bytes -= buffer.bytes.length + bytesBeside;
     return buffer;
   }

@@ -1,17 +1,19 @@
+import { copyRun } from "../jute/byte_runs.ts";
+import { type Chunk, chunks } from "../jute/chunk_pool.ts";
 import type { JuteReader } from "../jute/reader.ts";
-import { JuteWriter } from "../jute/writer.ts";
 
-/** Size of a buffer, for the writes of a few event-loop turns. */
+/** Smallest size of a buffer, for the writes of a few event-loop turns. */
 const bufferBytes = 128 * 1024;
 
 /** Bodies of several writes. */
 export class BodyBuffer {
-  readonly out: JuteWriter;
+  readonly chunk: Chunk;
+  length = 0;
   /** Number of bodies in it that are still needed. */
   inUse = 0;
 
   constructor(bytes: number) {
-    this.out = new JuteWriter(bytes);
+    this.chunk = chunks.take(Math.max(bytes, bufferBytes));
   }
 }
 
@@ -25,38 +27,34 @@ interface KeptWrite {
 /**
  * Keeps the bodies of pending writes, for the audit log or for the next leader.
  *
- * Buffers are used again, as the page faults of new ones cost more than the copying. If a write is never
- * answered, its buffer is left to the garbage collector.
+ * If a write is never answered, its buffer is left to the garbage collector.
  */
 export class WriteBodies {
   #current = new BodyBuffer(bufferBytes);
-  #spare: BodyBuffer | null = null;
 
   /** Copies the rest of the reader. It is the request's `keptBody` until {@link release}. */
   keep(request: KeptWrite, { bytes, dataView, position, remaining }: JuteReader): void {
     const buffer = this.#bufferFor(remaining);
     buffer.inUse++;
     request.keptIn = buffer;
-    request.keptAt = buffer.out.length;
+    request.keptAt = buffer.length;
     request.keptBytes = remaining;
-    buffer.out.rawRun(bytes, dataView, position, remaining);
+    copyRun(bytes, dataView, position, remaining, buffer.chunk.bytes, buffer.chunk.dataView, buffer.length);
+    buffer.length += remaining;
   }
 
   /** The write is answered. */
   release(request: KeptWrite): void {
     const buffer = request.keptIn!;
     request.keptIn = null;
-    if (--buffer.inUse > 0 || buffer.out.length > bufferBytes) return;
-    buffer.out.reset();
-    if (buffer !== this.#current) this.#spare = buffer;
+    if (--buffer.inUse > 0) return;
+    if (buffer === this.#current) buffer.length = 0;
+    else chunks.give(buffer.chunk);
   }
 
   #bufferFor(bytes: number): BodyBuffer {
     if (bytes > bufferBytes) return new BodyBuffer(bytes);
-    if (this.#current.out.length + bytes > bufferBytes) {
-      this.#current = this.#spare ?? new BodyBuffer(bufferBytes);
-      this.#spare = null;
-    }
+    if (this.#current.length + bytes > bufferBytes) this.#current = new BodyBuffer(bytes);
     return this.#current;
   }
 }

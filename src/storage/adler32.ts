@@ -1,3 +1,5 @@
+import { nativeBytesMin, nativeChecksums } from "../base/native_checksums.ts";
+
 /** Largest prime below 2^16. */
 const modulus = 65521;
 /** Bytes after which the sums are reduced, so that both stay below 2^31. */
@@ -22,6 +24,9 @@ export class Adler32 {
 
   /** Adds `bytes[start, end)`. */
   update(bytes: Uint8Array, start: number, end: number): void {
+    if (end - start >= nativeBytesMin && nativeChecksums !== null) {
+      return this.#append(nativeChecksums.adler32(bytes.subarray(start, end)), end - start);
+    }
     let low = this.#low;
     let high = this.#high;
     let at = start;
@@ -54,6 +59,14 @@ export class Adler32 {
     }
     this.#low = low;
     this.#high = high;
+  }
+
+  /** Adds bytes by their own checksum, as the runtime's function cannot continue an earlier one. */
+  #append(checksum: number, length: number): void {
+    // Their low sum began at 1. Here it begins higher by `offset`, which each byte adds to the high sum.
+    const offset = this.#low - 1 + modulus;
+    this.#low = ((checksum & 0xffff) + offset) % modulus | 0;
+    this.#high = (this.#high + (checksum >>> 16) + length * offset) % modulus | 0;
   }
 }
 

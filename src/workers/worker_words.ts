@@ -98,7 +98,7 @@ export class WorkerWords {
     if (word === undefined) return worker.link.close(`it asks for "${name}", which is no four-letter word`);
     this.answerWord(
       word,
-      reader.buffer() ?? new Uint8Array(0),
+      reader.buffer()?.slice() ?? new Uint8Array(0),
       (text) => sendPieces(worker.link, number, text),
     );
   }

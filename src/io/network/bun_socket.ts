@@ -1,5 +1,6 @@
 import { Deque } from "../../base/deque.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
+import { ByteQueue } from "../../jute/byte_queue.ts";
 import { normalAddress } from "./address.ts";
 
 /** Receives the events of one of Bun's sockets. */
@@ -15,11 +16,6 @@ export type RawSocket = Bun.Socket<RawEvents>;
 
 /** After {@link BunSocket.end}, the connection is dropped if no byte has moved for this time, ms. */
 const lingerMs = 5000;
-
-/** A buffer of unsent bytes that is larger than this is freed when it is empty. */
-const keepBytes = 64 * 1024;
-
-const nothing = new Uint8Array(0);
 
 /** Connections whose peer has sent its FIN, oldest first. */
 const peerEnded = new Deque<() => void>();
@@ -53,10 +49,8 @@ export class BunSocket implements Socket, RawEvents {
   readonly certificate?: Uint8Array;
   readonly #raw: RawSocket;
   #events: SocketEvents | null = null;
-  /** Bytes that the kernel has not taken yet: `#waiting[#from, #to)`. */
-  #waiting: Uint8Array = nothing;
-  #from = 0;
-  #to = 0;
+  /** Bytes that the kernel has not taken yet; null if there are none. */
+  #waiting: ByteQueue | null = null;
   #paused = false;
   /** {@link end} was called: input is discarded. */
   #ending = false;
@@ -102,22 +96,19 @@ export class BunSocket implements Socket, RawEvents {
 
   write(bytes: Uint8Array): number {
     if (this.#ending || this.#closed) return 0;
-    if (this.#to > this.#from) {
-      this.#keep(bytes, 0);
-      return this.#to - this.#from;
-    }
-    const written = this.#raw.write(bytes);
+    const written = this.#waiting === null ? this.#raw.write(bytes) : 0;
     // -1: the connection is closed. onRawClose() follows.
-    if (written === bytes.length || written < 0) return 0;
-    this.#keep(bytes, written);
-    return this.#to - this.#from;
+    if (written >= 0 && written < bytes.length) {
+      (this.#waiting ??= new ByteQueue()).push(bytes.subarray(written));
+    }
+    return this.#waiting?.length ?? 0;
   }
 
   end(): void {
     if (this.#ending || this.#closed) return;
     this.#ending = true;
     this.#startLinger();
-    if (this.#to === this.#from) this.#sendFin();
+    if (this.#waiting === null) this.#sendFin();
   }
 
   destroy(): void {
@@ -146,17 +137,16 @@ export class BunSocket implements Socket, RawEvents {
 
   /** The kernel takes bytes again. */
   onRawDrain(): void {
-    if (this.#to === this.#from || this.#closed) return;
-    const written = this.#raw.write(this.#waiting, this.#from, this.#to - this.#from);
-    if (written < 0) return;
-    this.#from += written;
-    if (this.#from < this.#to) {
-      if (this.#ending && written > 0) this.#startLinger();
+    const waiting = this.#waiting;
+    if (waiting === null) return;
+    const before = waiting.length;
+    waiting.drain((part) => Math.max(0, this.#raw.write(part)));
+    if (this.#closed) return;
+    if (waiting.length > 0) {
+      if (this.#ending && waiting.length < before) this.#startLinger();
       return;
     }
-    this.#from = 0;
-    this.#to = 0;
-    if (this.#waiting.length > keepBytes) this.#waiting = nothing;
+    this.#waiting = null;
     if (this.#ending) this.#sendFin();
     else this.#events!.onDrain();
   }
@@ -180,31 +170,12 @@ export class BunSocket implements Socket, RawEvents {
     BunSocket.openCount--;
     this.#trackedIn?.delete(this);
     if (this.#linger !== null) clearTimeout(this.#linger);
-    this.#waiting = nothing;
+    this.#waiting = null;
     const reason = this.#ending ? null : error ?? null;
     // After destroy(), Bun calls this while the owner's code is still on the stack. So the owner is called
     // later.
     if (this.#destroying) queueMicrotask(() => this.#events?.onClose(reason));
     else this.#events?.onClose(reason);
-  }
-
-  #keep(bytes: Uint8Array, from: number): void {
-    const more = bytes.length - from;
-    const held = this.#to - this.#from;
-    if (this.#to + more > this.#waiting.length) {
-      let target = this.#waiting;
-      // Move the bytes to the front of the same buffer only if they fill at most half of it. A fuller one
-      // would be moved again after a few small writes.
-      if (held + more > target.length || held > target.length / 2) {
-        target = new Uint8Array(Math.max(held + more, 2 * target.length, 4096));
-      }
-      target.set(this.#waiting.subarray(this.#from, this.#to));
-      this.#waiting = target;
-      this.#from = 0;
-      this.#to = held;
-    }
-    this.#waiting.set(from === 0 ? bytes : bytes.subarray(from), this.#to);
-    this.#to += more;
   }
 
   #sendFin(): void {

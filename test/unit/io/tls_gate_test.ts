@@ -1,5 +1,6 @@
 /** Ports that speak TLS, with the stores of `test/unit/tls/stores`. */
 import { afterEach, describe, expect, test } from "bun:test";
+import { connect as connectTls } from "node:tls";
 import { X509Certificate } from "node:crypto";
 import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -126,7 +127,20 @@ describe("a port with TLS", () => {
     expect(both.served).toEqual([undefined, "CN=cli,O=Zoon"]);
   });
 
-  test("carries megabytes, and ends in order", async () => {
+  test("keeps megabytes for a client that reads late", async () => {
+    const { port } = await serveEcho(configOf());
+    const sent = Buffer.alloc(24_000_000, "0123456789a");
+    const socket = connectTls({ host: "127.0.0.1", port, ca: pem("ca.pem"), ...client });
+    await new Promise((done) => socket.write(sent, done));
+    let at = 0;
+    for await (const part of socket) {
+      expect(sent.subarray(at, at += part.length).equals(part)).toBe(true);
+      if (at === sent.length) break;
+    }
+    expect(at).toBe(sent.length);
+  }, 30_000);
+
+  test("carries several records, and ends in order", async () => {
     const { port } = await serveEcho(configOf());
     const text = "0123456789abcdef".repeat(10_000);
     expect(await exchange(port, text.slice(0, 60_000), client)).toBe(text.slice(0, 60_000));

@@ -37,7 +37,7 @@ test("a steady stream of writes needs two buffers", () => {
   const pending: ClientRequest[] = [];
   for (let count = 0; count < 5000; count++) {
     pending.push(keep(bodies, 1000, count));
-    buffers.add(pending.at(-1)!.keptIn);
+    buffers.add(pending.at(-1)!.keptIn!.chunk);
     if (pending.length > 50) bodies.release(pending.shift()!);
   }
   expect(buffers.size).toBe(2);

@@ -1,0 +1,15 @@
+/** The runtime's checksums. They return the same as ours, unsigned, and are faster for long ranges. */
+export interface NativeChecksums {
+  crc32(bytes: Uint8Array, seed: number): number;
+  adler32(bytes: Uint8Array): number;
+}
+
+/** Below this length our own code is faster, as it needs no new Uint8Array for the range. */
+export const nativeBytesMin = 512;
+
+/** Null until io/ provides them. */
+export let nativeChecksums: NativeChecksums | null = null;
+
+export function useNativeChecksums(checksums: NativeChecksums | null): void {
+  nativeChecksums = checksums;
+}
