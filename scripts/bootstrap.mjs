@@ -2,9 +2,8 @@
 /**
  * Runs a TypeScript file with the pinned Bun: `node scripts/bootstrap.mjs FILE [ARGS…]`.
  *
- * A machine with git, Node and npm needs nothing else: dependencies that are missing or differ from the lock
- * file are installed first, and so is Bun's executable where npm was told not to run install scripts. This is
- * the only file of the repository that runs on Node, hence plain JavaScript and no dependency.
+ * Node with npm, Bun or Deno can run it, so it is plain JavaScript without dependencies. It first installs
+ * the dependencies if they are missing or outdated, and Bun's executable if install scripts did not run.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -20,7 +19,13 @@ if (file === undefined) {
   process.exit(2);
 }
 
-if (!dependenciesMatchLock()) install();
+/** The package manager that started this script. `bun run` starts it on Node, if the machine has Node. */
+const manager =
+  ["bun", "deno"].find((name) =>
+    name in process.versions || process.env.npm_config_user_agent?.startsWith(`${name}/`)
+  ) ?? "npm";
+
+if (!dependenciesAreInstalled()) install();
 if (bunVersion() !== pinnedBun()) {
   run(process.execPath, [join(root, "node_modules", "bun", "install.js")], "Bun's own installer");
   if (bunVersion() !== pinnedBun()) {
@@ -53,29 +58,34 @@ child.on("exit", (code, signal) => {
   process.kill(process.pid, signal);
 });
 
-/** True when npm's own record of what it installed agrees with the lock file. */
-function dependenciesMatchLock() {
-  let installed;
+function dependenciesAreInstalled() {
   try {
-    installed = readJson("node_modules/.package-lock.json").packages;
+    if (manager !== "npm") {
+      return Object.entries(readJson("package.json").devDependencies)
+        .every(([name, version]) => readJson(`node_modules/${name}/package.json`).version === version);
+    }
+    // npm writes this record last, so an interrupted installation lacks it.
+    const installed = readJson("node_modules/.package-lock.json").packages;
+    return Object.entries(readJson("package-lock.json").packages).every(([path, entry]) =>
+      path === "" || (installed[path]?.version ?? (entry.optional ? entry.version : "none")) === entry.version
+    );
   } catch {
-    return false; // Never installed, or interrupted: npm writes its record last.
+    return false;
   }
-  const locked = readJson("package-lock.json").packages;
-  return Object.entries(locked).every(([path, entry]) =>
-    path === "" || (installed[path]?.version ?? (entry.optional ? entry.version : "none")) === entry.version
-  );
 }
 
 function install() {
   console.error("Installing the dependencies of package-lock.json …");
+  const words = manager === "npm" ? ["ci", "--no-audit", "--no-fund"] : ["install"];
+  const options = { cwd: root, stdio: ["ignore", 2, 2] };
   // npm names itself to the scripts it runs; on Windows a bare "npm" could not be spawned without a shell.
   const npm = process.env.npm_execpath;
-  const flags = ["ci", "--no-audit", "--no-fund"];
-  const done = npm === undefined || !npm.endsWith(".js")
-    ? spawnSync("npm", flags, { cwd: root, stdio: ["ignore", 2, 2], shell: process.platform === "win32" })
-    : spawnSync(process.execPath, [npm, ...flags], { cwd: root, stdio: ["ignore", 2, 2] });
-  if (done.status !== 0) stop(`npm ci failed (${done.error?.message ?? `exit ${done.status}`})`);
+  const done = manager === "npm" && npm?.endsWith(".js")
+    ? spawnSync(process.execPath, [npm, ...words], options)
+    : spawnSync(manager, words, { ...options, shell: process.platform === "win32" });
+  if (done.status !== 0) {
+    stop(`${manager} ${words[0]} failed (${done.error?.message ?? `exit ${done.status}`})`);
+  }
 }
 
 function run(command, words, name) {

@@ -9,9 +9,9 @@ export function checks(): Suite[] {
   return [
     commandSuite("format", bin("deno"), ["fmt", "--check"]),
     commandSuite("lint", bin("deno"), ["lint", "--quiet"]),
-    commandSuite("types", "node", [tsc, "--project", "."]),
+    commandSuite("types", process.execPath, [tsc, "--project", "."]),
     // The console's page runs in a browser.
-    commandSuite("types of the page", "node", [tsc, "--project", "web"]),
+    commandSuite("types of the page", process.execPath, [tsc, "--project", "web"]),
     // A put-back bug that no longer fits the sources would silently prove nothing.
     commandSuite("mutations", process.execPath, [join(root, "scripts", "mutations.ts"), "--check"]),
     commandSuite("layers", process.execPath, [join(root, "scripts", "layers.ts")]),

@@ -25,7 +25,7 @@ export function readModules(): Modules {
   const out = mkdtempSync(join(tmpdir(), "zoon-declarations-"));
   try {
     const flags = ["--declaration", "--emitDeclarationOnly", "--noCheck", "--outDir", out];
-    const run = spawnSync("node", [tsc, "--project", join(root, "packaging", "npm"), ...flags]);
+    const run = spawnSync(process.execPath, [tsc, "--project", join(root, "packaging", "npm"), ...flags]);
     if (run.status !== 0) throw new Error(`tsc failed: ${run.error?.message ?? run.stdout}`);
     const names = readdirSync(out, { recursive: true, encoding: "utf8" }).filter((name) =>
       name.endsWith(".d.ts")

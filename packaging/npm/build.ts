@@ -50,9 +50,9 @@ function keepReachableTypes(entryPoints: readonly string[]): void {
 }
 
 rmSync(lib, { recursive: true, force: true });
-run("node", [tsc, "--project", project, "--declaration", "--emitDeclarationOnly"]);
+run(process.execPath, [tsc, "--project", project, "--declaration", "--emitDeclarationOnly"]);
 // Editors read the comments of the declarations, so the JavaScript has none.
-run("node", [tsc, "--project", project, "--removeComments"]);
+run(process.execPath, [tsc, "--project", project, "--removeComments"]);
 // The compiler indents by four blanks, which is a tenth of its output.
 for (const name of readdirSync(lib, { recursive: true, encoding: "utf8" })) {
   if (!name.endsWith(".js")) continue;
