@@ -18,7 +18,9 @@ export function commandHelp(command: ShellCommand): string {
       ...flags.map(({ names, about }) => `  ${names.padEnd(width)}${about}`),
     );
   }
-  if (command.details !== undefined) lines.push("", ...wrapText(command.details, columns));
+  if (command.details !== undefined) {
+    lines.push("", ...command.details.split("\n").flatMap((line) => wrapText(line, columns)));
+  }
   lines.push("", command.examples.length > 1 ? "Examples:" : "Example:");
   lines.push(...command.examples.map((example) => `  ${example}`));
   return lines.join("\n");
