@@ -17,7 +17,7 @@ import type { Target } from "../test/wire/connection.ts";
 import { WireSession } from "../test/wire/session.ts";
 import { bin, root } from "./suites.ts";
 
-const page = "docs/guide/damage.md";
+const page = "docs/internals/damage.md";
 const help = `Usage: npm run damage [-- [--only WORD] [--with FLAVOR]… [--write]]
 
 Needs dist/zoon. Takes about 5 minutes on an idle machine with 2 cores.

@@ -1,10 +1,15 @@
-# Alerts for Prometheus. Load them by rule_files in prometheus.yml; the name of each scrape job must contain
-# "zookeeper". They work for Apache's servers, too, unless they need a metric that begins with zoon_.
+# Alerts for Prometheus. Load them by rule_files in prometheus.yml. They work for Apache's servers, too,
+# unless they need a metric that begins with zoon_.
 groups:
   - name: zookeeper
     rules:
+      # The targets that are ZooKeeper servers: those that have exported its metrics in the last week. One that
+      # never answered is found by its job, or by the label of our Kubernetes pods.
+      - record: zookeeper:up
+        expr: (up and last_over_time(znode_count[1w])) or up{job=~".*zookeeper.*"} or up{app="zookeeper"}
+
       - alert: ZooKeeperServerDown
-        expr: up{job=~".*zookeeper.*"} == 0
+        expr: zookeeper:up == 0
         for: 1m
         labels: { severity: warning }
         annotations:
@@ -16,7 +21,7 @@ groups:
       # for a leader.
       - alert: ZooKeeperNoLeader
         expr: >-
-          count by (job, ensemble, cluster, namespace, service) (up{job=~".*zookeeper.*"})
+          count by (job, ensemble, cluster, namespace, service) (zookeeper:up)
           unless
           count by (job, ensemble, cluster, namespace, service) (
             synced_followers
@@ -50,7 +55,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot write to its disk"
-          description: "Make room on the disk of dataDir and dataLogDir. The server goes on by itself."
+          description: "Free some space on the disk of dataDir and dataLogDir. The server goes on by itself."
 
       # A sickness may last only from one scrape to the next, so each of these three stays on for five
       # minutes.
@@ -72,7 +77,7 @@ groups:
         expr: max_over_time(zoon_sick{cause="standstill"}[5m]) == 1
         labels: { severity: warning }
         annotations:
-          summary: "The process of {{ $labels.instance }} stood still"
+          summary: "The process of {{ $labels.instance }} was paused"
           description: "Look for a used-up CPU quota, swapping, a paused machine, or a disk that blocks writes. Its log says for how long."
 
       - alert: ZooKeeperFollowerCouldNotLead

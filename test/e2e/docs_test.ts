@@ -74,7 +74,12 @@ for (const path of [join(root, "README.md"), ...pages]) {
 
     test.each(examples)("line $line", async ({ language, line, code, output }) => {
       const address = await (servers ??= startServers(directory));
-      let command = ["sh", "-eu", "-c", code.replaceAll("127.0.0.1:2181", address)];
+      let command = [
+        "sh",
+        "-eu",
+        "-c",
+        code.replace(/127\.0\.0\.1:2181|zk1:2181,zk2:2181,zk3:2181/g, address),
+      ];
       if (language === "ts") {
         const isTest = /from "(?:bun|node):test"/.test(code);
         const file = join(directory, isTest ? `line_${line}.test.ts` : `line_${line}.ts`);

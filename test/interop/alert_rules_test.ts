@@ -25,8 +25,13 @@ const files = (open: number, most: number) => ({
   max_file_descriptor_count: most,
 });
 
-/** The servers of each ensemble, and the alerts that fire after 15 minutes, as `name ensemble`. */
-const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics[]>, alerts: string[]]>> = {
+/**
+ * The servers of each ensemble, the alerts that fire after 15 minutes as `name ensemble`, and the labels of
+ * all targets.
+ */
+type Case = readonly [ensembles: Record<string, Metrics[]>, alerts: string[], target?: string];
+
+const cases: Readonly<Record<string, Case>> = {
   "all is well": [{ a: [leader, follower] }, []],
   "an Apache server leads": [{ a: [apacheLeader, follower] }, []],
   "standalone servers": [{
@@ -43,6 +48,16 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
     a: [{ ...leader, synced_non_voting_followers: 1 }],
   }, ["FollowerMissing a"]],
   "all servers are down": [{ a: [{ up: 0 }] }, ["NoLeader a", "ServerDown a"]],
+  "one job scrapes all pods, also those of other programs": [
+    { a: [leader, follower], b: [{ up: "1 1 0x13", znode_count: "5 5 stale" }], c: [{ up: 0 }, { up: 1 }] },
+    ["NoLeader b", "ServerDown b"],
+    'job="kubernetes-pods"',
+  ],
+  "a pod of our manifest has never answered": [
+    { a: [{ up: 0 }] },
+    ["NoLeader a", "ServerDown a"],
+    'job="kubernetes-pods",app="zookeeper"',
+  ],
   "a follower is missing": [{ a: [{ ...leader, synced_followers: 1 }] }, ["FollowerMissing a"]],
   "files run out, or the system does not tell": [{ a: [files(900, 1000)], b: [files(-1, -1)] }, [
     "FilesRunOut a",
@@ -103,12 +118,12 @@ const cases: Readonly<Record<string, readonly [ensembles: Record<string, Metrics
   ],
 };
 
-function seriesOf(ensembles: Record<string, Metrics[]>) {
+function seriesOf(ensembles: Record<string, Metrics[]>, target = 'job="zookeeper"') {
   return Object.entries(ensembles).flatMap(([ensemble, servers]) =>
     servers.flatMap((metrics, at) =>
       Object.entries(metrics).map(([metric, value]) => {
         const [name, ...labels] = metric.split(" ");
-        const all = ['job="zookeeper"', `ensemble="${ensemble}"`, `instance="${ensemble}${at}"`, ...labels];
+        const all = [target, `ensemble="${ensemble}"`, `instance="${ensemble}${at}"`, ...labels];
         return {
           series: `${name}{${all.join(",")}}`,
           values: typeof value === "number" ? `${value}+0x15` : value,
@@ -119,10 +134,10 @@ function seriesOf(ensembles: Record<string, Metrics[]>) {
 }
 
 test("each alert fires when it should, and at no other time", () => {
-  const tests = Object.entries(cases).map(([name, [ensembles, alerts]]) => ({
+  const tests = Object.entries(cases).map(([name, [ensembles, alerts, target]]) => ({
     name,
     interval: "1m",
-    input_series: seriesOf(ensembles),
+    input_series: seriesOf(ensembles, target),
     promql_expr_test: [{
       expr: 'group by (alertname, ensemble) (ALERTS{alertstate="firing"})',
       eval_time: "15m",

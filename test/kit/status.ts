@@ -114,3 +114,32 @@ export function viewOf({ admin }: RunningServer): StatusView {
   admin.status(undefined, (status) => view = status);
   return view;
 }
+
+/** A leader with a certificate, a quota and traffic, so that it exports every metric. */
+export function statusWithAllMetrics(): StatusView {
+  const leader = {
+    learners: 2,
+    syncedFollowers: 2,
+    syncedNonVotingFollowers: 0,
+    syncedObservers: 0,
+    pendingSyncs: 0,
+    uptimeMs: 5,
+  };
+  const metrics = new ServerMetrics();
+  metrics.quotaExceeded.add("a", 1);
+  const { reads, writes } = metrics.traffic.at(metrics.traffic.numberOf("a"));
+  reads.record(1);
+  writes.record(1);
+  return statusOf({
+    metrics,
+    ensemble: {
+      peerState: "leading - broadcast",
+      quorumSize: 3,
+      leader,
+      refusedPeers: new Map([["tls", 0]]),
+    },
+    certificateDaysLeft: 90,
+    highestCounter: { path: "/lock", numbersLeft: 5 },
+    quotas: () => [{ namespace: "a", countLimit: 1, bytesLimit: 1, countUsage: 1, bytesUsage: 1 }],
+  });
+}

@@ -1,26 +1,16 @@
 import { join } from "node:path";
 import { expect, test } from "bun:test";
+import { metricPage, metricPageFile } from "../../../scripts/metric_page.ts";
 import { prometheusText } from "../../../src/admin/http/prometheus.ts";
-import { statusOf } from "../../kit/status.ts";
+import { statusWithAllMetrics } from "../../kit/status.ts";
 
 const files = join(import.meta.dir, "../../../packaging/monitoring");
 /** Words of PromQL, and what stands for a value in Grafana. */
 const notMetrics =
-  /"[^"]*"|\[[^\]]*\]|\$\w+|\b(?:by|ignoring|without) \([^)]*\)|\b(?:count|increase|label_values|max|max_over_time|min|or|rate|sum|unless)\b|\b\w+(?==~?|!=)|\d+/g;
+  /"[^"]*"|\[[^\]]*\]|\$\w+|\b(?:by|ignoring|without) \([^)]*\)|\b(?:zookeeper:up|and|count|increase|label_values|last_over_time|max|max_over_time|min|or|rate|sum|unless)\b|\b\w+(?==~?|!=)|\d+/g;
 
-/** Metrics of a leader with a certificate: all that a server can have. */
 function families(): Set<string> {
-  const leader = {
-    learners: 2,
-    syncedFollowers: 2,
-    syncedNonVotingFollowers: 0,
-    syncedObservers: 0,
-    pendingSyncs: 0,
-    uptimeMs: 5,
-  };
-  const ensemble = { peerState: "leading - broadcast", quorumSize: 3, leader };
-  const highestCounter = { path: "/lock", numbersLeft: 5 };
-  const text = prometheusText(statusOf({ certificateDaysLeft: 90, ensemble, highestCounter }));
+  const text = prometheusText(statusWithAllMetrics());
   return new Set([...text.matchAll(/^(\w+)[ {]/gm)].map(([, name]) => name));
 }
 
@@ -42,4 +32,8 @@ test("the dashboard uses metrics that servers have", async () => {
   const names = panels.flatMap(({ targets }) => targets.flatMap(({ expr }) => namesIn(expr)));
   expect(names).toContain("process_cpu_seconds_total");
   expect(names.filter((name) => !families().has(name))).toEqual([]);
+});
+
+test('the page of metrics is up to date: "bun scripts/metric_page.ts" writes it', async () => {
+  expect(await Bun.file(metricPageFile).text()).toBe(metricPage());
 });

@@ -52,6 +52,12 @@ test("docs/README.md lists every page", () => {
   expect(docs.filter((page) => !listed.has(page))).toEqual([]);
 });
 
+test("the guarantees name checkers that the simulator runs", () => {
+  const checkers = readFileSync(join(root, "test/simulation/checkers/all_checkers.ts"), "utf8");
+  const named = proseOf(join(root, "docs/guide/guarantees.md")).match(/(?<=`)(?:[A-Z][a-z]+){2,}(?=`)/g)!;
+  expect(named.filter((name) => !checkers.includes(`new ${name}(`))).toEqual([]);
+});
+
 test("the README has the figures of docs/performance.md", () => {
   expect(readFileSync(readmeFile, "utf8"), "run: bun bench/headline.ts").toBe(readmeWithHeadline());
 });
