@@ -31,15 +31,33 @@ export async function freePort(): Promise<number> {
   throw new Error(`All ports of this process are in use; it can have ${blocksMax * perBlock}`);
 }
 
-async function takeBlock(): Promise<number> {
-  const start = Math.floor(Math.random() * blocksInAll);
-  for (let i = 0; i < blocksInAll; i++) {
-    const port = firstPort + (start + i) % blocksInAll * blockSize;
-    const owner = await listenOn(port);
-    if (owner === undefined) continue;
-    owner.unref();
-    return port;
+/**
+ * Reserves adjacent blocks of 100 ports until this process ends.
+ *
+ * @param isUsable Gets the first port of a candidate.
+ * @returns The first port, which the reservation itself uses; undefined if there are no such blocks.
+ */
+export async function reserveBlocks(
+  count: number,
+  isUsable: (port: number) => Promise<boolean> | boolean = () => true,
+): Promise<number | undefined> {
+  const choices = blocksInAll - count + 1;
+  const start = Math.floor(Math.random() * choices);
+  for (let i = 0; i < choices; i++) {
+    const port = firstPort + (start + i) % choices * blockSize;
+    const owners = await Promise.all(
+      Array.from({ length: count }, (_, at) => listenOn(port + at * blockSize)),
+    );
+    for (const owner of owners) owner?.unref();
+    if (!owners.includes(undefined) && await isUsable(port)) return port;
+    for (const owner of owners) owner?.close();
   }
+  return undefined;
+}
+
+async function takeBlock(): Promise<number> {
+  const port = await reserveBlocks(1);
+  if (port !== undefined) return port;
   const lastPort = firstPort + blocksInAll * blockSize - 1;
   throw new Error(`Other processes use all ports from ${firstPort} to ${lastPort}`);
 }

@@ -1,4 +1,5 @@
 /** Chooses the size and the ports of a local ensemble from the flags and the existing ensemble. */
+import { reserveBlocks } from "../../testing/free_port.ts";
 import { failure } from "../kit/errors.ts";
 import { selfName } from "../kit/self.ts";
 import type { EnsembleFlags } from "./flags.ts";
@@ -46,7 +47,10 @@ export async function chooseLayout(
   // With --base-port 0 an existing ensemble keeps its ports.
   const asked = flags.basePort === 0 && before !== undefined ? undefined : flags.basePort;
   if (asked === 0) {
-    const basePort = await freeBasePort(size, randomBasePorts());
+    // Many temporary ensembles may start at once, and must not find the same ports free.
+    const reserved = flags.temporary &&
+      await reserveBlocks(3, async (port) => (await busyPorts(withBase(port + 1))).length === 0);
+    const basePort = reserved === undefined ? await freeBasePort(size, randomBasePorts()) : reserved + 1;
     if (basePort === undefined) throw failure("found no free ports");
     return withBase(basePort);
   }
@@ -56,9 +60,11 @@ export async function chooseLayout(
   const busy = await busyPorts(layout);
   if (busy.length === 0) return layout;
   const other = await freeBasePort(size, nextBasePorts(layout.basePort));
-  const retry = other === undefined
-    ? undefined
-    : `${selfName()} ensemble${sizeFlags(voters, flags)}${dataDirFlag(dataDir)} --base-port ${other}`;
+  // The user of a child ensemble has typed another command than this one.
+  const command = flags.exitWithStdin
+    ? ""
+    : `${selfName()} ensemble${sizeFlags(voters, flags)}${dataDirFlag(dataDir)} `;
+  const retry = other === undefined ? undefined : `${command}--base-port ${other}`;
   throw failure(busyPortsText(busy, { zoon: selfName(), retry }));
 }
 

@@ -1,4 +1,4 @@
-import { Command } from "@commander-js/extra-typings";
+import { Command, Option } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
 import { wrongUsage } from "../kit/errors.ts";
@@ -11,6 +11,10 @@ import type { NodeAction } from "../servers/control_protocol.ts";
 import { basePortMax, observersMax, votersMax } from "../servers/ensemble_limits.ts";
 
 const more = `
+With a command after --, it starts the servers, runs the command with ZOON_SERVER set, and stops them.
+Ports are then free ones and the directory is temporary, unless flags name them. The exit code is the
+command's, or 125 if the servers did not start.
+
 Servers 1 to N vote, and the observers follow them. Server i has the client port base port + i - 1
 (2181, 2182 …). Its quorum port is 100 higher, and its election port 200 higher. All ports are on
 127.0.0.1 only. DIR/<id>/ holds each server's zoo.cfg, zoon.pid, zoon.log and data.
@@ -29,16 +33,26 @@ above a live table of the servers, elsewhere with one line for each change.
 
 Examples:
   $ zoon ensemble
+  $ zoon ensemble -- ./test.sh
+  $ zoon ensemble 5 -- zoon shell -f seed.zk
   $ zoon ensemble 5 --observers 1 --base-port 3181 --data-dir /tmp/five
   $ zoon ensemble --fresh --set snapCount=1000 --json
   $ zoon ensemble kill leader`;
 
-/** Reports a word that stands in place of N and is no number as a misspelt command. */
+/** Splits off the command after `--`. Reports a word in place of N that is no number as a misspelt command. */
 class EnsembleCommandLine extends Command {
+  /** The words after `--`. */
+  job: string[] | undefined;
+
   override parseOptions(args: string[]): { operands: string[]; unknown: string[] } {
-    const parsed = super.parseOptions(args);
+    const dashes = args.indexOf("--");
+    const own = dashes < 0 ? args : args.slice(0, dashes);
+    const parsed = super.parseOptions(own);
     const [word] = parsed.operands;
     const names = [...this.commands.map((command) => command.name()), "help"];
+    if (names.includes(word)) return { ...parsed, unknown: [...parsed.unknown, ...args.slice(own.length)] };
+    if (dashes >= 0) this.job = args.slice(dashes + 1);
+    if (this.job?.length === 0) this.error("error: a command must follow --");
     if (word === "restart") {
       const rest = args.filter((each) => each !== word).map(shellWord).join(" ") || "ID";
       // After the stop, another server leads.
@@ -46,9 +60,11 @@ class EnsembleCommandLine extends Command {
       const [stop, start] = [`${selfName()} ensemble stop ${rest}`, `${selfName()} ensemble start ${ids}`];
       this.error(`error: there is no restart; use two commands: ${stop} && ${start}`);
     }
-    if (word !== undefined && !/^[0-9]/.test(word) && !names.includes(word)) {
-      const near = nearest(word, names);
-      this.error(`error: unknown command '${word}'${near === null ? "" : `\n(Did you mean ${near}?)`}`);
+    const unknown = parsed.operands.find((each) => !/^[0-9]/.test(each));
+    if (unknown !== undefined && !names.includes(unknown)) {
+      const near = nearest(unknown, names);
+      const hint = near === null ? "To run it with an ensemble, put -- before it" : `Did you mean ${near}?`;
+      this.error(`error: unknown command '${unknown}'\n(${hint})`);
     }
     return parsed;
   }
@@ -56,9 +72,10 @@ class EnsembleCommandLine extends Command {
 
 /** `zoon ensemble [N]`, and the commands for a running ensemble. */
 export function defineEnsembleCommand() {
-  return new EnsembleCommandLine("ensemble")
+  const line = new EnsembleCommandLine("ensemble");
+  return line
     .description("Run an ensemble of real servers on this machine.")
-    .usage("[n] [options] | <command>")
+    .usage("[n] [options] [-- <program...>] | <command>")
     .argument("[n]", "servers that vote (default: 3)", voters)
     .option("--observers <k>", "servers that follow without a vote (default: 0)", whole(0, observersMax))
     .option("--base-port <port>", "first port for clients; 0 picks free ports (default: 2181)", basePort)
@@ -72,6 +89,8 @@ export function defineEnsembleCommand() {
     .option("--set <key=value>", "any key of zoo.cfg, for all servers; may be repeated", collect)
     .option("--json", "print one JSON object per line for each event")
     .option("--exit-with-parent", "stop when the parent process ends")
+    .addOption(new Option("--exit-with-stdin").hideHelp())
+    .addOption(new Option("--temporary").hideHelp())
     .addCommand(defineEnsembleStatus())
     .addCommand(defineNodeCommand("kill", "Kill servers (SIGKILL).", "kill leader"))
     .addCommand(defineNodeCommand("stop", "Stop servers and wait until they have ended.", "stop 1 2"))
@@ -93,8 +112,9 @@ export function defineEnsembleCommand() {
     .addCommand(defineEnsembleDown())
     .addHelpText("after", more)
     .action(async (n, flags) => {
-      const { runEnsemble } = await import("./run.ts");
-      await runEnsemble(n, flags);
+      if (line.job === undefined) return await (await import("./run.ts")).runEnsemble(n, flags);
+      const { runWithEnsemble } = await import("./run_command.ts");
+      process.exitCode = await runWithEnsemble(n, line.job, flags);
     });
 }
 

@@ -8,4 +8,8 @@ export interface EnsembleFlags {
   readonly set?: readonly string[];
   readonly json?: true;
   readonly exitWithParent?: true;
+  /** Hidden, for `ChildEnsemble`: stop when standard input closes. */
+  readonly exitWithStdin?: true;
+  /** Hidden: then also remove the directory. */
+  readonly temporary?: true;
 }

@@ -94,6 +94,15 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     interrupted ||= reason === "SIGINT";
     void launcher.stop(reason);
   });
+  if (flags.exitWithStdin) {
+    process.stdin.resume().on("end", () => {
+      if (flags.temporary) {
+        launcher.killAll();
+        process.on("exit", () => rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 }));
+      }
+      void launcher.stop("the command has ended");
+    });
+  }
   for (const message of notices) display.tell({ event: "notice", message });
   launcher.start();
 

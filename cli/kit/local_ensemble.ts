@@ -1,8 +1,11 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 
+/** Set by `zoon ensemble -- COMMAND` for its command. */
+export const namedDataDir = process.env.ZOON_ENSEMBLE_DIR || undefined;
+
 /** Directory of an ensemble if no flag names another. */
-export const defaultDataDir = "./zoon-ensemble";
+export const defaultDataDir = namedDataDir ?? "./zoon-ensemble";
 
 /**
  * Finds the client addresses of the ensemble that `zoon ensemble` runs.

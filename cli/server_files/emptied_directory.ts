@@ -28,9 +28,12 @@ function reasonOf(directory: string): string | undefined {
   const real = realpathSync(existingPart(directory));
   const place = emptiedPlaces.find((each) => `${real}/`.startsWith(`${each}/`));
   if (place !== undefined) return `the system deletes files in ${place}, at the latest when it boots`;
-  return memoryTypes.has(statfsSync(real).type)
-    ? "it is in memory, and lost when the machine stops"
-    : undefined;
+  return isInMemory(real) ? "it is in memory, and lost when the machine stops" : undefined;
+}
+
+/** @returns True if the directory's file system is in memory. Only Linux tells. */
+export function isInMemory(directory: string): boolean {
+  return memoryTypes.has(statfsSync(existingPart(directory)).type);
 }
 
 /** @returns The path, or its nearest parent that exists. */

@@ -1,6 +1,6 @@
 import { existsSync, globSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { defaultDataDir } from "../local_ensemble.ts";
+import { defaultDataDir, namedDataDir } from "../local_ensemble.ts";
 
 /** The configuration of the server that a package has installed, Zoon's or Debian's. */
 export const installedConfig = "/etc/zookeeper/conf/zoo.cfg";
@@ -30,11 +30,9 @@ export function howToStart(
  */
 export function ownServerData(directory = ".", installed: string = installedConfig): string {
   const single = join(directory, "zoon-data");
-  if (!existsSync(single) && !existsSync(join(directory, defaultDataDir)) && existsSync(installed)) {
-    return installed;
-  }
-  const ensemble = join(directory, defaultDataDir);
-  if (existsSync(single) || !existsSync(ensemble)) return single;
+  if (namedDataDir === undefined && existsSync(single)) return single;
+  const ensemble = namedDataDir ?? join(directory, defaultDataDir);
+  if (!existsSync(ensemble)) return existsSync(installed) ? installed : single;
   const logs = globSync(`${ensemble}/*/data/version-2/log.*`);
   const newest = logs.map((path) => ({ path, writtenMs: statSync(path).mtimeMs }))
     .reduce((one, other) => other.writtenMs > one.writtenMs ? other : one, { path: "", writtenMs: -1 });

@@ -1,0 +1,74 @@
+import { delimiter, dirname } from "node:path";
+import { onParentEnd } from "../../src/io/process/parent_process.ts";
+import { CliError, ExitCode } from "../kit/errors.ts";
+import { writeErr } from "../kit/output.ts";
+import {
+  asksToEnd,
+  ChildCommand,
+  type CommandSignal,
+  exitCodeOf,
+  SignalListener,
+} from "../kit/process/child_command.ts";
+import { ChildEnsemble, makeTemporaryDirectory } from "../servers/child_ensemble.ts";
+import type { EnsembleFlags } from "./flags.ts";
+
+/** Time from TERM to KILL for processes that the command leaves behind. */
+const graceMs = 2_000;
+
+/**
+ * `zoon ensemble -- COMMAND`: starts an ensemble, runs the command, and stops the ensemble.
+ *
+ * @returns The command's exit code.
+ * @throws {CliError} The ensemble or the command cannot start.
+ */
+export async function runWithEnsemble(
+  voters: number | undefined,
+  words: readonly string[],
+  flags: EnsembleFlags,
+): Promise<number> {
+  const stop = new AbortController();
+  let command: ChildCommand | undefined;
+  const onSignal = (name: CommandSignal) => {
+    command?.forward(name);
+    if (asksToEnd(name)) stop.abort(name);
+  };
+  using _signals = new SignalListener(onSignal);
+  if (flags.exitWithParent) onParentEnd(() => onSignal("SIGTERM"));
+  try {
+    await using ensemble = new ChildEnsemble({
+      words: launcherWords(voters, flags),
+      basePort: flags.basePort,
+      dataDir: flags.dataDir ?? makeTemporaryDirectory(),
+      isTemporary: flags.dataDir === undefined,
+      onEvent: flags.json && ((line) => writeErr(`${line}\n`)),
+    });
+    await ensemble.ready(stop.signal);
+    if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
+    command = new ChildCommand(words, { ...ensemble.env, ...pathWithZoon() });
+    const exitCode = await command.ended;
+    await command.stop(graceMs);
+    return exitCode;
+  } catch (error) {
+    // Exit code 1 would look like the command's own.
+    const isFailure = error instanceof CliError && error.exitCode === ExitCode.failed;
+    throw isFailure ? new CliError(ExitCode.zoonFailed, error.message) : error;
+  }
+}
+
+function launcherWords(voters: number | undefined, flags: EnsembleFlags): string[] {
+  const { observers, tickTime, fresh, tls, set = [] } = flags;
+  return [
+    voters && String(voters),
+    observers !== undefined && `--observers=${observers}`,
+    tickTime && `--tick-time=${tickTime}`,
+    fresh && "--fresh",
+    tls && "--tls",
+    ...set.map((setting) => `--set=${setting}`),
+  ].filter((word) => typeof word === "string");
+}
+
+/** Lets the command call `zoon` even if the executable was only downloaded, not installed. */
+function pathWithZoon(): Record<string, string> {
+  const { PATH = "/usr/bin:/bin" } = process.env;
+  return Bun.which("zoon") === null ? { PATH: PATH + delimiter + dirname(process.execPath) } : {};
+}
