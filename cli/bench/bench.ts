@@ -1,12 +1,14 @@
+import { nothingListensThere } from "../kit/connect/connection_problem.ts";
 import { CliError, failure } from "../kit/errors.ts";
 import { writeAll, writeErr } from "../kit/output.ts";
+import { selfName } from "../kit/self.ts";
 import { durationText } from "../kit/text/quantities.ts";
 import { BenchTree } from "./bench_tree.ts";
 import type { Interruption } from "./interruption.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { Written } from "./load/written.ts";
 import { localProcessesOf } from "./machine.ts";
-import { type Outcome, Seconds } from "./outcome.ts";
+import { type Interval, type Outcome, Seconds } from "./outcome.ts";
 import { LiveLine } from "./report/live_line.ts";
 import { type Result, resultOf } from "./result.ts";
 import { runRound } from "./round.ts";
@@ -31,6 +33,7 @@ export interface Cluster {
   readonly written: { readonly txns: number; readonly bytes: number };
   /** Parent znodes of other runs, which are still going on or were killed. */
   readonly leftovers: readonly string[];
+  readonly temporary?: Target["temporary"];
 }
 
 export interface RoundSettings {
@@ -41,6 +44,7 @@ export interface RoundSettings {
   readonly keepsLedger?: boolean;
   /** Called when the warm-up begins. */
   onStart?(): void;
+  onInterval?(interval: Interval): void;
 }
 
 /**
@@ -70,7 +74,7 @@ export class Bench {
     this.#prepared = targets.map(() => new Written());
     this.#interruption = interruption;
     this.#ticks = ticks;
-    interruption.leftover(() => this.trees.map(({ path, hosts }) => `${path} is left on ${hosts}`));
+    interruption.leftover(() => this.#lastingTrees.map(({ path, hosts }) => `${path} is left on ${hosts}`));
   }
 
   /** True after a request to stop. */
@@ -97,6 +101,7 @@ export class Bench {
       pids: this.#pids[target],
       onStart,
       onInterval: (interval) => {
+        settings.onInterval?.(interval);
         if (this.#ticks) seconds.add(interval);
         this.#live.onInterval(label, interval, load);
       },
@@ -110,14 +115,20 @@ export class Bench {
   }
 
   get clusters(): Cluster[] {
-    return this.targets.map(({ hosts }, at) => {
+    return this.targets.map(({ hosts, temporary }, at) => {
       const ends = this.rounds.flatMap(({ target, outcome }) => target === at ? outcome.ends : []);
       const parts = [this.#prepared[at], ...ends.map(({ written }) => written)];
       const written = {
         txns: sumOf(parts.map(({ txns }) => txns)),
         bytes: sumOf(parts.map(({ bytes }) => bytes)),
       };
-      return { hosts, servers: [...this.facts[at] ?? []], written, leftovers: this.#otherTrees[at] ?? [] };
+      return {
+        hosts,
+        servers: [...this.facts[at] ?? []],
+        written,
+        leftovers: this.#otherTrees[at] ?? [],
+        temporary,
+      };
     });
   }
 
@@ -125,14 +136,21 @@ export class Bench {
     return this.rounds.filter((each) => each.target === target).map(({ result }) => result);
   }
 
+  /** The trees on servers that outlive the bench. */
+  get #lastingTrees(): BenchTree[] {
+    return this.trees.filter((tree) =>
+      this.targets.some(({ hosts, temporary }) => hosts === tree.hosts && !temporary)
+    );
+  }
+
   /** Deletes the znodes. @returns An error for each tree that is left. */
-  async cleanUp(): Promise<readonly CliError[]> {
-    while (this.trees.length > 0) {
-      await this.trees[0].remove().catch((error) => {
+  async cleanUp(trees = this.#lastingTrees): Promise<readonly CliError[]> {
+    for (const tree of trees) {
+      await tree.remove().catch((error) => {
         if (!(error instanceof CliError)) throw error;
         this.#leftovers.push(error);
       });
-      this.trees.shift();
+      this.trees.splice(this.trees.indexOf(tree), 1);
     }
     return this.#leftovers;
   }
@@ -161,11 +179,17 @@ export class Bench {
     const shape = [load.keyCount, load.valueBytesMin, load.valueBytesMax].join();
     if (shape === this.#shape) return;
     this.#shape = shape;
-    await this.cleanUp();
+    await this.cleanUp([...this.trees]);
     try {
       for (const [target, { hosts, servers }] of this.targets.entries()) {
         const tree = new BenchTree(hosts, load, this.#prepared[target]);
-        await tree.create();
+        await tree.create().catch((error) => {
+          const isAbsent = target === 0 && error instanceof CliError &&
+            error.message.includes(nothingListensThere);
+          throw isAbsent
+            ? failure(`${error.message}\n"${selfName()} bench --servers 3" measures a temporary ensemble`)
+            : error;
+        });
         this.trees.push(tree);
         this.#otherTrees[target] ??= await this.#mentionOtherTrees(tree);
         await tree.fill(this.#interruption.signal, (part) => this.#live.show("preparing", part));

@@ -1,9 +1,23 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { durationMs, whole } from "../kit/flags.ts";
+import { collect, durationMs, whole } from "../kit/flags.ts";
 import { defaultDataDir } from "../kit/local_ensemble.ts";
 import { withTlsFlags } from "../kit/connect/tls_flags.ts";
+import { basePortMax } from "../servers/ensemble_limits.ts";
 import { CommandWithHints } from "./first_guesses.ts";
-import { checkRates, count, fault, goal, list, mix, part, percent, range, rateMax } from "./flags.ts";
+import {
+  checkRates,
+  count,
+  fault,
+  fsyncDelay,
+  goal,
+  list,
+  mix,
+  part,
+  percent,
+  range,
+  rateMax,
+  serverCount,
+} from "./flags.ts";
 import { connectionsMax, keyCountMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
 
@@ -20,7 +34,7 @@ Without --rate each connection sends its next request when it has a reply (close
 has a fixed schedule, and latencies count from the scheduled time. A request that could not be sent (NOTSENT) or got no
 reply (NOTANSWERED, CONNECTIONLOSS) is an error, and the time that it waited counts as a latency.
 
-One of --connections, --in-flight, --value-size, --keys and --rate may be a list, such as 1,10,100 or 1k,10k.
+One of --servers, --fsync-delay, --connections, --in-flight, --value-size, --keys and --rate may be a list: 1,10,1k.
 Durations are 500ms, 10s, 2m or a number of seconds; sizes are 100, 4k or 0-4k.
 
 A goal limits any percentile, max, mean or deviation, of all requests or of some: 'p99<5ms,set:max<1s'. It also demands
@@ -30,8 +44,8 @@ A fault is kill, stop, pause, cut or slow, of the leader, a follower, an observe
 lasts until the end of the run, or as long as it says: kill:follower@3s+2s. slow adds 2 s to each fsync, or as much as it
 says: slow=300ms:leader@3s. 'run:COMMAND@3s' runs a shell command.
 
-Without -s the bench loads the servers in ZOON_SERVER, else the ensemble that runs in ./zoon-ensemble, else the
-installed server or 127.0.0.1:2181. It works below a znode of its own, /zoon-bench-<random>, and deletes that at the
+Without -s or --servers the bench loads the servers in ZOON_SERVER, else the ensemble that runs in ./zoon-ensemble, else
+the installed server or 127.0.0.1:2181. It works below a znode of its own, /zoon-bench-<random>, and deletes that at the
 end, also after Ctrl-C and errors. Each session sends the credentials in ZOON_AUTH, such as digest:user:password, or
 those of the JAAS file that ZOON_JAAS names.
 
@@ -39,12 +53,14 @@ Exit code: 0 measured; 1 failed, the servers stopped answering, a goal is missed
 2 wrong usage; 3 --fail-if-slower cannot tell; 130 stopped by Ctrl-C (prints what was measured until then).
 
 Examples:
+  $ zoon bench --servers 1,3,5 --html size.html
+  $ zoon bench --servers 3 --fsync-delay 0,2ms,10ms
   $ zoon bench -s zk1:2181,zk2:2181/app --mix get=4,set=1 --connections 100 --duration 30s
   $ zoon bench --goal 'p99<5ms'
   $ zoon bench --connections 1,10,50 --html bench.html
   $ zoon bench -s apache1:2181 --against zoon1:2181 --mix set
   $ zoon bench compare before.json after.json --fail-if-slower 10%
-  $ zoon bench --fault pause:leader@3s`;
+  $ zoon bench --servers 3 --fault kill:leader@3s`;
 
 const serverOption = () => new Option("-s, --server <hosts>", "servers to load: host:port,host:port…/chroot");
 const jsonOption = () => new Option("--json", "print one JSON object").conflicts(["csv", "markdown"]);
@@ -65,6 +81,18 @@ export function defineBenchCommand() {
     .description("Measure how fast servers are, Apache's too.")
     .usage("[options] | <command>")
     .addOption(serverOption())
+    .optionsGroup("Local servers:")
+    .addOption(
+      new Option("--servers <n>", "start a temporary ensemble of this size, and load that")
+        .argParser(list(serverCount)).conflicts("server"),
+    )
+    .option("--fsync-delay <time>", "add this to each of its fsyncs, such as 2ms", list(fsyncDelay))
+    .option("--set <key=value>", "any key of its zoo.cfg; may be repeated", collect)
+    .option("--base-port <port>", "its first port for clients (default: free ports)", whole(0, basePortMax))
+    .option(
+      "--data-dir <dir>",
+      `where to put its files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
+    )
     .optionsGroup("Questions:")
     .option(
       "--goal <limits>",
@@ -84,7 +112,6 @@ export function defineBenchCommand() {
       fault,
     )
     .option("--kill-leader", "the fault kill:leader, half way through the run")
-    .option("--data-dir <dir>", `directory of the local ensemble (default: ${defaultDataDir})`)
     .optionsGroup("Load:")
     .addOption(
       new Option("--mix <parts>", "operations and their weights (default: get=10,set=1)").argParser(mix)

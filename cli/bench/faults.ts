@@ -1,5 +1,6 @@
 /** Causes faults while a load runs, undoes them, and reports what clients suffered. */
-import { failure } from "../kit/errors.ts";
+import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
 import { writeErr } from "../kit/output.ts";
 import { selfName } from "../kit/self.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
@@ -9,6 +10,7 @@ import type { NodeAction } from "../servers/control_protocol.ts";
 import { controlPath } from "../servers/ensemble_directory.ts";
 import { isLeading, type NodeView } from "../servers/node_view.ts";
 import type { Bench, Round } from "./bench.ts";
+import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
 import type { Fault } from "./flags.ts";
 import { machineMs } from "./load/cue.ts";
 import type { LoadPlan } from "./load/plan.ts";
@@ -46,6 +48,8 @@ export interface FaultReport {
     readonly silenceMs: number;
     readonly writeSilenceMs: number | null;
   })[];
+  /** Rate and latencies before, during, between and after the faults. */
+  readonly phases: readonly PhaseFigures[];
   /** The highest latency of the run. */
   readonly longestWaitMs: number;
   /** Longest time between two successes, of each connection. */
@@ -66,10 +70,17 @@ export class Faults {
   readonly #dataDir: string;
   readonly #events: FaultEvent[] = [];
   readonly #isOver = Promise.withResolvers<true>();
+  readonly #env: Readonly<Record<string, string>>;
+  /** The value of `--fsync-delay`. A fault adds to it, and its end goes back to it. */
+  #baseDelayMs = 0;
   #beganMs = 0;
 
-  /** @param dataDir Directory of the local ensemble. */
-  constructor(faults: readonly Fault[], dataDir: string) {
+  /**
+   * @param dataDir Directory of the local ensemble.
+   * @param env Variables for the commands of `run:`.
+   */
+  constructor(faults: readonly Fault[], dataDir: string, env: Readonly<Record<string, string>> = {}) {
+    this.#env = env;
     this.#faults = faults;
     this.#dataDir = dataDir;
   }
@@ -93,7 +104,7 @@ export class Faults {
    * @param flag Names the faults in a message.
    * @throws {CliError} The local ensemble lacks a node that a fault needs.
    */
-  async check(flag: string, { hosts, servers }: Target): Promise<void> {
+  async check(flag: string, { hosts, servers, temporary }: Target): Promise<void> {
     const local = this.#faults.filter(({ action }) => action !== "run");
     // A run without such faults does not depend on the launcher.
     const nodes = await (local.length > 0 ? this.#nodes() : this.#nodes().catch(() => []));
@@ -114,8 +125,17 @@ export class Faults {
     const lacking = local.find(({ subject }) => chosen(subject, nodes) === undefined);
     if (lacking === undefined && (flag !== "--kill-leader" || nodes.length > 1)) return;
     const node = nodeText((lacking ?? local[0]).subject);
+    if (temporary) throw wrongUsage(`${flag} needs ${node}, which --servers ${servers.length} does not have`);
     const needed = `a running "zoon ensemble" with ${node} in ${this.#dataDir}`;
-    throw failure(`${flag} needs ${needed}. --data-dir says where it is; --fault run:… is for other servers`);
+    throw failure(
+      `${flag} needs ${needed}. --data-dir says where it is; --servers 3 starts one; --fault run:… is for other servers`,
+    );
+  }
+
+  /** Slows the disks of all servers down for the whole run. @throws {CliError} */
+  async delayFsyncs(delayMs: number): Promise<void> {
+    this.#baseDelayMs = delayMs;
+    for (const { id } of await this.#nodes()) await this.#order("slow", id, delayMs);
   }
 
   /**
@@ -124,7 +144,9 @@ export class Faults {
    */
   async run(bench: Bench, load: LoadPlan): Promise<FaultReport | undefined> {
     let all: Promise<unknown> | undefined;
+    const phases = new FaultPhases(load.durationMs);
     const round = await bench.round(load, {
+      onInterval: (interval) => phases.add(interval, this.#spans),
       keepsLedger: true,
       onStart: () => {
         this.#beganMs = performance.now() + load.warmUpMs;
@@ -134,7 +156,17 @@ export class Faults {
       this.#isOver.resolve(true);
       await all;
     });
-    return round && this.#report(round, await findMissingWrites(bench, round.outcome));
+    return round && this.#report(round, phases.figures(), await findMissingWrites(bench, round.outcome));
+  }
+
+  /** A kill or a stop without a length is over at once: the ensemble goes on without that server. */
+  get #spans(): FaultSpan[] {
+    return this.#events.flatMap(({ fault, action, node, atMs, endedAtMs }) => {
+      if (action !== "run" && node === null) return [];
+      const { lengthMs } = this.#faults.find(({ text }) => text === fault)!;
+      const isInstant = (action === "kill" || action === "stop") && lengthMs === Infinity;
+      return { fromMs: atMs, toMs: isInstant ? atMs : endedAtMs ?? Infinity };
+    });
   }
 
   get #nowMs(): number {
@@ -153,10 +185,11 @@ export class Faults {
       const node = chosen(subject, await this.#nodes(), this.#events);
       if (node === undefined) throw new Error(`the ensemble did not have ${nodeText(subject)} then`);
       Object.assign(event, { node: node.id, state: node.state, atMs: this.#nowMs });
-      await this.#order(action, node.id, delayMs);
+      await this.#order(action, node.id, this.#baseDelayMs + (delayMs ?? fsyncDelayMs.default));
       await isOverBy(Math.min(atMs + lengthMs, durationMs));
       const endedAtMs = this.#nowMs;
       await this.#order(remedies[action], node.id);
+      if (this.#baseDelayMs > 0) await this.#order("slow", node.id, this.#baseDelayMs);
       event.endedAtMs = endedAtMs;
     } catch (error) {
       event.problem = (error as Error).message;
@@ -166,7 +199,7 @@ export class Faults {
   async #runCommand(command: string, event: FaultEvent): Promise<void> {
     const words = process.platform === "win32" ? ["cmd", "/c", command] : ["sh", "-c", command];
     // Standard output belongs to the report.
-    const child = Bun.spawn(words, { stdio: ["ignore", 2, 2] });
+    const child = Bun.spawn(words, { stdio: ["ignore", 2, 2], env: { ...process.env, ...this.#env } });
     child.unref();
     await Promise.race([child.exited, this.#isOver.promise]);
     const code = await within(child.exited, commandWaitMs);
@@ -183,12 +216,12 @@ export class Faults {
   async #order(command: NodeAction, node: number, delayMs?: number): Promise<void> {
     const reply = await askLauncher(controlPath(this.#dataDir), { command, nodes: [String(node)], delayMs });
     if (reply?.kind !== "results") {
-      throw new Error(reply?.kind === "refused" ? reply.message : "the ensemble has ended");
+      throw failure(reply?.kind === "refused" ? reply.message : "the ensemble has ended");
     }
-    if (!reply.results[0].done) throw new Error(reply.results[0].message);
+    if (!reply.results[0].done) throw failure(reply.results[0].message);
   }
 
-  #report({ outcome, result }: Round, writes: Writes): FaultReport {
+  #report({ outcome, result }: Round, phases: readonly PhaseFigures[], writes: Writes): FaultReport {
     const connections = outcome.ends.flatMap(({ silencesMs }) => silencesMs.map(Math.round));
     const onMachine = (atMs: number) => machineMs(this.#beganMs + atMs);
     const events = this.#events.map((event) => {
@@ -206,6 +239,7 @@ export class Faults {
     });
     return {
       events,
+      phases,
       longestWaitMs: Math.round(result.all.maxMs ?? 0),
       connectionsMs: { median: Math.round(medianOf(connections) || 0), max: maxOf(connections) },
       lostConnections: result.lostConnections,

@@ -4,7 +4,8 @@
  */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
-import { durationMs, milliseconds } from "../kit/flags.ts";
+import { durationMs, milliseconds, whole } from "../kit/flags.ts";
+import { votersMax } from "../servers/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";
 
 export interface SizeRange {
@@ -51,6 +52,17 @@ export function count(max: number): (text: string) => number {
 /** @returns A reader of one value or several, with commas between them. */
 export function list<T>(read: (text: string) => T): (text: string) => readonly T[] {
   return (text) => text.split(",").map((each) => read(each.trim()));
+}
+
+export function serverCount(text: string): number {
+  if (/^\d*$/.test(text)) return whole(1, votersMax)(text);
+  throw new InvalidArgumentError("It is the number of servers to start. Servers that run already follow -s.");
+}
+
+/** Reads `0` or `2ms`. The servers' timers count whole milliseconds. */
+export function fsyncDelay(text: string): number {
+  if (/\.\d+ ?ms/.test(text)) throw new InvalidArgumentError("It is a whole number of milliseconds.");
+  return /^0(m?s)?$/.test(text) ? 0 : milliseconds(fsyncDelayMs.max)(text);
 }
 
 export function mix(text: string): readonly MixPart[] {

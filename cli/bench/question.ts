@@ -11,6 +11,10 @@ import { maxOf } from "./statistics.ts";
 
 export interface BenchFlags extends OutputFlags {
   readonly server?: string;
+  readonly servers?: readonly number[];
+  readonly fsyncDelay?: readonly number[];
+  readonly set?: readonly string[];
+  readonly basePort?: number;
   readonly mix?: readonly MixPart[];
   readonly readRatio?: number;
   readonly valueSize?: readonly SizeRange[];
@@ -48,7 +52,16 @@ export interface Question {
 /** @throws {CliError} The flags contradict each other. */
 export function questionOf(flags: BenchFlags): Question {
   const { connections = [50], inFlight, valueSize = [{ min: 100, max: 100 }], keys = [1000], rate } = flags;
-  const given = { connections, "in-flight": inFlight, "value-size": valueSize, keys, rate };
+  const { servers, fsyncDelay = [0], set = [] } = flags;
+  const given = {
+    servers,
+    "fsync-delay": fsyncDelay,
+    connections,
+    "in-flight": inFlight,
+    "value-size": valueSize,
+    keys,
+    rate,
+  };
   const lists = (Object.keys(given) as SeriesFlag[]).filter((flag) => (given[flag]?.length ?? 0) > 1);
   const goal = flags.goal === undefined ? undefined : { conditions: flags.goal };
   const isSearch = goal !== undefined && rate === undefined;
@@ -78,6 +91,7 @@ export function questionOf(flags: BenchFlags): Question {
       sessionTimeoutMs: Math.max(1000, flags.sessionTimeout ?? 10_000),
       seed,
       workers: flags.workers ?? 1,
+      ...servers && { ensemble: { servers: of(servers), fsyncDelayMs: of(fsyncDelay), set } },
     };
   });
   const faults = flags.killLeader ? fault(`kill:leader@${Math.ceil(durationMs / 2)}ms`) : flags.fault ?? [];
@@ -101,6 +115,11 @@ function checkQuestions(flags: BenchFlags, lists: readonly SeriesFlag[], isSearc
   if (ops !== undefined && timed !== undefined) throw wrongUsage(`${timed} needs a --duration, not --ops`);
   if (flags.failIfSlower !== undefined && against === undefined) {
     throw wrongUsage("--fail-if-slower needs two sides: use --against, or zoon bench compare");
+  }
+  const forOwn = { "--fsync-delay": flags.fsyncDelay, "--set": flags.set, "--base-port": flags.basePort };
+  for (const [flag, value] of Object.entries(forOwn)) {
+    if (value === undefined || flags.servers !== undefined) continue;
+    throw wrongUsage(`${flag} is for servers that the bench starts itself: use it with --servers 3`);
   }
   if (flags.dataDir !== undefined && flags.server !== undefined && faultFlags.length === 0) {
     throw wrongUsage(

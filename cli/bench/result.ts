@@ -76,11 +76,13 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
   return { ...figures, remarks };
 }
 
-/** Latencies are null if there are no samples. */
 function figuresOf(outcome: Outcome, tally: Tally) {
+  return { count: tally.done, opsPerSecond: rounded(outcome.rateOf(tally)), ...latenciesOf(tally) };
+}
+
+/** Each is null if there are no samples. */
+export function latenciesOf(tally: Tally) {
   return {
-    count: tally.done,
-    opsPerSecond: rounded(outcome.rateOf(tally)),
     meanMs: tally.latencies.count === 0 ? null : rounded(tally.latencies.meanMs),
     p50Ms: tally.quantileMs(0.5),
     p90Ms: tally.quantileMs(0.9),
@@ -204,6 +206,7 @@ export function parametersOf(load: LoadPlan) {
     warmUpMs: load.warmUpMs,
     sessionTimeoutMs: load.sessionTimeoutMs,
     seed: load.seed,
+    ...load.ensemble && { ensemble: load.ensemble },
   };
 }
 

@@ -1,7 +1,9 @@
+import { dirname } from "node:path";
 import { defaultServers } from "../kit/connect/default_servers.ts";
 import { CliError } from "../kit/errors.ts";
 import { defaultDataDir, hostsOfEnsemble } from "../kit/local_ensemble.ts";
 import { writeErr } from "../kit/output.ts";
+import { isInMemory } from "../server_files/emptied_directory.ts";
 import { Bench } from "./bench.ts";
 import { compare, isSettled } from "./comparison.ts";
 import { type Decision, exitCodes } from "./decision.ts";
@@ -10,6 +12,7 @@ import { findRate, type Found, goalText, inFlightFor, judge } from "./goal.ts";
 import { Interruption } from "./interruption.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { thisMachine } from "./machine.ts";
+import { startOwnServers } from "./own_servers.ts";
 import { type BenchFlags, type Question, questionOf } from "./question.ts";
 import { csvOf } from "./report/formats.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
@@ -19,7 +22,7 @@ import type { Presentation } from "./report/presentation.ts";
 import { type Report, stepOf } from "./report/report.ts";
 import { parametersOf } from "./result.ts";
 import { inTurn } from "./statistics.ts";
-import { targetOf } from "./target.ts";
+import { type Target, targetOf } from "./target.ts";
 
 /** A search may take as long as this number of steps without pauses: 84 s with the defaults. */
 const searchSteps = 24;
@@ -40,32 +43,27 @@ export interface Preset {
 export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
   const question = preset?.question ?? questionOf(flags);
   checkPage(flags);
-  const dataDir = flags.dataDir ?? defaultDataDir;
-  const faults = new Faults(question.faults, dataDir);
-  const isLocal = flags.dataDir !== undefined || question.faults.some(({ action }) => action !== "run");
-  const hosts = flags.server ??
-    (isLocal ? await hostsOfEnsemble(dataDir) ?? "127.0.0.1:2181" : await defaultServers());
-  const targets = await Promise.all([hosts, flags.against ?? []].flat().map(targetOf));
-  if (isLocal || flags.server === undefined) {
-    await faults.check(flags.killLeader ? "--kill-leader" : "--fault", targets[0]);
-  }
   using interruption = new Interruption();
-  interruption.leftover(() => faults.leftovers);
-  const bench = new Bench(targets, interruption, flags.ticks === true);
+  const measured: Measured = { benches: [] };
   const errors: unknown[] = [];
   let decision: Decision | undefined;
   try {
-    let found: Found | undefined, suffered: FaultReport | undefined;
     try {
-      if (question.isSearch) found = await search(bench, question, flags);
-      else if (question.faults.length > 0) suffered = await faults.run(bench, question.loads[0]);
-      else await runRounds(bench, question, flags);
+      const { loads, series } = question;
+      // Each size and each disk gets new servers.
+      const parts = series === "servers" || series === "fsync-delay" ? loads.map((load) => [load]) : [loads];
+      for (const loads of parts) {
+        if (!interruption.signal.aborted) {
+          await measure({ ...question, loads }, flags, interruption, measured);
+        }
+      }
     } catch (error) {
       // A step that fails must not cost the figures of those before it.
-      if (bench.rounds.length === 0) throw error;
+      if (measured.benches.every(({ rounds }) => rounds.length === 0)) throw error;
       errors.push(error);
     }
-    const report = reportOf(bench, question, found, suffered, flags.killLeader === true);
+    if (measured.benches.length === 0) return exitCodes.stopped;
+    const report = reportOf(measured, question, flags.killLeader === true);
     const presentation = present(report, flags.failIfSlower);
     const formats = preset?.formats(report, presentation) ?? { json: report, csv: csvOf(report) };
     output(flags, presentation, formats);
@@ -73,13 +71,51 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
   } catch (error) {
     errors.push(error);
   }
-  errors.push(...await bench.cleanUp());
+  for (const bench of measured.benches) errors.push(...await bench.cleanUp());
   if (errors.length > 0) {
     const bug = errors.find((error) => !(error instanceof CliError));
     const known = errors as CliError[];
     throw bug ?? new CliError(known[0].exitCode, known.map(({ message }) => message).join("\n"));
   }
-  return exitCodes[bench.stopped ? "stopped" : decision ?? "pass"];
+  return exitCodes[interruption.signal.aborted ? "stopped" : decision ?? "pass"];
+}
+
+/** What a run has measured so far. */
+interface Measured {
+  readonly benches: Bench[];
+  found?: Found;
+  faults?: FaultReport;
+}
+
+/** Starts or finds the servers, runs the loads on them, and adds the results to `measured`. */
+async function measure(
+  question: Question,
+  flags: BenchFlags,
+  interruption: Interruption,
+  measured: Measured,
+): Promise<void> {
+  const [{ ensemble: plan }] = question.loads;
+  await using own = plan && startOwnServers(plan, flags);
+  await own?.ready(interruption.signal);
+  if (interruption.signal.aborted) return;
+  const dataDir = own?.dataDir ?? flags.dataDir ?? defaultDataDir;
+  const faults = new Faults(question.faults, dataDir, own?.env);
+  const isLocal = flags.dataDir !== undefined || question.faults.some(({ action }) => action !== "run");
+  const hosts = own?.hosts ?? flags.server ??
+    (isLocal ? await hostsOfEnsemble(dataDir) ?? "127.0.0.1:2181" : await defaultServers());
+  const temporary = own && { directory: dirname(dataDir), isInMemory: isInMemory(dataDir) };
+  const targets: Target[] = [{ ...await targetOf(hosts), temporary }];
+  if (flags.against !== undefined) targets.push(await targetOf(flags.against));
+  if (isLocal || flags.server === undefined) {
+    await faults.check(flags.killLeader ? "--kill-leader" : "--fault", targets[0]);
+  }
+  if (plan === undefined) interruption.leftover(() => faults.leftovers);
+  else if (plan.fsyncDelayMs > 0) await faults.delayFsyncs(plan.fsyncDelayMs);
+  const bench = new Bench(targets, interruption, flags.ticks === true);
+  measured.benches.push(bench);
+  if (question.isSearch) measured.found = await search(bench, question, flags);
+  else if (question.faults.length > 0) measured.faults = await faults.run(bench, question.loads[0]);
+  else await runRounds(bench, question, flags);
 }
 
 /** Runs the rounds of each load. */
@@ -132,16 +168,20 @@ function search(bench: Bench, { loads: [load], goal }: Question, flags: BenchFla
 }
 
 function reportOf(
-  bench: Bench,
+  { benches, found, faults }: Measured,
   { loads: [load], series, goal }: Question,
-  found: Found | undefined,
-  faults: FaultReport | undefined,
   hasFailover: boolean,
 ): Report {
-  const { targets, clusters, stopped } = bench;
+  const [bench] = benches;
+  const { targets, stopped } = bench;
+  const clusters = benches.flatMap((each) => each.clusters);
   const parameters = parametersOf(bench.rounds[0]?.outcome.load ?? load);
-  const results = bench.rounds.map(({ target, round, outcome, result }) => ({
-    cluster: targets[target].hosts,
+  // If there are several benches, each has one ensemble.
+  const all = benches.flatMap(({ rounds }, at) =>
+    rounds.map((each) => ({ ...each, target: at + each.target }))
+  );
+  const results = all.map(({ target, round, outcome, result }) => ({
+    cluster: clusters[target].hosts,
     clusterIndex: target,
     round,
     ...series && { parameters: parametersOf(outcome.load) },

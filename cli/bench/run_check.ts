@@ -43,7 +43,7 @@ export function runCheck(flags: BenchFlags & { readonly load: keyof typeof check
           result,
           ...report,
         },
-        text: { ...presentation, head: [head], table: undefined, plot: undefined },
+        text: { ...presentation, head: [head], tables: [], plot: undefined },
       };
     },
   });

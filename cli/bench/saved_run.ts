@@ -64,6 +64,7 @@ const run = z.object({
     hosts: z.string(),
     servers: z.array(z.object({ server: z.string(), mode: optionalText, version: optionalText })),
     written: z.object({ txns: amount, bytes: amount }).optional(),
+    temporary: z.object({ directory: z.string(), isInMemory: z.boolean() }).optional(),
   })).min(1),
   results: z.array(result),
   stopped: z.boolean().optional(),
@@ -111,10 +112,10 @@ export function readSavedRun(file: string): SavedRun {
       `it is not a report of zoon bench --json (${path.join(".") || "its object"} is missing or wrong)`,
     );
   }
-  if (data.clusters.length > 1) throw refuse("it is a comparison itself, made with --against");
   if (data.series !== undefined) {
     throw refuse(`it has several loads, by --${data.series.flag}. Save one of them`);
   }
+  if (data.clusters.length > 1) throw refuse("it is a comparison itself, made with --against");
   return data.stopped === undefined ? withStopsFound(data) : data;
 }
 

@@ -10,6 +10,8 @@ export interface Target {
   readonly servers: readonly ServerAddress[];
   /** "" for none. */
   readonly chroot: string;
+  /** If the bench has started these servers: the directory below which it keeps their files. */
+  readonly temporary?: { readonly directory: string; readonly isInMemory: boolean };
 }
 
 /** @throws {CliError} The connection string is not valid. */

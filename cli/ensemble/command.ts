@@ -39,7 +39,7 @@ Examples:
   $ zoon ensemble --fresh --set snapCount=1000 --json
   $ zoon ensemble kill leader`;
 
-/** Splits off the command after `--`. Reports a word in place of N that is no number as a misspelt command. */
+/** Splits off the command after `--`, and reports other words that are no number as misspelt commands. */
 class EnsembleCommandLine extends Command {
   /** The words after `--`. */
   job: string[] | undefined;

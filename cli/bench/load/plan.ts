@@ -4,6 +4,14 @@ import type { MixPart } from "./operations.ts";
 /** How keys are chosen. */
 export type Distribution = "uniform" | "zipf";
 
+/** The servers that the bench starts for a load. */
+export interface EnsemblePlan {
+  readonly servers: number;
+  readonly fsyncDelayMs: number;
+  /** `key=value` for their zoo.cfg. */
+  readonly set: readonly string[];
+}
+
 /** A load, as the user describes it. */
 export interface LoadPlan {
   readonly mix: readonly MixPart[];
@@ -27,6 +35,8 @@ export interface LoadPlan {
   readonly sessionTimeoutMs: number;
   readonly seed: number;
   readonly workers: number;
+  /** Only with `--servers`. */
+  readonly ensemble?: EnsemblePlan;
 }
 
 /** One round of a load on one ensemble. Passed between processes as JSON. */

@@ -110,7 +110,8 @@ export function chartsOfSeries(
 ): Chart[] {
   const sorted = steps.toSorted((a, b) => a.value - b.value);
   const [least, most] = [sorted[0].value, sorted.at(-1)!.value];
-  const common = { x: { ...countAxis, isLog: least > 0 && most >= 20 * least }, marks, hasDots: true };
+  const text = name === "fsync-delay" ? timeAxis.text : countAxis.text;
+  const common = { x: { text, isLog: least > 0 && most >= 20 * least }, marks, hasDots: true };
   const line = (name: string, figure: keyof SavedResult["all"]) => ({
     name,
     points: sorted.map(({ value, result }) => [value, result.all[figure]] as const),

@@ -42,6 +42,11 @@ export function faultLines(faults: FaultReport, { durationMs }: LoadParameters):
     counted(lostSessions, "session")
   }.`;
   const unknown = writes.unknown === 0 ? "" : ` The fate of ${counted(writes.unknown, "write")} is unknown.`;
+  if (faults.phases.at(-1)?.phase === "during") {
+    lines.push({
+      text: 'There is no row "after": end the fault earlier, as in pause:leader@3s+2s, or measure longer.',
+    });
+  }
   return [...lines, { text: lost + unknown }, writesLine(writes)];
 }
 

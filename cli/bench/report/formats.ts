@@ -23,14 +23,14 @@ function joined(blocks: readonly (readonly string[])[]): string {
 }
 
 export function textOf(
-  { head, table, plot, facts, remarks, answer }: Presentation,
+  { head, tables, plot, facts, remarks, answer }: Presentation,
   { paint = plain, width = Infinity }: TableOptions = {},
 ): string {
   const labelRoom = maxOf(facts.map(([label]) => label.length));
-  const rows = table?.rows.map((row) => row.map((cell) => typeof cell === "string" ? oneLine(cell) : cell));
+  const shown = (row: readonly Cell[]) => row.map((cell) => typeof cell === "string" ? oneLine(cell) : cell);
   return joined([
     head.map(oneLine),
-    table === undefined ? [] : tableLines(table.columns, rows!, { paint, width }),
+    ...tables.map(({ columns, rows }) => tableLines(columns, rows.map(shown), { paint, width })),
     plot?.(width) ?? [],
     facts.map(([label, text]) => `${paint("dim", label.padEnd(labelRoom))}  ${oneLine(text)}`),
     remarks.map((text) => paint("yellow", oneLine(text))),
@@ -48,13 +48,13 @@ export function markdownTable(columns: readonly Column[], rows: readonly (readon
   return lines.map((cells) => `| ${cells.join(" | ")} |`);
 }
 
-export function markdownOf({ head, table, facts, remarks, answer }: Presentation): string {
+export function markdownOf({ head, tables, facts, remarks, answer }: Presentation): string {
   const text = (raw: string) => oneLine(raw).replace(/[\\`*_[\]<>|&~$]|^[#+-](?=.)/g, "\\$&");
   return joined([
     ...head.map((line) => [text(line)]),
-    table === undefined
-      ? []
-      : markdownTable(table.columns, table.rows.map((row) => row.map(cellText).map(text))),
+    ...tables.map(({ columns, rows }) =>
+      markdownTable(columns, rows.map((row) => row.map(cellText).map(text)))
+    ),
     ...answer.map((line) => [line.style === undefined ? text(line.text) : `**${text(line.text)}**`]),
     ...remarks.map((line) => [`> ${text(line)}`]),
     facts.map(([label, fact]) => `- ${label}: ${text(fact)}`),

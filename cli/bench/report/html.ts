@@ -2,7 +2,7 @@
 import type { Cell } from "../../kit/text/table.ts";
 import { chartHtml } from "./charts.ts";
 import { cellText, oneLine } from "./formats.ts";
-import type { Line, Presentation } from "./presentation.ts";
+import type { Line, Presentation, Table } from "./presentation.ts";
 
 /** The colours are the console's. */
 const style = `
@@ -17,7 +17,7 @@ section { margin: 18px 0; overflow-x: auto; } section:empty { display: none; }
 .s3 { color: light-dark(#7c4dbe, #b99af0); } .s4 { color: light-dark(#b02a6b, #f08ab8); }
 .s5 { color: light-dark(#6b7a00, #c3cf5a); } .s6 { color: light-dark(#586069, #a7b0b8); }
 .remarks { padding: 8px 12px; border-radius: 6px; color: light-dark(#835400, #f0bd5a); background: light-dark(#fdf1d4, #362a10); }
-table { border-collapse: collapse; white-space: nowrap; } .right { text-align: right; }
+table { border-collapse: collapse; white-space: nowrap; } .right { text-align: right; } .bar { display: block; height: 12px; }
 th, td { padding: 4px 24px 4px 0; text-align: left; border-bottom: 1px solid var(--line); } th { font-weight: 400; }
 .charts { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(420px, 100%), 1fr)); gap: 14px 28px; }
 figure, dd, ul { margin: 0; padding: 0; } ul { display: flex; flex-wrap: wrap; gap: 0 16px; list-style: none; font-size: 13px; }
@@ -28,22 +28,29 @@ path { fill: none; stroke: currentcolor; stroke-width: 1.6; stroke-linejoin: rou
 dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; }
 `;
 
-export function htmlOf({ head, answer, summary, remarks, table, charts, facts }: Presentation): string {
-  const text = (raw: string) => Bun.escapeHTML(oneLine(raw));
-  const each = <T>(items: readonly T[], html: (item: T, at: number) => string) => items.map(html).join("\n");
-  const paragraph = ({ text: raw, style }: Line) =>
-    `<p${style === undefined ? "" : ` class="${style}"`}>${text(raw)}</p>`;
-  const { columns = [], rows: body = [] } = table ?? {};
+const text = (raw: string) => Bun.escapeHTML(oneLine(raw));
+const each = <T>(items: readonly T[], html: (item: T, at: number) => string) => items.map(html).join("\n");
+
+function tableHtml({ columns, rows: body, rates }: Table): string {
   const cell = (tag: string) => (content: Cell, at: number) => {
     const classes = [columns[at].right && "right", typeof content !== "string" && content.style].filter(
       Boolean,
     );
     return `<${tag} class="${classes.join(" ")}">${text(cellText(content))}</${tag}>`;
   };
+  const bars = rates?.map((rate) =>
+    `<td><i class="s0 bar" style="width: ${Math.round(200 * rate / Math.max(1, ...rates))}px"></i></td>`
+  );
   const rows = [
-    each(columns.map(({ title }) => title), cell("th")),
-    ...body.map((row) => each(row, cell("td"))),
+    each(columns.map(({ title }) => title), cell("th")) + (bars ? "<th>ops/s</th>" : ""),
+    ...body.map((row, at) => each(row, cell("td")) + (bars?.[at] ?? "")),
   ];
+  return `<section><table>${each(rows, (row) => `<tr>${row}</tr>`)}</table></section>`;
+}
+
+export function htmlOf({ head, answer, summary, remarks, tables, charts, facts }: Presentation): string {
+  const paragraph = ({ text: raw, style }: Line) =>
+    `<p${style === undefined ? "" : ` class="${style}"`}>${text(raw)}</p>`;
   const verdict = answer.length === 0 && summary !== undefined ? [{ text: summary }] : answer;
   return `<!doctype html>
 <html lang="en">
@@ -55,7 +62,7 @@ export function htmlOf({ head, answer, summary, remarks, table, charts, facts }:
 <header><h1>zoon bench</h1>${each(head, (line) => paragraph({ text: line }))}</header>
 <section class="answer">${each(verdict, paragraph)}</section>
 <section class="remarks">${each(remarks, (line) => paragraph({ text: line }))}</section>
-<section><table>${each(rows, (row) => `<tr>${row}</tr>`)}</table></section>
+${each(tables, tableHtml)}
 <section class="charts">${each(charts, chartHtml)}</section>
 <dl>${each(facts, ([label, fact]) => `<dt>${label}</dt><dd>${text(fact)}</dd>`)}</dl>
 </html>

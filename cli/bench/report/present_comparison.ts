@@ -15,6 +15,7 @@ import { chartsOfRuns } from "./charts.ts";
 import { countText, milliseconds, percentText, ratioText } from "./numbers.ts";
 import {
   decisionLine,
+  diskRemarks,
   lengthText,
   type Line,
   loadText,
@@ -23,6 +24,7 @@ import {
   remarksOf,
   serverFacts,
   stoppedLine,
+  type Table,
   writtenFacts,
 } from "./presentation.ts";
 import { errorsText } from "./report.ts";
@@ -68,7 +70,7 @@ export function presentComparison(
       loadText(runs[0].parameters) +
       (settings.tookTurns ? `; seed ${runs[0].parameters.seed}; A and B in turns` : ""),
     ],
-    table: found === null ? undefined : tableOf(found),
+    tables: found === null ? [] : [tableOf(found)],
     charts: chartsOfRuns(runs.map((run, at) => ({ name: sideName(run, at), results: run.results }))),
     facts: [
       ...runs.flatMap((run, at) => serverFacts(run, `server ${"AB"[at]}`)),
@@ -77,7 +79,7 @@ export function presentComparison(
         ? machineFacts(runs[0])
         : runs.flatMap((run, at) => machineFacts(run, ` ${"AB"[at]}`)),
     ],
-    remarks,
+    remarks: [...new Set(runs.flatMap(diskRemarks)), ...remarks],
     answer: [...found === null ? [] : [{ text: found.verdict.text }], ...lines],
     decision,
   };
@@ -148,7 +150,7 @@ function remedyOf(runs: readonly SavedRun[], { tookTurns }: Settings): string {
   return `Measure both with ${longer}, or in turns with --against.`;
 }
 
-function tableOf({ comparison }: Comparison): Presentation["table"] {
+function tableOf({ comparison }: Comparison): Table {
   const cells = (name: string, figure: Figure | null, show: (value: number) => string): string[] =>
     figure === null
       ? [name, "", "", "one side has no samples"]

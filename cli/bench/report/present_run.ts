@@ -1,16 +1,18 @@
 import type { Cell, Column } from "../../kit/text/table.ts";
 import type { Comparison } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
-import { wentWell } from "../faults.ts";
+import { type FaultReport, wentWell } from "../faults.ts";
+import type { Tally } from "../outcome.ts";
 import type { Result } from "../result.ts";
 import { chartsOfRuns, chartsOfSeries } from "./charts.ts";
 import { faultLines } from "./fault_lines.ts";
-import { countText, milliseconds } from "./numbers.ts";
+import { countText, milliseconds, secondsText } from "./numbers.ts";
 import { histogramLines, rateLine, seriesLines } from "./plots.ts";
 import { presentComparison } from "./present_comparison.ts";
 import {
   cpuFacts,
   decisionLine,
+  diskRemarks,
   lengthText,
   type Line,
   loadText,
@@ -19,6 +21,7 @@ import {
   remarksOf,
   serverFacts,
   stoppedLine,
+  type Table,
   writtenFacts,
 } from "./presentation.ts";
 import { errorsText, type Report, type ReportedResult, stepOf } from "./report.ts";
@@ -27,7 +30,7 @@ import { counted } from "../../kit/text/quantities.ts";
 /** @param slowerMax The value of `--fail-if-slower`. */
 export function present(report: Report, slowerMax?: number): Presentation {
   const { clusters, results, parameters, series, faults, goal, stopped } = report;
-  if (clusters.length > 1) {
+  if (clusters.length > 1 && series === undefined) {
     const sides = clusters.map((cluster, at) => ({
       name: cluster.hosts,
       run: {
@@ -43,9 +46,9 @@ export function present(report: Report, slowerMax?: number): Presentation {
   }
   const load = loadText(parameters, series?.flag, goal?.isPrecise !== undefined);
   const common = {
-    head: [`${clusters[0].hosts}: ${load}; ${lengthText(report)}; seed ${parameters.seed}`],
+    head: [`${serversText(report)}: ${load}; ${lengthText(report)}; seed ${parameters.seed}`],
     facts: [
-      ...serverFacts(report, "server"),
+      ...clusters.length === 1 ? serverFacts(report, "server") : [],
       ...writtenFacts(report, "wrote"),
       ...cpuFacts(results),
       ...machineFacts(report),
@@ -54,11 +57,22 @@ export function present(report: Report, slowerMax?: number): Presentation {
   };
   const ending = stopped ? [stoppedLine] : [];
   if (!results.some(({ measuredMs }) => measuredMs > 0)) {
-    return { ...common, charts: [], remarks: [], answer: [{ text: "Nothing was measured." }, ...ending] };
+    return {
+      ...common,
+      tables: [],
+      charts: [],
+      remarks: [],
+      answer: [{ text: "Nothing was measured." }, ...ending],
+    };
   }
   if (series !== undefined || results.length > 1) {
     const steps = presentSteps(report, common.decision);
-    return { ...common, ...steps, answer: [...steps.answer, ...ending] };
+    return {
+      ...common,
+      ...steps,
+      remarks: [...diskRemarks(report), ...steps.remarks],
+      answer: [...steps.answer, ...ending],
+    };
   }
   const [result] = results;
   const marks = faults?.events.map(({ fault: name, atMs: from, endedAtMs: to }) => ({ name, from, to }));
@@ -77,16 +91,37 @@ export function present(report: Report, slowerMax?: number): Presentation {
   if (operations.length > 1) rows.push([{ text: "all", style: "bold" }, ...figureCells(all, operations)]);
   return {
     ...common,
-    table: { columns: [{ title: "operation" }, ...figureColumns], rows },
+    tables: [
+      { columns: [{ title: "operation" }, ...figureColumns], rows },
+      ...faults ? [phaseTable(faults)] : [],
+    ],
     plot: (width) => [...histogramLines(result.histogram, width), "", rateLine(result.ratesPerSecond, width)],
     charts: chartsOfRuns([{ name: "all", results }], marks),
-    remarks: result.remarks,
+    remarks: [...diskRemarks(report), ...result.remarks],
     summary: `${rate} requests a second; the 99th percentile is ${p99} ms; ${counted(all.failed, "error")}.`,
     answer: [
       ...faults ? faultLines(faults, parameters) : [],
       ...judged,
       ...ending,
     ],
+  };
+}
+
+/** @returns The addresses of the servers, or what the bench has started. */
+function serversText({ clusters, parameters: { ensemble }, series }: Report): string {
+  if (ensemble === undefined) return clusters[0].hosts;
+  const delay = series?.flag === "fsync-delay" ? "N" : ensemble.fsyncDelayMs;
+  return [
+    series?.flag === "servers" ? "N local servers" : counted(ensemble.servers, "local server"),
+    ...delay === 0 ? [] : [`each fsync delayed by ${delay} ms`],
+    ...ensemble.set,
+  ].join(", ");
+}
+
+function phaseTable({ phases }: FaultReport): Table {
+  return {
+    columns: [{ title: "fault" }, { title: "from", right: true }, ...figureColumns],
+    rows: phases.map((each) => [each.phase, secondsText(each.fromMs), ...figureCells(each, [each])]),
   };
 }
 
@@ -108,7 +143,10 @@ const figureColumns: readonly Column[] = [
   { title: "errors" },
 ];
 
-function figureCells(figures: Omit<Result["all"], "failed">, operations: Result["operations"]): Cell[] {
+function figureCells(
+  figures: Omit<Result["all"], "failed">,
+  operations: readonly Pick<Tally, "errors">[],
+): Cell[] {
   const { opsPerSecond, p50Ms, p90Ms, p99Ms, p999Ms, maxMs } = figures;
   const errors = errorsText(operations);
   return [
@@ -129,7 +167,8 @@ function presentSteps(
     const { value, text } = series === undefined
       ? { value: result.round, text: String(result.round) }
       : stepOf(series.flag, result.parameters!);
-    return { value, name: text.includes("-") ? text : countText(value), result };
+    const unit = title === "fsync-delay" ? " ms" : "";
+    return { value, name: text.includes("-") ? text : countText(value) + unit, result };
   });
   const isSearch = goal?.isPrecise !== undefined;
   if (isSearch) steps.sort((a, b) => a.value - b.value);
@@ -152,7 +191,11 @@ function presentSteps(
     results.filter((each) => each.goal?.passed && each.problem === null).length
   } of ${results.length} runs`;
   return {
-    table: { columns: [{ title, right: true }, ...goal ? [{ title: "goal" }] : [], ...figureColumns], rows },
+    tables: [{
+      columns: [{ title, right: true }, ...goal ? [{ title: "goal" }] : [], ...figureColumns],
+      rows,
+      rates: steps.map(rateOf),
+    }],
     plot: (width) => seriesLines(steps, width),
     charts: [...chartsOfSeries(title, steps, marks), ...chartsOfRuns(shown)],
     remarks: remarksOf(shown),

@@ -29,10 +29,17 @@ export const stoppedLine = decisionLine(
 
 type Fact = readonly [label: string, text: string];
 
+export interface Table {
+  readonly columns: readonly Column[];
+  readonly rows: readonly (readonly Cell[])[];
+  /** In a series: the rate of each row, which a page draws as a bar. */
+  readonly rates?: readonly number[];
+}
+
 export interface Presentation {
   /** The servers and the load. */
   readonly head: readonly string[];
-  readonly table?: { readonly columns: readonly Column[]; readonly rows: readonly (readonly Cell[])[] };
+  readonly tables: readonly Table[];
   /** For a terminal of this width. */
   plot?(width: number): string[];
   readonly charts: readonly Chart[];
@@ -89,10 +96,18 @@ export function serverFacts({ clusters: [{ servers }], results }: SavedRun, labe
   });
 }
 
-export function writtenFacts({ clusters: [{ written }] }: SavedRun, label: string): Fact[] {
+export function writtenFacts({ clusters: [{ written, temporary }] }: SavedRun, label: string): Fact[] {
+  if (temporary) return [["data", `temporary, below ${temporary.directory}`]];
   if (written === undefined) return [];
   const log = `about ${bytesText(written.bytes)} of log on each server`;
   return [[label, `${counted(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`]];
+}
+
+export function diskRemarks({ clusters: [{ temporary }] }: SavedRun): string[] {
+  if (!temporary?.isInMemory) return [];
+  return [
+    `${temporary.directory} is in memory, so writes look faster than on a disk. Name a directory on a disk with --data-dir.`,
+  ];
 }
 
 export function cpuFacts([result, ...others]: readonly Result[]): Fact[] {

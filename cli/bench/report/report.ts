@@ -5,11 +5,17 @@ import type { FaultReport } from "../faults.ts";
 import type { Found, Judgement } from "../goal.ts";
 import type { thisMachine } from "../machine.ts";
 import type { LoadParameters, Result } from "../result.ts";
-import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { countText } from "./numbers.ts";
 
 /** The flags that may be a list. */
-export type SeriesFlag = "connections" | "in-flight" | "value-size" | "keys" | "rate";
+export type SeriesFlag =
+  | "servers"
+  | "fsync-delay"
+  | "connections"
+  | "in-flight"
+  | "value-size"
+  | "keys"
+  | "rate";
 
 export interface ReportedResult extends Result {
   readonly cluster: string;
@@ -46,16 +52,24 @@ export interface Report extends Partial<Comparison> {
 /** @returns The value of a flag in a load, and its text. */
 export function stepOf(
   flag: SeriesFlag,
-  parameters: SavedRun["parameters"],
+  parameters: LoadParameters,
 ): { value: number; text: string } {
-  const { connections, inFlight, valueBytes, keys, rate } = parameters;
+  const { connections, inFlight, valueBytes, keys, rate, ensemble } = parameters;
   if (flag === "value-size") return { value: valueBytes[1], text: [...new Set(valueBytes)].join("-") };
-  const value = { connections, "in-flight": inFlight, keys, rate: rate! }[flag];
+  const { servers, fsyncDelayMs } = ensemble ?? {};
+  const value = {
+    servers,
+    "fsync-delay": fsyncDelayMs,
+    connections,
+    "in-flight": inFlight,
+    keys,
+    rate,
+  }[flag]!;
   return { value, text: String(value) };
 }
 
 /** @returns Errors such as `CONNECTIONLOSS 3, NONODE 1`, the most frequent first. */
-export function errorsText(operations: SavedResult["operations"]): string {
+export function errorsText(operations: readonly { readonly errors?: Record<string, number> }[]): string {
   const all = new Map<string, number>();
   for (const [name, count] of operations.flatMap(({ errors = {} }) => Object.entries(errors))) {
     all.set(name, (all.get(name) ?? 0) + count);

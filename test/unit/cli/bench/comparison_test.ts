@@ -156,8 +156,8 @@ describe("--fail-if-slower 10%", () => {
   });
 
   test("has one ratio in the table and in the sentence, and names the products", () => {
-    const { table, answer } = judged(roundsOf(100, 50, 200), roundsOf(400, 400, 400));
-    expect(table!.rows[0]).toEqual(["set", "ops/s", "100", "400", "4.0"]);
+    const { tables: [table], answer } = judged(roundsOf(100, 50, 200), roundsOf(400, 400, 400));
+    expect(table.rows[0]).toEqual(["set", "ops/s", "100", "400", "4.0"]);
     expect(answer[0].text).toStartWith(
       "B (Zoon 0.2.0) does 4.0 times as many sets a second as A (Apache ZooKeeper 3.8.0)",
     );

@@ -191,6 +191,7 @@ describe("a goal that the figures meet", () => {
     const faults = {
       events: [],
       longestWaitMs: 1,
+      phases: [],
       connectionsMs: { median: 1, max: 1 },
       lostConnections: 0,
       lostSessions: 0,
@@ -225,6 +226,7 @@ describe("names from servers and flags", () => {
     faults: {
       events: [{ ...event, longestWaitMs: 1, silenceMs: 1, writeSilenceMs: null }],
       longestWaitMs: 1,
+      phases: [],
       connectionsMs: { median: 1, max: 1 },
       lostConnections: 0,
       lostSessions: 0,

@@ -1,0 +1,73 @@
+/** `zoon ensemble -- COMMAND` and `zoon bench --servers`. */
+import { expect, test } from "bun:test";
+import { existsSync, mkdirSync, readdirSync } from "node:fs";
+import type { Report } from "../../cli/bench/report/report.ts";
+import { connectionProblem, nothingListensThere } from "../../cli/kit/connect/connection_problem.ts";
+import { zoonBinary } from "../interop/apache_server.ts";
+import { freshPath, runZoon } from "./process.ts";
+
+/** Runs zoon in an empty directory, which is its TMPDIR, too. */
+function start(words: string, ...more: string[]) {
+  const cwd = freshPath();
+  mkdirSync(cwd);
+  const run = runZoon([...words.split(" "), ...more], { cwd, env: { TMPDIR: cwd, ZOON: zoonBinary } });
+  return { ...run, files: () => readdirSync(cwd) };
+}
+
+const brief = "--warmup 100ms --connections 3 --keys 10 --rate 100 --mix set --json";
+
+test("the command has the output and the exit code, and can kill the leader from any directory", async () => {
+  const script = 'cd / && "$ZOON" ensemble kill leader && "$ZOON" shell ls / && exit 7';
+  const run = start("ensemble -- sh -c", script);
+  expect((await run.ended).code).toBe(7);
+  expect(run.stdout()).toMatch(/^node \d is killed\n\[zookeeper\]\n$/);
+  expect(run.files()).toEqual([]);
+});
+
+test.each(["SIGINT", "SIGKILL"] as const)("%s leaves no server and no file", async (signal) => {
+  const run = start(
+    "ensemble 1 -- sh -c",
+    'echo $ZOON_SERVER; while [ -d "$ZOON_ENSEMBLE_DIR" ]; do sleep 0.1; done',
+  );
+  const [, host, port] = await run.line(/^(.+):(\d+)$/);
+  await run.stop(signal);
+  expect(run.files()).toEqual([]);
+  expect(await connectionProblem(host, Number(port), 5000)).toBe(nothingListensThere);
+});
+
+test("a server that cannot start has its log shown, and the command does not run", async () => {
+  const run = start("ensemble 1 --set dataLogDir=/dev/null/log -- echo ran");
+  expect([(await run.ended).code, run.stdout(), run.files()]).toEqual([125, "", []]);
+  expect(run.stderr()).toMatch(/log 1: .*\/dev\/null/);
+});
+
+test("a directory that was named stays", async () => {
+  const run = start("ensemble 1 --data-dir kept -- no-such-command");
+  expect([(await run.ended).code, run.files()]).toEqual([127, ["kept"]]);
+});
+
+test("the bench starts servers for each size, with the keys and the disk that were asked for", async () => {
+  const run = start(`bench --servers 1,2 --fsync-delay 20ms --set tickTime=700 --duration 400ms ${brief}`);
+  await run.ended;
+  const { clusters, results }: Report = JSON.parse(run.stdout());
+  const ticks = clusters.map(({ servers }) => servers.map(({ configuration }) => configuration?.tickTime));
+  expect(ticks).toEqual([["700"], ["700", "700"]]);
+  expect(results.map(({ clusterIndex, all }) => [clusterIndex, all.p50Ms! >= 20])).toEqual([[0, true], [
+    1,
+    true,
+  ]]);
+  expect(run.files()).toEqual([]);
+});
+
+test.if(existsSync("/dev/shm"))(
+  "a fault hits the bench's own servers, and files in memory cause a warning",
+  async () => {
+    const run = start(
+      "bench --servers 3 --data-dir /dev/shm --fault kill:leader@500ms --duration 2s --rate 100",
+    );
+    await run.ended;
+    expect(run.stdout()).toMatch(/^during /m);
+    expect(run.stdout()).toContain("the leader, was killed");
+    expect(run.stdout()).toContain("/dev/shm is in memory");
+  },
+);
