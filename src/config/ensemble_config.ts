@@ -1,3 +1,4 @@
+import { timeouts } from "../base/timeouts.ts";
 import { type EnsembleMember, type Membership, votersOf } from "../quorum/membership.ts";
 import { type ConfigParts, missing, notice, refuse } from "./config_parts.ts";
 import { readQuorumSasl } from "./quorum_sasl.ts";
@@ -10,7 +11,7 @@ export interface EnsembleConfig extends Readonly<ReturnType<typeof memberSetting
 }
 
 /** Defaults that the simulator varies. Apache's leader never gives out the last zxid of an epoch, either. */
-export const defaults = { silentLeaderMs: 500, zxidCounterMax: 0xfffffffe };
+export const defaults = { silentLeaderMs: timeouts.silentLeaderMs, zxidCounterMax: 0xfffffffe };
 
 /** Below this, ms, a pause of the garbage collector would depose a leader. */
 const silentLeaderMsMin = 50;

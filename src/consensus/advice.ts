@@ -2,6 +2,7 @@
  * Why a member serves nobody, and the step that an operator takes next. All members compute it from the same
  * verdicts.
  */
+import { timeouts } from "../base/timeouts.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
@@ -48,11 +49,6 @@ export interface Advice {
 }
 
 const wait: Step = { action: "wait", servers: [] };
-
-/**
- * Servers may still elect a leader by themselves if one of them has changed its vote within this time, ms.
- */
-const quietMs = 1000;
 
 /** The rules of `eligibility.ts` that the advice depends on. */
 export interface Rules {
@@ -102,7 +98,7 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
     };
   }
   const isStuck = heard.every(({ vote, changedMs }) =>
-    vote.state === "LOOKING" && nowMs - changedMs >= quietMs
+    vote.state === "LOOKING" && nowMs - changedMs >= timeouts.report.stuckMs
   );
   if (step === wait || !isStuck) return election;
   return step.action === "move away"

@@ -1,10 +1,10 @@
 /** What the votes of the other voters show about their data. `eligibility.ts` draws the conclusions. */
+import { timeouts } from "../base/timeouts.ts";
 import type { Notification } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { Rank } from "./data_order.ts";
 import { type ElectionInput, otherVoters } from "./election_input.ts";
 import { abstains, beats, isLaterRound, type Vote, voteOf } from "./vote.ts";
-import { finalizeMs } from "./voter_links.ts";
 
 export type Votes = ReadonlyMap<ServerId, Notification>;
 
@@ -54,7 +54,8 @@ export function ballotsOf({ membership, heard }: ElectionInput, votes: Votes): B
     absent,
     isAnyAbsent: absent.some((voter) => weightOf(voter) > 0),
     best,
-    certainFromMs: Math.max(0, ...cast.keys().map((voter) => heard.get(voter)!.castMs)) + finalizeMs,
+    certainFromMs: Math.max(0, ...cast.keys().map((voter) => heard.get(voter)!.castMs)) +
+      timeouts.election.finalizeMs,
   };
 }
 

@@ -1,4 +1,6 @@
 import { assert } from "../base/assert.ts";
+import { backoffMs } from "../base/backoff.ts";
+import { timeouts } from "../base/timeouts.ts";
 import { longMin, type Notification, notificationVersion, type PeerState } from "../protocol/notification.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { ElectedLeader } from "./elected_leader.ts";
@@ -17,17 +19,6 @@ import {
   voteOf,
 } from "./vote.ts";
 import { VoterLinks } from "./voter_links.ts";
-
-/** A server without a vote learns of a new leader only by asking, so it asks at least this often. */
-const nonVoterNotificationMsMax = 1000;
-
-/**
- * After this time without a leader, in ms, a server assumes that the others need it:
- * - An observer takes part. A reconfiguration that only the others know of may have given it a vote.
- *   (Apache's observers always take part.)
- * - A voter follows a leader if it completes that leader's quorum itself.
- */
-const neededAfterMs = 1000;
 
 /**
  * Fast leader election, as one server takes part in it from start to stop: it looks for a leader, decides,
@@ -60,7 +51,12 @@ export class Election {
   #initial: InitialVote | undefined;
   /** This server only waits for the result of the others. */
   #observes = false;
-  /** See {@link neededAfterMs}. */
+  /**
+   * From then on this server assumes that the others need it:
+   * - An observer takes part. A reconfiguration that only the others know of may have given it a vote.
+   *   (Apache's observers always take part.)
+   * - A voter follows a leader if it completes that leader's quorum itself.
+   */
   #neededFromMs = Infinity;
   /** This server is no candidate and backs nobody yet, so its vote does not count. */
   #abstains = false;
@@ -83,7 +79,8 @@ export class Election {
   readonly #links = new VoterLinks();
   readonly #looking = new LookingServers();
 
-  #notificationMs = 0;
+  /** How often the vote was repeated in this round. */
+  #repeats = 0;
   #notifyAtMs = Infinity;
   /** When a quorum first agreed with the proposal. */
   #agreedSinceMs: number | undefined;
@@ -144,7 +141,7 @@ export class Election {
     this.#unfinishedWith = undefined;
     this.#initial = own;
     this.#observes = this.#membership.selfObserves;
-    this.#neededFromMs = nowMs + neededAfterMs;
+    this.#neededFromMs = nowMs + timeouts.election.neededAfterMs;
     if (own.isCandidate && last?.zxid === own.zxid && last.peerEpoch === own.peerEpoch) {
       // Within a round a server never returns to a worse vote.
       this.#startVoting(this.#elected!.vote, nowMs);
@@ -258,10 +255,7 @@ export class Election {
       this.#beginRound(nowMs);
     }
     if (nowMs >= this.#notifyAtMs) {
-      const max = this.#membership.selfVotes
-        ? this.#times.notificationMsMax
-        : Math.min(this.#times.notificationMsMax, nonVoterNotificationMsMax);
-      this.#notificationMs = Math.min(this.#notificationMs * 2, max);
+      this.#repeats++;
       this.#sendToAll(nowMs);
       this.#connect();
     }
@@ -492,7 +486,7 @@ export class Election {
     this.#abstains = !this.#initial!.isCandidate;
     if (this.#abstains) this.#received.delete(this.#membership.self);
     else this.#received.clear();
-    this.#notificationMs = this.#times.notificationMsMin;
+    this.#repeats = 0;
     this.#propose(vote, nowMs);
     this.#connect();
     this.#evaluate(nowMs);
@@ -525,7 +519,12 @@ export class Election {
   }
 
   #sendToAll(nowMs: number): void {
-    this.#notifyAtMs = nowMs + this.#notificationMs;
+    const { notificationMsMin: firstMs, notificationMsMax } = this.#times;
+    const maxMs = Math.min(
+      notificationMsMax,
+      this.#membership.selfVotes ? Infinity : timeouts.election.askMs,
+    );
+    this.#notifyAtMs = nowMs + backoffMs({ firstMs, maxMs }, this.#repeats);
     for (const sid of this.#peers()) this.#sendProposal(sid);
   }
 

@@ -1,4 +1,5 @@
 /** The input of `eligibility.ts`: a member's own data, and what it has heard and remembers of the others. */
+import { timeouts } from "../base/timeouts.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, PeerState } from "../protocol/notification.ts";
 import { epochMax, makeZxid, type Zxid } from "../protocol/zxid.ts";
@@ -6,11 +7,6 @@ import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import type { ElectionMembership } from "./election_host.ts";
 import { type HistoryUpTo, lacksCommitted, lacksDecision } from "./history.ts";
 import { abstains } from "./vote.ts";
-
-/**
- * How long it counts that others serve without this server, ms. They are asked each minute, and may restart.
- */
-export const rememberedMs = 120_000;
 
 /** Why a server cannot lead now. */
 export type IneligibleReason =
@@ -159,7 +155,7 @@ export function isLeftBehind(
   epoch: number,
   data: HistoryUpTo | undefined,
 ): boolean {
-  if (elsewhere === null || nowMs >= elsewhere.atMs + rememberedMs) return false;
+  if (elsewhere === null || nowMs >= elsewhere.atMs + timeouts.election.rememberedMs) return false;
   const { peerEpoch, data: there } = elsewhere.vote;
   return epoch < peerEpoch ||
     (data !== undefined && there !== undefined && lacksDecision(data.history, there.history));

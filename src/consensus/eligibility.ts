@@ -19,6 +19,7 @@
  * for absent voters only at its start, and gives up the txns that it cannot read.
  */
 import { assert } from "../base/assert.ts";
+import { timeouts } from "../base/timeouts.ts";
 import type { DataSummary } from "../protocol/data_summary.ts";
 import type { Notification, SenderData } from "../protocol/notification.ts";
 import { epochOf, type Zxid } from "../protocol/zxid.ts";
@@ -36,16 +37,8 @@ import {
   isLeftBehind,
   isOtherHistory,
   otherVoters,
-  rememberedMs,
 } from "./election_input.ts";
 import { abstains, untrustedZxid, type Vote } from "./vote.ts";
-
-/** How long a quorum of empty servers waits for the other voters, ms. */
-export const newEnsembleWaitMs = 5000;
-/** How long a server that cannot lead leaves the election to others that could hold it, ms. */
-const ineligibleMsMax = 5000;
-/** How long it waits if those that it has heard cannot, ms: for absent voters, and for less hindered ones. */
-const graceMs = 500;
 
 export type Candidacy =
   | "candidate"
@@ -207,7 +200,8 @@ function wouldHelpToErase(input: ElectionInput): boolean {
 /** Rule 6. */
 function isDiverged({ data, heard, nowMs }: ElectionInput): boolean {
   return heard.values().some(({ vote, hasLedOtherHistory, isLinked, atMs }) =>
-    hasLedOtherHistory && (isLinked || nowMs < atMs + rememberedMs) && isOtherHistory(data, vote)
+    hasLedOtherHistory && (isLinked || nowMs < atMs + timeouts.election.rememberedMs) &&
+    isOtherHistory(data, vote)
   );
 }
 
@@ -268,7 +262,10 @@ function bootstrapsAtMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: nu
   const isApacheThere = ballots.cast.values().some(({ sender }) => sender === undefined);
   const certainMs = isApacheThere ? ballots.certainFromMs : 0;
   if (!ballots.isAnyAbsent) return certainMs;
-  return Math.max(certainMs, input.data.isDeclaredNew ? input.startEndsMs : waitsSinceMs + newEnsembleWaitMs);
+  return Math.max(
+    certainMs,
+    input.data.isDeclaredNew ? input.startEndsMs : waitsSinceMs + timeouts.election.bootstrapMs,
+  );
 }
 
 /** Rule 8. */
@@ -277,13 +274,14 @@ function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots):
   if (ineligibleReason === null) return 0;
   // Empty servers are candidates beside each other.
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
-  if (hasQuorum(membership, able.map(([voter]) => voter))) return ineligibleMsMax;
-  if (best !== null && compare(best, rankOf(data)) >= 0) return ineligibleMsMax;
+  if (hasQuorum(membership, able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;
+  if (best !== null && compare(best, rankOf(data)) >= 0) return timeouts.election.ineligibleMs;
   // A standstill may not happen again, so it is not worth an outage.
   if (ineligibleReason === "paused") return 0;
   const isAnyUnheard = otherVoters(membership).some((voter) => !votes.has(voter));
   // A leader with a slow disk is better than one that nobody can reach.
-  return (isAnyUnheard ? graceMs : 0) + (ineligibleReason === "unreachable" ? graceMs : 0);
+  return (isAnyUnheard ? timeouts.election.graceMs : 0) +
+    (ineligibleReason === "unreachable" ? timeouts.election.graceMs : 0);
 }
 
 function ownVoteOf(
@@ -390,7 +388,9 @@ function choiceOf(
   // A leader gives up if a follower that has voted for it turns out to have more.
   if (candidacy === "ineligible") {
     // A leader waits for the disks of those who have elected it, so the others get time to elect one alone.
-    const fromMs = input.ineligibleReason === "sick disk" ? ballots.certainFromMs + graceMs : 0;
+    const fromMs = input.ineligibleReason === "sick disk"
+      ? ballots.certainFromMs + timeouts.election.graceMs
+      : 0;
     return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs } : null;
   }
   const had = hadOf({ ...own, data });

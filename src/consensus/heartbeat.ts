@@ -12,15 +12,13 @@
  * - After other long work it promises less for a while. Only CPU time counts as work: a process that was
  *   frozen is as quick as before.
  */
+import { timeouts } from "../base/timeouts.ts";
 
 const beatsPerLimit = 5;
-/** Work that may be announced between two beats without a withdrawal, ms. */
-const announcedMsMax = 100;
 /** What each of these costs on a busy machine, ms. */
 export const workMsOf = { ephemeral: 0.04, watchEvent: 0.002 } as const;
 /** A server promises this multiple of its longest work, for this many ms after it. */
 const workFactor = 3;
-const workRememberedMs = 120_000;
 
 /** A BEAT with this limit promises nothing. */
 export const noTimeout = 0;
@@ -45,7 +43,7 @@ export class Heartbeat {
 
   /** The longest silence that this server promises now, ms. */
   get heartbeatTimeoutMs(): number {
-    if (this.#announcedMs >= announcedMsMax) return noTimeout;
+    if (this.#announcedMs >= timeouts.health.shortWorkMs) return noTimeout;
     return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
   }
 
@@ -59,7 +57,7 @@ export class Heartbeat {
     if (nowMs >= this.#workUntilMs) this.#workMs = 0;
     if (workMs > this.#workMs && wasPromised) {
       this.#workMs = workMs;
-      this.#workUntilMs = nowMs + workRememberedMs;
+      this.#workUntilMs = nowMs + timeouts.health.workRememberedMs;
     }
     this.#cpuMs = cpuMs;
     this.#announcedMs = 0;
@@ -74,6 +72,6 @@ export class Heartbeat {
   announce(workMs: number): boolean {
     const before = this.#announcedMs;
     this.#announcedMs += workMs;
-    return before < announcedMsMax && this.#announcedMs >= announcedMsMax;
+    return before < timeouts.health.shortWorkMs && this.#announcedMs >= timeouts.health.shortWorkMs;
   }
 }

@@ -1,11 +1,10 @@
+import { timeouts } from "../base/timeouts.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import { FollowerBacklog } from "./follower_backlog.ts";
 
 /** Number of a learner's connection, given by the host. */
 export type LinkId = number;
-
-const ackRememberedMs = 5000;
 
 /** How far a learner has come, as its leader knows it (LearnerHandler). */
 export class LearnerProgress {
@@ -100,7 +99,7 @@ export class LearnerProgress {
   ackMs(nowMs: number): number {
     const sinceMs = nowMs - this.#timedSinceMs;
     if (this.#timed !== 0) return Math.max(this.#lastAckMs, sinceMs);
-    return sinceMs < this.#lastAckMs + ackRememberedMs ? this.#lastAckMs : 0;
+    return sinceMs < this.#lastAckMs + timeouts.handOver.lagRememberedMs ? this.#lastAckMs : 0;
   }
 
   /** A part of a large packet has arrived, here or there: the next ack is late because the link is slow. */

@@ -1,10 +1,6 @@
+import { timeouts } from "../base/timeouts.ts";
 import type { ServerId } from "../quorum/quorum.ts";
 import type { Vote } from "./vote.ts";
-
-/**
- * The same reply to the same server is sent once in this time. Two servers could answer each other for ever.
- */
-const sameReplyMs = 20;
 
 /** Bound of each list. Servers that are not on it ask again by themselves. */
 const countMax = 256;
@@ -32,7 +28,9 @@ export class LookingServers {
   mayReply(to: ServerId, { leader, zxid, electionEpoch, peerEpoch }: Vote, nowMs: number): boolean {
     const text = `${electionEpoch} ${leader} ${zxid} ${peerEpoch}`;
     const last = this.#replies.get(to);
-    if (last !== undefined && last.text === text && nowMs - last.atMs < sameReplyMs) return false;
+    if (last !== undefined && last.text === text && nowMs - last.atMs < timeouts.election.sameReplyMs) {
+      return false;
+    }
     if (this.#replies.size >= countMax) this.#replies.clear();
     this.#replies.set(to, { text, atMs: nowMs });
     return true;

@@ -1,17 +1,9 @@
+import { timeouts } from "../base/timeouts.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-
-/** How long to wait for a connected voter that has not voted yet (FastLeaderElection.finalizeWait). */
-export const finalizeMs = 200;
-
-/**
- * How long to wait for a voter whose first connection attempt has no result yet. Within a data centre that
- * takes some milliseconds. A slower voter is not worth an outage: at best it has a few uncommitted txns more.
- */
-const firstDialMs = 50;
 
 /**
  * Which voters can be reached, and so how long an election waits for them once a quorum agrees: they may know
- * a better candidate. Apache always waits {@link finalizeMs}.
+ * a better candidate. Apache always waits 200 ms.
  */
 export class VoterLinks {
   /** Missing: no attempt to connect has ended yet. Bound: connected servers and voters. */
@@ -47,13 +39,13 @@ export class VoterLinks {
    */
   waitMs(leader: ServerId, others: readonly ServerId[], hasVoted: (voter: ServerId) => boolean): number {
     // An unreachable leader is no reason to hurry.
-    if (this.#links.get(leader) === "down") return finalizeMs;
+    if (this.#links.get(leader) === "down") return timeouts.election.finalizeMs;
     let waitMs = 0;
     for (const voter of others) {
       if (voter === this.silent) continue;
       const link = this.#links.get(voter);
-      if (link === undefined) waitMs = firstDialMs;
-      else if (link === "up" && !hasVoted(voter)) return finalizeMs;
+      if (link === undefined) waitMs = timeouts.election.firstDialMs;
+      else if (link === "up" && !hasVoted(voter)) return timeouts.election.finalizeMs;
     }
     return waitMs;
   }

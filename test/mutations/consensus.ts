@@ -8,7 +8,7 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "servers that an ensemble has gone on without elect a leader beside it",
     file: "src/consensus/election_input.ts",
-    from: "nowMs >= elsewhere.atMs + rememberedMs",
+    from: "nowMs >= elsewhere.atMs + timeouts.election.rememberedMs",
     to: "nowMs >= 0",
     noticedBy: ["test/simulation/lost_quorum_test.ts"],
   },

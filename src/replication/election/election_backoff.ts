@@ -1,18 +1,6 @@
+import { backoffMs } from "../../base/backoff.ts";
 import { type Random, randomBelow } from "../../base/random.ts";
-
-/** Delay after a disk error, ms: it rarely goes away sooner. */
-const diskRetryMs = 1000;
-/**
- * The delay doubles up to this while snapshots do not fit on the disk, ms: each attempt costs the leader a
- * snapshot.
- */
-const snapshotRetryMsMax = 30_000;
-/**
- * A role that served for this long, ms, was a success. Servers start within tens of milliseconds, so a script
- * that restarts one after the other can end a healthy leadership in less than a second.
- */
-const successMs = 250;
-const delayMsMax = 1000;
+import { timeouts } from "../../base/timeouts.ts";
 
 /**
  * How long a server waits between the end of a role and the next election. Normally not at all, because every
@@ -45,14 +33,14 @@ export class ElectionBackoff {
 
   onDiskFailed(nowMs: number, wasSnapshot = false): void {
     this.#notBeforeMs = nowMs +
-      Math.min(snapshotRetryMsMax, diskRetryMs * (wasSnapshot ? 2 ** this.#failedSnapshots++ : 1));
+      backoffMs(timeouts.retry.disk, wasSnapshot ? this.#failedSnapshots++ : 0);
   }
 
   /** A role ended. @returns The delay before the next election, in ms. */
   onRoleEnded(nowMs: number, isObserver: boolean): number {
-    this.#failures = nowMs - this.#servingSinceMs >= successMs ? 0 : this.#failures + 1;
+    this.#failures = nowMs - this.#servingSinceMs >= timeouts.retry.successMs ? 0 : this.#failures + 1;
     this.#servingSinceMs = Infinity;
-    const delayMs = this.#failures <= 2 ? 0 : Math.min(delayMsMax, 5 * 2 ** this.#failures);
+    const delayMs = this.#failures <= 2 ? 0 : backoffMs(timeouts.retry.role, this.#failures - 3);
     const observerMs = isObserver ? randomBelow(this.#random, this.#observerMsMax + 1) : 0;
     return Math.max(0, this.#notBeforeMs - nowMs, delayMs, observerMs);
   }

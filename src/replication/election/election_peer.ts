@@ -1,14 +1,8 @@
+import { backoffMs } from "../../base/backoff.ts";
 import type { Timer } from "../../base/clock.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { ElectionLink } from "./election_link.ts";
-
-/**
- * How long another server may be silent during an election, in ms, before this one connects to it anew. When
- * a network was cut, TCP retries over the dead connection at ever longer intervals, for minutes. A server may
- * also have nothing to say, so the time doubles from the minimum to the maximum until it answers.
- */
-const silenceMsMin = 1000;
-const silenceMsMax = 16_000;
 
 /** What the election port knows of another server. */
 export class ElectionPeer {
@@ -22,8 +16,8 @@ export class ElectionPeer {
   isConnecting = false;
   /** This server hung up so that the other one connects. */
   awaitsConnection = false;
-  /** The last interval between two attempts to connect, ms; 0 for none. */
-  retryMs = 0;
+  /** Attempts to connect since the last good connection. */
+  redials = 0;
   /** The log says that it cannot be reached. */
   isReported = false;
   /** A connection over which nothing arrived for too long. */
@@ -32,8 +26,8 @@ export class ElectionPeer {
   mutesInARow = 0;
   /** The last attempt to connect was made because it was silent, not because it closed the connection. */
   wasSilent = false;
-  /** How long it may be silent now, ms. */
-  silenceMs = silenceMsMin;
+  /** Times in a row that it did not answer. */
+  #silences = 0;
   #timer: Timer | null = null;
   #silenceTimer: Timer | null = null;
 
@@ -48,6 +42,11 @@ export class ElectionPeer {
     this.awaitsConnection = false;
   }
 
+  /** How long it may be silent now. It may have nothing to say, so the time grows. */
+  get silenceMs(): number {
+    return backoffMs(timeouts.electionPort.silence, this.#silences);
+  }
+
   get awaitsAnswer(): boolean {
     return this.#silenceTimer !== null;
   }
@@ -59,14 +58,14 @@ export class ElectionPeer {
 
   /** It did not answer in time. */
   onSilent(): void {
-    this.silenceMs = Math.min(this.silenceMs * 2, silenceMsMax);
+    this.#silences++;
     this.silentLink = this.link;
     this.wasSilent = true;
   }
 
   /** The connection serves: another one may be made at once if it breaks. */
   onGoodLink(): void {
-    this.retryMs = 0;
+    this.redials = 0;
     this.mutesInARow = 0;
   }
 
@@ -74,6 +73,6 @@ export class ElectionPeer {
   onHeard(): void {
     this.setSilenceTimer(null);
     this.silentLink = null;
-    this.silenceMs = silenceMsMin;
+    this.#silences = 0;
   }
 }

@@ -10,11 +10,13 @@
  * A newer connection replaces an older one. After the handshake both sides send notifications: int32 length,
  * then body.
  */
+import { backoffMs } from "../../base/backoff.ts";
 import type { Clock } from "../../base/clock.ts";
 import { limits } from "../../base/limits.ts";
 import { LimitedLog } from "../../base/limited_log.ts";
 import type { Logger } from "../../base/log.ts";
 import { ignoringEvents, type Network, type Socket, type SocketEvents } from "../../base/network.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleAddress } from "../../config/server_config.ts";
 import { type ElectionAddress, encodeHandshake, type Handshake } from "../../protocol/notification.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -52,27 +54,8 @@ export interface ElectionPortEvents {
   onLinkDown(sid: ServerId): void;
 }
 
-/**
- * Interval between two attempts to connect during an election. It doubles from the minimum to the maximum.
- */
-const retryMsMin = 10;
-const retryMsMax = 1000;
-/**
- * After a handshake to a server with a higher id, this one hangs up and waits so long for its connection.
- * Another handshake before that would make it connect again, and cut the connection that it has just made.
- */
-const connectBackMs = 1000;
-/**
- * If a server ends this many connections in a row, each within {@link muteMs} and without a message, the log
- * says so.
- */
+/** After this many refused connections in a row, the log says so. */
 const mutesMax = 3;
-const muteMs = 500;
-/**
- * If a handshake arrives this soon after a new connection, both servers connected at the same time: it was
- * sent before, and asks for no other connection.
- */
-const crossingMs = 500;
 
 /** Keeps one connection to each server, and carries notifications. */
 export class ElectionPort {
@@ -141,7 +124,7 @@ export class ElectionPort {
     for (const sid of sids) {
       const peer = this.#peer(sid);
       if (peer === undefined || peer.link !== null) continue;
-      if (!before.has(sid)) peer.retryMs = 0;
+      if (!before.has(sid)) peer.redials = 0;
       this.#maybeConnect(peer);
     }
   }
@@ -211,7 +194,8 @@ export class ElectionPort {
     }
     if (sid > this.#options.self) return this.#establish(peer, socket);
     socket.end();
-    const isCrossing = peer.link !== null && this.#world.clock.monotonicMs() - peer.linkedAtMs < crossingMs;
+    const isCrossing = peer.link !== null &&
+      this.#world.clock.monotonicMs() - peer.linkedAtMs < timeouts.electionPort.crossingMs;
     if (peer.isConnecting || isCrossing) return null;
     peer.wasSilent = false;
     void this.#connectTo(peer, addresses);
@@ -278,9 +262,9 @@ export class ElectionPort {
     }
     if (peer.sid < this.#options.self) return this.#establish(peer, socket);
     socket.end();
-    peer.setTimer(this.#world.clock.setTimer(connectBackMs, () => {
+    peer.setTimer(this.#world.clock.setTimer(timeouts.electionPort.connectBackMs, () => {
       peer.setTimer(null);
-      this.#onUnreachable(peer, `it did not connect back within ${connectBackMs} ms`);
+      this.#onUnreachable(peer, `it did not connect back within ${timeouts.electionPort.connectBackMs} ms`);
     }));
     peer.awaitsConnection = true;
     return ignoringEvents;
@@ -339,8 +323,9 @@ export class ElectionPort {
   #onBroken(peer: ElectionPeer): void {
     peer.link = null;
     this.#world.log.debug("An election connection broke", { server: peer.sid });
-    if (this.#world.clock.monotonicMs() - peer.linkedAtMs >= muteMs) peer.onGoodLink();
-    else if (peer.mutesInARow === mutesMax) {
+    if (this.#world.clock.monotonicMs() - peer.linkedAtMs >= timeouts.electionPort.refusedMs) {
+      peer.onGoodLink();
+    } else if (peer.mutesInARow === mutesMax) {
       this.#world.log.warn("A server ends every election connection at once: its log tells why", {
         server: peer.sid,
         check: "sslQuorum, portUnification, this server's certificate, quorum.auth.*",
@@ -373,8 +358,8 @@ export class ElectionPort {
     }
     if (this.#closed || peer.link !== null || peer.isConnecting) return;
     if (this.#sought.has(peer.sid)) {
-      peer.retryMs = Math.min(Math.max(retryMsMin, peer.retryMs * 2), retryMsMax);
-      peer.setTimer(this.#world.clock.setTimer(peer.retryMs, () => this.#maybeConnect(peer)));
+      const delayMs = backoffMs(timeouts.electionPort.redial, peer.redials++);
+      peer.setTimer(this.#world.clock.setTimer(delayMs, () => this.#maybeConnect(peer)));
     } else {
       this.#forgetUnknown(peer);
     }

@@ -1,3 +1,4 @@
+import { timeouts } from "../../base/timeouts.ts";
 import { noTimeout } from "../../consensus/heartbeat.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
@@ -22,11 +23,6 @@ export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "ho
   learners(): Iterable<LearnerLink>;
   quorums(): readonly Quorum[];
 }
-
-/** A successor's acks may take this much longer than those of the quickest follower, ms. */
-const lagMsMax = 400;
-/** An ack is late after this time, ms. One of Zoon's followers has said by then that its disk is sick. */
-const lateAckMs = 1500;
 
 /**
  * What an established leader does with learners that know more than Apache's protocol: beats and hand-overs.
@@ -59,25 +55,26 @@ export class LeaderFollowers {
     );
     if (quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
     const quickestMs = Math.min(...voters.map(({ progress }) => progress.ackMs(turn.nowMs)));
-    return voters.filter(({ progress }) => progress.ackMs(turn.nowMs) <= quickestMs + lagMsMax).map((
-      learner,
-    ) => ({
-      id: learner.progress.serverId,
-      isPreferred: learner.has(LearnerFeature.isPreferred),
-      isSick: learner.isSick,
-      sinceMs: learner.upToDateMs,
-      heardMs: learner.progress.heardMs,
-    })).filter(({ id }) => mayLead(id)).sort((one, other) =>
-      Number(one.isSick) - Number(other.isSick) || Number(other.isPreferred) - Number(one.isPreferred) ||
-      role.ackedBy(other.id) - role.ackedBy(one.id)
-    );
+    return voters.filter(({ progress }) => progress.ackMs(turn.nowMs) <= quickestMs + timeouts.handOver.lagMs)
+      .map((
+        learner,
+      ) => ({
+        id: learner.progress.serverId,
+        isPreferred: learner.has(LearnerFeature.isPreferred),
+        isSick: learner.isSick,
+        sinceMs: learner.upToDateMs,
+        heardMs: learner.progress.heardMs,
+      })).filter(({ id }) => mayLead(id)).sort((one, other) =>
+        Number(one.isSick) - Number(other.isSick) || Number(other.isPreferred) - Number(one.isPreferred) ||
+        role.ackedBy(other.id) - role.ackedBy(one.id)
+      );
   }
 
   /** For how long followers have owed an ack, in ms, if that is long and they do not say why themselves. */
   lateAcks(nowMs: number): Map<ServerId, number> {
     const lags = this.#voters(null).filter(({ isSick }) => !isSick)
       .map(({ progress }) => [progress.serverId, progress.ackLagMs(nowMs)] as const);
-    return new Map(lags.filter(([, ms]) => ms >= lateAckMs));
+    return new Map(lags.filter(([, ms]) => ms >= timeouts.health.lateAckMs));
   }
 
   /** True if the followers that are not sick are a quorum without this leader. */

@@ -1,12 +1,11 @@
 import { limits } from "../../base/limits.ts";
 import type { Clock } from "../../base/clock.ts";
 import { type Listener, ListenError, type Network } from "../../base/network.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { Trace } from "../../base/trace.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { QuorumLink, type QuorumLinkHost } from "../quorum_link.ts";
 
-/** How long a learner may wait for this server to find out that it leads, ms. */
-const earlyLearnerMs = 1000;
 const notLeading = "this server does not lead";
 
 export interface QuorumPortParts {
@@ -100,7 +99,7 @@ export class QuorumPort {
     }
     if (this.#early.size >= limits.earlyLearnersMax) this.#makeRoom();
     this.#early.add(link);
-    this.#parts.clock.setTimer(earlyLearnerMs, () => {
+    this.#parts.clock.setTimer(timeouts.join.earlyLearnerMs, () => {
       if (this.#early.delete(link)) link.close(notLeading);
     });
   }

@@ -1,5 +1,6 @@
 import type { Timer } from "../../base/clock.ts";
 import { ignoringEvents, type Network, type Socket, type SocketEvents } from "../../base/network.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleAddress } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { PeerParts } from "../peer_parts.ts";
@@ -27,11 +28,8 @@ export interface LeaderConnectorOwner {
 
 /** The first attempts follow each other after 10, 20, 30 and 40 ms. */
 const quickAttempts = 4;
-const quickRedialMs = 10;
 /** Attempts in all, unless the leader is running. */
 const attemptsMax = quickAttempts + 5;
-/** How long a running leader may take to open its quorum port, ms. */
-const slowLeaderMs = 3000;
 
 /**
  * Connects a follower or observer to the leader that was elected (Learner.LeaderConnector).
@@ -90,12 +88,12 @@ export class LeaderConnector {
     logger.debug("The leader cannot be reached yet", { server: leader, reason });
     const triedMs = clock.monotonicMs() - this.#beganMs;
     const mayListenSoon = this.#attempts < attemptsMax ||
-      (triedMs < slowLeaderMs && this.#owner.isLeaderRunning());
+      (triedMs < timeouts.join.openPortMs && this.#owner.isLeaderRunning());
     if (triedMs >= limitMs || !mayListenSoon) {
       this.#isDone = true;
       return this.#owner.onFailed(`the leader cannot be reached: ${reason}`);
     }
-    const waitMs = this.#attempts <= quickAttempts ? quickRedialMs * this.#attempts : redialMs;
+    const waitMs = this.#attempts <= quickAttempts ? timeouts.join.redialMs * this.#attempts : redialMs;
     this.#timer = clock.setTimer(waitMs, () => void this.#connect());
   }
 

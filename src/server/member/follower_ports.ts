@@ -9,16 +9,11 @@ import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
 import { hostAndPort } from "../../base/host.ts";
 import type { Network } from "../../base/network.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { Successor } from "../../replication/leader/leader_followers.ts";
 import { firstOpen } from "./port_probes.ts";
-
-/** Time until the next trial of an open port, and of a blocked one, ms. */
-const openAgainMs = 10_000;
-const blockedAgainMs = 1000;
-/** Time for one of the two attempts of a trial, ms. */
-const dialMsMax = 700;
 
 export interface FollowerPortsParts {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -74,12 +69,13 @@ export class FollowerPorts {
       port: quorumPort,
     }));
     // One lost packet, or a standstill of this process, is no firewall.
-    const attempt = () => firstOpen(network, addresses, dialMsMax);
+    const attempt = () => firstOpen(network, addresses, timeouts.report.followerDialMs);
     const isOpen = (await attempt() ?? await attempt()) !== null;
-    port.dueMs = beganMs + (isOpen ? openAgainMs : blockedAgainMs);
+    port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);
     // A follower that was silent during the last attempt may be cut off altogether.
     const isHeard = followers().some(({ id, sinceMs, heardMs }) =>
-      id === server && sinceMs === port.sinceMs && clock.monotonicMs() - heardMs < dialMsMax
+      id === server && sinceMs === port.sinceMs &&
+      clock.monotonicMs() - heardMs < timeouts.report.followerDialMs
     );
     if (isOpen ? port.blocked === undefined : port.blocked !== undefined || !isHeard) return;
     const address = addresses.map(({ host, port }) => hostAndPort(host, port)).join(" or ");

@@ -1,5 +1,6 @@
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleConfig } from "../../config/server_config.ts";
 import type { Advice } from "../../consensus/advice.ts";
 import { demandOf, withholdsData } from "../../consensus/eligibility.ts";
@@ -18,11 +19,6 @@ import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionPort, type ElectionPortWorld } from "../../replication/election/election_port.ts";
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Database } from "../../storage/database.ts";
-
-/** After its start a server waits two ticks for all voters, and at most this long, ms. */
-const startWaitMsMax = 1000;
-/** A leader asks its absent voters this often whether they have gone on without it, ms. */
-const askAbsentMs = 2000;
 
 type Data = Pick<Database, "summary" | "damage" | "tree" | "recallAcceptedEpoch" | "heardOf" | "hearOf">;
 
@@ -77,7 +73,7 @@ export class MemberElection {
     this.#logger = world.log;
     this.#members = members;
     this.#host = host;
-    const startWaitMs = Math.min(startWaitMsMax, 2 * ensemble.tickMs);
+    const startWaitMs = Math.min(timeouts.election.startWaitMs, 2 * ensemble.tickMs);
     this.#voter = new Voter(members.forElection(), { ...ensemble, startWaitMs }, this.#voterHost());
     this.port = new ElectionPort(world, {
       self,
@@ -177,7 +173,7 @@ export class MemberElection {
   /** The leader's epoch is established. */
   setPeerEpoch(epoch: number): void {
     this.#voter.setPeerEpoch(epoch);
-    if (this.state === "LEADING") this.#askAtMs = this.#clock.monotonicMs() + askAbsentMs;
+    if (this.state === "LEADING") this.#askAtMs = this.#clock.monotonicMs() + timeouts.election.announceMs;
   }
 
   /** This server neither leads nor follows any more. */
@@ -207,7 +203,7 @@ export class MemberElection {
   }
 
   #askAbsent(nowMs: number): void {
-    this.#askAtMs = nowMs + askAbsentMs;
+    this.#askAtMs = nowMs + timeouts.election.announceMs;
     const { self, quorums } = this.#members.forElection();
     for (const voter of quorums[0].voters) {
       if (voter !== self && !this.#host.isFollowing(voter)) this.#voter.election.announce(voter);

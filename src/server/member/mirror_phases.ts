@@ -1,5 +1,7 @@
 import type { EnsembleStatus, MirrorStatus } from "../../admin/status_view.ts";
+import { backoffMs } from "../../base/backoff.ts";
 import { hostAndPort } from "../../base/host.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { LeaveCause } from "../../consensus/learner_protocol.ts";
 import { type EnsembleMember, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -8,20 +10,9 @@ import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MirrorRole } from "../../replication/learner/mirror_role.ts";
 import { type Participation, Phases } from "./phases.ts";
 
-/** Wait after no voter led, ms. */
-const nextRoundMs = 500;
-/** Wait between attempts to reach a voter, ms. */
-const redialMs = 20;
 /** Ticks for reaching a voter, and for its answer that it leads. */
 const connectLimitTicks = 1;
 const answerLimitTicks = 2;
-/** A mirror that followed for this long, ms, connects again at once. */
-const successMs = 10_000;
-/**
- * Longest wait after a leader's data could not be taken over, ms: each attempt may cost the leader a
- * snapshot.
- */
-const retryMsMax = 60_000;
 
 /**
  * Keeps a mirror connected to the leader of the ensemble that it copies:
@@ -111,7 +102,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
       // A leader refuses learners with a newer configuration than its own.
       configVersion: 0,
       connectLimitTicks,
-      redialMs,
+      redialMs: timeouts.mirror.redialMs,
     });
     this.participation = { peer };
     peer.start();
@@ -198,13 +189,13 @@ export class MirrorPhases extends Phases<FollowerPeer> {
   #waitAfterLeader(): number {
     const followedMs = this.core.world.clock.monotonicMs() - this.#followingSinceMs;
     this.#followingSinceMs = Infinity;
-    this.#failures = followedMs >= successMs ? 0 : this.#failures + 1;
-    return this.#failures === 0 ? 0 : Math.min(retryMsMax, 500 * 2 ** this.#failures);
+    this.#failures = followedMs >= timeouts.mirror.successMs ? 0 : this.#failures + 1;
+    return this.#failures === 0 ? 0 : backoffMs(timeouts.mirror.retry, this.#failures - 1);
   }
 
   #waitAfterRefusal(): number {
     this.#refusals++;
-    return this.#refusals % votersOf(this.members.committed).length === 0 ? nextRoundMs : 0;
+    return this.#refusals % votersOf(this.members.committed).length === 0 ? timeouts.mirror.nextRoundMs : 0;
   }
 
   /** Leaves a leader that is silent for too long. */

@@ -5,12 +5,9 @@
 import type { Clock } from "../../base/clock.ts";
 import { hostAndPort, isLoopback } from "../../base/host.ts";
 import { ignoringEvents, type Network } from "../../base/network.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import { type EnsembleMember, isWildcard } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-
-/** Time for a connection, and between two trials of a server, ms. */
-const dialMsMax = 1000;
-const againMs = 3000;
 
 export interface PortProbesParts {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -44,7 +41,7 @@ export class PortProbes {
     const nowMs = this.#parts.clock.monotonicMs();
     const trial = this.#trials.get(server) ?? { beganMs: -Infinity };
     this.#trials.set(server, trial);
-    if (nowMs - trial.beganMs >= againMs) {
+    if (nowMs - trial.beganMs >= timeouts.report.silentVoterMs) {
       trial.beganMs = nowMs;
       void this.#try(server).then((address) => {
         trial.address = address;
@@ -72,7 +69,7 @@ export class PortProbes {
       const port = (client ?? secureClient)?.port ?? (isHere ? undefined : clientPort);
       return [{ host, port: quorumPort }, ...port ? [{ host, port }] : []];
     });
-    return firstOpen(network, ports, dialMsMax);
+    return firstOpen(network, ports, timeouts.report.voterDialMs);
   }
 }
 

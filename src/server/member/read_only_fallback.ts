@@ -1,11 +1,7 @@
 import type { Timer } from "../../base/clock.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import { ReadOnlyRole } from "../../serving/read_only_role.ts";
 import type { ServerCore } from "../server_core.ts";
-
-/**
- * The server becomes read-only if an election takes longer than this and than one tick, ms (QuorumPeer.run).
- */
-const readOnlyAfterMs = 2000;
 
 /**
  * Serves reads if the server finds no leader for a while, for example in a network partition
@@ -22,7 +18,9 @@ export class ReadOnlyFallback {
   /** An election begins. */
   onLooking(): void {
     const { config: { readOnlyMode, tickMs }, world: { clock } } = this.#core;
-    if (readOnlyMode) this.#timer = clock.setTimer(Math.max(readOnlyAfterMs, tickMs), () => this.#serve());
+    if (readOnlyMode) {
+      this.#timer = clock.setTimer(Math.max(timeouts.readOnlyAfterMs, tickMs), () => this.#serve());
+    }
   }
 
   #serve(): void {

@@ -2,8 +2,8 @@ import { sicknessRemedy } from "../../admin/sickness_text.ts";
 import type { HealedStatus, WaitingStatus } from "../../admin/status_view.ts";
 import { isDiskFull } from "../../base/disk.ts";
 import { hostAndPort } from "../../base/host.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { Advice, Step } from "../../consensus/advice.ts";
-import { newEnsembleWaitMs } from "../../consensus/eligibility.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
@@ -13,10 +13,6 @@ import { movedName } from "../../storage/recovery/moved_files.ts";
 import { PortProbes, type PortProbesParts } from "./port_probes.ts";
 import type { ServerCore } from "../server_core.ts";
 
-/** A server says why it serves nobody after this time, ms. Most elections end sooner. */
-const tellAfterMs = 1000;
-/** An elected server that takes longer to be reached may have a blocked port, ms. */
-const reachedMsMax = 500;
 /** Bound of the lines about one wait. */
 const reportedMax = 16;
 
@@ -61,7 +57,7 @@ export class Waiting {
   /** Undefined if this server serves, or has not waited for long. */
   get status(): WaitingStatus | undefined {
     const { database, world: { clock } } = this.#core;
-    if (clock.monotonicMs() - this.#sinceMs < tellAfterMs) return undefined;
+    if (clock.monotonicMs() - this.#sinceMs < timeouts.report.waitingMs) return undefined;
     const data = database.summary;
     const { about, next, ifLost, cause: advised } = this.#advise();
     // A new ensemble with all of its voters waits for nobody.
@@ -176,7 +172,9 @@ export class Waiting {
     switch (action) {
       case "wait": {
         const leader = this.#unreached();
-        if (leader === undefined || world.clock.monotonicMs() - this.#electedMs < reachedMsMax) return "wait";
+        if (
+          leader === undefined || world.clock.monotonicMs() - this.#electedMs < timeouts.report.unreachedMs
+        ) return "wait";
         const ports = leader.addresses.map(({ host, quorumPort }) => hostAndPort(host, quorumPort));
         return `check that the others reach ${
           ports.join(" or ")
@@ -215,7 +213,7 @@ const reasons: Readonly<Record<Advice["cause"], (servers: string) => string>> = 
   "missing servers": (servers) => `it waits for ${servers}`,
   "new ensemble": (servers) =>
     `all servers here are empty. They wait ${
-      newEnsembleWaitMs / 1000
+      timeouts.election.bootstrapMs / 1000
     } s for ${servers}, and then begin a new ensemble`,
   "lost data": () =>
     "all voters are there, and none has whole data with all txns that may have been committed",

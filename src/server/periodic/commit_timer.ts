@@ -1,7 +1,5 @@
+import { timeouts } from "../../base/timeouts.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-
-/** Less than the 1 s of a slow fsync, because a sample may begin and end one check late. */
-const slowMs = 800;
 
 /**
  * Tells whether the disks of a quorum are slow, by the time from proposal to apply. It times one txn at a
@@ -14,7 +12,7 @@ export class CommitTimer {
 
   /** True from a slow commit until the next quick one. */
   get isSlow(): boolean {
-    return Math.max(this.#lastMs, this.#timed?.ms ?? 0) >= slowMs;
+    return Math.max(this.#lastMs, this.#timed?.ms ?? 0) >= timeouts.health.slowCommitMs;
   }
 
   /** The process has run for `ms` since the last call. */

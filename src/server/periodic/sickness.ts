@@ -7,17 +7,12 @@
  */
 import { sicknessRemedy } from "../../admin/sickness_text.ts";
 import type { SicknessStatus } from "../../admin/status_view.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import type { Database } from "../../storage/database.ts";
 import type { FsyncTimer } from "../../storage/fsync_timer.ts";
 import { CommitTimer } from "./commit_timer.ts";
 import type { ServerEnvironment } from "../environment.ts";
 import type { PeriodicTask } from "./periodic_tasks.ts";
-
-const checkMs = 100;
-/** How long a standstill or an unreached port counts, ms. */
-const rememberedMs = 30_000;
-/** The shortest standstill that counts, ms, unless `silentLeaderMs` allows a longer one. */
-const standstillMsMin = 500;
 
 type Cause = SicknessStatus["cause"];
 
@@ -63,7 +58,7 @@ export class Sickness {
   tasks(): PeriodicTask[] {
     this.#cpuMs = this.#parts.world.process.cpuSeconds() * 1000;
     return [
-      { everyMs: checkMs, run: (nowMs, lateMs) => this.#check(nowMs, lateMs) },
+      { everyMs: timeouts.health.checkMs, run: (nowMs, lateMs) => this.#check(nowMs, lateMs) },
       { everyMs: 1000, run: () => this.#parts.fsyncs.probe() },
     ];
   }
@@ -82,15 +77,17 @@ export class Sickness {
 
   #check(nowMs: number, lateMs: number): void {
     const { fsyncs, database: { log, tree }, world, silentLeaderMs } = this.#parts;
-    fsyncs.onTime(checkMs);
-    this.#commits.onTime(checkMs, log.lastZxid, tree.lastProcessedZxid);
+    fsyncs.onTime(timeouts.health.checkMs);
+    this.#commits.onTime(timeouts.health.checkMs, log.lastZxid, tree.lastProcessedZxid);
     const cpuMs = world.process.cpuSeconds() * 1000;
     // Long work is no sickness: any other server would need as long for it.
-    if (lateMs - (cpuMs - this.#cpuMs) >= Math.max(standstillMsMin, silentLeaderMs)) {
+    if (lateMs - (cpuMs - this.#cpuMs) >= Math.max(timeouts.silentLeaderMs, silentLeaderMs)) {
       this.#past.set("standstill", { reason: `the process stood still for ${seconds(lateMs)}`, atMs: nowMs });
     }
     this.#cpuMs = cpuMs;
-    for (const [cause, { atMs }] of this.#past) if (nowMs - atMs > rememberedMs) this.#past.delete(cause);
+    for (const [cause, { atMs }] of this.#past) {
+      if (nowMs - atMs > timeouts.health.reportedMs) this.#past.delete(cause);
+    }
     this.#logChange();
     this.onChecked();
   }

@@ -1,0 +1,159 @@
+/**
+ * The fixed durations of failure detection and failover, in ms. `tickTime`, `initLimit` and `syncLimit` come
+ * from zoo.cfg. None of these decides what is committed, or how long a session lasts.
+ */
+import { assert } from "./assert.ts";
+
+export const timeouts = {
+  /** Default of the key: followers leave a leader that sends no heartbeat for this long. */
+  silentLeaderMs: 500,
+  /** Default of the key: a server without a leader keeps its clients for this long. */
+  holdClientsMs: 2000,
+
+  health: {
+    /** Interval at which a server checks its own health. */
+    checkMs: 100,
+    /** A disk is sick if one call takes this long. */
+    slowDiskMs: 1000,
+    /** The disks of a quorum are slow if a commit takes this long. */
+    slowCommitMs: 800,
+    /** The leader reports a follower that has owed an ack for this long, and has not said why. */
+    lateAckMs: 1500,
+    /** How long a server reports a pause, or that it was unreachable. */
+    reportedMs: 30_000,
+    /** Work up to this time fits between two heartbeats. Longer work suspends the heartbeat timeout. */
+    shortWorkMs: 100,
+    /** How long unexpected work lengthens the heartbeat timeout. */
+    workRememberedMs: 120_000,
+  },
+
+  election: {
+    /** Once a quorum agrees: the wait for a connected voter (FastLeaderElection.finalizeWait). */
+    finalizeMs: 200,
+    /** The same for a voter that is being dialled for the first time. */
+    firstDialMs: 50,
+    /** A reply is not repeated within this time, so that two servers do not answer each other for ever. */
+    sameReplyMs: 20,
+    /** A server without a vote learns of a leader only by asking, so it asks at least this often. */
+    askMs: 1000,
+    /** After this time without a leader, a server assumes that the others need its vote. */
+    neededAfterMs: 1000,
+    /** After its start a server waits two ticks for all voters, and at most this long. */
+    startWaitMs: 1000,
+    /** A quorum of empty servers waits this long for the other voters. */
+    bootstrapMs: 5000,
+    /** An ineligible server waits this long to hear more voters. */
+    graceMs: 500,
+    /** It becomes a candidate after this time, even though the others could elect a leader. */
+    ineligibleMs: 5000,
+    /** Interval at which a leader sends its vote to voters that do not follow it. */
+    announceMs: 2000,
+    /** How long a server remembers that others serve without it. It asks them each minute. */
+    rememberedMs: 120_000,
+  },
+
+  electionPort: {
+    /** Interval between two dials of a voter. */
+    redial: { firstMs: 10, maxMs: 1000 },
+    /**
+     * A server that is silent for this long during an election is dialled again. After a partition, TCP may
+     * take minutes to retry on the old connection.
+     */
+    silence: { firstMs: 1000, maxMs: 16_000 },
+    /** The wait for a server with a higher id to connect back. A second handshake would interrupt it. */
+    connectBackMs: 1000,
+    /** A handshake that arrives this soon after a new connection has crossed it, and asks for no other. */
+    crossingMs: 500,
+    /** A connection that ends this soon, and without a message, counts as refused. */
+    refusedMs: 500,
+  },
+
+  join: {
+    /** How long a server keeps the connection of a learner before it knows that it leads. */
+    earlyLearnerMs: 1000,
+    /** The first dials of the leader follow each other after 1, 2, 3 and 4 times this. */
+    redialMs: 10,
+    /** How long a running leader may refuse connections. Apache's opens its quorum port late. */
+    openPortMs: 3000,
+  },
+
+  retry: {
+    /** A role that served for this long was a success. A rolling restart can end one within 1 s. */
+    successMs: 250,
+    /** Delay of the next election, from the third failed role in a row on. */
+    role: { firstMs: 40, maxMs: 1000 },
+    /** The same after a disk error. It doubles only while the leader's snapshot does not fit. */
+    disk: { firstMs: 1000, maxMs: 30_000 },
+  },
+
+  handOver: {
+    /** A successor's acks may take this much longer than those of the quickest follower. */
+    lagMs: 400,
+    /** How long a slow ack counts against a follower. */
+    lagRememberedMs: 5000,
+  },
+
+  mirror: {
+    /** Wait between two dials of a voter, and after no voter was the leader. */
+    redialMs: 20,
+    nextRoundMs: 500,
+    /** A mirror that followed for this long reconnects at once. */
+    successMs: 10_000,
+    /** Otherwise it waits, as each attempt may cost the leader a snapshot. */
+    retry: { firstMs: 1000, maxMs: 60_000 },
+  },
+
+  /** These decide only what a server tells an operator. */
+  report: {
+    /** A server says why it serves nobody after this time. */
+    waitingMs: 1000,
+    /** An election is stuck if no vote has changed for this long. */
+    stuckMs: 1000,
+    /** An elected server that is not reached in this time may have a blocked port. */
+    unreachedMs: 500,
+    /** Intervals between probes of a follower's open port, of a blocked one, and of a silent voter. */
+    openPortMs: 10_000,
+    blockedPortMs: 1000,
+    silentVoterMs: 3000,
+    /** Limits for a dial of a follower's port, which gets two, and of a silent voter's. */
+    followerDialMs: 700,
+    voterDialMs: 1000,
+  },
+
+  /** With `readonlymode.enabled`: reads are served after this time without a leader, or after one tick. */
+  readOnlyAfterMs: 2000,
+};
+
+const { silentLeaderMs, holdClientsMs, health, election, report } = timeouts;
+
+function assertOrder(reason: string, ...durations: number[]): void {
+  assert(durations.every((ms, at) => at === 0 || durations[at - 1] <= ms), reason);
+}
+
+assertOrder("short work does not cost a heartbeat timeout", 2 * health.shortWorkMs, silentLeaderMs);
+assertOrder("clients are held through a failover", silentLeaderMs + election.finalizeMs, holdClientsMs);
+assertOrder(
+  "a server knows that all disks are slow before it blames its own, and says so before its leader does",
+  health.slowCommitMs + 2 * health.checkMs,
+  health.slowDiskMs,
+  health.lateAckMs - 2 * health.checkMs,
+);
+assertOrder(
+  "an election waits longer for each less likely source of a leader",
+  election.firstDialMs,
+  election.finalizeMs,
+  election.graceMs,
+  election.neededAfterMs,
+  election.ineligibleMs,
+);
+assertOrder(
+  "a new ensemble waits for servers that start with it",
+  election.startWaitMs,
+  election.bootstrapMs,
+);
+assertOrder(
+  "an ordinary election is not reported",
+  election.finalizeMs,
+  report.unreachedMs,
+  report.waitingMs,
+);
