@@ -1,30 +1,40 @@
 #!/usr/bin/env bun
 /**
- * `npm run bench:sick`: what clients notice of a sick server, beside Apache. It makes a table of the guide.
+ * `npm run bench:sick`: what clients notice of a sick server, compared with Apache. For the guide.
  */
 import { Option } from "@commander-js/extra-typings";
 import { markdownTable } from "../cli/bench/report/formats.ts";
+import { alike, createEnsemble, sampleCfg, startLedByLast } from "../test/kit/ensemble.ts";
 import { othersThan } from "../test/kit/leader_faults.ts";
 import { benchCommand, runBench } from "./command.ts";
 import type { Rig } from "./rig.ts";
-import { type Side, startEnsemble } from "./servers.ts";
+import type { Side } from "./servers.ts";
 import { Clients } from "./sick/clients.ts";
-import { type Failure, failures } from "./sick/failures.ts";
-import { enterOwnNetwork } from "./sick/machine.ts";
+import { failures } from "./sick/failures.ts";
+import { enterOwnNamespaces, hostNameOf, preload } from "./sick/machine.ts";
+import type { Failure } from "./sick/scene.ts";
 
 /** Plays a failure on a new ensemble. @returns Its cell. */
 async function cellOf(rig: Rig, side: Side, failure: Failure, showsLogs: boolean): Promise<string> {
   if (side === "apache" && failure.isZoonOnly) return "–";
-  await using started = await startEnsemble(rig, side, { cfg: failure.cfg });
-  const { ensemble } = started;
-  let leader = await ensemble.settled();
-  if (failure.isLedByAnother && leader.id === 3) {
+  using cleanup = new DisposableStack();
+  await using ensemble = await createEnsemble(alike(side === "zoon" ? side : "apache-3.8"), {
+    ...{ dir: rig.directory(side), binary: rig.binary, heapMb: 1000, base: sampleCfg(), cfg: failure.cfg },
+    onDeath: (what) => rig.say(`${side}: ${what}`),
+  });
+  for (const member of ensemble.members) {
+    const { id, ports: { quorum, election } } = member;
+    ensemble.configure({ [`server.${id}`]: `${hostNameOf(member)}:${quorum}:${election}` });
+  }
+  failure.prepare?.(ensemble, cleanup);
+  let leader = await (failure.leader === "server 3" ? startLedByLast(ensemble) : ensemble.start());
+  if (failure.leader === "not server 3" && leader.id === 3) {
     await leader.kill();
     await ensemble.settled();
     leader = await ensemble.start();
   }
   using clients = new Clients();
-  for (const member of ensemble.members) await clients.add([member]);
+  for (const member of ensemble.members) await clients.add([member], failure.sessionMs);
   await Bun.sleep(1500);
   clients.beginRecord();
   const cell = await failure.play({ ensemble, leader, follower: othersThan(ensemble, leader)[0], clients });
@@ -33,15 +43,17 @@ async function cellOf(rig: Rig, side: Side, failure: Failure, showsLogs: boolean
 }
 
 const about =
-  "Slows disks, blocks ports and freezes servers of an ensemble of three, and says what clients notice. " +
-  "It needs Linux with strace and nftables, and runs in a network namespace of its own.";
+  "Slows disks and name lookups, blocks ports and freezes servers of an ensemble of three, and says what clients notice. " +
+  "It needs Linux with nftables and a C compiler, and runs in namespaces of its own. " +
+  "The parts fsfreeze-* and hanging-device mount image files, which needs root.";
 const options = benchCommand("bench:sick", about, Object.keys(failures))
   .addOption(
     new Option("--side <name>", "only this product").choices(["zoon", "apache"] as const).conflicts("write"),
   )
   .option("--logs", "print the servers' logs after each failure").parse().opts();
-enterOwnNetwork();
+enterOwnNamespaces();
 await runBench("bench:sick", options, async (rig) => {
+  preload(rig.directory("preload"));
   const sides = options.side === undefined ? ["zoon", "apache"] as const : [options.side];
   const rows: string[][] = [];
   for (const [name, failure] of Object.entries(failures).filter(([name]) => rig.wants(name))) {

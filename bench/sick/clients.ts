@@ -23,6 +23,7 @@ class Client {
   readonly isWriter: boolean;
   readonly calls: Call[] = [];
   wasDisconnected = false;
+  hasExpired = false;
   isResting = false;
   readonly #timeoutMs: number;
   #session: WireSession;
@@ -74,7 +75,7 @@ class Client {
       const session = await atMost(this.#timeoutMs / this.servers.length, opening);
       if (session === undefined) continue;
       if (session.answer.timeoutMs > 0) return void (this.#session = session);
-      // The session has expired.
+      this.hasExpired = true;
       ticket = {};
     }
   }
@@ -102,11 +103,13 @@ export interface Noticed {
   readonly longestWaitMs: number;
   /** True if that wait had not ended. */
   readonly isStillWaiting: boolean;
+  readonly longestReadMs: number;
   readonly medianWriteMs: number;
   /** For how long a write had been acknowledged that a later read did not show. */
   readonly oldestReadMs: number;
   readonly clients: number;
   readonly disconnected: number;
+  readonly expired: number;
 }
 
 /** A writer and a reader for each list of servers. */
@@ -126,6 +129,13 @@ export class Clients implements Disposable {
   /** Forgets the requests so far. */
   beginRecord(): void {
     this.#sinceMs = performance.now();
+  }
+
+  /** The number of leaders that have served clients since {@link beginRecord}, apart from the first one. */
+  get newEpochs(): number {
+    const calls = this.#clients.flatMap(({ calls }) => calls).filter(({ zxid }) => zxid !== undefined);
+    const epochsOf = (some: Call[]) => new Set(some.map(({ zxid }) => zxid! >> 32n)).size;
+    return epochsOf(calls) - epochsOf(calls.filter(({ toMs }) => toMs! <= this.#sinceMs));
   }
 
   /** Sends no request while `work` runs. */
@@ -148,13 +158,16 @@ export class Clients implements Disposable {
       .filter(({ toMs }) => toMs !== undefined).sort((one, other) => one.toMs! - other.toMs!);
     const ageOf = ({ fromMs, zxid }: Call) =>
       zxid === undefined ? 0 : fromMs - (acknowledged.find((write) => write.zxid! > zxid)?.toMs ?? fromMs);
+    const reads = callsOf(clients.filter(({ isWriter }) => !isWriter));
     return {
       longestWaitMs: waitOf(longest),
       isStillWaiting: longest.toMs === undefined,
       medianWriteMs: medianOf(callsOf(clients.filter(({ isWriter }) => isWriter)).map(waitOf)),
-      oldestReadMs: Math.max(0, ...callsOf(clients.filter(({ isWriter }) => !isWriter)).map(ageOf)),
+      longestReadMs: Math.max(0, ...reads.map(waitOf)),
+      oldestReadMs: Math.max(0, ...reads.map(ageOf)),
       clients: clients.length,
       disconnected: clients.filter(({ wasDisconnected }) => wasDisconnected).length,
+      expired: clients.filter(({ hasExpired }) => hasExpired).length,
     };
   }
 
