@@ -66,6 +66,10 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
     ],
     emulate353TTLNodes: ["`false`", "read TTLs as ZooKeeper 3.5.3 wrote them"],
     enforceQuota: ["`false`", "refuse writes over a hard quota"],
+    maxMemoryBytes: [
+      "the memory of the container or machine",
+      "the [memory](limits.md#memory) that the server divides among its tree and queues. Only Zoon has this key",
+    ],
     maxTreeBytes: [
       "derived from the memory",
       "the leader refuses writes that make [the tree larger](limits.md#size-of-the-tree) than this. Only Zoon has this key",

@@ -1,9 +1,9 @@
 import { statSync } from "node:fs";
+import { memoryShares } from "../../src/base/memory_budget.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { memoryLimit } from "../../src/io/process/memory_limit.ts";
 import { JuteWriter } from "../../src/jute/writer.ts";
-import { defaultTreeBytesMax } from "../../src/server/tree_size.ts";
 import { listDated } from "../../src/storage/file_names.ts";
 import { hasTxns, misplacedData } from "../../src/storage/recovery/nearby_data.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
@@ -75,7 +75,7 @@ function checkLimits(
   const search = new SubtreeSearch(store);
   let largestSubtree: Subtree | undefined;
   while (largestSubtree === undefined) largestSubtree = search.step();
-  const bytesMax = config.tree.bytesMax ?? defaultTreeBytesMax(memoryLimit());
+  const bytesMax = config.tree.bytesMax ?? memoryShares(memoryLimit(config.memoryBytesMax)).tree;
   const treeSize = { bytes, bytesMax, refusedWrites: 0, largestSubtree };
   const findings = limitFindings([{ server: config.storage.dataDir, highestCounter, treeSize }]);
   for (const { severity, seen, advice, where } of findings) add(severity, seen, advice, where);

@@ -18,6 +18,7 @@ const decayEveryMs = 10;
  * is sent.
  */
 export class AckWindow {
+  readonly #bytesMax: number;
   #inFlight = 0;
   /** Acknowledged bytes, fading exponentially with the time constant `2 * (queuedMs + latency)`. */
   #recent = 0;
@@ -27,6 +28,10 @@ export class AckWindow {
   /** When such a message was sent; -1 if none is in flight. */
   #probeMs = -1;
 
+  constructor(bytesMax = Infinity) {
+    this.#bytesMax = bytesMax;
+  }
+
   /** Bytes sent and not acknowledged. */
   get inFlight(): number {
     return this.#inFlight;
@@ -34,7 +39,7 @@ export class AckWindow {
 
   /** Bytes that may be in flight. */
   get limit(): number {
-    return Math.max(windowBytesMin, this.#recent / 2);
+    return Math.max(windowBytesMin, Math.min(this.#recent / 2, this.#bytesMax));
   }
 
   onSent(bytes: number, nowMs: number): void {

@@ -1,6 +1,6 @@
 /**
  * Limits, and what happens when each is exceeded. Those with `jute.…` are defaults of settings; the others
- * are fixed.
+ * are fixed. Limits that depend on the server's memory are in memory_budget.ts.
  */
 export const limits = {
   /**
@@ -20,21 +20,10 @@ export const limits = {
    * Bytes of a multiRead from ClickHouse, which may exceed `jute.maxbuffer`. A longer one gets BADARGUMENTS.
    */
   longReadBytesMax: 64 * 1024 * 1024,
-  /**
-   * Bytes of such requests and their replies, of all clients together. A read that needs more gets
-   * BADARGUMENTS.
-   */
-  allLongReadsBytesMax: 1024 * 1024 * 1024,
   /** Bytes of a reply that Apache's clients accept, unless their `jute.maxbuffer` is larger. */
   apacheReplyBytesMax: 0xfffff,
   /** Bytes that wait for a slow client. With more, the server does not read its requests. */
   outboundBytesPause: 4 * 1024 * 1024,
-  /** Bytes that wait for all slow clients together. With more, the server reads from none of them. */
-  allOutboundBytesPause: 64 * 1024 * 1024,
-  /** Bytes that wait for all slow clients together. With more, the client with the most is disconnected. */
-  allOutboundBytesMax: 256 * 1024 * 1024,
-  /** Bytes of unused reply buffers that are kept for later replies. */
-  outBuffersFreeBytesMax: 16 * 1024 * 1024,
   /** Bytes that wait for a slow client. With more, it is disconnected. The longest reply must fit. */
   outboundBytesMax: 64 * 1024 * 1024,
   /** Requests of a connection that wait for an earlier write. With more, the server does not read from it. */
@@ -56,24 +45,8 @@ export const limits = {
   removedZnodesMax: 1_000,
   /** Znodes of a tree. With more, writes that make it grow are refused: the store holds 2^26. */
   znodesMax: 66_000_000,
-  /**
-   * Bytes of applied txns that wait for a member's own disk. With more, it lets its clients go until the disk
-   * has them.
-   */
-  logWaitingBytesMax: 128 * 1024 * 1024,
-  /** Bytes that wait for a slow learner or leader. With more, the connection is closed. */
-  learnerOutboundBytesMax: 256 * 1024 * 1024,
   /** Bytes of a packet from a learner that is not up to date yet. A larger one closes the connection. */
   learnerGreetingBytesMax: 4096,
-  /**
-   * Bytes of missing txns that are sent to a learner. One that lacks more gets a snapshot, which needs less
-   * memory.
-   */
-  learnerDiffBytesMax: 64 * 1024 * 1024,
-  /**
-   * Bytes that wait for all learners that are not members. With more, the one with the most is disconnected.
-   */
-  nonMemberOutboundBytesMax: 64 * 1024 * 1024,
   /**
    * Bytes of undecided requests from learners that are not members, plus 512 for each request. With more, the
    * server does not read from them until half of that is decided.
@@ -96,11 +69,6 @@ export const limits = {
    */
   authIdBytesMax: 0xfffff,
   authIdsMax: 4096,
-  /**
-   * Bytes of committed txns that stay in memory for learners that lack them. Older txns are read from the
-   * disk.
-   */
-  committedLogBytesMax: 32 * 1024 * 1024,
   /** Bytes of a notification between servers. A larger one closes the connection (QuorumCnxManager). */
   electionMessageBytesMax: 512 * 1024,
   /** The same for a server that is not a member, such as one that is about to join. */

@@ -97,6 +97,7 @@ export const knownKeys = {
   holdClientsMs: whole({ min: 0, unit: ms }),
   preferredLeaders: serverIds,
   silentLeaderMs: whole({ min: 0, unit: ms }),
+  maxMemoryBytes: size,
   maxTreeBytes: size,
   // ----
   "4lw.commands.whitelist": text,

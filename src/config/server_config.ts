@@ -105,6 +105,8 @@ export function buildServerConfig(parts: ConfigParts) {
       /** This many txns start an fsync at once. */
       batchTxnsMax: values.maxBatchSize ?? 1000,
     },
+    /** Memory for all processes of this server. Undefined or 0: all of the container or machine. */
+    memoryBytesMax: values.maxMemoryBytes,
     limits: buildLimits(parts),
     auth,
     tree: buildTree(parts, ensemble !== undefined),

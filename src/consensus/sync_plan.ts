@@ -1,4 +1,3 @@
-import { limits } from "../base/limits.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import { PacketType, writeEntryPacket, writePacket } from "../protocol/quorum_packet.ts";
 import { counterOf, epochOf, type Zxid } from "../protocol/zxid.ts";
@@ -52,8 +51,9 @@ export interface SyncState {
  * - Counter 0 marks the start of an epoch and is no txn. A learner there has nothing to cut, and none is cut
  *   back to there.
  * - A log has a hole where its server was sent a snapshot. Txns from before a hole are not sent.
+ * - A learner that lacks more than `bytesMax` gets a snapshot.
  */
-export function planSync(state: SyncState, queue: JuteWriter): SyncPlan {
+export function planSync(state: SyncState, queue: JuteWriter, bytesMax = Infinity): SyncPlan {
   const { learnerZxid, lastCommitted, committedLog } = state;
   const isNewEpoch = counterOf(learnerZxid) === 0;
   const count = committedLog.firstAfter(lastCommitted);
@@ -64,7 +64,7 @@ export function planSync(state: SyncState, queue: JuteWriter): SyncPlan {
     return { how: "TRUNC", zxid: max, queuedUpTo: max };
   }
   const start = queue.length;
-  const walk = new Walk(learnerZxid, max, queue);
+  const walk = new Walk(learnerZxid, max, queue, bytesMax);
   if (learnerZxid >= 0 && learnerZxid === committedLog.base) walk.onBase(learnerZxid);
   if (walk.last < 0 && learnerZxid < min) walkHistory(state, walk, min);
   if (walk.last >= 0 || (learnerZxid >= min && learnerZxid <= max)) walkCommitted(committedLog, count, walk);
@@ -125,15 +125,15 @@ class Walk {
   readonly #learnerZxid: Zxid;
   readonly #max: Zxid;
   readonly #queue: JuteWriter;
-  readonly #start: number;
+  readonly #lengthMax: number;
   #how: "DIFF" | "TRUNC" | null = null;
   #zxid: Zxid = 0;
 
-  constructor(learnerZxid: Zxid, max: Zxid, queue: JuteWriter) {
+  constructor(learnerZxid: Zxid, max: Zxid, queue: JuteWriter, bytesMax: number) {
     this.#learnerZxid = learnerZxid;
     this.#max = max;
     this.#queue = queue;
-    this.#start = queue.length;
+    this.#lengthMax = queue.length + bytesMax;
   }
 
   /** The learner has exactly what precedes the next entry. */
@@ -162,7 +162,7 @@ class Walk {
     }
     writeEntryPacket(this.#queue, PacketType.proposal, zxid, entry.bytes, entry.start, entry.end);
     writePacket(this.#queue, PacketType.commit, zxid, null);
-    if (this.#queue.length - this.#start > limits.learnerDiffBytesMax) this.needsSnapshot = true;
+    if (this.#queue.length > this.#lengthMax) this.needsSnapshot = true;
   }
 
   /** @returns Null if the learner needs a snapshot. */

@@ -46,7 +46,7 @@ export function machine(
     random,
     logger,
     process: processStatus,
-    memoryBytes: memoryLimit(),
+    memoryBytes: memoryLimit(config.memoryBytesMax),
     collectBuffers: bufferCollector(),
     lockHolder: processIdentity,
     makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),

@@ -1,4 +1,5 @@
 import { limits } from "../base/limits.ts";
+import type { MemoryBudget } from "../base/memory_budget.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import type { Trace } from "../base/trace.ts";
 import type { AuthId } from "../protocol/acl.ts";
@@ -31,6 +32,7 @@ export interface QuorumLinkHost {
   readonly fieldBytesMax: number;
   /** The same for servers that do not tell theirs, as Apache's. */
   readonly apacheFieldBytesMax: number;
+  readonly budget: MemoryBudget;
   readonly turn: Pick<EventLoopTurn, "begin" | "onLinkOutput">;
 }
 
@@ -74,7 +76,7 @@ const pieceBytes = 256 * 1024;
  * A connection between leader and learner, for either side. It splits the input into packets, and writes once
  * per event-loop turn.
  *
- * While a tree or many txns are sent, packets wait behind it. Above limits.learnerOutboundBytesMax the
+ * While a tree or many txns are sent, packets wait behind it. Above `linkQueueBytesMax` the
  * connection is closed.
  */
 export class QuorumLink implements SocketEvents, PacketHandler {
@@ -306,7 +308,9 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     if (this.#closed) return;
     if (this.#transfer === null) this.#passOn();
     else if (this.#unsentBytes === 0) this.#sendPiece();
-    if (this.waitingBytes > limits.learnerOutboundBytesMax) this.close("it does not read what it is sent");
+    if (this.waitingBytes > this.#host.budget.linkQueueBytesMax) {
+      this.close("it does not read what it is sent");
+    }
   }
 
   /** Moves the collected packets to the socket, or behind the transfer. */

@@ -1,3 +1,4 @@
+import { type MemoryBudget, memoryBudget } from "../base/memory_budget.ts";
 import { ServerMetrics } from "../metrics/server_metrics.ts";
 import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
 import type { EnsembleStatus } from "../admin/status_view.ts";
@@ -23,7 +24,7 @@ import { ClientPorts } from "./client_ports.ts";
 import { serverTasks } from "./periodic/server_tasks.ts";
 import { Sickness } from "./periodic/sickness.ts";
 import { readStatus } from "./status.ts";
-import { defaultTreeBytesMax, TreeSize } from "./tree_size.ts";
+import { TreeSize } from "./tree_size.ts";
 import { type PeriodicTask, PeriodicTasks } from "./periodic/periodic_tasks.ts";
 import { ClientHub } from "../serving/client_hub.ts";
 import type { ServerEnvironment } from "./environment.ts";
@@ -68,6 +69,7 @@ export class ServerCore {
   readonly disk: Disk;
   readonly metrics = new ServerMetrics();
   readonly tree: DataTree;
+  readonly budget: MemoryBudget;
   readonly treeSize: TreeSize;
   readonly access: Access;
   readonly database: Database;
@@ -98,13 +100,14 @@ export class ServerCore {
       emulate353Ttl: config.tree.emulate353Ttl,
     };
     this.tree = this.makeTree();
-    const treeBytesMax = config.tree.bytesMax ?? defaultTreeBytesMax(world.memoryBytes ?? Infinity);
-    this.treeSize = new TreeSize(this.tree, treeBytesMax || Infinity, this.#refusals);
+    const budget = this.budget = memoryBudget(world.memoryBytes, config);
+    this.treeSize = new TreeSize(this.tree, budget.treeBytesMax, this.#refusals);
     this.access = new Access(authProviders(config, world, this.metrics), config.auth.skipAcl);
     const sessionIdShare = options.sessionIdShare ?? world.workers?.sessionIds;
     this.requestNumbers = new RequestNumbers(options.serverId, sessionIdShare?.index ?? 0, clock.wallMs());
     this.hub = new ClientHub({
       config,
+      budget,
       clock,
       logger,
       tree: this.tree,
@@ -124,7 +127,7 @@ export class ServerCore {
     const fsyncs = new FsyncTimer(disk);
     this.disk = fsyncs.disk;
     this.database = makeDatabase(
-      { config, disk: fsyncs.disk, dirs, tree, logger, clock, random, metrics, trace, packerFor },
+      { config, budget, disk: fsyncs.disk, dirs, tree, logger, clock, random, metrics, trace, packerFor },
       options.databaseUser ?? hub,
     );
     const silentLeaderMs = config.ensemble?.silentLeaderMs ?? 0;

@@ -4,17 +4,6 @@ import type { DataTree } from "../tree/data_tree.ts";
 import { stepZnodes, type Subtree, SubtreeSearch } from "../tree/subtree_search.ts";
 import type { PeriodicTask } from "./periodic/periodic_tasks.ts";
 
-/** Memory of a busy server beside its tree, in bytes: the runtime, recent txns, buffers. */
-const baseBytes = 150 * 2 ** 20;
-
-/**
- * @param memoryBytes Memory for each process of the server.
- * @returns The default of `maxTreeBytes`: about the largest tree that fits.
- */
-export function defaultTreeBytesMax(memoryBytes: number): number {
-  return Math.floor(Math.max(0.95 * (memoryBytes - baseBytes), memoryBytes / 4));
-}
-
 /**
  * The largest subtree is searched again after this time, in ms, or when the tree's size has changed by 5 %.
  */

@@ -17,7 +17,7 @@ const shareBytesMin = 1024;
  * a queue. When the block ends, the first of them sends one write, and the shares are renewed.
  */
 export class BulkWrites {
-  readonly window: AckWindow = new AckWindow();
+  readonly window: AckWindow;
   #isBackedUp = false;
   /**
    * True if the backlog has cleared since the last large write. Then one write passes even if the backlog has
@@ -28,6 +28,10 @@ export class BulkWrites {
   readonly #waiting = new Set<unknown>();
   /** Bytes that clients wrote since the current block began. */
   readonly #shares = new Map<unknown, number>();
+
+  constructor(windowBytesMax: number) {
+    this.window = new AckWindow(windowBytesMax);
+  }
 
   /** The leader says whether a follower is too far behind. */
   onBacklog(isFull: boolean): void {

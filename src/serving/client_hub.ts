@@ -1,6 +1,6 @@
 import type { Access } from "../auth/access.ts";
 import type { DiskError } from "../base/disk.ts";
-import { limits } from "../base/limits.ts";
+import type { MemoryBudget } from "../base/memory_budget.ts";
 import { ignoringEvents, type Socket, type SocketEvents } from "../base/network.ts";
 import { ChunkIntake } from "../jute/frame.ts";
 import { JuteReader } from "../jute/reader.ts";
@@ -65,6 +65,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly access: Access;
   readonly keeperZnodes: KeeperZnodes;
   readonly metrics: ServerMetrics;
+  readonly budget: MemoryBudget;
   readonly frameBytesMax: number;
   readonly fieldBytesMax: number;
   readonly apacheFieldBytesMax: number;
@@ -77,9 +78,9 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly leases: SessionLeases;
   readonly words: WordAnswers;
   readonly audit: AuditLog | null;
-  readonly outBuffers: OutBuffers = new OutBuffers(limits.outBuffersFreeBytesMax);
+  readonly outBuffers: OutBuffers;
   readonly eventFrames: EventFrames = new EventFrames();
-  readonly longReadMemory: LongReadMemory = new LongReadMemory();
+  readonly longReadMemory: LongReadMemory;
   readonly frameReader: JuteReader = new JuteReader();
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
@@ -103,7 +104,10 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.watches = parts.watches;
     this.access = parts.access;
     this.metrics = parts.metrics;
-    const { clock, config } = parts;
+    const { clock, config, budget } = parts;
+    this.budget = budget;
+    this.outBuffers = new OutBuffers(budget.repliesBytesMax / 16);
+    this.longReadMemory = new LongReadMemory(budget.longReadsBytesMax);
     this.frameBytesMax = config.limits.frameBytesMax;
     this.fieldBytesMax = config.limits.fieldBytesMax;
     this.apacheFieldBytesMax = config.limits.apacheFieldBytesMax;

@@ -1,6 +1,7 @@
 import type { Access } from "../auth/access.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
+import type { MemoryBudget } from "../base/memory_budget.ts";
 import type { Trace } from "../base/trace.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
@@ -11,6 +12,7 @@ import type { WatchManager } from "../watch/watch_manager.ts";
 /** What a `ClientHub` and its helpers are made of. */
 export interface ClientHubParts {
   readonly config: ServerConfig;
+  readonly budget: MemoryBudget;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly tree: DataTree;

@@ -147,7 +147,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (code === OpCode.multiRead && body !== null) return this.#onLongRead(xid, body);
     this.#connection.onTooLarge(
       code === OpCode.multiRead
-        ? `a read of ${length} bytes; one may have ${limits.longReadBytesMax}, and all together ${limits.allLongReadsBytesMax}`
+        ? `a read of ${length} bytes; one may have ${limits.longReadBytesMax}, and all together ${this.#host.longReadMemory.bytesMax}`
         : `it has ${length} bytes, and jute.maxbuffer is ${this.#host.frameBytesMax}`,
     );
     // ClickHouse looks for the error of a multi in its results.

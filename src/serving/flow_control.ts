@@ -26,7 +26,7 @@ export interface FlowControlled {
  * each event-loop turn, again for 10 ms, so that new requests of other clients come first.
  */
 export class FlowControl {
-  readonly bulk: BulkWrites = new BulkWrites();
+  readonly bulk: BulkWrites;
   readonly #parts: ClientHubParts;
   /** Requests without a reply in the whole server (`globalOutstandingLimit`). */
   readonly #pendingMax: number;
@@ -49,6 +49,7 @@ export class FlowControl {
    */
   constructor(parts: ClientHubParts, onOutOfMemory: (connection: FlowControlled) => void) {
     this.#parts = parts;
+    this.bulk = new BulkWrites(parts.budget.writeWindowBytesMax);
     this.#pendingMax = parts.config.limits.outstandingRequestsMax;
     this.#onOutOfMemory = onOutOfMemory;
   }
@@ -106,7 +107,7 @@ export class FlowControl {
    */
   isSlow(unsentBytes: number): boolean {
     return unsentBytes > limits.outboundBytesPause ||
-      (unsentBytes > 0 && this.#unsentBytes > limits.allOutboundBytesPause);
+      (unsentBytes > 0 && this.#unsentBytes > this.#parts.budget.repliesBytesMax / 4);
   }
 
   /** A connection's {@link FlowControlled.unsentBytes} has changed. `before` is the old value. */
@@ -115,7 +116,7 @@ export class FlowControl {
     this.#unsentBytes += unsentBytes - before;
     if (unsentBytes === 0) this.#slowReaders.delete(connection);
     else this.#slowReaders.add(connection);
-    if (unsentBytes <= before || this.#unsentBytes <= limits.allOutboundBytesMax) return;
+    if (unsentBytes <= before || this.#unsentBytes <= this.#parts.budget.repliesBytesMax) return;
     let slowest = connection;
     for (const one of this.#slowReaders) if (one.unsentBytes > slowest.unsentBytes) slowest = one;
     this.#onOutOfMemory(slowest);

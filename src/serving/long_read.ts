@@ -34,11 +34,16 @@ const headerBytes = 8;
 
 /** The memory that the long reads of all clients hold. */
 export class LongReadMemory {
+  readonly bytesMax: number;
   bytes = 0;
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax;
+  }
 
   /** @returns False if there is no room. Nothing is taken then. */
   take(bytes: number): boolean {
-    if (this.bytes + bytes > limits.allLongReadsBytesMax) return false;
+    if (this.bytes + bytes > this.bytesMax) return false;
     this.bytes += bytes;
     return true;
   }
@@ -161,7 +166,7 @@ export class LongRead {
 
   #hold(bytes: number): void {
     if (this.#memory.take(bytes)) this.#heldBytes += bytes;
-    else this.#fail(`large reads may use ${limits.allLongReadsBytesMax} bytes together`);
+    else this.#fail(`large reads may use ${this.#memory.bytesMax} bytes together`);
   }
 
   #fail(problem: string): void {

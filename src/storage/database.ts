@@ -1,6 +1,6 @@
 import { assert } from "../base/assert.ts";
 import { DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
-import { limits } from "../base/limits.ts";
+import type { MemoryBudget } from "../base/memory_budget.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
 import { allCommitted, answerOf, givenUp, type HistoryUpTo, upTo } from "../consensus/history.ts";
@@ -56,6 +56,7 @@ export interface LeaderData {
 
 /** What a {@link Database} is made of. */
 export interface DatabaseParts extends ServerLogParts {
+  readonly budget: MemoryBudget;
   readonly tree: DataTree;
   packerFor(compression: Compression): SnapshotPacker | null;
 }
@@ -117,7 +118,7 @@ export class Database {
     });
     // A standalone server has no learners.
     const countMax = config.ensemble === undefined ? 0 : storage.committedTxnsKept;
-    this.committedLog = new CommittedLog(countMax, limits.committedLogBytesMax);
+    this.committedLog = new CommittedLog(countMax, parts.budget.committedLogBytesMax);
     const record = this.#record = new DataRecord(
       parts,
       () => this.#isServing ? Math.min(tree.lastProcessedZxid, this.log.durableZxid) : 0,

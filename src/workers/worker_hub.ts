@@ -12,7 +12,7 @@ import { type ConfigZnode, type RefusedRequest, WorkerPacketType } from "../prot
 import { epochOf, makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { ClientAddress } from "../quorum/membership.ts";
 import { TreeSnapshotCursor } from "../tree/tree_snapshot.ts";
-import { planSync } from "../consensus/sync_plan.ts";
+import { planSync, type SyncState } from "../consensus/sync_plan.ts";
 import { QuorumLink } from "../replication/quorum_link.ts";
 import { LeaderRole } from "../replication/leader/leader_role.ts";
 import { LearnerRole } from "../replication/learner/learner_role.ts";
@@ -220,12 +220,13 @@ export class WorkerHub implements ServerWorkers {
     const { link } = worker;
     const newLeaderZxid = makeZxid(this.#epoch, 0);
     const queue = new JuteWriter(4096);
-    const plan = planSync({
+    const state: SyncState = {
       learnerZxid: workerZxid,
       lastCommitted: tree.lastProcessedZxid,
       committedLog: database.committedLog,
       openHistory: (zxid) => worker.holdsClients ? database.openHistory(zxid, true) : null,
-    }, queue);
+    };
+    const plan = planSync(state, queue, hub.budget.diffBytesMax);
     worker.phase = "syncing";
     if (plan.how === "DIFF") {
       worker.sentUpTo = plan.queuedUpTo;

@@ -1,4 +1,5 @@
 /** A server's database on a disk in memory. */
+import { memoryBudget } from "../../src/base/memory_budget.ts";
 import { ServerMetrics } from "../../src/metrics/server_metrics.ts";
 import type { Clock } from "../../src/base/clock.ts";
 import { DiskError } from "../../src/base/disk.ts";
@@ -84,6 +85,7 @@ export function openDatabase(
   const tree = makeTree();
   const trace: TraceEvent[] = [];
   const database = new Database({
+    budget: memoryBudget(),
     config,
     disk,
     dirs,

@@ -1,5 +1,6 @@
 /** One end of a quorum connection over a socket that does what the test says. */
 import { limits } from "../../src/base/limits.ts";
+import { memoryBudget } from "../../src/base/memory_budget.ts";
 import type { Flushable } from "../../src/serving/event_loop_turn.ts";
 import type { Socket } from "../../src/base/network.ts";
 import type { QuorumPacket } from "../../src/protocol/quorum_packet.ts";
@@ -52,6 +53,7 @@ export class FakeSocket implements Socket {
 export class FakeHub implements QuorumLinkHost {
   readonly fieldBytesMax: number = limits.frameBytesMax + limits.fieldBytesExtra;
   readonly apacheFieldBytesMax: number = this.fieldBytesMax;
+  readonly budget = memoryBudget();
   /** Turns that have begun. */
   turns = 0;
   #dirty: Flushable[] = [];

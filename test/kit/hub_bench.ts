@@ -1,3 +1,4 @@
+import { memoryBudget } from "../../src/base/memory_budget.ts";
 import { FrameClient } from "./frame_client.ts";
 import { makePreparation, makeTree, testAccess } from "./pipeline.ts";
 
@@ -145,6 +146,7 @@ export class HubBench {
     const access = testAccess();
     const { metrics, watches } = this;
     this.hub = new ClientHub({
+      budget: memoryBudget(config.memoryBytesMax, config),
       config,
       clock: this.clock,
       logger: silentLogger,

@@ -20,19 +20,21 @@ export async function startWithWorkers(
 ): Promise<RunningServer> {
   const { path: socketPath, remove } = makePrivateSocket("workers");
   const { version } = world.process;
+  // Each process has the whole tree.
+  const memoryBytes = world.memoryBytes && world.memoryBytes / (count + 1);
+  const workerConfig = { ...config, memoryBytesMax: memoryBytes };
   const processes = new WorkerProcesses({
     command,
     count,
     logger: world.logger,
-    ordersFor: (index) => encodeOrders({ version, index, socketPath, config, logLevel, logFormat }),
+    ordersFor: (index) =>
+      encodeOrders({ version, index, socketPath, config: workerConfig, logLevel, logFormat }),
   });
   const workers = workersBehind({
     listen: (accept) => Promise.resolve(listenPrivately(socketPath, accept)),
     onSilent: (index) => processes.kill(index),
   });
   try {
-    // Each process has the whole tree.
-    const memoryBytes = world.memoryBytes && world.memoryBytes / (count + 1);
     const server = await startServer(config, { ...world, workers, memoryBytes });
     processes.start();
     const stop = server.stop.bind(server);

@@ -131,7 +131,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   onTimer(nowMs: number): void {
     if (this.hasEnded) return;
-    dropSlowNonMembers(this.#learners.values());
+    dropSlowNonMembers(this.#learners.values(), this.#parts.host.budget.linkQueueBytesMax);
     const role = this.role;
     const ownZxid = role === null ? 0 : Math.max(role.lastCommitted, role.ackedBy(this.#parts.self));
     this.#catchDiskErrors(() => this.#protocol.onTimer(nowMs, ownZxid));

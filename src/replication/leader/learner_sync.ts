@@ -1,4 +1,4 @@
-import { planSync } from "../../consensus/sync_plan.ts";
+import { planSync, type SyncState } from "../../consensus/sync_plan.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
@@ -21,14 +21,14 @@ const znodeBytes = 76;
  * @param onProgress Another piece of a snapshot, or of many txns, was sent.
  */
 export function sendMissingHistory(
-  { database, logger, trace, metrics, peer, membership }: LeaderPeerParts,
+  { database, host, logger, trace, metrics, peer, membership }: LeaderPeerParts,
   { link, progress, features }: LearnerLink,
   role: LeaderRole | null,
   newLeaderZxid: Zxid,
   onProgress: () => void,
 ): void {
   const txns = new JuteWriter(16 * 1024);
-  const plan = planSync({
+  const state: SyncState = {
     learnerZxid: progress.zxid,
     lastCommitted: role?.lastCommitted ?? database.tree.lastProcessedZxid,
     committedLog: database.committedLog,
@@ -36,7 +36,8 @@ export function sendMissingHistory(
       peer.announceWork?.(Infinity);
       return database.openHistory(zxid, (features & LearnerFeature.holdsClients) !== 0);
     },
-  }, txns);
+  };
+  const plan = planSync(state, txns, host.budget.diffBytesMax);
   const isSnapshot = plan.how === "SNAP";
   progress.isSentSnapshot = isSnapshot;
   // Apache counts TRUNC among the diffs.

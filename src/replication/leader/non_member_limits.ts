@@ -71,15 +71,15 @@ export class NonMemberLimits {
 }
 
 /**
- * Bounds the memory for what non-members have yet to receive: limits.nonMemberOutboundBytesMax together. Over
- * it, those with the most are disconnected. Members may lag far behind.
+ * Bounds the memory for what non-members have yet to receive: `bytesMax` together. Over
+ * it, those with the most are disconnected.
  */
-export function dropSlowNonMembers(learners: Iterable<LearnerLink>): void {
+export function dropSlowNonMembers(learners: Iterable<LearnerLink>, bytesMax: number): void {
   const slow = [...learners].filter(({ progress, link }) => !progress.isMember && link.waitingBytes > 0);
   let bytes = slow.reduce((sum, { link }) => sum + link.waitingBytes, 0);
   slow.sort((a, b) => b.link.waitingBytes - a.link.waitingBytes);
   for (const { link } of slow) {
-    if (bytes <= limits.nonMemberOutboundBytesMax) return;
+    if (bytes <= bytesMax) return;
     bytes -= link.waitingBytes;
     link.close("it is no member and does not receive what it is sent");
   }

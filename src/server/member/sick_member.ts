@@ -9,7 +9,6 @@
  * - A learner waits 1 s for a winner, and a winner that too few have reached stands back. The time doubles
  *   whenever it runs out, so that a slow network gets its leader, too.
  */
-import { limits } from "../../base/limits.ts";
 import type { IneligibleReason } from "../../consensus/election_input.ts";
 import { LeaderPeer } from "../../replication/leader/leader_peer.ts";
 import type { FollowerPeer } from "../../replication/learner/follower_peer.ts";
@@ -35,9 +34,9 @@ export class SickMember {
   #observesInstead = false;
   #electedMs = 0;
   #wasSickWhenElected = false;
-  readonly #core: Pick<ServerCore, "sickness" | "database">;
+  readonly #core: Pick<ServerCore, "budget" | "sickness" | "database">;
 
-  constructor(core: Pick<ServerCore, "sickness" | "database">) {
+  constructor(core: Pick<ServerCore, "budget" | "sickness" | "database">) {
     this.#core = core;
   }
 
@@ -54,7 +53,7 @@ export class SickMember {
   }
 
   get isOverBound(): boolean {
-    return this.#core.database.log.waitingBytes > limits.logWaitingBytesMax;
+    return this.#core.database.log.waitingBytes > this.#core.budget.logQueueBytesMax;
   }
 
   get #isDiskSick(): boolean {

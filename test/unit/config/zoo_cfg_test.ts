@@ -35,6 +35,7 @@ describe("a zoo.cfg with nothing but a data directory and a port", () => {
   test("has Apache's defaults, but purges, and keeps TTL znodes that exist", () => {
     const { config, notices } = load({ cfg: minimal });
     expect(config).toEqual({
+      memoryBytesMax: undefined,
       configFile: "zoo.cfg",
       serverId: undefined,
       client: { host: "", port: 2181 },

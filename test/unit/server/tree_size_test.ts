@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { cgroupMemoryLimit } from "../../../src/io/process/memory_limit.ts";
-import { defaultTreeBytesMax, TreeSize } from "../../../src/server/tree_size.ts";
+import { TreeSize } from "../../../src/server/tree_size.ts";
 import { stepZnodes } from "../../../src/tree/subtree_search.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
 import { Applier, create, makeTree, remove } from "../../kit/txns.ts";
@@ -43,11 +43,6 @@ test("in a small tree the first refusal names the largest subtree", () => {
   expect(size.status.refusedWrites).toBe(1);
 });
 
-test("the default limit leaves room for the rest of the server", () => {
-  const mebibyte = 2 ** 20;
-  expect([100, 1150].map((memory) => defaultTreeBytesMax(memory * mebibyte) / mebibyte)).toEqual([25, 950]);
-});
-
 test("the memory of a service or container is the lowest limit of its control groups", () => {
   const limitOf = (groups: string, files: Record<string, string>) =>
     cgroupMemoryLimit((path) =>
@@ -56,5 +51,9 @@ test("the memory of a service or container is the lowest limit of its control gr
   expect(limitOf("0::/a/b\n", { "a/memory.max": "500\n", "a/b/memory.max": "max\n" })).toBe(500);
   expect(limitOf("0::/\n", { "memory.max": "600\n" })).toBe(600);
   expect(limitOf("4:memory:/docker/7\n0::/\n", { "memory/memory.limit_in_bytes": "700\n" })).toBe(700);
+  expect(limitOf("0::/\n", { "memory.max": "600\n", "memory.high": "550\n" })).toBe(550);
+  expect(limitOf("4:memory:/\n", { "memory/memory.stat": "rss 1\nhierarchical_memory_limit 800\n" })).toBe(
+    800,
+  );
   expect(limitOf("", {})).toBe(Infinity);
 });

@@ -1,5 +1,4 @@
 import { describe, expect, test } from "bun:test";
-import { limits } from "../../../src/base/limits.ts";
 import type { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { type Acl, Perms } from "../../../src/protocol/acl.ts";
@@ -466,11 +465,11 @@ describe("large requests of ClickHouse", () => {
   test("a client that disconnects, or finds no room, leaves no memory taken", () => {
     const { bench, client } = withZnode(100_000, ["jute.maxbuffer=200000"]);
     const memory = bench.hub.longReadMemory;
-    memory.bytes = limits.allLongReadsBytesMax - 2_000_000;
+    memory.bytes = memory.bytesMax - 2_000_000;
     expect(ask(bench, client, OpCode.multiRead, reads(100, "/a")).error).toBe(ErrorCode.badArguments);
     client.sendRaw(Uint8Array.of(0, 9, 0, 0, 0, 0, 0, 1, 0, 0, 0, OpCode.multiRead, 0));
     client.end();
-    expect(memory.bytes).toBe(limits.allLongReadsBytesMax - 2_000_000);
+    expect(memory.bytes).toBe(memory.bytesMax - 2_000_000);
   });
 
   test("a write of /keeper/max_request_size succeeds; a larger one gets an error, and the session goes on", () => {

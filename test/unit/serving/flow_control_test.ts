@@ -191,13 +191,13 @@ describe("clients that do not take their replies", () => {
     };
     const small = holding(1000);
     expect(small.isPaused).toBe(false);
-    const most = holding(limits.allOutboundBytesPause);
+    const most = holding(bench.hub.budget.repliesBytesMax / 4);
     small.request(2, OpCode.exists, readBody("/"));
     bench.settle();
     expect(small.isPaused).toBe(true);
-    const others = Array.from({ length: 7 }, () => holding(limits.allOutboundBytesPause / 2));
+    const others = Array.from({ length: 7 }, () => holding(bench.hub.budget.repliesBytesMax / 8));
     expect([most, ...others].map((client) => client.destroyed)).toEqual([true, ...others.map(() => false)]);
-    expect(bench.hub.flow.unsentBytes).toBeLessThanOrEqual(limits.allOutboundBytesMax);
+    expect(bench.hub.flow.unsentBytes).toBeLessThanOrEqual(bench.hub.budget.repliesBytesMax);
     for (const client of others) client.events.onClose(null);
     small.unsentBytes = 0;
     small.events.onDrain();

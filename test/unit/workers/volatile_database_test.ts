@@ -1,4 +1,5 @@
 import { expect, test } from "bun:test";
+import { memoryBudget } from "../../../src/base/memory_budget.ts";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 import { silentLogger } from "../../../src/base/log.ts";
 import { seededRandom } from "../../../src/base/random.ts";
@@ -14,6 +15,7 @@ test("a worker's database keeps epochs in memory, knows when it needs a snapshot
   const disk = new MemoryDisk(1);
   const tree = makeTree();
   const database = new VolatileDatabase({
+    budget: memoryBudget(),
     config: load({ cfg: "dataDir=/data" }).config,
     disk,
     dirs,

@@ -1,0 +1,84 @@
+/**
+ * Divides the memory of a server process. A container is killed at its limit, so every bound in bytes comes
+ * from this table, and the shares add up even if all are full at once.
+ *
+ * docs/guide/limits.md shows the table, and `npm run bench:memory` measures the peaks.
+ */
+import { limits } from "./limits.ts";
+
+const mebibyte = 2 ** 20;
+/** With less memory the queues do not shrink further, so the shares may not add up. */
+const memoryBytesMin = 256 * mebibyte;
+
+/** The reserve above `maxTreeBytes`, as a fraction of it: see `TreeLimit`. */
+export const reserveFraction = 1 / 32;
+/** Memory that a tree takes beyond what it counts, as a fraction of that. Empty znodes are the worst case. */
+const wasteFraction = 1 / 2;
+
+/** @returns Bytes for each use of the memory. */
+export function memoryShares(memoryBytes: number) {
+  const scale = Math.max(memoryBytes / memoryBytesMin, 1);
+  const proportional = (mebibytes: number) => Math.floor(mebibytes * mebibyte * scale);
+  // A queue bridges a delay, so it needs to grow less than the data: it doubles with four times the memory.
+  const queue = (mebibytes: number) => Math.floor(mebibytes * mebibyte * Math.min(Math.sqrt(scale), 16));
+  const others = {
+    runtime: 48 * mebibyte,
+    garbage: queue(32),
+    sessions: proportional(8),
+    watches: proportional(16),
+    requests: queue(8),
+    replies: queue(16),
+    longReads: Math.min(proportional(8), 1024 * mebibyte),
+    writes: queue(8),
+    logQueue: queue(8),
+    linkQueue: queue(16),
+    committedLog: queue(2),
+  };
+  const rest = Object.values(others).reduce((left, bytes) => left - bytes, memoryBytes);
+  const fitting = rest / (1 + reserveFraction) / (1 + wasteFraction);
+  const tree = Math.floor(Math.max(fitting, memoryBytes / 8));
+  const reserve = Math.floor(tree * reserveFraction);
+  return { tree, reserve, waste: Math.floor((tree + reserve) * wasteFraction), ...others };
+}
+
+export type MemoryBudget = Readonly<ReturnType<typeof memoryBudget>>;
+
+/** The part of a server's configuration that changes its budget. */
+interface BudgetConfig {
+  readonly limits: { readonly frameBytesMax: number };
+  readonly tree: { readonly bytesMax: number | undefined };
+}
+
+/**
+ * @param memoryBytes Of this process. The default is for simulated machines.
+ * @returns The bounds that keep each use within its share, and what happens above each.
+ */
+export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: BudgetConfig) {
+  const shares = memoryShares(memoryBytes);
+  const treeBytesMax = (config?.tree.bytesMax ?? shares.tree) || Infinity;
+  // A raised `jute.maxbuffer` overrides the budget: a queue that cannot hold a few requests would not work.
+  const fewFrames = Math.min(4 * (config?.limits.frameBytesMax ?? limits.frameBytesMax), 256 * mebibyte);
+  const queue = (bytes: number) => Math.max(bytes, fewFrames);
+  return {
+    memoryBytes,
+    /** `maxTreeBytes`; Infinity for no limit. Above it, the leader refuses writes that make the tree grow. */
+    treeBytesMax,
+    /** Requests and replies of ClickHouse's long multiReads. A read that needs more gets BADARGUMENTS. */
+    longReadsBytesMax: shares.longReads,
+    /** Replies and watch events that clients have not read. Above it, the client with the most is closed. */
+    repliesBytesMax: queue(shares.replies),
+    /**
+     * Writes of this server's clients that are not committed yet. Above it, large writes wait. The leader has
+     * those of all servers, in several copies.
+     */
+    writeWindowBytesMax: shares.writes / 8,
+    /** Applied txns that wait for a member's own disk. Above it, the member leaves until the disk has them. */
+    logQueueBytesMax: queue(shares.logQueue),
+    /** Packets that wait for one other server, or for all non-members. Above it, the link is closed. */
+    linkQueueBytesMax: queue(shares.linkQueue),
+    /** Missing txns that are sent to a learner. One that lacks more gets a snapshot, which is streamed. */
+    diffBytesMax: queue(shares.linkQueue) / 4,
+    /** Committed txns that stay in memory for learners. Older ones are read from the disk. */
+    committedLogBytesMax: shares.committedLog,
+  };
+}
