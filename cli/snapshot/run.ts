@@ -64,7 +64,7 @@ class SnapshotPrinter {
     for (const ref of this.#below(store.root)) this.#printZnode(ref, withData);
     this.#print("----\nSession Details (sid, timeout, ephemeralCount):\n");
     for (const [id, timeoutMs] of sessions) {
-      this.#print(`${sessionIdToHex(id)}, ${timeoutMs}, ${ephemerals.of(id).size}\n`);
+      this.#print(`${sessionIdToHex(id)}, ${timeoutMs}, ${ephemerals.refsOf(id).size}\n`);
     }
     this.#print(`----\nLast zxid: 0x${zxidToHex(lastProcessedZxid)}\n`);
   }

@@ -10,10 +10,14 @@ const mebibyte = 2 ** 20;
 /** With less memory the queues do not shrink further, so the shares may not add up. */
 const memoryBytesMin = 256 * mebibyte;
 
-/** The reserve above `maxTreeBytes`, as a fraction of it: see `TreeLimit`. */
-export const reserveFraction = 1 / 32;
+const reserveFraction = 1 / 32;
 /** Memory that a tree takes beyond what it counts, as a fraction of that. Empty znodes are the worst case. */
 const wasteFraction = 1 / 2;
+
+/** @returns Bytes by which the tree may exceed `maxTreeBytes`: see `TreeLimit`. */
+export function reserveBytesOf(treeBytesMax: number): number {
+  return Math.max(Math.floor(treeBytesMax * reserveFraction), mebibyte);
+}
 
 /** @returns Bytes for each use of the memory. */
 export function memoryShares(memoryBytes: number) {
@@ -37,7 +41,7 @@ export function memoryShares(memoryBytes: number) {
   const rest = Object.values(others).reduce((left, bytes) => left - bytes, memoryBytes);
   const fitting = rest / (1 + reserveFraction) / (1 + wasteFraction);
   const tree = Math.floor(Math.max(fitting, memoryBytes / 8));
-  const reserve = Math.floor(tree * reserveFraction);
+  const reserve = reserveBytesOf(tree);
   return { tree, reserve, waste: Math.floor((tree + reserve) * wasteFraction), ...others };
 }
 
@@ -72,7 +76,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
      * those of all servers, in several copies.
      */
     writeWindowBytesMax: shares.writes / 8,
-    /** Applied txns that wait for a member's own disk. Above it, the member leaves until the disk has them. */
+    /** Applied txns that wait for a member's own disk. Above it, it leaves until the disk has them. */
     logQueueBytesMax: queue(shares.logQueue),
     /** Packets that wait for one other server, or for all non-members. Above it, the link is closed. */
     linkQueueBytesMax: queue(shares.linkQueue),

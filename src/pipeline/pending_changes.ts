@@ -5,12 +5,12 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { contentCrc, DigestSum, isDigested, znodeDigest } from "../tree/digest.ts";
 import { noZnode, type ZnodeRef } from "../tree/znode_store.ts";
+import { ClosingSessions } from "./closing_sessions.ts";
 import { PendingZnode } from "./pending_znode.ts";
 import { RemovedSubtrees } from "./removed_subtrees.ts";
-import type { RequestPath } from "./request_path.ts";
+import { RequestPath } from "./request_path.ts";
 
 const slash = 0x2f;
-const textEncoder = new TextEncoder();
 const rootPath = Uint8Array.of(slash);
 const rootView = new DataView(rootPath.buffer);
 
@@ -44,7 +44,9 @@ export class PendingChanges {
   readonly #loaded: PendingZnode[] = [];
   readonly #removed = new RemovedSubtrees();
   #undoRemoved = 0;
-  /** For {@link changeOf}: a path as a jute string. */
+  readonly #closing = new ClosingSessions();
+  readonly #path = new RequestPath();
+  /** The path of the last {@link #pendingAt}, as a jute string. */
   readonly #refPath = new JuteWriter(256);
   /** Objects for reuse. */
   readonly #spares: PendingZnode[] = [];
@@ -100,10 +102,13 @@ export class PendingChanges {
    * @returns Its state after all pending txns: the changed znode; "deleted"; or "same".
    */
   changeOf(ref: ZnodeRef): PendingZnode | "deleted" | "same" {
-    const path = this.#refPath;
-    path.reset();
-    this.#tree.store.writePath(ref, path);
-    return this.#changeAt(path.bytes, path.dataView, 4, path.length - 4);
+    const znode = this.#pendingAt(ref);
+    if (znode !== null) return znode.exists ? znode : "deleted";
+    const { bytes, dataView, length } = this.#refPath;
+    if (this.#isRemoved(ref, dataView, 4, length - 4)) return "deleted";
+    return this.#closing.lostChildrenOf(ref) === undefined
+      ? "same"
+      : this.#find(bytes, dataView, 4, length - 4)!;
   }
 
   /** Must be called before txn `zxid` changes fields of `znode`. */
@@ -185,27 +190,46 @@ export class PendingChanges {
     znode.digest = digest;
   }
 
-  /** Paths of the ephemerals that `session` will own once everything pending is applied. */
-  ephemeralsOf(session: SessionId): string[] {
-    const paths: string[] = [];
-    for (const path of this.#tree.ephemerals.of(session)) {
-      const { bytes, view } = encodePath(path);
-      const change = this.#changeAt(bytes, view, 0, bytes.length);
-      if (change === "same" || (change !== "deleted" && change.owner === session)) paths.push(path);
+  /**
+   * Txn `zxid` deletes all ephemerals that a session will own by then.
+   *
+   * @param onDelete Gets each of them: by its number in the tree, if no pending txn changes it.
+   */
+  closeSession(session: SessionId, zxid: Zxid, onDelete: (znode: PendingZnode | ZnodeRef) => void): void {
+    const tree = this.#tree;
+    const deletePending = (znode: PendingZnode) => {
+      if (!znode.exists || znode.owner !== session) return;
+      onDelete(znode);
+      this.#path.set(znode.path);
+      this.delete(this.findParent(this.#path)!, znode, zxid);
+    };
+    const parents: ZnodeRef[] = [];
+    for (const ref of tree.ephemerals.refsOf(session)) {
+      const change = this.changeOf(ref);
+      if (typeof change !== "string") deletePending(change);
+      if (change !== "same") continue;
+      onDelete(ref);
+      if (tree.digestEnabled) this.#digest.subtract(tree.digestOf(ref));
+      this.#loseEphemeral(tree.store.parentOf(ref), zxid, parents);
     }
-    const created = this.#createdBy.get(session);
-    if (created === undefined) return paths;
-    const known = new Set(paths);
-    for (const znode of created) if (znode.exists && !known.has(znode.path)) paths.push(znode.path);
-    return paths;
+    for (const znode of this.#createdBy.get(session) ?? []) deletePending(znode);
+    if (tree.ephemerals.refsOf(session).size === 0) return;
+    this.#closing.add(session, zxid, parents);
   }
 
-  /**
-   * @returns An upper bound on the number of ephemerals that `session` will own once everything pending is
-   *   applied.
-   */
-  ephemeralCountOf(session: SessionId): number {
-    return this.#tree.ephemerals.of(session).size + (this.#createdBy.get(session)?.size ?? 0);
+  /** Like {@link #loseChild}. A parent that is not pending stays so, and is added to `parents` instead. */
+  #loseEphemeral(ref: ZnodeRef, zxid: Zxid, parents: ZnodeRef[]): void {
+    const pending = this.#pendingAt(ref);
+    if (pending !== null) return this.#loseChild(pending, zxid);
+    if (this.#closing.lostChildrenOf(ref)?.pzxid !== zxid) {
+      const { bytes, dataView, length } = this.#refPath;
+      const parent = this.#find(bytes, dataView, 4, length - 4)!;
+      parent.pzxid = zxid;
+      this.updateDigest(parent);
+      this.#spare(this.#loaded.pop()!);
+    }
+    this.#closing.loseChild(ref, zxid);
+    parents.push(ref);
   }
 
   /** Begins a multi: {@link rollBack} undoes it, {@link keep} ends it. */
@@ -247,6 +271,7 @@ export class PendingChanges {
   /** Txn `zxid` was applied, so the tree has its changes. */
   onApplied(zxid: Zxid): void {
     if (this.#removed.count > 0) this.#removed.onApplied(zxid);
+    this.#closing.onApplied(zxid);
     let oldest = this.#queuedZxids.peek();
     while (oldest !== undefined && oldest <= zxid) {
       this.#queuedZxids.shift();
@@ -270,6 +295,7 @@ export class PendingChanges {
     this.#queuedZxids.clear();
     this.#createdBy.clear();
     this.#removed.cut(0);
+    this.#closing.onApplied(Infinity);
     this.#loaded.length = 0;
     this.#undo = null;
     this.#digest.value = this.#tree.digest;
@@ -282,7 +308,7 @@ export class PendingChanges {
     const pending = this.#lookup(hash, view, start, length);
     if (pending !== null) return pending.exists ? pending : null;
     const ref = store.findHashed(hash, bytes, start, length);
-    if (ref === noZnode || (this.#removed.count > 0 && this.#removed.has(view, start, length))) return null;
+    if (ref === noZnode || this.#isRemoved(ref, view, start, length)) return null;
     const znode = this.#make(hash, bytes, view, start, length);
     this.#load(znode, ref);
     this.#loaded.push(znode);
@@ -297,17 +323,20 @@ export class PendingChanges {
     return znode;
   }
 
-  /** See {@link changeOf}. */
-  #changeAt(
-    bytes: Uint8Array,
-    view: DataView,
-    start: number,
-    length: number,
-  ): PendingZnode | "deleted" | "same" {
-    if (this.#size === 0) return "same";
-    const znode = this.#lookup(this.#tree.store.hash(bytes, start, length), view, start, length);
-    if (znode !== null) return znode.exists ? znode : "deleted";
-    return this.#removed.has(view, start, length) ? "deleted" : "same";
+  /** @returns What pending txns make of a znode in the tree; null if they have no object for it. */
+  #pendingAt(ref: ZnodeRef): PendingZnode | null {
+    const { store } = this.#tree;
+    const path = this.#refPath;
+    path.reset();
+    store.writePath(ref, path);
+    const length = path.length - 4;
+    return this.#lookup(store.hash(path.bytes, 4, length), path.dataView, 4, length);
+  }
+
+  /** @returns True if a pending removeRecursive or closeSession deletes a znode of the tree. */
+  #isRemoved(ref: ZnodeRef, path: DataView, start: number, length: number): boolean {
+    return (this.#removed.count > 0 && this.#removed.has(path, start, length)) ||
+      (!this.#closing.isEmpty && this.#closing.has(this.#tree.store.ownerOf(ref)));
   }
 
   #addToOwner(znode: PendingZnode): void {
@@ -342,6 +371,11 @@ export class PendingChanges {
     znode.numChildren = store.numChildrenOf(ref);
     store.copyStat(ref, znode.stat, 0);
     znode.digest = this.#tree.digestOf(ref);
+    const lost = this.#closing.lostChildrenOf(ref);
+    if (lost === undefined) return;
+    znode.numChildren -= lost.count;
+    znode.pzxid = lost.pzxid;
+    if (znode.isDigested) znode.digest = znodeDigest(this.#contentCrcOf(znode), znode.stat, 0);
   }
 
   /** @returns The CRC of path and data. If no pending txn changes the data, the tree knows it. */
@@ -391,11 +425,6 @@ export class PendingChanges {
   #spare(znode: PendingZnode): void {
     if (this.#spares.length < sparesMax && znode.pathLength < sparePathMax) this.#spares.push(znode);
   }
-}
-
-function encodePath(path: string): { readonly bytes: Uint8Array; readonly view: DataView } {
-  const bytes = textEncoder.encode(path);
-  return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
 }
 
 function emptyBuckets(count: number): (PendingZnode | null)[] {

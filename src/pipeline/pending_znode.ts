@@ -7,7 +7,6 @@ import type { SessionId } from "../protocol/session_id.ts";
 import { type Stat, statAt, statPersistedBytes } from "../protocol/stat.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { pathCrc } from "../tree/digest.ts";
-import { znodeBytes } from "../tree/tree_bytes.ts";
 import { longAt } from "../tree/znode_record.ts";
 import { noZnode, type ZnodeRef } from "../tree/znode_store.ts";
 
@@ -54,11 +53,6 @@ export class PendingZnode {
   /** A view of StatPersisted, which is followed by the path. */
   get stat(): DataView {
     return this.#view;
-  }
-
-  /** What it counts towards `maxTreeBytes`. */
-  get bytes(): number {
-    return znodeBytes(this.pathLength, this.dataLength);
   }
 
   get czxid(): Zxid {

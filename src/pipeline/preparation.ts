@@ -3,7 +3,7 @@ import { JuteError, type JuteReader } from "../jute/reader.ts";
 import { chunks } from "../jute/chunk_pool.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { type Acl, type AuthId, encodeAcl, openAcl } from "../protocol/acl.ts";
-import type { OwnerRules } from "../protocol/create_mode.ts";
+import { ownerKind, type OwnerRules } from "../protocol/create_mode.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import type { SessionId } from "../protocol/session_id.ts";
@@ -15,9 +15,12 @@ import type { Session } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Access } from "../auth/access.ts";
+import { ephemeralBytes, znodeBytes } from "../tree/tree_bytes.ts";
+import type { ZnodeRef } from "../tree/znode_store.ts";
 import { PendingChanges } from "./pending_changes.ts";
+import type { PendingZnode } from "./pending_znode.ts";
 import { RequestPath } from "./request_path.ts";
-import { reserveEphemeralsMax, type Room, TreeLimit } from "./tree_limit.ts";
+import { TreeLimit } from "./tree_limit.ts";
 import { TxnCopies } from "./txn_copies.ts";
 import { TxnParts } from "./txn_parts.ts";
 
@@ -76,7 +79,7 @@ export interface PreparationSettings {
   /** `maxTreeBytes`; Infinity for no limit. */
   readonly treeBytesMax: number;
   /** A write to this path was refused because of {@link treeBytesMax}. */
-  onTreeFull(path: string): void;
+  onTreeFull(path: string, session: SessionId): void;
 }
 
 /** What a leader checks a reconfiguration against. */
@@ -173,7 +176,7 @@ export class Preparation {
       throw thrown;
     }
     this.pending.endTxn();
-    if (error === ErrorCode.ok) this.treeLimit.endTxn(this.zxid);
+    if (error === ErrorCode.ok) this.treeLimit.endTxn(this.zxid, this.sessionId);
     else {
       this.txn.rewind(txnHeaderBytes);
       this.txnType = OpCode.error;
@@ -263,14 +266,23 @@ export class Preparation {
    *
    * @returns True if they do not fit. Never in a multi, which is checked as a whole.
    */
-  exceedsTreeLimit(bytes: number, room: Room): boolean {
-    this.treeLimit.add(bytes, room);
-    return !this.inMulti && this.treeLimit.isExceeded;
+  exceedsTreeLimit(bytes: number): boolean {
+    this.treeLimit.growth += bytes;
+    return !this.inMulti && this.treeLimit.refuses(this.sessionId);
   }
 
-  /** @returns The room that a small ephemeral of this session may use. */
-  roomForEphemeralOf(session: SessionId): Room {
-    return this.pending.ephemeralCountOf(session) < reserveEphemeralsMax ? "ephemerals" : "limit";
+  /** Counts the bytes that the present op frees by deleting a znode. */
+  countDeletion(znode: PendingZnode | ZnodeRef): void {
+    const { store } = this.tree;
+    this.treeLimit.growth -= typeof znode === "number"
+      ? this.treeBytesOf(store.pathLengthOf(znode), store.dataLengthOf(znode), store.ownerOf(znode))
+      : this.treeBytesOf(znode.pathLength, znode.dataLength, znode.owner);
+  }
+
+  /** @returns What a znode counts towards `maxTreeBytes`, without its ACL. */
+  treeBytesOf(pathLength: number, dataLength: number, owner: bigint): number {
+    const isEphemeral = ownerKind(owner, this.settings.ownerRules) === "ephemeral";
+    return znodeBytes(pathLength, dataLength) + (isEphemeral ? ephemeralBytes(pathLength) : 0);
   }
 
   /**
@@ -280,7 +292,7 @@ export class Preparation {
    *   unknown codes.
    */
   refuseGrowth(): number {
-    this.settings.onTreeFull(this.path.text);
+    this.settings.onTreeFull(this.path.text, this.sessionId);
     return ErrorCode.systemError;
   }
 
@@ -331,7 +343,7 @@ export class Preparation {
     timeMs: number,
   ): void {
     this.txn.reset(txnBytesKept);
-    this.treeLimit.resetTxn();
+    this.treeLimit.growth = 0;
     this.zxid++;
     this.sessionId = sessionId;
     this.timeMs = timeMs;

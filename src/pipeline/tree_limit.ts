@@ -2,33 +2,24 @@
  * Keeps the tree below `maxTreeBytes`. Without a limit, one client that leaks znodes fills the memory of all
  * servers at the same moment, and again at each start.
  *
- * The leader refuses a txn if
+ * Other clients must still be able to elect leaders, and they do that with writes of every kind. So above the
+ * limit there is a reserve, and each session may use a small share of it. The leader refuses a txn if
  *
- *     growth > 0  and  bytes of the tree + growth of pending txns + growth > ceiling
+ *     growth > 0  and  size + growth > limit  and  session's use of the reserve + growth > share
  *
- * A multi counts as a whole, so it may replace data in a full tree. The ceiling is the limit, except for the
- * small writes that locks and elections need: see {@link Room}. A multi has the lowest ceiling of its parts.
+ * The size includes pending txns. A multi counts as a whole, so it may replace data in a full tree. The share
+ * is a fraction of what is left of the reserve, so that many leaking sessions still leave some.
  */
 import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
+import { reserveBytesOf } from "../base/memory_budget.ts";
+import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 
-/**
- * The room that a write may use. There are two reserves, so that a client which leaks one kind of znode does
- * not take the room of the other.
- *
- * - "limit": up to the limit.
- * - "parents": 5 % more, for znodes without data, such as the parent of a lock, and for ACLs, by which an
- *   operator can lock a client out.
- * - "ephemerals": 10 % more, for ephemerals of sessions that have few.
- */
-export type Room = "limit" | "parents" | "ephemerals";
-
-/** Most bytes that a znode or an ACL in a reserve may count. */
-export const smallBytesMax = 2048;
-
-/** A session with this many ephemerals may not use the reserve. */
-export const reserveEphemeralsMax = 100;
+const shareFraction = 1 / 32;
+const shareBytesMax = 64 * 1024;
+/** Bounds the memory for sessions that have ended. With more, all sessions get a new share. */
+const sessionsMax = 20_000;
 
 interface CountedTree {
   readonly bytes: number;
@@ -37,53 +28,52 @@ interface CountedTree {
 
 export class TreeLimit {
   readonly #tree: CountedTree;
-  readonly #ceilings: Readonly<Record<Room, number>>;
+  readonly #bytesMax: number;
+  readonly #reserveBytes: number;
+  /** The size at which the reserve begins: the limit, unless the leader began with a far larger tree. */
+  #reserveFrom: number;
+  /** Bytes that each session has added, less those that it has freed, since the tree exceeded the limit. */
+  readonly #used = new Map<SessionId, number>();
   /** Pending txns that change the tree's size, oldest first, and the growth of each. */
   readonly #zxids = new Deque<Zxid>();
   readonly #growths = new Deque<number>();
   /** Sum of {@link #growths}. */
   #pendingGrowth = 0;
-  // Of the present txn.
-  #growth = 0;
-  #ceiling = Infinity;
+  /** Bytes that the present txn adds to the tree; negative if it frees some. */
+  growth = 0;
 
   /** @param bytesMax Infinity for no limit. */
   constructor(tree: CountedTree, bytesMax: number) {
     this.#tree = tree;
-    this.#ceilings = {
-      limit: bytesMax,
-      parents: 1.05 * bytesMax,
-      // Keep locks working even if the tree is already over the limit when the leader starts.
-      ephemerals: Math.max(bytesMax, tree.bytes) + 0.1 * bytesMax,
-    };
+    this.#bytesMax = bytesMax;
+    this.#reserveBytes = reserveBytesOf(bytesMax);
+    this.#reserveFrom = tree.bytes > bytesMax + this.#reserveBytes ? tree.bytes : bytesMax;
   }
 
-  /** True if the present txn must be refused. */
-  get isExceeded(): boolean {
-    if (this.#growth <= 0) return false;
-    const tree = this.#tree;
-    return tree.bytes + this.#pendingGrowth + this.#growth > this.#ceiling ||
-      tree.store.size >= limits.znodesMax;
-  }
-
-  /** The present txn adds bytes to the tree, or frees some if the number is negative. */
-  add(bytes: number, room: Room = "limit"): void {
-    this.#growth += bytes;
-    if (bytes > 0) this.#ceiling = Math.min(this.#ceiling, this.#ceilings[room]);
-  }
-
-  /** Forgets what the present txn has added: it has failed, or the next one begins. */
-  resetTxn(): void {
-    this.#growth = 0;
-    this.#ceiling = Infinity;
+  /** @returns True if the present txn, which is from this session, must be refused. */
+  refuses(session: SessionId): boolean {
+    if (this.growth <= 0) return false;
+    if (this.#tree.store.size >= limits.znodesMax) return true;
+    const size = this.#tree.bytes + this.#pendingGrowth;
+    if (size + this.growth <= this.#bytesMax) return false;
+    const share = Math.min((this.#reserveFrom + this.#reserveBytes - size) * shareFraction, shareBytesMax);
+    return (this.#used.get(session) ?? 0) + this.growth > share;
   }
 
   /** The present txn is pending from now on. */
-  endTxn(zxid: Zxid): void {
-    if (this.#growth === 0) return;
+  endTxn(zxid: Zxid, session: SessionId): void {
+    if (this.growth === 0) return;
     this.#zxids.push(zxid);
-    this.#growths.push(this.#growth);
-    this.#pendingGrowth += this.#growth;
+    this.#growths.push(this.growth);
+    this.#pendingGrowth += this.growth;
+    const size = this.#tree.bytes + this.#pendingGrowth;
+    this.#reserveFrom = Math.max(Math.min(this.#reserveFrom, size), this.#bytesMax);
+    const used = this.#used;
+    if (size > this.#bytesMax && used.size < sessionsMax) {
+      const bytes = (used.get(session) ?? 0) + this.growth;
+      if (bytes > 0) used.set(session, bytes);
+      else used.delete(session);
+    } else if (used.size > 0) used.clear();
   }
 
   /** Txn `zxid` and all before it are no longer pending. */

@@ -17,6 +17,9 @@ export class TxnParts {
    */
   #firstAt = 0;
   #countBefore = 0;
+  /** The same two values for the marked part. */
+  #markedAt = 0;
+  #markedCount = 0;
 
   constructor(txn: JuteWriter) {
     this.#txn = txn;
@@ -53,15 +56,16 @@ export class TxnParts {
     this.#count++;
   }
 
-  /** Removes all txn parts of the present part of the request. */
-  dropPart(): void {
-    this.#txn.rewind(this.#firstAt);
-    this.#count = this.#countBefore;
+  /** Marks the present part of the request. */
+  mark(): void {
+    this.#markedAt = this.#firstAt;
+    this.#markedCount = this.#countBefore;
   }
 
-  dropAll(): void {
-    this.#txn.rewind(this.#countAt);
-    this.begin();
+  /** Removes the txn parts of the marked part of the request, and all later ones. */
+  dropFromMark(): void {
+    this.#txn.rewind(this.#markedAt);
+    this.#count = this.#markedCount;
   }
 
   end(): void {

@@ -101,7 +101,7 @@ export class ServerCore {
     };
     this.tree = this.makeTree();
     const budget = this.budget = memoryBudget(world.memoryBytes, config);
-    this.treeSize = new TreeSize(this.tree, budget.treeBytesMax, this.#refusals);
+    this.treeSize = new TreeSize(this.tree, budget.treeBytesMax, logger);
     this.access = new Access(authProviders(config, world, this.metrics), config.auth.skipAcl);
     const sessionIdShare = options.sessionIdShare ?? world.workers?.sessionIds;
     this.requestNumbers = new RequestNumbers(options.serverId, sessionIdShare?.index ?? 0, clock.wallMs());
@@ -205,7 +205,7 @@ export class ServerCore {
       entryBytesMax: this.config.limits.fieldBytesMax,
       log: this.#refusals,
       treeBytesMax: this.treeSize.bytesMax,
-      onTreeFull: (path) => this.treeSize.onRefused(path),
+      onTreeFull: (path, session) => this.treeSize.onRefused(path, session),
     }, lastZxid);
   }
 

@@ -1,5 +1,6 @@
 import { type TreeSizeStatus, treeWarningPart } from "../admin/status_view.ts";
 import type { LogFields, Logger } from "../base/log.ts";
+import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { stepZnodes, type Subtree, SubtreeSearch } from "../tree/subtree_search.ts";
 import type { PeriodicTask } from "./periodic/periodic_tasks.ts";
@@ -8,6 +9,12 @@ import type { PeriodicTask } from "./periodic/periodic_tasks.ts";
  * The largest subtree is searched again after this time, in ms, or when the tree's size has changed by 5 %.
  */
 const searchEveryMs = 60_000;
+
+/**
+ * In each interval a session gets one line in the log, and the children of one znode get a few. So a leak
+ * leaves lines for the other clients, even if it opens new sessions.
+ */
+const refusalLog = { everyMs: 10_000, linesMax: 50, linesPerParentMax: 5 };
 
 /** Tells operators that the tree is near `maxTreeBytes` or has reached it, and which subtree fills it. */
 export class TreeSize implements PeriodicTask {
@@ -23,8 +30,10 @@ export class TreeSize implements PeriodicTask {
   #searchedBytes = 0;
   #isWarned = false;
   #refusedWrites = 0;
+  /** Sessions named in the log since {@link #loggedSinceMs}, and the parent of each refused path. */
+  readonly #logged = new Map<SessionId, string>();
+  #loggedSinceMs = 0;
 
-  /** @param log Must limit the rate of its lines. */
   constructor(tree: DataTree, bytesMax: number, log: Pick<Logger, "warn">) {
     this.#tree = tree;
     this.bytesMax = bytesMax;
@@ -41,6 +50,8 @@ export class TreeSize implements PeriodicTask {
   }
 
   run(nowMs: number): void {
+    if (nowMs >= this.#loggedSinceMs + refusalLog.everyMs) this.#logged.clear();
+    if (this.#logged.size === 0) this.#loggedSinceMs = nowMs;
     if (!this.#isNearLimit) {
       this.#search = null;
       this.#largest = undefined;
@@ -63,9 +74,18 @@ export class TreeSize implements PeriodicTask {
   }
 
   /** This server, as leader, has refused a write. */
-  onRefused(path: string): void {
+  onRefused(path: string, session: SessionId): void {
     this.#refusedWrites++;
-    this.#log.warn("Write refused: the tree is full", { path, ...this.#fields() });
+    const logged = this.#logged;
+    if (logged.has(session) || logged.size >= refusalLog.linesMax) return;
+    const parent = path.slice(0, path.lastIndexOf("/"));
+    if ([...logged.values()].filter((one) => one === parent).length >= refusalLog.linesPerParentMax) return;
+    logged.set(session, parent);
+    this.#log.warn("Write refused: the tree is full", {
+      path,
+      session: sessionIdToHex(session),
+      ...this.#fields(),
+    });
   }
 
   get #isNearLimit(): boolean {

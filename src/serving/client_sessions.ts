@@ -259,7 +259,7 @@ export class ClientSessions {
       if (looksLikeTtl(id)) {
         logger.warn(
           "TTL znodes of another server look like ephemerals without a session here. They are kept; set extendedTypesEnabled=true on every server",
-          { owner: sessionIdToHex(id), znodes: tree.ephemerals.of(id).size },
+          { owner: sessionIdToHex(id), znodes: tree.ephemerals.refsOf(id).size },
         );
         continue;
       }

@@ -4,14 +4,14 @@ import { grown } from "./grown.ts";
 /*
  * An allocator for records of any size, in cells of about 500 fixed sizes.
  *
- * A page is a buffer that is cut into cells of one size. The first page of a size has about 16 KB and each
- * further one twice as much, up to 2048 cells or 256 KB (1 MB for cells above 4 KB). A cell above 64 KB has
- * its own page. The address of a cell is `page << 11 | cell`, which allows 2^20 pages: hundreds of gigabytes.
+ * A page is a buffer that is cut into cells of one size. The first page of a size has 16 KB. Each further
+ * one adds an eighth, up to 2048 cells or 256 KB (1 MB for cells above 4 KB). A cell above 64 KB has its
+ * own page. The address of a cell is `page << 11 | cell`, which allows 2^20 pages: hundreds of gigabytes.
  *
  * Sizes are 4 bytes apart up to 256 bytes, and then 1/32 of a power of two, so that on average 1.5 % of a
  * cell is unused.
  *
- * When deletes have left too many free cells of a size (a quarter of those in use, and a page more), the
+ * When deletes have left too many free cells of a size (a sixteenth of those in use, and a page more), the
  * records of its emptiest page move to other pages and the page is freed. One call moves 2048 small records
  * at most.
  */
@@ -105,10 +105,10 @@ export class CellPages {
 
   /**
    * @returns True if a record of `wantedBytes` does not fit into a cell of `cellBytes`, or wastes more than
-   *   half of it.
+   *   an eighth of it.
    */
   isMisfit(cellBytes: number, wantedBytes: number): boolean {
-    return wantedBytes > cellBytes || (cellBytes > exactSizeMax && wantedBytes < cellBytes >>> 1);
+    return wantedBytes > cellBytes || wantedBytes < cellBytes - (cellBytes >>> 3);
   }
 
   /** @returns A cell of at least `wantedBytes`; its content is undefined. */
@@ -139,7 +139,7 @@ export class CellPages {
     sizeClass.used--;
     if (this.#pageOpenAt[page] === 0) this.#open(sizeClass, page);
     const free = sizeClass.cells - sizeClass.used;
-    if (free >= (sizeClass.used >>> 2) + this.#largestPageCells(sizeClass)) this.#shrinkClass(sizeClass);
+    if (free >= (sizeClass.used >>> 4) + this.#largestPageCells(sizeClass)) this.#shrinkClass(sizeClass);
   }
 
   clear(): void {
@@ -163,7 +163,8 @@ export class CellPages {
 
   #growClass(index: number, sizeClass: SizeClass): void {
     const most = sizeClass.cellBytes <= smallCellMax ? pageBytesMax : largePageBytes;
-    const wanted = Math.min(firstPageBytes * 2 ** Math.min(sizeClass.pages.length, 10), most);
+    const eighth = Math.max(sizeClass.cells * sizeClass.cellBytes / 8, firstPageBytes);
+    const wanted = Math.min(2 ** Math.floor(Math.log2(eighth)), most);
     const cells = Math.min(Math.max(Math.floor(wanted / sizeClass.cellBytes), 1), cellsPerPageMax);
     const page = this.#addPage(index, sizeClass.cellBytes, cells, Math.max(wanted, sizeClass.cellBytes));
     sizeClass.pages.push(page);

@@ -140,8 +140,8 @@ export class DataTree {
   }
 
   /** @returns Containers and TTL znodes to be deleted: see {@link isDue}. */
-  reapCandidates(nowMs: number, neverUsedMs: number): ReapCandidate[] {
-    return this.#derived.reapable.candidates(nowMs, neverUsedMs);
+  reapCandidates(nowMs: number, neverUsedMs: number, countMax = Infinity): ReapCandidate[] {
+    return this.#derived.reapable.candidates(nowMs, neverUsedMs, countMax);
   }
 
   addWalker(walker: TreeWalker): void {

@@ -30,7 +30,7 @@ export interface TreeWalker {
 export class DerivedState {
   readonly digest: TreeDigest;
   readonly quotas: Quotas;
-  readonly ephemerals = new EphemeralIndex();
+  readonly ephemerals: EphemeralIndex;
   readonly reapable: ReapableIndex;
   readonly namespaces: Namespaces;
   readonly highCounters: HighCounters;
@@ -44,6 +44,7 @@ export class DerivedState {
     this.#digestEnabled = digestEnabled;
     this.digest = new TreeDigest(store);
     this.quotas = new Quotas(store, logger, (ref) => this.beforeChange(ref));
+    this.ephemerals = new EphemeralIndex(store);
     this.reapable = new ReapableIndex(store);
     this.namespaces = new Namespaces(store, traffic);
     this.highCounters = new HighCounters(store);
@@ -112,7 +113,7 @@ export class DerivedState {
     const owner = store.ownerOf(ref);
     if (owner !== 0n) {
       const kind = ownerKind(owner, this.#store.ownerRules);
-      if (kind === "ephemeral") this.ephemerals.remove(owner, store.pathOf(ref));
+      if (kind === "ephemeral") this.ephemerals.remove(owner, ref);
       else this.reapable.remove(ref);
     }
     if (this.#digestEnabled) this.digest.onRemove(ref);
@@ -144,7 +145,7 @@ export class DerivedState {
     if (czxid > this.#newestCzxid) this.#newestCzxid = czxid;
     if (owner === 0n) return;
     const kind = ownerKind(owner, this.#store.ownerRules);
-    if (kind === "ephemeral") this.ephemerals.add(owner, this.#store.pathOf(ref));
+    if (kind === "ephemeral") this.ephemerals.add(owner, ref);
     else if (kind !== "persistent") this.reapable.add(ref, kind);
   }
 

@@ -1,15 +1,21 @@
 import type { SessionId } from "../protocol/session_id.ts";
 import { ephemeralBytes } from "./tree_bytes.ts";
+import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
-const none: ReadonlySet<string> = new Set();
+const none: ReadonlySet<ZnodeRef> = new Set();
 
-/** The ephemeral znodes of each session, by path. */
+/** The ephemeral znodes of each session. */
 export class EphemeralIndex {
   /** Called with the number of a session's ephemerals before they are all deleted, which may take long. */
   beforeRemoval: ((count: number) => void) | undefined = undefined;
-  readonly #bySession = new Map<SessionId, Set<string>>();
+  readonly #store: ZnodeStore;
+  readonly #bySession = new Map<SessionId, Set<ZnodeRef>>();
   #count = 0;
   #bytes = 0;
+
+  constructor(store: ZnodeStore) {
+    this.#store = store;
+  }
 
   /** Ephemeral znodes of all sessions. */
   get count(): number {
@@ -21,14 +27,19 @@ export class EphemeralIndex {
     return this.#bytes;
   }
 
-  /** @returns Paths of a session's ephemeral znodes. The set changes with the tree: copy it to keep it. */
-  of(session: SessionId): ReadonlySet<string> {
+  /** @returns A session's ephemeral znodes, oldest first. The set changes with the tree. */
+  refsOf(session: SessionId): ReadonlySet<ZnodeRef> {
     return this.#bySession.get(session) ?? none;
+  }
+
+  /** @returns Their paths. */
+  *of(session: SessionId): IterableIterator<string> {
+    for (const ref of this.refsOf(session)) yield this.#store.pathOf(ref);
   }
 
   /** A session's end is about to be prepared or applied. */
   announceRemoval(session: SessionId): void {
-    this.beforeRemoval?.(this.of(session).size);
+    this.beforeRemoval?.(this.refsOf(session).size);
   }
 
   /** @returns Sessions that own ephemeral znodes. */
@@ -36,27 +47,27 @@ export class EphemeralIndex {
     return this.#bySession.keys();
   }
 
-  add(session: SessionId, path: string): void {
-    let paths = this.#bySession.get(session);
-    if (paths === undefined) {
-      paths = new Set();
-      this.#bySession.set(session, paths);
-    }
-    if (paths.has(path)) return;
-    paths.add(path);
+  add(session: SessionId, ref: ZnodeRef): void {
+    let refs = this.#bySession.get(session);
+    if (refs === undefined) this.#bySession.set(session, refs = new Set());
+    if (refs.has(ref)) return;
+    refs.add(ref);
     this.#count++;
-    this.#bytes += ephemeralBytes(path);
+    this.#bytes += ephemeralBytes(this.#store.pathLengthOf(ref));
   }
 
-  remove(session: SessionId, path: string): void {
-    const paths = this.#bySession.get(session);
-    if (paths === undefined || !paths.delete(path)) return;
+  /** The znode must still be in the store. */
+  remove(session: SessionId, ref: ZnodeRef): void {
+    const refs = this.#bySession.get(session);
+    if (refs === undefined || !refs.delete(ref)) return;
     this.#count--;
-    this.#bytes -= ephemeralBytes(path);
-    if (paths.size === 0) this.#bySession.delete(session);
+    this.#bytes -= ephemeralBytes(this.#store.pathLengthOf(ref));
+    if (refs.size === 0) this.#bySession.delete(session);
   }
 
   clear(): void {
+    // A `dump` may still be reading a set.
+    for (const refs of this.#bySession.values()) refs.clear();
     this.#bySession.clear();
     this.#count = 0;
     this.#bytes = 0;

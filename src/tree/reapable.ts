@@ -74,12 +74,13 @@ export class ReapableIndex {
     this.#ttls.clear();
   }
 
-  /** @returns All that are due. For the parameters see {@link isDue}. */
-  candidates(nowMs: number, neverUsedMs: number): ReapCandidate[] {
+  /** @returns Up to `countMax` that are due. For the other parameters see {@link isDue}. */
+  candidates(nowMs: number, neverUsedMs: number, countMax: number): ReapCandidate[] {
     const store = this.#store;
     const due: ReapCandidate[] = [];
     for (const refs of [this.#containers, this.#ttls]) {
       for (const ref of refs) {
+        if (due.length >= countMax) return due;
         // Most containers have children, and need no further look.
         if (store.numChildrenOf(ref) > 0) continue;
         const fields = {

@@ -11,9 +11,9 @@ export function znodeBytes(pathLength: number, dataLength: number): number {
   return znodeOverheadBytes + pathLength + Math.max(dataLength, 0);
 }
 
-/** What an ephemeral takes in addition: the list of its session has the path as a string. */
-export function ephemeralBytes(path: string): number {
-  return 80 + path.length;
+/** What an ephemeral takes in addition: the list of its session, and the txn that ends the session. */
+export function ephemeralBytes(pathLength: number): number {
+  return 80 + pathLength;
 }
 
 /** An ACL counts once for all znodes that have it. It is kept both encoded and as objects. */

@@ -1,5 +1,6 @@
 import { copyLong } from "../jute/byte_runs.ts";
 import { JuteReader } from "../jute/reader.ts";
+import { JuteWriter } from "../jute/writer.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { containerOwner, type SessionId } from "../protocol/session_id.ts";
@@ -13,8 +14,6 @@ import type { DerivedState } from "./derived_state.ts";
 import type { DigestAudit } from "./digest_audit.ts";
 import type { TreeEvents, TxnResults } from "./tree_observer.ts";
 import { noZnode, type ZnodeRef, type ZnodeStore } from "./znode_store.ts";
-
-const textEncoder = new TextEncoder();
 
 /** Offset of the zxid in a txn. Its time follows. */
 const zxidOffset = 12;
@@ -43,6 +42,8 @@ export class TxnApplier {
   /** Receives the digest of each txn; null while digests are off. */
   readonly #digestAudit: DigestAudit | null;
   readonly #reader = new JuteReader();
+  /** The path of an ephemeral, as a jute string. */
+  readonly #path = new JuteWriter(256);
   /** The stat of a new znode. */
   readonly #stat = new Uint8Array(statPersistedBytes);
   readonly #statView = new DataView(this.#stat.buffer);
@@ -354,9 +355,11 @@ export class TxnApplier {
       }
     }
     // The list may be absent, or end where the txn was full.
-    for (const path of [...this.#derived.ephemerals.of(session)]) {
-      const bytes = textEncoder.encode(path);
-      this.#delete(bytes, 0, bytes.length);
+    const path = this.#path;
+    for (const ref of this.#derived.ephemerals.refsOf(session)) {
+      path.reset();
+      this.#store.writePath(ref, path);
+      this.#delete(path.bytes, 4, path.length - 4);
     }
   }
 

@@ -20,13 +20,13 @@ test("a leak is refused, locks go on, the data loads with a lower limit, and del
     Array.from({ length: 300 }, (_, index) => leaker.create(`/leak/${index}`, { data })),
   );
   expect(replies.map(({ err }) => err)).toEqual([
-    ...Array(208).fill(0),
-    ...Array(92).fill(systemError),
+    ...Array(211).fill(0),
+    ...Array(89).fill(systemError),
   ]);
   expect((await zoon(first, "lock", "/locks/new", "--", "echo", "held")).out).toBe("held\n");
   for (const name of ["status", "doctor"]) {
     expect((await zoon(first, name)).out)
-      .toMatch(/100 % of maxTreeBytes \(2\.1 MB\).*\(92 so far\).*largest subtree is \/leak,/s);
+      .toMatch(/101 % of maxTreeBytes \(2\.1 MB\).*\(89 so far\).*largest subtree is \/leak,/s);
   }
   await first.stop();
   expect(first.stderr()).toMatch(/Write refused: the tree is full.* maxTreeBytes=2097152 /);
@@ -34,9 +34,10 @@ test("a leak is refused, locks go on, the data loads with a lower limit, and del
 
   const second = await start(dataDir, "1m");
   const session = await WireSession.open(second);
-  expect((await session.create("/new", { data })).err).toBe(systemError);
+  const large = { data: new Uint8Array(100_000) };
+  expect((await session.create("/new", large)).err).toBe(systemError);
   expect((await zoon(second, "shell", "deleteall", "/leak")).code).toBe(0);
-  expect((await session.create("/new", { data })).name).toBe("OK");
+  expect((await session.create("/new", large)).name).toBe("OK");
   expect((await zoon(second, "status")).out).not.toContain("maxTreeBytes");
   await second.stop();
 });

@@ -105,8 +105,8 @@ export const sessions: readonly Mutation[] = [
   },
   {
     bug: "a session's ephemerals stay for the requests right behind its end",
-    file: "src/pipeline/ops/close_session.ts",
-    from: "pending.delete(parent, znode, zxid);",
+    file: "src/pipeline/pending_changes.ts",
+    from: "this.#closing.add(session, zxid, parents);",
     to: "",
     noticedBy: ["test/unit/pipeline/preparation_test.ts", "seeds"],
   },

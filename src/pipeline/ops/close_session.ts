@@ -12,36 +12,21 @@ export const closeSession: WriteOp = {
   code: OpCode.closeSession,
   reply: "nothing",
   prepare(preparation) {
-    const { path, pending, zxid, txn } = preparation;
-    preparation.tree.ephemerals.announceRemoval(preparation.sessionId);
-    const paths = pending.ephemeralsOf(preparation.sessionId);
-    for (const text of paths) {
-      path.set(text);
-      const parent = pending.findParent(path);
-      const znode = pending.find(path);
-      if (parent === null || znode === null) continue;
-      preparation.treeLimit.add(-znode.bytes);
-      pending.delete(parent, znode, zxid);
-    }
-    if (preparation.settings.closeSessionTxn) {
-      txn.vector(fitting(paths, preparation.roomBytes), (writer, path) => writer.string(path));
-    }
+    const { pending, sessionId, zxid, txn, tree: { ephemerals, store } } = preparation;
+    const { closeSessionTxn } = preparation.settings;
+    ephemerals.announceRemoval(sessionId);
+    const countAt = txn.length;
+    let count = 0;
+    if (closeSessionTxn) txn.int(count);
+    pending.closeSession(sessionId, zxid, (znode) => {
+      preparation.countDeletion(znode);
+      const isRef = typeof znode === "number";
+      const pathLength = isRef ? store.pathLengthOf(znode) : znode.pathLength;
+      if (!closeSessionTxn || 4 + pathLength > preparation.roomBytes) return;
+      if (isRef) store.writePath(znode, txn);
+      else znode.writePath(txn);
+      txn.intAt(countAt, ++count);
+    });
     return ErrorCode.ok;
   },
 };
-
-/**
- * Shortens the list of ephemerals if the txn has no room for all of them. When the txn is applied, the
- * session's other ephemerals are deleted, too.
- *
- * @param roomBytes Room for the list, in bytes.
- */
-function fitting(paths: readonly string[], roomBytes: number): readonly string[] {
-  let bytes = 4;
-  for (const [index, path] of paths.entries()) {
-    // At most three bytes of UTF-8 per UTF-16 unit.
-    bytes += 4 + 3 * path.length;
-    if (bytes > roomBytes) return paths.slice(0, index);
-  }
-  return paths;
-}

@@ -15,11 +15,9 @@ import { containerOwner } from "../../protocol/session_id.ts";
 import { skipAcl, skipBuffer, skipOpenAcl } from "../../protocol/txn_fields.ts";
 import { createdVersion } from "../../protocol/txn_types.ts";
 import { sequenceEnd, sequenceNumbersLeft } from "../../protocol/sequence_counter.ts";
-import { znodeBytes } from "../../tree/tree_bytes.ts";
 import { isReserved, missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
 import type { Preparation } from "../preparation.ts";
-import { type Room, smallBytesMax } from "../tree_limit.ts";
 
 type CreateCode =
   | typeof OpCode.create
@@ -124,15 +122,13 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   path.write(txn);
   txn.int(dataLength);
   txn.rawRun(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
-  const bytes = znodeBytes(path.length, dataLength) + preparation.writeAcl(stored);
+  const owner = ownerOf(type, flags, ttlMs, preparation);
+  const bytes = preparation.treeBytesOf(path.length, dataLength, owner) + preparation.writeAcl(stored);
   if (type === OpCode.create || type === OpCode.create2) txn.bool(isEphemeralFlag(flags));
   txn.int(cversion);
   if (type === OpCode.createTTL) txn.longNumber(ttlMs);
   preparation.checkSize();
-  const isEphemeral = isEphemeralFlag(flags) && type !== OpCode.createContainer;
-  if (preparation.exceedsTreeLimit(bytes, roomFor(bytes, dataLength, isEphemeral, preparation))) {
-    return preparation.refuseGrowth();
-  }
+  if (preparation.exceedsTreeLimit(bytes)) return preparation.refuseGrowth();
 
   pending.touch(parent, zxid);
   parent.numChildren++;
@@ -140,17 +136,11 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   if (cversion > parent.cversion) parent.pzxid = zxid;
   parent.cversion = cversion;
   pending.updateDigest(parent);
-  const znode = pending.create(path, zxid, timeMs, ownerOf(type, flags, ttlMs, preparation));
+  const znode = pending.create(path, zxid, timeMs, owner);
   znode.acl = stored;
   pending.setData(znode, body.dataView, dataStart, dataLength);
   pending.updateDigest(znode);
   return ErrorCode.ok;
-}
-
-function roomFor(bytes: number, dataLength: number, isEphemeral: boolean, preparation: Preparation): Room {
-  if (bytes > smallBytesMax) return "limit";
-  if (isEphemeral) return preparation.roomForEphemeralOf(preparation.sessionId);
-  return dataLength > 0 ? "limit" : "parents";
 }
 
 function ownerOf(type: CreateCode, flags: number, ttlMs: number, preparation: Preparation): bigint {

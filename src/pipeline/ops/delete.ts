@@ -80,7 +80,7 @@ export const deleteContainer: WriteOp = {
 
 function writeDelete(preparation: Preparation, parent: PendingZnode, znode: PendingZnode): void {
   znode.writePath(preparation.txn);
-  preparation.treeLimit.add(-znode.bytes);
+  preparation.countDeletion(znode);
   preparation.pending.delete(parent, znode, preparation.zxid);
 }
 

@@ -21,10 +21,17 @@ export const getEphemerals: ReadOp = {
   execute(context, body, reply) {
     const prefix = body.string();
     const everything = prefix === null || prefixOfAll.test(prefix);
-    const paths = [...context.tree.ephemerals.of(context.sessionId)];
-    context.addWork(paths.length * prefixWork);
-    const chosen = everything ? paths : paths.filter((path) => path.startsWith(prefix));
-    reply.vector(chosen, (writer, path) => writer.string(path));
+    const { tree: { ephemerals, store }, sessionId } = context;
+    const at = reply.length;
+    let count = 0;
+    reply.int(count);
+    for (const ref of ephemerals.refsOf(sessionId)) {
+      if (!everything && !store.pathOf(ref).startsWith(prefix)) continue;
+      store.writePath(ref, reply);
+      count++;
+    }
+    reply.intAt(at, count);
+    context.addWork(ephemerals.refsOf(sessionId).size * prefixWork);
     return ErrorCode.ok;
   },
 };

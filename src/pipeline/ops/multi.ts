@@ -36,7 +36,7 @@ const opsInMulti = new Map<number, WriteOp>(
  * 2. Prepare them in order. Each sees the changes of those before it.
  * 3. If one fails, undo the pending changes and turn it and the later parts into errors. The txn is still
  *    made, with these errors, and changes nothing (PrepRequestProcessor.pRequestHelper).
- * 4. If all parts together do not fit into the tree, the first one fails in the same way.
+ * 4. If all parts together do not fit into the tree, the first one that grows fails in the same way.
  */
 export const multi: WriteOp = {
   kind: "write",
@@ -46,20 +46,31 @@ export const multi: WriteOp = {
     const start = body.position;
     const count = skimParts(body);
     body.position = start;
-    const { pending, parts } = preparation;
+    const { pending, parts, treeLimit } = preparation;
     parts.begin();
     pending.beginUndo();
     preparation.inMulti = true;
+    let firstGrowing = -1;
+    let firstGrowingAt = 0;
     for (let index = 0; index < count; index++) {
+      const { position } = body;
+      const { growth } = treeLimit;
       const error = preparePart(preparation, body);
-      if (error === ErrorCode.ok) continue;
-      parts.dropPart();
-      fail(preparation, error, count - index - 1);
-      break;
+      if (error !== ErrorCode.ok) {
+        parts.mark();
+        fail(preparation, error, count - index - 1);
+        break;
+      }
+      if (firstGrowing >= 0 || treeLimit.growth <= growth) continue;
+      firstGrowing = index;
+      firstGrowingAt = position;
+      parts.mark();
     }
-    if (preparation.treeLimit.isExceeded) {
-      parts.dropAll();
-      fail(preparation, preparation.refuseGrowth(), count - 1);
+    if (treeLimit.refuses(preparation.sessionId)) {
+      body.position = firstGrowingAt;
+      readMultiHeader(body);
+      preparation.path.read(body);
+      fail(preparation, preparation.refuseGrowth(), count - firstGrowing - 1);
     }
     parts.end();
     pending.keep();
@@ -88,14 +99,15 @@ function preparePart(preparation: Preparation, body: JuteReader): number {
 }
 
 /**
- * Undoes a multi, and writes the rest of its txn: the part that failed becomes its error, and each later part
+ * Undoes a multi, and writes the rest of its txn: the marked part becomes its error, and each later part
  * the error -2. The parts before it stay in the txn, but are not applied.
  *
  * @param later Number of parts after the one that failed.
  */
 function fail({ txn, parts, pending, treeLimit }: Preparation, error: number, later: number): void {
+  parts.dropFromMark();
   pending.rollBack();
-  treeLimit.resetTxn();
+  treeLimit.growth = 0;
   for (let index = 0; index <= later; index++) {
     parts.beginPart();
     txn.int(index === 0 ? error : ErrorCode.runtimeInconsistency);

@@ -3,7 +3,6 @@ import { Perms } from "../../protocol/acl.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { forEachDescendant } from "../../tree/subtree.ts";
-import { znodeBytes } from "../../tree/tree_bytes.ts";
 import { noZnode, type ZnodeRef } from "../../tree/znode_store.ts";
 import { isReserved } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
@@ -52,12 +51,7 @@ export const removeRecursive: WriteOp = {
       return ErrorCode.ok;
     });
     if (error !== ErrorCode.ok) return error;
-    for (const znode of znodes) {
-      const isRef = typeof znode === "number";
-      preparation.treeLimit.add(
-        -(isRef ? znodeBytes(store.pathLengthOf(znode), store.dataLengthOf(znode)) : znode.bytes),
-      );
-    }
+    for (const znode of znodes) preparation.countDeletion(znode);
     pending.deleteSubtree(parent, path, znodes, preparation.zxid);
     return ErrorCode.ok;
   },

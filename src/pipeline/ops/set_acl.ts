@@ -3,7 +3,6 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
-import { smallBytesMax } from "../tree_limit.ts";
 import { nextVersion } from "./set_data.ts";
 
 /** setACL: replaces the ACL, and increments its version, the aversion. */
@@ -29,9 +28,7 @@ export const setACL: WriteOp = {
     const growth = preparation.writeAcl(stored);
     txn.int(aversion);
     preparation.checkSize();
-    if (preparation.exceedsTreeLimit(growth, growth > smallBytesMax ? "limit" : "parents")) {
-      return preparation.refuseGrowth();
-    }
+    if (preparation.exceedsTreeLimit(growth)) return preparation.refuseGrowth();
     pending.touch(znode, zxid);
     znode.acl = stored;
     znode.aversion = aversion;

@@ -1,11 +1,9 @@
 import { Perms } from "../../protocol/acl.ts";
-import { ownerKind } from "../../protocol/create_mode.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { skipBuffer } from "../../protocol/txn_fields.ts";
 import { missing } from "../keeper_znodes.ts";
 import type { WriteOp } from "../op.ts";
-import { smallBytesMax } from "../tree_limit.ts";
 import { skimPath } from "./_skim.ts";
 
 /**
@@ -38,10 +36,7 @@ export const setData: WriteOp = {
     txn.rawRun(body.bytes, body.dataView, dataStart, Math.max(dataLength, 0));
     txn.int(version);
     preparation.checkSize();
-    const isSmallEphemeral = growth > 0 && znode.bytes + growth <= smallBytesMax &&
-      ownerKind(znode.owner, preparation.settings.ownerRules) === "ephemeral";
-    const room = isSmallEphemeral ? preparation.roomForEphemeralOf(znode.owner) : "limit";
-    if (preparation.exceedsTreeLimit(growth, room)) return preparation.refuseGrowth();
+    if (preparation.exceedsTreeLimit(growth)) return preparation.refuseGrowth();
     pending.touch(znode, zxid);
     znode.version = version;
     znode.setModified(zxid, timeMs);

@@ -46,7 +46,10 @@ export class Reaper {
     if (nowMs < this.#nextMs) return;
     if (this.#candidates.length === 0 && nowMs - this.#searchedMs >= this.#config.checkEveryMs) {
       this.#searchedMs = nowMs;
-      this.#candidates = this.#tree.reapCandidates(wallMs, this.#config.neverUsedMs);
+      const { checkEveryMs, deletionsPerMinuteMax, neverUsedMs } = this.#config;
+      // Enough until the next search. The whole tree may be due, and its paths would not fit into memory.
+      const countMax = deletionsPerMinuteMax * (1 + checkEveryMs / 60_000);
+      this.#candidates = this.#tree.reapCandidates(wallMs, neverUsedMs, countMax);
       this.#nextMs = nowMs;
     }
     if (this.#candidates.length === 0) return;

@@ -161,7 +161,7 @@ describe("pending changes", () => {
     );
     bench.prepare(OpCode.multi, retaken, other);
     bench.prepare(OpCode.closeSession, emptyBody, other);
-    expect(bench.preparation.pending.ephemeralsOf(bench.session)).toEqual(["/e"]);
+    expect(bench.prepare(OpCode.create, createBody("/e"))).toBe(ErrorCode.nodeExists);
     bench.prepare(OpCode.closeSession, emptyBody);
     bench.applyAll();
     expect(bench.tree.store.findPath("/e")).toBe(noZnode);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
-import { reserveEphemeralsMax, TreeLimit } from "../../../src/pipeline/tree_limit.ts";
+import { reserveBytesOf } from "../../../src/base/memory_budget.ts";
+import { TreeLimit } from "../../../src/pipeline/tree_limit.ts";
 import { type Acl, openAcl, Perms } from "../../../src/protocol/acl.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
@@ -38,28 +39,27 @@ function untilRefused(prepare: (index: number) => number): number {
   return count;
 }
 
-/** A tree that is at its limit to the byte, with the znodes /full/0, /full/1 … of 10 kB, and /rest. */
-function fullBench(): PipelineBench {
-  const bench = new PipelineBench({ treeBytesMax });
+const other = { sessionId: 7n };
+
+/** A full tree with /full/0, /full/1 … of 10 kB. The bench's session has used its share to the byte. */
+function fullBench(onTreeFull: (path: string, session: bigint) => void = () => {}): PipelineBench {
+  const bench = new PipelineBench({ treeBytesMax, onTreeFull });
   bench.create("/full");
   bench.run(OpCode.create, sized("/rest", 0));
   untilRefused((index) => bench.run(OpCode.create, sized(`/full/${index}`, 10_000)).error);
-  bench.run(OpCode.setData, setDataBody("/rest", "x".repeat(treeBytesMax - bench.tree.bytes)));
-  expect(bench.tree.bytes).toBe(treeBytesMax);
+  untilRefused((bytes) => bench.run(OpCode.setData, setDataBody("/rest", "x".repeat(bytes))).error);
   return bench;
 }
 
 test("pending writes count, those that add and those that free", () => {
-  const refused: string[] = [];
-  const bench = new PipelineBench({ treeBytesMax, onTreeFull: (path) => refused.push(path) });
-  expect(untilRefused((index) => bench.prepare(OpCode.create, sized(`/${index}`, 10_000)))).toBe(99);
-  bench.applyAll(50);
-  expect(bench.prepare(OpCode.create, sized("/new", 10_000))).toBe(systemError);
-  bench.prepare(OpCode.delete, pathAndVersion("/98"));
-  expect(bench.prepare(OpCode.create, sized("/new", 10_000))).toBe(ok);
+  const bench = new PipelineBench({ treeBytesMax });
+  expect(untilRefused((index) => bench.prepare(OpCode.create, sized(`/${index}`, 100_000)))).toBe(9);
+  bench.applyAll(5);
+  expect(bench.prepare(OpCode.create, sized("/new", 100_000))).toBe(systemError);
+  bench.prepare(OpCode.delete, pathAndVersion("/8"));
+  expect(bench.prepare(OpCode.create, sized("/new", 100_000))).toBe(ok);
   bench.applyAll();
   expect(bench.tree.bytes).toBeLessThanOrEqual(treeBytesMax);
-  expect(refused).toEqual(["/99", "/new"]);
   expect(bench.tree.digestMismatches).toBe(0);
 });
 
@@ -122,40 +122,66 @@ describe("in a full tree", () => {
     expect(bench.prepare(OpCode.create, sized("/large", 900_000), { sessionId: 7n })).toBe(ok);
   });
 
-  test("a small ACL fits, and a large one does not", () => {
-    const bench = fullBench();
-    expect(bench.run(OpCode.setACL, setAclBody("/full", aclOf(2))).error).toBe(ok);
-    expect(bench.run(OpCode.setACL, setAclBody("/full", aclOf(100))).error).toBe(systemError);
-    expect(bench.run(OpCode.create, createBody("/e", ephemeral, aclOf(100), "")).error).toBe(systemError);
+  test("a refused multi blames its first part that grows", () => {
+    const refused: unknown[] = [];
+    const bench = fullBench((...whom) => refused.push(whom));
+    const { body } = bench.run(
+      OpCode.multi,
+      multiBody(
+        [OpCode.check, pathAndVersion("/full")],
+        [OpCode.setData, setDataBody("/full/0", "")],
+        [OpCode.create, sized("/first", 10)],
+        [OpCode.create, sized("/second", 20_000)],
+      ),
+    );
+    const errors = [];
+    while (readMultiHeader(body) !== null) errors.push(body.int());
+    expect(errors).toEqual([ok, ok, systemError, ErrorCode.runtimeInconsistency]);
+    expect(refused.at(-1)).toEqual(["/first", bench.session]);
+    expect(bench.tree.digestMismatches).toBe(0);
   });
 
-  test("clients that leak empty znodes and ephemerals leave room for the locks of others", () => {
+  test.each(
+    [
+      ["Solr's queue item", OpCode.create, sized("/full/qn-", 300, CreateFlag.persistentSequential)],
+      ["Kafka's controller epoch", OpCode.setData, setDataBody("/full", "10")],
+      ["Curator's parent", OpCode.createContainer, sized("/latch", 0, CreateFlag.container)],
+      ["an ephemeral", OpCode.create, sized("/lock", 10, ephemeral)],
+      ["an ACL", OpCode.setACL, setAclBody("/full", aclOf(2))],
+    ] as const,
+  )("%s is refused only to the session that leaks", (_name, code, body) => {
     const bench = fullBench();
-    untilRefused((index) => bench.prepare(OpCode.create, sized(`/empty${index}`, 0)));
-    expect(untilRefused((index) => bench.prepare(OpCode.create, sized(`/own${index}`, 100, ephemeral))))
-      .toBe(reserveEphemeralsMax);
-    bench.applyAll();
-    const other = { sessionId: 7n };
-    expect(bench.run(OpCode.create, sized("/large", 3000, ephemeral), other).error).toBe(systemError);
-    expect(bench.run(OpCode.create, sized("/lock", 10, ephemeral), other).error).toBe(ok);
-    expect(bench.run(OpCode.setData, setDataBody("/lock", "x".repeat(1000)), other).error).toBe(ok);
-    expect(bench.run(OpCode.setData, setDataBody("/lock", "x".repeat(3000)), other).error).toBe(systemError);
+    expect([bench.run(code, body).error, bench.run(code, body, other).error]).toEqual([systemError, ok]);
   });
 
-  test("the reserve ends, however many sessions use it", () => {
+  test("a session can take and release a lock for ever, but cannot add much", () => {
+    const bench = fullBench();
+    for (let round = 0; round < 1000; round++) {
+      expect(bench.run(OpCode.create, sized("/lock", 100, ephemeral), other).error).toBe(ok);
+      bench.run(OpCode.delete, pathAndVersion("/lock"), other);
+    }
+    expect(bench.run(OpCode.create, sized("/large", 70_000), other).error).toBe(systemError);
+    expect(bench.run(OpCode.setACL, setAclBody("/full", aclOf(1000)), other).error).toBe(systemError);
+  });
+
+  test("a leak that opens new sessions ends within the reserve, also under the next leader", () => {
     const bench = fullBench();
     untilRefused((index) =>
-      bench.run(OpCode.create, sized(`/${index}`, 1000, ephemeral), { sessionId: BigInt(index + 1) }).error
+      bench.prepare(OpCode.create, sized(`/${index}`, 1000, ephemeral), { sessionId: BigInt(index + 1000) })
     );
-    expect(bench.tree.bytes / treeBytesMax).toBeCloseTo(1.1);
+    expect(bench.run(OpCode.create, sized("/lock", 10, ephemeral), other).error).toBe(ok);
+    expect(bench.tree.bytes).toBeLessThan(treeBytesMax + reserveBytesOf(treeBytesMax));
+    const next = new PipelineBench({ treeBytesMax }, bench.tree);
+    expect(next.prepare(OpCode.create, sized("/more", 1000, ephemeral))).toBe(systemError);
   });
 
-  test("a new leader with a lower limit still takes locks and deletes", () => {
-    const { tree } = fullBench();
-    const bench = new PipelineBench({ treeBytesMax: treeBytesMax / 2 }, tree);
-    bench.preparation.forgetAfter(tree.lastProcessedZxid);
-    expect(bench.run(OpCode.delete, pathAndVersion("/full/0")).error).toBe(ok);
-    expect(bench.run(OpCode.create, sized("/full/0", 1)).error).toBe(systemError);
+  test("a new leader with a far lower limit still has a reserve", () => {
+    const before = new PipelineBench();
+    for (const path of ["/a", "/b", "/c", "/d"]) before.run(OpCode.create, sized(path, 900_000));
+    const bench = new PipelineBench({ treeBytesMax }, before.tree);
+    bench.preparation.forgetAfter(before.tree.lastProcessedZxid);
+    expect(bench.run(OpCode.delete, pathAndVersion("/a")).error).toBe(ok);
+    expect(bench.run(OpCode.create, sized("/a", 40_000)).error).toBe(systemError);
     expect(bench.run(OpCode.create, sized("/lock", 10, ephemeral)).error).toBe(ok);
   });
 });
@@ -163,8 +189,8 @@ describe("in a full tree", () => {
 test("a tree without a limit still stops before its store is full", () => {
   const exceeded = [limits.znodesMax - 1, limits.znodesMax].map((size) => {
     const limit = new TreeLimit({ bytes: 1e10, store: { size } }, Infinity);
-    limit.add(100);
-    return limit.isExceeded;
+    limit.growth = 100;
+    return limit.refuses(1n);
   });
   expect(exceeded).toEqual([false, true]);
 });

@@ -38,9 +38,20 @@ test("in a small tree the first refusal names the largest subtree", () => {
   const { tree } = treeOf(10);
   const fields: unknown[] = [];
   const size = new TreeSize(tree, tree.bytes, { warn: (_message, each) => fields.push(each) });
-  size.onRefused("/new");
+  size.onRefused("/new", 1n);
   expect(fields).toMatchObject([{ path: "/new", maxTreeBytes: tree.bytes, largestSubtree: "/apps/leak" }]);
   expect(size.status.refusedWrites).toBe(1);
+});
+
+test("a leak leaves lines in the log for other clients, even if it opens new sessions", () => {
+  const paths: unknown[] = [];
+  const size = new TreeSize(makeTree(), 1e6, { warn: (_message, fields) => paths.push(fields!.path) });
+  for (let index = 0; index < 100; index++) size.onRefused(`/one/${index}/x`, 1n);
+  for (let index = 0n; index < 100; index++) size.onRefused("/many/x", 100n + index);
+  size.onRefused("/controller_epoch", 2n);
+  size.run(10_000);
+  size.onRefused("/one/later", 1n);
+  expect(paths).toEqual(["/one/0/x", ...Array(5).fill("/many/x"), "/controller_epoch", "/one/later"]);
 });
 
 test("the memory of a service or container is the lowest limit of its control groups", () => {

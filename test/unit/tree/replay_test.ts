@@ -105,7 +105,7 @@ class CommitTracker {
     const acl = pick(this.#random, acls);
     if (ref === noZnode) {
       const parent = this.tree.store.findPath(path.slice(0, path.lastIndexOf("/")));
-      if (parent === noZnode || this.tree.ephemerals.of(session).has(this.tree.store.pathOf(parent))) {
+      if (parent === noZnode || this.tree.ephemerals.refsOf(session).has(parent)) {
         return null;
       }
       const parentCVersion = this.tree.store.cversionOf(parent) + 1;

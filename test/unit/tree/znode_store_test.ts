@@ -371,7 +371,7 @@ describe("memory", () => {
       expect(store.totalBytes).toBeLessThanOrEqual(first * 1.05);
       lengths.forEach((_, index) => store.remove(store.findPath(`/p/${(index * 1237) % lengths.length}`)));
       // An empty first page of each size stays.
-      expect(store.totalBytes).toBeLessThan(first * 0.6);
+      expect(store.totalBytes).toBeLessThan(40 * 16 * 1024 + 50_000);
     }
     expect(store.size).toBe(2);
   });
