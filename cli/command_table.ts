@@ -63,6 +63,7 @@ const hidden: Definitions = {
   foreground: async () => (await import("./foreground/command.ts")).defineForegroundCommand(),
   container: async () => (await import("./container/command.ts")).defineContainerCommand(),
   "zk-server": async () => (await import("./zk_scripts/command.ts")).defineZkServerCommand(),
+  "zk-server-initialize": async () => (await import("./zk_scripts/command.ts")).defineInitializeCommand(),
 };
 
 /**

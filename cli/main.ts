@@ -1,10 +1,9 @@
 #!/usr/bin/env bun
-import { basename } from "node:path";
 import { changingCommands, isUnknown, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./kit/errors.ts";
 import { hasOutputFailed, outputIsOnlyReport, printedWarnings, writeErr } from "./kit/output.ts";
 import { buildProgram, runProgram } from "./kit/program.ts";
-import { wordsOfScript } from "./zk_scripts/names.ts";
+import { scriptFlag, sourcesEnvFiles, wordsOfScript } from "./zk_scripts/names.ts";
 
 // The runtime would add its process id and a hint for developers to the client's warnings.
 process.removeAllListeners("warning");
@@ -12,12 +11,15 @@ process.on("warning", ({ name, message }) => {
   if (!printedWarnings.has(message)) writeErr(`${name === "ZoonWarning" ? "" : `${name}: `}${message}\n`);
 });
 
+/** @returns The arguments, after those that the name of one of ZooKeeper's scripts stands for. */
+async function readWords(calledAs: string, given: readonly string[]): Promise<string[]> {
+  if (given[0] === scriptFlag && given.length > 1) return wordsOfScript(given[1], given.slice(2));
+  if (!sourcesEnvFiles(calledAs)) return wordsOfScript(calledAs, given);
+  return wordsOfScript(calledAs, (await import("./zk_scripts/link.ts")).enterByLink(calledAs, given));
+}
+
 async function main(): Promise<void> {
-  const words = wordsOfScript(process.argv0, process.argv.slice(2));
-  if (basename(process.argv0) === "zkCli.sh") {
-    const { takeClientFlags } = await import("./zk_scripts/client_flags.ts");
-    takeClientFlags();
-  }
+  const words = await readWords(process.argv0, process.argv.slice(2));
   if (changingCommands.has(words[0])) outputIsOnlyReport();
   const { groups, hidden } = await loadCommands(words[0]);
   const advice = isUnknown(words[0]) ? (await import("./first_guesses.ts")).adviceFor(words) : null;

@@ -1,10 +1,11 @@
 import { type Acl, type ClientOptions, Perms, ZkError, type ZooKeeper } from "../../mod.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { IpAuth } from "../../src/auth/ip_auth.ts";
+import { digestBytes } from "../../src/base/digest_algorithms.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
 
 /** Hash functions that servers may use for scheme digest. */
-const algorithms = ["SHA1", "MD5", "SHA-256", "SHA-384", "SHA-512"];
+const algorithms = Object.keys(digestBytes);
 const addresses = new IpAuth();
 
 /** Decides whether an earlier ACL would let a session read. A server can check only present ACLs. */

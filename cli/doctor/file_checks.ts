@@ -1,5 +1,6 @@
 import { readdirSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { shownValue } from "../../src/config/config_error.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { membershipLines } from "../../src/quorum/membership.ts";
@@ -79,7 +80,9 @@ export function checkConfig(
     const findings = error.problems.map(({ where, key, value, rule }): Finding => ({
       severity: "error",
       where,
-      seen: key === undefined ? rule : `${key}${value === undefined ? "" : `=${value}`} ${rule}`,
+      seen: key === undefined
+        ? rule
+        : `${key}${value === undefined ? "" : `=${shownValue(key, value)}`} ${rule}`,
       advice: "correct that; the server does not start with it",
     }));
     return { findings };

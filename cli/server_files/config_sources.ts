@@ -4,6 +4,7 @@ import type { ConfigSources } from "../../src/config/zoo_cfg.ts";
 import type { ConfigEntry } from "../../src/config/entries.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { readFile } from "../kit/files/read_file.ts";
+import { builtInProperty } from "../kit/java_properties.ts";
 import { configFlags, type ServerFlags } from "./server_flags.ts";
 
 /** Commands of Apache's zkServer.sh. */
@@ -43,6 +44,7 @@ export function configSources(file: string | undefined, flags: ServerFlags): Con
     readFile,
     absolute: (path) => resolve(path),
     isDirectory,
+    builtInProperty,
   };
 }
 

@@ -36,7 +36,9 @@ export function storageOf(word: string): ServerStorage {
   const logging = { logLevel: "info", logFormat: "text" } as const;
   try {
     const { config } = loadServerConfig(
-      isConfigured ? configSources(zooCfg, logging) : configSources(undefined, { ...logging, dataDir: path }),
+      isConfigured
+        ? { ...configSources(zooCfg, logging), isOffline: true }
+        : configSources(undefined, { ...logging, dataDir: path }),
     );
     const { dataDir, dataLogDir } = config.storage;
     if (name.startsWith("version-2.")) {

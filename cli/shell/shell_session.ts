@@ -8,6 +8,7 @@ import {
   type ZooKeeper,
 } from "../../mod.ts";
 import { failure, isWrongUsage, wrongUsage } from "../kit/errors.ts";
+import { clientByteLimits } from "../kit/connect/apache_client_settings.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
 import { diagnose } from "../kit/connect/diagnosis.ts";
 import { hex } from "../kit/text/hex.ts";
@@ -170,6 +171,7 @@ export class ShellSession {
         auth: this.#credentials,
         sasl: this.#sasl,
         tls: clientTls(),
+        ...clientByteLimits(),
       });
     } catch (error) {
       if (error instanceof BadArgumentsError) throw wrongUsage(capital(error.reason), error.message);

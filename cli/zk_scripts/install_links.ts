@@ -1,32 +1,58 @@
-import { lstatSync, mkdirSync, realpathSync, symlinkSync, unlinkSync } from "node:fs";
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { CliError, failure } from "../kit/errors.ts";
-import { writeOut } from "../kit/output.ts";
-import { scriptNames } from "./names.ts";
 import { fileReason } from "../kit/files/file_reason.ts";
+import { writeOut } from "../kit/output.ts";
+import { selfCommand } from "../kit/self.ts";
+import { scriptNames } from "./names.ts";
+import { scriptHead, scriptText } from "./script_text.ts";
 
 /**
- * Makes a link to this program for each name, and the directory if it is missing. Links are replaced; a file
- * of that name stays, since it may be Apache's.
+ * Writes a script for each name, or on a system without a shell a link to this program. It replaces links
+ * and its own scripts. If another file has one of the names, it changes nothing: that may be Apache's script.
  *
- * @throws {CliError} If a link cannot be made.
+ * @throws {CliError}
  */
 export function installLinks(directory: string): void {
-  const program = realpathSync(process.execPath);
-  for (const name of scriptNames) {
-    const path = join(directory, name);
-    try {
-      mkdirSync(directory, { recursive: true });
-      const present = lstatSync(path, { throwIfNoEntry: false });
-      if (present !== undefined && !present.isSymbolicLink()) {
-        throw failure(`${path} is a file; remove it first if you want the link`);
-      }
-      if (present !== undefined) unlinkSync(path);
-      symlinkSync(program, path);
-    } catch (error) {
-      if (error instanceof CliError) throw error;
-      throw failure(`cannot make ${path}: ${fileReason(error)}`);
+  try {
+    mkdirSync(directory, { recursive: true });
+    const foreign = scriptNames.filter((name) => isForeign(join(directory, name)));
+    if (foreign.length > 0) {
+      throw failure(
+        `${directory} has files that Zoon did not write. Move them away first: ${foreign.join(" ")}`,
+      );
     }
-    writeOut(`${path} -> ${program}\n`);
+    for (const name of scriptNames) install(name, join(directory, name));
+  } catch (error) {
+    if (error instanceof CliError) throw error;
+    throw failure(`cannot write the scripts into ${directory}: ${fileReason(error)}`);
   }
+}
+
+function isForeign(path: string): boolean {
+  const present = lstatSync(path, { throwIfNoEntry: false });
+  if (present === undefined || present.isSymbolicLink()) return false;
+  return !present.isFile() || !readFileSync(path, "utf8").startsWith(scriptHead);
+}
+
+/** Renames a new file, since writing to a link would overwrite the program that it leads to. */
+function install(name: string, path: string): void {
+  const partial = `${path}.${process.pid}.part`;
+  try {
+    if (!existsSync("/bin/sh")) symlinkSync(process.execPath, partial);
+    else writeFileSync(partial, scriptText(name, selfCommand()), { mode: 0o755, flag: "wx" });
+    renameSync(partial, path);
+  } finally {
+    rmSync(partial, { force: true });
+  }
+  writeOut(`${path} -> ${selfCommand().join(" ")}\n`);
 }

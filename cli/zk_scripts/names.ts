@@ -6,6 +6,7 @@ import { basename } from "node:path";
  */
 const scripts: Readonly<Record<string, readonly string[]>> = {
   "zkServer.sh": ["zk-server"],
+  "zkServer-initialize.sh": ["zk-server-initialize"],
   "zkCli.sh": ["shell", "--as-zkcli"],
   "zkTxnLogToolkit.sh": ["txn-log"],
   "zkSnapShotToolkit.sh": ["snapshot"],
@@ -25,6 +26,15 @@ const imageScripts: Readonly<Record<string, readonly string[]>> = {
 
 /** The names that `zoon install-links` makes. */
 export const scriptNames: readonly string[] = Object.keys(scripts);
+
+/** A script passes this and its own name as the first two arguments. */
+export const scriptFlag = "--as-script";
+
+/** True for the scripts that source `java.env` and similar files. */
+export function sourcesEnvFiles(calledAs: string): boolean {
+  const name = basename(calledAs);
+  return name.startsWith("zk") && scriptNames.includes(name);
+}
 
 /**
  * @param calledAs How the program was called, such as `/usr/bin/zkCli.sh`.

@@ -1,23 +1,32 @@
 import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { hostname } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import type { ServerConfig } from "../../src/config/server_config.ts";
-import { ConfigError, loadServerConfig } from "../../src/config/zoo_cfg.ts";
+import {
+  ConfigError,
+  type ConfigSources,
+  lenientValues,
+  loadServerConfig,
+} from "../../src/config/zoo_cfg.ts";
 import { userName } from "../../src/io/process_info.ts";
 import { zookeeperVersion } from "../../src/admin/version.ts";
 import type { TlsOptions } from "../../src/client/types.ts";
-import type { TlsConfig } from "../../src/config/tls_config.ts";
+import { envFilesVariable } from "../../src/config/env_files.ts";
+import { apacheVariables } from "../../src/config/java_flags.ts";
+import type { KnownValues } from "../../src/config/keys.ts";
 import { plainText, secretText } from "../../src/base/text.ts";
 import { clientTls, serverTls } from "../kit/connect/client_tls.ts";
 import { askWord } from "../kit/connect/four_letter_word.ts";
+import { installedAddresses } from "../kit/connect/installed_addresses.ts";
+import { selfCommand } from "../kit/self.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
 import { readNamedFile } from "../kit/files/read_named_file.ts";
-import { ExitCode, wrongUsage } from "../kit/errors.ts";
+import { ExitCode, failure, wrongUsage } from "../kit/errors.ts";
 import { writeErr, writeOut } from "../kit/output.ts";
 import { configSources } from "../server_files/config_sources.ts";
-import { runServer } from "../servers/run_server.ts";
 import { findingOf } from "../servers/server_report.ts";
-import { configPath, scriptVariable } from "./script_variable.ts";
+import { absolute, configPath, envFileVariable, installation } from "./installation.ts";
 
 const usage =
   "Usage: zkServer.sh [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n";
@@ -33,44 +42,86 @@ const statusMs = 5_000;
 export async function runZkServer(
   action: string | undefined,
   file: string | undefined,
-  configDirectory: string | undefined,
 ): Promise<ExitCode> {
   if (action === "version") return say(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
-  const zooCfg = configPath(file, configDirectory);
+  const zooCfg = configPath(file);
   writeErr(`Using config: ${zooCfg}\n`);
   switch (action) {
     case "start-foreground":
-      await runServer(zooCfg, logging);
+      if (process.platform !== "win32") {
+        process.execve?.(process.execPath, serverCommand(zooCfg), process.env as Record<string, string>);
+      }
+      await (await import("../servers/run_server.ts")).runServer(zooCfg, logging);
       return ExitCode.done;
     case "start":
       return await start(zooCfg);
     case "stop":
       return await stop(zooCfg);
     case "restart":
+      // A server that could not start again keeps running.
+      configOf(zooCfg);
       await stop(zooCfg);
       return await start(zooCfg);
     case "status":
       return await status(zooCfg);
     case "print-cmd":
-      return say(`"${process.execPath}" server "${zooCfg}"\n`);
+      return say(commandText(zooCfg));
     default:
       writeErr(usage);
       return ExitCode.done;
   }
 }
 
-/** @throws {CliError} If the file is wrong. */
-export function configOf(zooCfg: string): ServerConfig {
+/** Watchdogs look for Apache's main class in the list of processes. */
+function serverCommand(zooCfg: string): string[] {
+  return [
+    ...selfCommand(),
+    "server",
+    "--main-class=org.apache.zookeeper.server.quorum.QuorumPeerMain",
+    zooCfg,
+  ];
+}
+
+/** @returns A line for a shell that starts the server with the flags that it would get from this script. */
+function commandText(zooCfg: string): string {
+  const { env } = process;
+  const flags = [...apacheVariables, "ZOO_DATADIR_AUTOCREATE_DISABLE"].filter((name) => env[name]);
+  const variables = [...flags, "ZOOCFGDIR", envFilesVariable].map((name) =>
+    `${name}=${shellWord(env[name] ?? "")}`
+  );
+  const command = [...selfCommand().map((word) => `"${word}"`), "server", `"${zooCfg}"`];
+  return `${(flags.length === 0 ? command : ["env", ...variables, ...command]).join(" ")}\n`;
+}
+
+function readConfig<T>(zooCfg: string, read: (sources: ConfigSources) => T): T {
   try {
-    return loadServerConfig(configSources(zooCfg, logging)).config;
+    return read(configSources(zooCfg, logging));
   } catch (error) {
     if (error instanceof ConfigError) throw wrongUsage(error.message);
     throw error;
   }
 }
 
-function pidFile(zooCfg: string, config: ServerConfig): string {
-  return scriptVariable("ZOOPIDFILE", zooCfg) ?? join(config.storage.dataDir, "zookeeper_server.pid");
+/** @throws {CliError} If the file is wrong. */
+export function configOf(zooCfg: string): ServerConfig {
+  return readConfig(zooCfg, loadServerConfig).config;
+}
+
+/**
+ * @returns The valid keys, whatever is wrong with the others.
+ * @throws {CliError} If the file cannot be read.
+ */
+export function valuesOf(zooCfg: string): KnownValues {
+  return readConfig(zooCfg, lenientValues);
+}
+
+/** @throws {CliError} If `dataDir` is missing or wrong. */
+export function dataDirOf(zooCfg: string): string {
+  return valuesOf(zooCfg).dataDir ?? configOf(zooCfg).storage.dataDir;
+}
+
+function pidFile(zooCfg: string): string {
+  return absolute(envFileVariable("ZOOPIDFILE", zooCfg) ?? join(dataDirOf(zooCfg), "zookeeper_server.pid"));
 }
 
 /** The process that a pid file names, if it still runs. */
@@ -90,7 +141,18 @@ function isRunning(pid: number): boolean {
 
 async function start(zooCfg: string): Promise<ExitCode> {
   const config = configOf(zooCfg);
-  const path = pidFile(zooCfg, config);
+  const { dataDir, dataLogDir, createDirectories } = config.storage;
+  // The server checks this too, but by then the pid file would have created the directory.
+  const missing = [dataDir, dataLogDir].find((each) =>
+    !createDirectories && !existsSync(join(each, "version-2"))
+  );
+  if (missing !== undefined) {
+    throw failure(
+      `ZooKeeper data directory is missing at ${missing}, and must not be created automatically. ` +
+        "Correct the path, or for a new server run zkServer-initialize.sh",
+    );
+  }
+  const path = pidFile(zooCfg);
   writeOut("Starting zookeeper ... ");
   const running = runningPid(path);
   if (running !== undefined) {
@@ -101,7 +163,8 @@ async function start(zooCfg: string): Promise<ExitCode> {
   // Do this before the server starts, so that "stop" can always find a running server.
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, "");
-  const child = spawn(process.execPath, ["server", zooCfg], {
+  const child = spawn(process.execPath, serverCommand(zooCfg).slice(1), {
+    env: process.env,
     detached: true,
     stdio: ["ignore", output, output],
   });
@@ -121,30 +184,35 @@ async function start(zooCfg: string): Promise<ExitCode> {
 }
 
 /**
- * Opens the file for the server's output. Without `ZOO_LOG_DIR` it is in the current directory, or in the
- * data directory if this user may not write there, as in `/`.
+ * Opens the file for the server's output. Without `ZOO_LOG_DIR` it is in the first of these that this user
+ * may write to: `logs` next to `bin` and `conf`, the current directory, the data directory.
  */
 function openLog(
   zooCfg: string,
   { storage }: ServerConfig,
 ): { readonly log: string; readonly output: number } {
-  const given = scriptVariable("ZOO_LOG_DIR", zooCfg);
+  const given = envFileVariable("ZOO_LOG_DIR", zooCfg);
   const name = `zookeeper-${userName()}-server-${hostname()}.out`;
   const open = (directory: string) => {
-    mkdirSync(directory, { recursive: true });
-    const log = join(resolve(directory), name);
+    const log = join(absolute(directory), name);
+    mkdirSync(dirname(log), { recursive: true });
     return { log, output: openSync(log, "a") };
   };
   if (given !== undefined) return open(given);
-  try {
-    return open(".");
-  } catch {
-    return open(storage.dataDir);
+  for (
+    const directory of existsSync(join(installation(), "conf")) ? [join(installation(), "logs"), "."] : ["."]
+  ) {
+    try {
+      return open(directory);
+    } catch {
+      continue;
+    }
   }
+  return open(storage.dataDir);
 }
 
 async function stop(zooCfg: string): Promise<ExitCode> {
-  const path = pidFile(zooCfg, configOf(zooCfg));
+  const path = pidFile(zooCfg);
   writeOut("Stopping zookeeper ... ");
   if (!existsSync(path)) return say(`no zookeeper to stop (could not find file ${path})\n`);
   const pid = runningPid(path);
@@ -163,28 +231,37 @@ async function stop(zooCfg: string): Promise<ExitCode> {
 }
 
 async function status(zooCfg: string): Promise<ExitCode> {
-  const { client, tls } = configOf(zooCfg);
-  const address = client ?? tls?.port;
+  const values = valuesOf(zooCfg);
+  const { listening: address, isSecure } = installedAddresses(zooCfg, false) ?? portOf(configOf(zooCfg));
   if (address === undefined) {
     writeOut("Unable to find either secure or unsecure client port in any configs. Terminating.\n");
     return ExitCode.failed;
   }
-  const isSecure = client === undefined;
   const host = address.host === "" || address.host === "0.0.0.0" ? "localhost" : address.host;
   writeOut(`Client port found: ${address.port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
-  const identity = isSecure ? clientTls() ?? identityOf(tls!) : null;
+  const identity = isSecure ? clientTls() ?? identityOf(values) : null;
   const finding = findingOf(await askWord({ host, port: address.port }, "srvr", statusMs, identity));
   if (finding.kind === "serving") return say(`Mode: ${finding.report.mode}\n`);
   writeOut("Error contacting service. It is probably not running.\n");
   return ExitCode.failed;
 }
 
+/** For a zoo.cfg without a port. A JVM flag may have one. */
+function portOf({ client, tls }: ServerConfig) {
+  return { listening: client ?? tls?.port, isSecure: client === undefined };
+}
+
 /**
  * The server's own certificate, by which this command can ask it. The server's name is not checked: nothing
  * but its role is read.
  */
-function identityOf({ keyStore }: TlsConfig): TlsOptions & { readonly rejectUnauthorized: boolean } {
-  const { path, password, passwordPath } = keyStore;
+function identityOf(values: KnownValues): TlsOptions & { readonly rejectUnauthorized: boolean } {
+  const {
+    "ssl.keyStore.location": path,
+    "ssl.keyStore.password": password,
+    "ssl.keyStore.passwordPath": passwordPath,
+  } = values;
+  if (path === undefined) return { rejectUnauthorized: false };
   const secret = passwordPath === undefined ? password : secretText(readNamedFile(passwordPath));
   return { ...serverTls(path, secret), rejectUnauthorized: false };
 }

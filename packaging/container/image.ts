@@ -22,6 +22,7 @@ import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { scriptNames } from "../../cli/zk_scripts/names.ts";
+import { scriptText } from "../../cli/zk_scripts/script_text.ts";
 import manifest from "../../package.json";
 import { root } from "../../scripts/suites.ts";
 import { noticesName, noticesText } from "../notices.ts";
@@ -142,7 +143,12 @@ function installProgram(executable: string, notices: string, tree: string): void
   chmodSync(join(tree, "tmp"), 0o1777);
   copyFileSync(executable, join(tree, "usr/local/bin/zoon"));
   chmodSync(join(tree, "usr/local/bin/zoon"), 0o755);
-  for (const name of [...scriptNames.map((each) => `usr/local/bin/${each}`), ...entryPoints]) {
+  for (const name of scriptNames) {
+    writeFileSync(join(tree, "usr/local/bin", name), scriptText(name, ["/usr/local/bin/zoon"]), {
+      mode: 0o755,
+    });
+  }
+  for (const name of entryPoints) {
     mkdirSync(dirname(join(tree, name)), { recursive: true });
     symlinkSync("/usr/local/bin/zoon", join(tree, name));
   }

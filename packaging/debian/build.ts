@@ -1,21 +1,13 @@
 #!/usr/bin/env bun
 /** Makes Debian packages of the compiled executables. Needs dpkg-deb. */
 import { spawnSync } from "node:child_process";
-import {
-  chmodSync,
-  copyFileSync,
-  mkdirSync,
-  mkdtempSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { gzipSync } from "node:zlib";
 import { scriptNames } from "../../cli/zk_scripts/names.ts";
+import { scriptText } from "../../cli/zk_scripts/script_text.ts";
 import manifest from "../../package.json";
 import { buildFor, mainFile, writeChecksums } from "../../scripts/build.ts";
 import { root } from "../../scripts/suites.ts";
@@ -64,7 +56,9 @@ export async function buildDebianPackage(
     // Not in /usr/bin. To use ZooKeeper's script names, add this directory to PATH.
     const links = join(tree, "usr/lib/zoon/bin");
     mkdirSync(links, { recursive: true });
-    for (const name of scriptNames) symlinkSync("../../../bin/zoon", join(links, name));
+    for (const name of scriptNames) {
+      writeFileSync(join(links, name), scriptText(name, ["/usr/bin/zoon"]), { mode: 0o755 });
+    }
     for (const script of ["postinst", "prerm", "postrm"]) add(`${ours}/${script}`, `DEBIAN/${script}`, 0o755);
     // Runs postinst when Debian's package zookeeper comes or goes.
     writeFileSync(join(tree, "DEBIAN/triggers"), "interest-noawait /usr/share/zookeeper/bin\n");

@@ -1,3 +1,4 @@
+import { digestBytes } from "../base/digest_algorithms.ts";
 import { isSubject } from "../base/subject.ts";
 import { commaList } from "../base/text.ts";
 import { type ConfigParts, entryOf, notice } from "./config_parts.ts";
@@ -59,15 +60,6 @@ function enforcedSchemes(parts: ConfigParts, available: readonly string[]): read
   }
   return schemes;
 }
-
-/** Bytes of a digest, by Java's name of the hash function. */
-const digestBytes: Readonly<Record<string, number>> = {
-  MD5: 16,
-  SHA1: 20,
-  "SHA-256": 32,
-  "SHA-384": 48,
-  "SHA-512": 64,
-};
 
 /** Warns of super users that no client can be. They would be missed on the day when one is needed. */
 function checkSuperUsers(

@@ -14,6 +14,8 @@ export interface ConfigFiles {
   readFile(path: string): Uint8Array | undefined;
   /** Makes a path absolute. Absent: paths are used as they are. */
   absolute?(path: string): string;
+  /** True if a directory exists. Absent: none exists. */
+  isDirectory?(path: string): boolean;
 }
 
 /** Reads a file of text. @returns undefined if there is none. @throws {ConfigError} If it cannot be read. */

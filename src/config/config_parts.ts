@@ -3,6 +3,7 @@ import type { LogFields, LogLevel } from "../base/log.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { ConfigProblem } from "./config_error.ts";
 import type { ConfigEntry } from "./entries.ts";
+import type { JavaProperties } from "./jaas.ts";
 import type { KnownKey, KnownValues } from "./keys.ts";
 
 /** A message for the log about a configuration. The server starts all the same. */
@@ -31,6 +32,7 @@ export interface ConfigParts {
   readonly serverId: number | undefined;
   /** Text of a file; undefined if there is none. */
   readonly readText: (path: string) => string | undefined;
+  readonly propertyOf: JavaProperties;
   /** Takes the notices. */
   readonly notices: ConfigNotice[];
   /** Takes the mistakes, which stop the start. */

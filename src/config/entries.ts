@@ -1,4 +1,4 @@
-import { knownKeyOf } from "./keys.ts";
+import { isFileOnly, isJavaOnly, knownKeyOf, withoutPrefix } from "./keys.ts";
 
 /** One key and its value, from a file or from a flag. */
 export interface ConfigEntry {
@@ -12,8 +12,18 @@ export interface ConfigEntry {
   readonly replaces?: string;
   /** Set for a flag of the command line. It wins over all lines of the file. */
   readonly override?: true;
-  /** Set for a `-D` JVM flag. Apache's servers get it, too. */
+  /** Set for a `-D` JVM flag. */
   readonly isJavaFlag?: true;
+  /** True for a JVM flag that Apache's start script would not pass on. */
+  readonly isHiddenFromApache?: boolean;
+}
+
+/** True if an Apache server with the same files and environment would use this entry. */
+export function isReadByApache({ key, isJavaFlag, isHiddenFromApache, override }: ConfigEntry): boolean {
+  const name = withoutPrefix(key), hasPrefix = name !== key;
+  if (isHiddenFromApache || override) return false;
+  if (!isJavaFlag) return !hasPrefix && !isJavaOnly(name);
+  return !isFileOnly(name) && hasPrefix !== isJavaOnly(name);
 }
 
 /** @returns One entry for each key: a later one replaces an earlier one. */
@@ -23,8 +33,10 @@ export function lastOfEachKey(entries: readonly ConfigEntry[]): ConfigEntry[] {
     const key = knownKeyOf(entry.key) ?? entry.key;
     const before = byKey.get(key);
     byKey.delete(key);
-    // With the same value in zoo.cfg it is still a Java flag, which Apache's servers get, too.
-    byKey.set(key, before?.isJavaFlag && before.value === entry.value ? before : entry);
+    // Of two entries with the same value, the one that Apache reads, too, is kept.
+    const isKept = before?.value === entry.value && isReadByApache(before) && !isReadByApache(entry) &&
+      (before.isJavaFlag || !entry.override);
+    byKey.set(key, isKept ? before : entry);
   }
   return [...byKey.values()];
 }

@@ -60,10 +60,29 @@ export function userOf(modules: readonly LoginModule[]): JaasUser {
   return { problem: 'has no username="…" and password="…"' };
 }
 
-/** @throws {LineError} */
-export function parseJaas(text: string): JaasConfig {
+/** Returns a Java system property; undefined if it is not set. */
+export type JavaProperties = (name: string) => string | undefined;
+
+const propertyPattern = /\$\{([^{}]*)\}/g;
+
+/**
+ * @param named The value of `java.security.auth.login.config`. Java allows properties in it, a `file:` URL,
+ *   and a second `=` before it.
+ */
+export function jaasPath(named: string, propertyOf: JavaProperties): string {
+  const path = named.replace(/^=/, "").replace(propertyPattern, (all, name) => propertyOf(name) ?? all);
+  const [, inUrl] = /^file:(?:\/\/(?:localhost)?(?=\/))?(.*)/is.exec(path) ?? [];
+  try {
+    return inUrl === undefined ? path : decodeURIComponent(inUrl);
+  } catch {
+    return inUrl;
+  }
+}
+
+/** @param propertyOf For `${name}` in values. @throws {LineError} */
+export function parseJaas(text: string, propertyOf: JavaProperties = () => undefined): JaasConfig {
   if (text.length > textMax) throw new LineError(1, `it is longer than ${textMax} characters`);
-  const tokens = new Tokens(text);
+  const tokens = new Tokens(text, propertyOf);
   const sections = new Map<string, LoginModule[]>();
   while (!tokens.isAtEnd) {
     const { line } = tokens;
@@ -106,11 +125,13 @@ const stringPattern = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"/sy;
 /** Splits the text into words, strings and signs. It always knows the next one. */
 class Tokens {
   readonly #text: string;
+  readonly #propertyOf: JavaProperties;
   #at = 0;
   #line = 1;
   #next: Token;
 
-  constructor(text: string) {
+  constructor(text: string, propertyOf: JavaProperties) {
+    this.#propertyOf = propertyOf;
     this.#text = text;
     this.#next = this.#read();
   }
@@ -163,9 +184,11 @@ class Tokens {
   #string(): string {
     const quoted = this.#match(stringPattern);
     if (quoted === undefined) throw new LineError(this.#line, "a string has no end on its line");
-    return unescape(quoted.slice(1, -1)).replace(/\$\{([^{}]*)\}/g, (_all, name: string) => {
-      if (name === "/") return "/"; // Java's file separator.
-      const reason = "a string has a ${…}, for which there is no value: write the value itself";
+    return unescape(quoted.slice(1, -1)).replace(propertyPattern, (_all, name: string) => {
+      const value = name === "/" ? "/" : this.#propertyOf(name);
+      if (value !== undefined) return value;
+      // The name is not repeated, since it may be a part of a password.
+      const reason = "a string has a ${…} that no -D flag sets: add that JVM flag, or write the value itself";
       throw new LineError(this.#line, reason);
     });
   }

@@ -24,7 +24,7 @@ export function readJaasFile(parts: ConfigParts): JaasConfig | undefined {
   const text = parts.readText(file);
   if (text === undefined) throw keyError(parts, jaasKey, "does not exist");
   try {
-    return parseJaas(text);
+    return parseJaas(text, parts.propertyOf);
   } catch (error) {
     if (!(error instanceof LineError)) throw error;
     throw new ConfigError([{ where: `${file}:${error.line}`, rule: error.message }]);

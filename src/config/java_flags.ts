@@ -2,56 +2,45 @@ import { type ConfigFiles, readText } from "./config_file.ts";
 import type { ConfigProblem } from "./config_error.ts";
 import { type ConfigNotice, notice } from "./config_parts.ts";
 import type { ConfigEntry } from "./entries.ts";
-import { isJavaOnly, prometheusProvider } from "./keys.ts";
-import { type Gap, ShellScript } from "./shell_script.ts";
+import { directoryOf, type EnvFiles, envFilesVariable, type Environment, readEnvFiles } from "./env_files.ts";
+import { isAboutSecurity, isJavaOnly, prometheusProvider } from "./keys.ts";
+import { type Piece, type ShellScript, textOf, type Value } from "./shell_script.ts";
 
-/**
- * Environment variables with JVM flags. Java reads them itself, or the start scripts of Apache and Kafka
- * pass them on.
- */
-const flagVariables = [
+/** Variables with JVM flags. Java reads the first two and the last itself. A later one wins. */
+export const apacheVariables = [
   "JAVA_TOOL_OPTIONS",
   "JDK_JAVA_OPTIONS",
   "SERVER_JVMFLAGS",
   "JVMFLAGS",
+  "_JAVA_OPTIONS",
+] as const;
+const debianVariables = ["JAVA_OPTS", ...apacheVariables];
+/** Kafka's start script passes these on. */
+const kafkaVariables = [
   "KAFKA_HEAP_OPTS",
   "KAFKA_JVM_PERFORMANCE_OPTS",
   "KAFKA_JMX_OPTS",
   "KAFKA_OPTS",
   "EXTRA_ARGS",
-] as const;
-/** Java reads this one last. */
-const lastVariable = "_JAVA_OPTIONS";
-/**
- * Variables in scripts, with flags for the server. Debian's service has a name of its own; its zkServer.sh
- * has Apache's.
- */
-const apacheVariables: ReadonlySet<string> = new Set(["SERVER_JVMFLAGS", "JVMFLAGS"]);
-const debianVariables: ReadonlySet<string> = new Set(["JAVA_OPTS", ...apacheVariables]);
-/** Shell scripts beside zoo.cfg that Apache's start script runs first. */
-const apacheScripts = ["zookeeper-env.sh", "java.env"] as const;
-/** The same for Debian's. It also runs the second file, if zoo.cfg is in /etc/zookeeper. */
-const debianScript = "environment";
-const debianDefaults = "/etc/default/zookeeper";
-
-/** Values of the environment's variables. */
-export type Environment = Readonly<Record<string, string | undefined>>;
+];
 
 /** The settings among JVM flags. */
 export interface JavaFlags {
   readonly entries: readonly ConfigEntry[];
-  /** Flags that may protect the server, and whose value is unknown here. */
+  /** All `-D` flags, for `${name}` in a JAAS file. */
+  readonly properties: ReadonlyMap<string, string>;
+  /** Flags that may protect the server, and that only a shell can evaluate. */
   readonly problems: readonly ConfigProblem[];
-  /** Other flags that are unknown here. */
+  /** Other flags that are ignored. */
   readonly notices: readonly ConfigNotice[];
 }
 
 /**
- * Collects the settings that Apache's servers get as `-Dzookeeper.X=Y`: from the environment, then from the
- * scripts beside zoo.cfg that Apache's and Debian's start scripts run.
+ * Collects the settings that Apache's servers get as `-Dzookeeper.X=Y`: from the environment, and from the
+ * files that Apache's and Debian's start scripts source.
  *
  * @param file Path of the zoo.cfg; undefined without one.
- * @throws {ConfigError} If a script cannot be read.
+ * @throws {ConfigError} If a file cannot be read.
  * @see zkEnv.sh, zkServer.sh, Debian's /etc/init.d/zookeeper
  */
 export function readJavaFlags(
@@ -59,127 +48,196 @@ export function readJavaFlags(
   environment: Environment,
   files: ConfigFiles,
 ): JavaFlags {
-  const flags = new FlagReader(files);
-  for (const name of flagVariables) flags.read(withoutOuterQuotes(environment[name] ?? ""), name);
-  const jmxPort = environment[jmxVariable] ?? "";
-  if (jmxPort !== "") flags.reportMonitoring(`${jmxVariable}=${jmxPort}`, "environment");
-  if (file !== undefined) readScripts(file, environment, files, flags);
-  flags.read(environment[lastVariable] ?? "", lastVariable);
+  const variables = { ...environment };
+  for (const name of [...apacheVariables, ...kafkaVariables]) {
+    // Compose passes the quotes of `- JVMFLAGS="-Da=1 -Db=2"` on. They would make one flag of all.
+    variables[name] = variables[name]?.replace(/^\s*(["'])([^"']*\s-[^"']*)\1\s*$/, "$2");
+  }
+  const { main, other } = readEnvFiles(file, variables, files);
+  const flags = new FlagReader(variables, files);
+  const state = environment[envFilesVariable];
+  // The flags of the environment stay in force even if a file replaces their variable.
+  for (const name of apacheVariables) flags.readVariable(name, true);
+  flags.readFiles(other, true);
+  flags.readFiles(main, false);
+  for (const name of kafkaVariables) flags.readVariable(name, state !== undefined);
+  if (file !== undefined && state !== "sourced") {
+    flags.reportZkEnv(`${environment.ZOOBINDIR ?? `${directoryOf(file)}../bin`}/zkEnv.sh`);
+  }
   return flags;
 }
 
-/** Compose passes the quotes of `- JVMFLAGS="-Da=1 -Db=2"` on. They would make one flag of all. */
-function withoutOuterQuotes(flags: string): string {
-  return flags.trim().replace(/^(["'])([^"']*\s-[^"']*)\1$/, "$2");
-}
-
-function readScripts(file: string, environment: Environment, files: ConfigFiles, flags: FlagReader): void {
-  const directory = file.slice(0, Math.max(file.lastIndexOf("/"), file.lastIndexOf("\\")) + 1);
-  const known: Environment = {
-    ...environment,
-    // Apache's start script sets it.
-    ZOOCFGDIR: directory === "" ? "." : directory.slice(0, -1) || "/",
-  };
-  const run = (paths: readonly string[], variables: ReadonlySet<string>) => {
-    const script = new ShellScript({
-      // The flags of the environment have been read, and an unset variable of this kind has none.
-      variable: (name) => debianVariables.has(name) ? "" : known[name],
-      include: (path) => readText(path, files),
-    });
-    for (const path of paths) {
-      const text = readText(path, files);
-      if (text !== undefined) script.run(text, path);
-    }
-    const { assignments, unread } = script;
-    for (const { gap, where } of unread) flags.reportGap({ where }, gap, false);
-    assignments.forEach(({ name, value, path, line }, at) => {
-      const isReplaced = assignments.slice(at + 1).some((later) => later.name === name && later.replaces);
-      if (name === jmxVariable && !isReplaced && value !== "") {
-        flags.reportMonitoring(`${name}=${value}`, `${path}:${line}`);
-      }
-      if (variables.has(name) && !isReplaced) {
-        flags.read(value, `${path}:${line}`, (character) => script.gapOf(character));
-      }
-    });
-  };
-  run(apacheScripts.map((name) => directory + name), apacheVariables);
-  const isDebian = (files.absolute?.(file) ?? file).startsWith("/etc/zookeeper/");
-  run([directory + debianScript, ...(isDebian ? [debianDefaults] : [])], debianVariables);
-}
-
-/** Words, in which quotes keep blanks together. */
-const wordPattern = /(?:"[^"]*"|'[^']*'|\\\s|[^\s"']|["'])+/g;
-/** Parts of the names of keys and variables that are about protection. */
-const protective = /acl|auth|sasl|ssl|tls|jaas|kerberos|krb|secur|super|secret|passw|whitelist|fips|admin\./i;
-
+/** Words. Quotes around a flag or its value keep blanks together. */
+const wordPattern = /(?:(?<![^\s=])(?:"[^"]*"|'[^']*')|(?!\\\s)\S)+/g;
 /** Flags that open a port for JMX, or load an exporter. */
 const monitoring = /^-javaagent:|^-Dcom\.sun\.management\.jmxremote\.port=/;
-/** Apache's start scripts open a port for JMX if this variable has one. */
-const jmxVariable = "JMXPORT";
+const useShell = 'or start the server with zkServer.sh (see "zoon install-links"), which uses a shell';
 
 class FlagReader implements JavaFlags {
   readonly entries: ConfigEntry[] = [];
+  readonly properties = new Map<string, string>();
   readonly problems: ConfigProblem[] = [];
   readonly notices: ConfigNotice[] = [];
+  readonly #environment: Environment;
   readonly #files: ConfigFiles;
 
-  constructor(files: ConfigFiles) {
+  constructor(environment: Environment, files: ConfigFiles) {
+    this.#environment = environment;
     this.#files = files;
   }
 
-  /** @param gapOf Returns the gap that a character of the flags stands for. */
-  read(flags: string, where: string, gapOf: (character: string) => Gap | undefined = () => undefined): void {
-    for (const [word] of flags.replace(/\\\s+/g, " ").matchAll(wordPattern)) {
-      const flag = word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2");
-      const gap = [...flag].map(gapOf).find((each) => each !== undefined);
-      const written = gap === undefined ? flag : [...flag].map((each) => gapOf(each)?.text ?? each).join("");
-      const [, key, value] = /^-D([^=]+)(?:=(.*))?$/s.exec(written) ?? [];
-      if (monitoring.test(written)) this.reportMonitoring(written, where);
-      else if (gap !== undefined) this.reportGap({ key, value, where }, gap, /^-/.test(flag));
-      else if (flag.startsWith("@")) this.#include(flag.slice(1), where);
-      else if (key !== undefined && isSetting(key)) {
-        this.entries.push({ key, value: value ?? "", where, isJavaFlag: true });
+  readVariable(name: string, isHiddenFromApache: boolean): void {
+    this.#read([{ text: this.#environment[name] ?? "", where: name }], isHiddenFromApache);
+  }
+
+  readFiles({ apache, debian }: EnvFiles, isHiddenFromApache: boolean): void {
+    this.#readScript(apache, apacheVariables, isHiddenFromApache);
+    this.#readScript(debian, debianVariables, isHiddenFromApache);
+  }
+
+  /** Apache's zkEnv.sh needs a shell. It has no settings, unless somebody has added them. */
+  reportZkEnv(path: string): void {
+    readText(path, this.#files)?.split("\n").forEach((line, at) => {
+      for (const [text, key, value] of line.replace(/(?:^|\s)#.*/, "").matchAll(/-D([^\s=]+)=([^\s"']*)/g)) {
+        if (this.properties.get(key) === value) continue;
+        this.#reportFlag(key, value, { text, where: `${path}:${at + 1}`, uncertainty: "conditional" });
+      }
+    });
+  }
+
+  #readScript(script: ShellScript, names: readonly string[], isHiddenFromApache: boolean): void {
+    for (const piece of script.unread) this.#reportFlags(piece);
+    // Apache's start script opens this port.
+    const jmxPort = script.valueOf("JMXPORT") ?? [];
+    if (textOf(jmxPort) !== "") this.#reportMonitoring(`JMXPORT=${written(jmxPort)}`, jmxPort[0].where);
+    const [autocreate] =
+      script.valueOf("ZOO_DATADIR_AUTOCREATE_DISABLE")?.filter((each) => textOf([each]) !== "") ?? [];
+    if (autocreate !== undefined) {
+      const uncertainty = autocreate.uncertainty && "conditional";
+      this.#read(
+        [{ ...autocreate, uncertainty, text: "-Dzookeeper.datadir.autocreate=false" }],
+        isHiddenFromApache,
+      );
+    }
+    for (const name of names) {
+      // `JVMFLAGS="$JVMFLAGS …"` needs no warning if the variable was not set.
+      const value = script.valueOf(name)?.filter(({ text, uncertainty }) =>
+        uncertainty !== "missing" || !debianVariables.includes(text.replace(/[${}]/g, ""))
+      ) ?? [];
+      // Java sees its own variables only if they are exported.
+      const isSeen = !name.endsWith("_OPTIONS") || script.exported.has(name) ||
+        this.#environment[name] !== undefined;
+      this.#read(
+        isSeen
+          ? value
+          : value.map((piece) => ({ ...piece, uncertainty: piece.uncertainty ?? "conditional" })),
+        isHiddenFromApache,
+      );
+    }
+  }
+
+  #read(flags: Value, isHiddenFromApache: boolean): void {
+    for (const word of wordsOf(flags)) {
+      const flag = written(word).replace(/(?<![^=])(["'])(.*?)\1/gs, "$2");
+      const [, key, value = ""] = /^-D([^=]+)(?:=(.*))?$/s.exec(flag) ?? [];
+      const { where } = word[0];
+      const uncertain = word.find(isExpression) ?? word.find(({ uncertainty }) => uncertainty);
+      if (monitoring.test(flag)) this.#reportMonitoring(flag, where);
+      else if (uncertain !== undefined) {
+        this.#reportWord(word, uncertain);
+        // A variable that is not set is empty, and so leaves the flag after it intact.
+        if (word[0].uncertainty === "missing") this.#read(word.slice(1), isHiddenFromApache);
+      } else if (flag.startsWith("@")) this.#readArgumentFile(flag.slice(1), where, isHiddenFromApache);
+      else if (key !== undefined) {
+        this.properties.set(key, value);
+        if (isSetting(key)) this.entries.push({ key, value, where, isJavaFlag: true, isHiddenFromApache });
       }
     }
   }
 
-  /** Says that monitoring which uses Java will see nothing, and what to use. */
-  reportMonitoring(flag: string, where: string): void {
-    const message =
-      `Zoon has no JMX and loads no Java agents. For Prometheus set metricsProvider.className=${prometheusProvider}`;
-    this.notices.push(notice(message, { line: where, flag }));
-  }
-
   /** Java takes flags from a file, too, if its name has an @ before it. */
-  #include(path: string, where: string): void {
+  #readArgumentFile(path: string, where: string, isHiddenFromApache: boolean): void {
     const text = readText(path, this.#files);
     if (text === undefined) {
-      this.problems.push({ where, rule: `names the file @${path} for JVM flags, but it does not exist` });
-    } else this.read(text.replace(/#.*/g, ""), path);
+      addOnce(this.problems, { where, rule: `names the file @${path} for JVM flags, but it does not exist` });
+    } else this.#read([{ text: text.replace(/#.*/g, ""), where: path }], isHiddenFromApache);
   }
 
-  /** @param isFlag The gap is in a flag, and does not stand for whole ones. */
-  reportGap(flag: Omit<ConfigProblem, "rule">, { text, isUnset }: Gap, isFlag: boolean): void {
-    const { key, where } = flag;
-    // -Xmx$(…) is for Java itself, and -Dx=$Y for another program.
-    if (key === undefined ? isFlag : !isSetting(key)) return;
-    if (key !== undefined && protective.test(key)) {
-      const rule =
-        `may be a security setting, and Zoon cannot evaluate ${text}: write its value, or set the key in zoo.cfg`;
-      this.problems.push({ ...flag, rule });
-    } else if (key === undefined && (!isUnset || protective.test(text))) {
-      const rule = `${text} may supply JVM flags for security, and Zoon cannot evaluate it: ` +
-        "write the flags themselves";
-      this.problems.push({ where, rule });
-    } else {
-      this.notices.push(notice("Zoon cannot evaluate a part of the JVM flags, and ignores it", {
-        line: where,
-        part: key === undefined ? text : `-D${key}=${text}`,
-      }));
+  /** Says that monitoring which uses Java will see nothing, and what to use. */
+  #reportMonitoring(flag: string, where: string): void {
+    const message =
+      `Zoon has no JMX and loads no Java agents. For Prometheus set metricsProvider.className=${prometheusProvider}`;
+    addOnce(this.notices, notice(message, { line: where, flag }));
+  }
+
+  /** Reports a word with an uncertain piece, unless it is only for Java, as `-Xmx$(…)` is. */
+  #reportWord(word: Value, uncertain: Piece): void {
+    const [name, value = ""] = written(word).split(/=(.*)/s);
+    // The part before the first change of certainty shows which kind of flag this is.
+    const end = word.findIndex((each) => isExpression(each) || each.uncertainty !== word[0].uncertainty);
+    const head = (end < 0 ? `${name}=` : written(word.slice(0, end))).replace(/^["']/, "");
+    const [, key] = /^-D([^=]+)=/.exec(head) ?? [];
+    if (key !== undefined) this.#reportFlag(key, value, uncertain);
+    else if (/^(?:@|-D|-$)/.test(head)) {
+      this.#reportFlags({ ...uncertain, text: name, uncertainty: "unknown" });
     }
+    for (const piece of word.filter(isExpression)) {
+      if (head === "" || piece.text.includes("-D")) this.#reportFlags(piece);
+    }
+  }
+
+  /** Reports a `-D` flag with an uncertain piece. */
+  #reportFlag(key: string, value: string, piece: Piece): void {
+    this.properties.delete(key);
+    if (!isSetting(key)) return;
+    if (!isAboutSecurity(key)) return this.#warn(`-D${key}=${value}`, piece.where);
+    const reason = isExpression(piece) ? "evaluate its value" : "tell whether this line takes effect";
+    const rule = `may be a security setting, and Zoon cannot ${reason}: set the key in zoo.cfg, ${useShell}`;
+    addOnce(this.problems, { key, value, where: piece.where, rule });
+  }
+
+  /** Reports something that may stand for any flags. */
+  #reportFlags({ text, where, uncertainty }: Piece): void {
+    if (uncertainty === "missing" && !isAboutSecurity(text)) return this.#warn(text, where);
+    // The rest may be a password.
+    const rule =
+      `${text.replace(/=.*/s, "=…")} may supply JVM flags for security, and Zoon cannot evaluate it: ` +
+      `write the flags themselves, ${useShell}`;
+    addOnce(this.problems, { where, rule });
+  }
+
+  #warn(part: string, line: string): void {
+    addOnce(
+      this.notices,
+      notice("Zoon cannot evaluate a part of the JVM flags, and ignores it", { line, part }),
+    );
   }
 }
 
+function isExpression({ uncertainty }: Piece): boolean {
+  return uncertainty === "unknown" || uncertainty === "missing";
+}
+
+function written(value: Value): string {
+  return value.map(({ text }) => text).join("");
+}
+
+/** Splits a value at its blanks. In the result, each character and each expression is a piece. */
+function wordsOf(value: Value): Value[] {
+  const pieces = value.flatMap((piece) =>
+    isExpression(piece) ? [piece] : piece.text.split("").map((text) => ({ ...piece, text }))
+  );
+  const outline = pieces.map((piece) => isExpression(piece) ? "$" : piece.text).join("");
+  return Array.from(
+    outline.matchAll(wordPattern),
+    ({ index, 0: word }) => pieces.slice(index, index + word.length),
+  );
+}
+
+function addOnce<T>(list: T[], item: T): void {
+  if (!list.some((each) => JSON.stringify(each) === JSON.stringify(item))) list.push(item);
+}
+
 function isSetting(key: string): boolean {
-  return key.startsWith("zookeeper.") || isJavaOnly(key);
+  return key.startsWith("zookeeper.") || key.startsWith("jute.maxbuffer") || isJavaOnly(key);
 }

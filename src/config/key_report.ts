@@ -48,7 +48,6 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   const misspelt = new Map<string, ConfigEntry>();
   const unused: string[] = [];
   const unknown: string[] = [];
-  const javaFlags: string[] = [];
   for (const entry of entries) {
     const key = knownKeyOf(entry.key);
     if (entry.replaces !== undefined) {
@@ -64,8 +63,10 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
         const fields = { key, value: entry.value, expected: row.expected };
         notices.push(notice("A key has a value that changes nothing", fields));
       }
-      const isLine = entry.override !== true && entry.isJavaFlag !== true;
-      if (row.isJavaOnly && isLine && row.isMissed === undefined) javaFlags.push(`-D${key}=${entry.value}`);
+      const leftOut = row.leftOut?.(entry.value) ?? [];
+      if (leftOut.length > 0) {
+        notices.push(notice("Zoon leaves out these obsolete values", { key, values: leftOut.join(", ") }));
+      }
       if (row.isMissed === undefined || !row.isMissed(values[key])) continue;
       if (row.refusal !== undefined) problems.push(problemOf(entry, row.refusal));
       // If the HTTP server is off, its other keys need no warning.
@@ -103,12 +104,6 @@ export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues):
   }
   if (unknown.length > 0) {
     notices.push(notice("These are not keys of zoo.cfg and have no effect", { keys: unknown.join(", ") }));
-  }
-  if (javaFlags.length > 0) {
-    const message =
-      "Apache ZooKeeper ignores these keys in zoo.cfg. If its servers share this ensemble or ever open this " +
-      "data, start them with the same values in SERVER_JVMFLAGS";
-    notices.push(notice(message, { flags: javaFlags.join(" ") }));
   }
   return { problems, notices, misspelt };
 }

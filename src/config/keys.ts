@@ -1,3 +1,4 @@
+import { digestBytes } from "../base/digest_algorithms.ts";
 import { keeperFeatureNames } from "../base/keeper_feature_names.ts";
 import { authToLocal } from "./auth_to_local.ts";
 import { always, javaOnly, type KeyRow, noEffect, protects } from "./key_row.ts";
@@ -33,14 +34,24 @@ const metricsProviders: ReadonlySet<string> = new Set([
   prometheusProvider,
 ]);
 
+/** A hash function by any of its names in Java. */
+const digestAlgorithm = {
+  ...oneOf<string>({
+    "sha": "SHA1",
+    "sha-1": "SHA1",
+    ...Object.fromEntries(
+      Object.keys(digestBytes).flatMap((name) =>
+        [name, name.replace("SHA-", "SHA")].map((alias) => [alias.toLowerCase(), name])
+      ),
+    ),
+  }),
+  expected: `one of ${Object.keys(digestBytes).join(", ")}`,
+};
+
 /**
- * All keys of Apache's with a fixed name. This table decides how a value is read, whether the key works,
- * gives a warning or stops the start, and which key is suggested for a misspelt one.
- *
- * If a value makes no sense, the server refuses to start. Apache does that only for the keys above the line
- * `----`; for those below it silently takes the default (QuorumPeerConfig.parseProperties).
+ * Keys that Apache parses itself (QuorumPeerConfig.parseProperties). It makes Java properties of all others.
  */
-export const knownKeys = {
+const fileKeys = {
   dataDir: path("a directory"),
   dataLogDir: path("a directory"),
   clientPort: port,
@@ -91,7 +102,18 @@ export const knownKeys = {
   "metricsProvider.httpsPort": protects(port),
   "metricsProvider.exportJvmInfo": noEffect(flag, true),
   oraclePath: noEffect(text, ""),
-  // Not Apache's, either.
+} as const;
+
+/**
+ * All keys of Apache's with a fixed name. This table decides how a value is read, whether the key works,
+ * gives a warning or stops the start, and which key is suggested for a misspelt one.
+ *
+ * If a value makes no sense, the server refuses to start. Apache does that only for {@link fileKeys}; for the
+ * others it silently takes the default.
+ */
+export const knownKeys = {
+  ...fileKeys,
+  // Zoon's own.
   availabilityZone: named("a zone, such as eu-central-1a"),
   "keeper.disabledFeatures": someOf(keeperFeatureNames),
   holdClientsMs: whole({ min: 0, unit: ms }),
@@ -99,7 +121,7 @@ export const knownKeys = {
   silentLeaderMs: whole({ min: 0, unit: ms }),
   maxMemoryBytes: size,
   maxTreeBytes: size,
-  // ----
+  // Apache's Java properties.
   "4lw.commands.whitelist": text,
   snapCount: decoded(),
   snapSizeLimitInKb: decoded({ min: -1, unit: "KB" }),
@@ -198,14 +220,7 @@ export const knownKeys = {
   ensembleAuthName: list("the ensemble's names, with commas between them"),
   "DigestAuthenticationProvider.superDigest": named("super:<base64 of SHA-1>"),
   "DigestAuthenticationProvider.enabled": flag,
-  "DigestAuthenticationProvider.digestAlg": oneOf({
-    "sha1": "SHA1",
-    "sha-1": "SHA1",
-    "md5": "MD5",
-    "sha-256": "SHA-256",
-    "sha-384": "SHA-384",
-    "sha-512": "SHA-512",
-  }),
+  "DigestAuthenticationProvider.digestAlg": digestAlgorithm,
   "client.portUnification": protects(flag, false),
   ...tlsKeys,
   "fips-mode": noEffect(flag, false),
@@ -221,7 +236,7 @@ export const knownKeys = {
   "admin.restore.enabled": flag,
   "admin.rateLimiterIntervalInMS": whole({ unit: ms }),
   "jute.maxbuffer": javaOnly(decoded({ min: 1, unit: bytes })),
-  "jute.maxbuffer.extrasize": javaOnly(decoded({ min: 0, unit: bytes })),
+  "jute.maxbuffer.extrasize": decoded({ min: 0, unit: bytes }),
   "readonlymode.enabled": javaOnly(flag),
   "znode.container.checkIntervalMs": javaOnly(decoded({ min: 1, unit: ms })),
   "znode.container.maxPerMinute": javaOnly(decoded({ min: 1 })),
@@ -295,6 +310,18 @@ export function isJavaOnly(key: string): boolean {
   return Object.hasOwn(knownKeys, key) && "isJavaOnly" in knownKeys[key as KnownKey];
 }
 
+/** True for a key that Apache reads only from zoo.cfg. */
+export function isFileOnly(key: string): boolean {
+  return key.startsWith("metricsProvider.") ||
+    (Object.hasOwn(fileKeys, key) && !key.startsWith("multiAddress."));
+}
+
+/** True if the name of a key, a variable or a file suggests that it protects the server. */
+export function isAboutSecurity(name: string): boolean {
+  return /acl|auth|login|sasl|ssl|tls|jaas|kerberos|krb|secur|super|secret|passw|whitelist|fips|admin\.|unification/i
+    .test(name);
+}
+
 /**
  * @returns "unused" if keys that begin like this have no effect here, "clients" if they are for clients;
  *   undefined for others.
@@ -308,6 +335,6 @@ export function familyOf(key: string): "unused" | "clients" | undefined {
 }
 
 /** @returns The key of zoo.cfg for the name of a Java property. */
-function withoutPrefix(key: string): string {
+export function withoutPrefix(key: string): string {
   return key.startsWith(propertyPrefix) ? key.slice(propertyPrefix.length) : key;
 }

@@ -8,6 +8,7 @@ import { clientAddress } from "./client_address.ts";
 import { ConfigError, shownValue } from "./config_error.ts";
 import { type ConfigParts, entryOf, missing, noteUnused, notice, refuse } from "./config_parts.ts";
 import { buildEnsemble } from "./ensemble_config.ts";
+import { isReadByApache } from "./entries.ts";
 import { buildHttp } from "./http_config.ts";
 import { isKnown } from "./key_report.ts";
 import { readSasl } from "./sasl.ts";
@@ -168,6 +169,7 @@ const defaultFrameBytes = 0xfffff;
 function buildLimits({ values, whereOf }: ConfigParts) {
   const frameBytesMax = values["jute.maxbuffer"] ?? defaultFrameBytes;
   const fieldBytesMax = frameBytesMax + Math.max(1024, values["jute.maxbuffer.extrasize"] ?? frameBytesMax);
+  const entry = whereOf.get("jute.maxbuffer");
   const largeRequestBytes = values.largeRequestThreshold ?? -1;
   return {
     /** Bytes of one frame. */
@@ -179,7 +181,7 @@ function buildLimits({ values, whereOf }: ConfigParts) {
      * in zoo.cfg, so here it counts only as a Java flag (`-Djute.maxbuffer` in SERVER_JVMFLAGS or java.env),
      * which they get, too.
      */
-    apacheFieldBytesMax: whereOf.get("jute.maxbuffer")?.isJavaFlag ? fieldBytesMax : 2 * defaultFrameBytes,
+    apacheFieldBytesMax: entry !== undefined && isReadByApache(entry) ? fieldBytesMax : 2 * defaultFrameBytes,
     /** Connections from one address; 0 is no limit. */
     connectionsPerAddressMax: Math.max(0, values.maxClientCnxns ?? 60),
     /** All connections; 0 is no limit. */

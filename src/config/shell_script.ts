@@ -1,198 +1,303 @@
 /**
- * Reads the variables that a shell script sets, without running it: `java.env` and the like, from which
- * Apache's start scripts take the JVM flags.
+ * Reads the variables that a shell script sets, without running it. This is for `java.env` and similar files
+ * when no shell has sourced them.
  *
- * It knows assignments, quotes, `$NAME`, `${NAME:-word}` and included files. It takes every assignment as
- * done, also those behind an `if`. What only a shell can tell stays in the value as a {@link Gap}.
+ * A wrong guess could start a server without its protection, so there are no guesses. These are certain:
+ * assignments, quotes, `$NAME`, `${NAME:-word}`, sourced files, and conditions that compare two strings or
+ * look for a file. Whatever depends on anything else is marked as uncertain, and the caller reports it. Do
+ * not add to the list: the scripts of `zoon install-links` use a real shell.
  */
+import { LineError } from "../base/text.ts";
+import { afterClosing, parseShell, type Statement } from "./shell_syntax.ts";
 
-/** A part of a value that is unknown here, such as `$(hostname)` or a variable without a value. */
-export interface Gap {
-  /** As written in the script. */
+/** A part of a variable's value. */
+export interface Piece {
   readonly text: string;
-  /** A variable that neither the script nor the environment sets. To a shell it is empty. */
-  readonly isUnset: boolean;
-}
-
-export interface Assignment {
-  readonly name: string;
-  /** The value. A character from {@link gapOf} stands for each gap. */
-  readonly value: string;
-  readonly line: number;
-  /** Path of the script. */
-  readonly path: string;
-  /** False if the value contains the variable's earlier one, or may be assigned only sometimes. */
-  readonly replaces: boolean;
-}
-
-/** What {@link ShellScript} needs. */
-export interface ShellWorld {
-  /** @returns The value of a variable that no script has set. */
-  variable(name: string): string | undefined;
-  /** @returns The text of an included script; undefined if there is none. */
-  include(path: string): string | undefined;
-}
-
-/** Gaps are characters of a private area of Unicode, so that a value stays a string. */
-const firstGap = 0xe000;
-const gapsMax = 0x1000;
-const includesMax = 20;
-
-const opening: ReadonlySet<string> = new Set(["if", "case", "for", "while", "until"]);
-const closing: ReadonlySet<string> = new Set(["fi", "esac", "done"]);
-
-/** Collects the assignments of scripts that run one after the other. */
-export class ShellScript {
-  readonly assignments: Assignment[] = [];
+  /** File and line, or the name of an environment variable. */
+  readonly where: string;
   /**
-   * Scripts that are included and cannot be read: their path is unknown here, or there is no such file.
-   * `where` is the line.
+   * - "conditional": the text may or may not be in the value.
+   * - "missing": the text names a variable or file that does not exist here. To a shell it is empty.
+   * - "unknown": the text is an expression that only a shell can evaluate, such as `$(hostname)`.
    */
-  readonly unread: { readonly gap: Gap; readonly where: string }[] = [];
+  readonly uncertainty?: "conditional" | "missing" | "unknown";
+}
+
+export type Value = readonly Piece[];
+
+/** @returns The text that a shell would have; undefined if only a shell can tell. */
+export function textOf(value: Value): string | undefined {
+  const pieces = value.filter(({ uncertainty }) => uncertainty !== "missing");
+  return pieces.some(({ uncertainty }) => uncertainty) ? undefined : pieces.map(({ text }) => text).join("");
+}
+
+export interface ShellWorld {
+  /** @returns An environment variable. */
+  variable(name: string): string | undefined;
+  /** @returns undefined if there is no such file. @throws If it cannot be read. */
+  readText(path: string): string | undefined;
+  isDirectory(path: string): boolean;
+}
+
+/** Undefined if only a shell can tell. */
+type Truth = boolean | undefined;
+const not = (truth: Truth): Truth => truth === undefined ? undefined : !truth;
+const and = (left: Truth, right: Truth): Truth => left === false || right === false ? false : left && right;
+
+const assignment = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
+/** Bash or Apache's scripts set these, so they are not empty even if the environment lacks them. */
+const presetVariable =
+  /^(?:BASH\w*|HOST(?:NAME|TYPE)|(?:OS|MACH)TYPE|E?UID|GROUPS|PPID|PWD|PATH|SHELL|SHLVL|IFS|S?RANDOM|SECONDS|EPOCH\w+|LINENO|REPLY|MAPFILE|_|ZOOBIN(?:DIR)?|ZOOKEEPER_PREFIX|ZOOCFG)$/;
+/** Commands that may set the variables that they name. */
+const setsNamed = /^(?:for|read|readarray|mapfile|getopts|let|printf -v|\(\(|\w+\[)/;
+/** Commands that may set any variable, or end the shell. */
+const setsAny = /^(?:eval |builtin |command (?!-[vV])|exec |exit\b|shopt .*aliases|trap .*(?:RETURN|DEBUG))/;
+/** Most files and functions that are read. It ends a recursion. */
+const callsMax = 100;
+
+/** The variables of scripts that are sourced one after the other. */
+export class ShellScript {
+  /** Statements that may have set any variable. */
+  readonly unread: Piece[] = [];
+  readonly exported = new Set<string>();
+  /** File and line of the last assignment to each variable. */
+  readonly assignedAt = new Map<string, string>();
   readonly #world: ShellWorld;
-  readonly #values = new Map<string, string>();
-  readonly #gaps: Gap[] = [];
-  #includes = 0;
+  readonly #values = new Map<string, Value | undefined>();
+  readonly #readOnly = new Set<string>();
+  readonly #functions = new Map<string, Statement[]>();
+  #calls = 0;
+  #hasChangedDirectory = false;
+  /** The file or function that is being read. `continues` is false after its `return`. */
+  #call: { readonly path: string; continues: Truth } = { path: "", continues: true };
+  /** File and line of the command that is being read, and whether it certainly runs. */
+  #where = "";
+  #isCertain = true;
 
   constructor(world: ShellWorld) {
     this.#world = world;
   }
 
-  /** @returns The gap that a character of a value stands for; undefined for ordinary text. */
-  gapOf(character: string): Gap | undefined {
-    return this.#gaps[character.charCodeAt(0) - firstGap];
+  /** @returns False if there is no such file. */
+  source(path: string, isCertain = true): boolean {
+    const text = this.#world.readText(path);
+    if (text === undefined) return false;
+    try {
+      this.#enter(parseShell(text), path, isCertain);
+    } catch (error) {
+      if (!(error instanceof LineError)) throw error;
+      this.#where = `${path}:${error.line}`;
+      this.unread.push(this.#piece(`a script with ${error.message}`, "unknown"));
+    }
+    return true;
   }
 
-  /** Takes a script. */
-  run(text: string, path: string): void {
-    let at = 0, depth = 0;
-    let isIncluding = false;
-    while (at < text.length) {
-      const [blank] = /^(?:[\s;&|()<>{}]|\\\n|#[^\n]*)*/.exec(text.slice(at))!;
-      at += blank.length;
-      if (at >= text.length) return;
-      const start = at;
-      const word = this.#word(text, at);
-      at = Math.max(word.end, at + 1);
-      const raw = text.slice(start, at);
-      if (isIncluding) {
-        isIncluding = false;
-        // Behind an "if" or "&&", the script itself looks whether there is a file.
-        const mayMiss = depth > 0 || /&&.*$/.test(text.slice(0, start));
-        this.#include(word.value, raw, `${path}:${lineOf(text, start)}`, mayMiss);
-        continue;
+  /** @returns undefined if the variable is not set. */
+  valueOf(name: string): Value | undefined {
+    if (!this.#values.has(name)) {
+      const text = this.#world.variable(name);
+      if (text !== undefined) this.#values.set(name, [{ text, where: name }]);
+      else if (presetVariable.test(name)) return [this.#piece(`$${name}`, "unknown")];
+    }
+    return this.#values.get(name);
+  }
+
+  #enter(body: Statement, path: string, isCertain: boolean): void {
+    if (this.#calls++ >= callsMax) return void this.unread.push(this.#piece("a recursion", "unknown"));
+    const caller = this.#call;
+    this.#call = { path, continues: true };
+    this.#read(body, isCertain || undefined);
+    this.#call = caller;
+  }
+
+  /** @returns True if the statement succeeds. */
+  #read(statement: Statement, isReached: Truth): Truth {
+    const runs = and(isReached, this.#call.continues);
+    if (runs === false) return undefined;
+    switch (statement.kind) {
+      case "command":
+        this.#where = `${this.#call.path}:${statement.line}`;
+        this.#isCertain = runs === true;
+        return this.#command(statement.words);
+      case "list":
+        return statement.body.map((each) => this.#read(each, runs)).at(-1);
+      case "&&": {
+        const left = this.#read(statement.left, runs);
+        return and(left, this.#read(statement.right, and(runs, left)));
       }
-      if (raw === "." || raw === "source") isIncluding = true;
-      else if (opening.has(raw)) depth++;
-      else if (closing.has(raw)) depth--;
-      const [head, name, plus] = /^([A-Za-z_]\w*)(\+?)=/.exec(raw) ?? [];
-      if (head === undefined) continue;
-      const value = word.value.slice(head.length);
-      const isLonger = plus === "+" || raw.includes(`$${name}`) || raw.includes(`\${${name}`);
-      this.assignments.push({
-        name,
-        // What the variable had before was reported with its own assignment.
-        value: this.#word(text, start, name).value.slice(head.length),
-        line: lineOf(text, start),
-        path,
-        replaces: !isLonger && depth === 0,
-      });
-      this.#values.set(name, plus === "+" ? `${this.valueOf(name) ?? ""}${value}` : value);
+      case "||": {
+        const fails = not(this.#read(statement.left, runs));
+        return not(and(fails, not(this.#read(statement.right, and(runs, fails)))));
+      }
+      case "if": {
+        const holds = this.#read(statement.test, runs);
+        this.#read(statement.yes, and(runs, holds));
+        return void this.#read(statement.no, and(runs, not(holds)));
+      }
+      case "function": {
+        const { name, body } = statement;
+        return void this.#functions.set(name, [...this.#functions.get(name) ?? [], body]);
+      }
+      case "other":
+        return void statement.body.forEach((each) => this.#read(each, undefined));
     }
   }
 
-  #include(path: string, written: string, where: string, mayMiss: boolean): void {
-    if ([...path].some((character) => this.gapOf(character) !== undefined)) {
-      this.unread.push({ gap: { text: written, isUnset: true }, where });
-      return;
+  #command(written: readonly string[]): Truth {
+    const start = written.findIndex((word) => !assignment.test(word));
+    if (start < 0) return written.map((word) => this.#assignment(word)()).reduce(and);
+    // Whether `A=1 command` keeps A depends on the command and on the shell.
+    if (start > 0) this.#isCertain = false;
+    for (const word of written.slice(0, start)) this.#assignment(word)();
+    const words = written.slice(start), line = words.join(" ");
+    if (/^(?:export|readonly|declare|typeset|local|unset) /.test(line)) return this.#declare(words);
+    const values = words.map((word) => this.#expand(word));
+    const name = textOf(values[0]);
+    const body = this.#functions.get(name ?? "");
+    if (body !== undefined) this.#enter({ kind: "list", body }, this.#call.path, false);
+    else if (name === "." || name === "source") this.#include(values[1] ?? [], words[1]);
+    else if (name === "[" || name === "[[") return this.#test(words.slice(1, -1), name === "[[");
+    else if (name === "test") return this.#test(words.slice(1), false);
+    else if (name === "true" || name === "false" || name === ":") return name !== "false";
+    else if (name === "return") this.#call.continues = this.#isCertain ? false : undefined;
+    // If it ran, no server would start. So it does not matter to one that starts.
+    else if (name === "exit" && !this.#isCertain) return undefined;
+    else if (name === "cd" || name === "pushd") {
+      this.#hasChangedDirectory = true;
+      this.#assign("PWD", [this.#piece("$PWD", "unknown")]);
+    } else if (setsNamed.test(line)) {
+      for (const [each] of line.matchAll(/(?<![\w${-])[A-Za-z_]\w*/g)) {
+        this.#assign(each, [this.#piece(`$${each}`, "unknown")]);
+      }
+    } else if (setsAny.test(line) || (name !== words[0] && !(name ?? words[0]).includes("/"))) {
+      this.unread.push(this.#piece(words[0], "unknown"));
     }
-    if (this.#includes++ >= includesMax) return;
-    const text = this.#world.include(path);
-    if (text !== undefined) this.run(text, path);
-    else if (!mayMiss) this.unread.push({ gap: { text: `${written} (no such file)`, isUnset: true }, where });
+    return undefined;
   }
 
-  /** @returns A variable as the scripts leave it. Its gaps are characters: see {@link gapOf}. */
-  valueOf(name: string): string | undefined {
-    return this.#values.get(name) ?? this.#world.variable(name);
+  /** Reads `export A=1 B` and the like. They expand all their words before they assign the first. */
+  #declare([command, ...words]: readonly string[]): Truth {
+    const steps = words.filter((word) => !/^-[xrgva-]+$/.test(word)).map((word) => {
+      const [name] = /^[A-Za-z_]\w*(?=\+?=|$)/.exec(word) ?? [];
+      if (name === undefined) return () => this.unread.push(this.#piece(`this "${command}"`, "unknown"));
+      const assign = name === word ? undefined : this.#assignment(word);
+      return () => {
+        assign?.();
+        if (command === "unset") this.#assign(name, undefined);
+        if (command === "export" && this.#isCertain) this.exported.add(name);
+        if (command === "readonly" || /^-\w*r/.test(words[0])) this.#readOnly.add(name);
+      };
+    });
+    for (const step of steps) step();
+    return true;
+  }
+
+  /** Expands `NAME=word`. @returns A function that assigns it. */
+  #assignment(written: string): () => Truth {
+    const [, name, plus, word] = assignment.exec(written)!;
+    const value = [...(plus && this.valueOf(name)) || [], ...this.#expand(word)];
+    return () => {
+      this.#assign(name, value);
+      return textOf(value) !== undefined || undefined;
+    };
+  }
+
+  #assign(name: string, value: Value | undefined): void {
+    const isCertain = this.#isCertain && !this.#readOnly.has(name);
+    this.#values.set(name, isCertain ? value : this.#either(this.valueOf(name) ?? [], value ?? []));
+    this.assignedAt.set(name, this.#where);
   }
 
   /**
-   * Reads the word at `at`, with its quotes removed and its variables replaced.
-   * @param hidden A variable that counts as empty.
+   * @returns A value that stands for one of two. If the second only adds to the first, the first is certain.
    */
-  #word(text: string, at: number, hidden?: string): { readonly value: string; readonly end: number } {
-    let value = "";
-    let quote = "";
-    while (at < text.length) {
-      const char = text[at];
-      if (quote === "'") {
-        if (char === "'") quote = "";
-        else value += char;
-        at++;
-      } else if (char === "\\") {
-        const next = text[at + 1] ?? "";
-        // Between double quotes, a backslash is an escape only before these.
-        value += next === "\n" ? "" : quote === '"' && !/["\\$`]/.test(next) ? `\\${next}` : next;
-        at += 2;
-      } else if (char === '"' || (char === "'" && quote === "")) {
-        quote = quote === char ? "" : char;
-        at++;
-      } else if (char === "$" || char === "`") {
-        const { text: found, end } = this.#expansion(text, at, hidden);
-        value += found;
-        at = end;
-      } else if (quote === "" && /[\s;&|()<>]/.test(char)) break;
-      else {
-        value += char;
-        at++;
-      }
+  #either(first: Value, second: Value): Value {
+    const conditional = (piece: Piece) => piece.uncertainty ? piece : this.#piece(piece.text, "conditional");
+    // Even if both are empty, it is uncertain whether the variable is set.
+    const mark = this.#piece("", "conditional");
+    if (first.every((piece) => second.includes(piece))) {
+      return [...second.map((piece) => first.includes(piece) ? piece : conditional(piece)), mark];
     }
-    return { value, end: at };
+    // Flags must stay apart, but two sizes for `-Xmx$SIZE` must stay one word.
+    const hasFlags = [...first, ...second].some(({ text }) => /^\s*[-@]/.test(text));
+    return [...first, hasFlags ? this.#piece(" ") : mark, ...second].map(conditional);
   }
 
-  #expansion(text: string, at: number, hidden?: string): { readonly text: string; readonly end: number } {
-    const rest = text.slice(at, at + 4096);
-    const [plain, name] = /^\$([A-Za-z_]\w*)/.exec(rest) ?? [];
-    if (plain !== undefined) {
-      return { text: this.#known(name, plain, hidden), end: at + plain.length };
+  #include(value: Value, written: string): void {
+    const path = this.#pathOf(textOf(value));
+    if (path === undefined) this.unread.push(this.#piece(written, "unknown"));
+    else if (!this.source(path, this.#isCertain)) {
+      this.unread.push(this.#piece(`${written} (no such file)`, "missing"));
     }
-    const [braces, inner, operator, word] = /^\$\{([A-Za-z_]\w*)(?:(:?[-=+])([^{}]*))?\}/.exec(rest) ?? [];
-    if (braces !== undefined) {
-      const end = at + braces.length;
-      if (operator === undefined) return { text: this.#known(inner, braces, hidden), end };
-      const value = inner === hidden ? "" : this.valueOf(inner) ?? "";
-      const other = () => this.#word(`"${word}"`, 0, hidden).value;
-      if (operator.endsWith("+")) return { text: value === "" ? "" : other(), end };
-      return { text: value === "" ? other() : value, end };
+  }
+
+  /** @returns undefined if only a shell can tell which file is meant. */
+  #pathOf(text: string | undefined): string | undefined {
+    return /[*?[{]/.test(text ?? "") || (this.#hasChangedDirectory && text?.[0] !== "/") ? undefined : text;
+  }
+
+  /** @param isBash True for `[[`, which does not split words. */
+  #test(words: readonly string[], isBash: boolean): Truth {
+    if (words[0] === "!" && words.length > 1) return not(this.#test(words.slice(1), isBash));
+    const texts = words.map((word) => {
+      const text = textOf(this.#expand(word));
+      const isOneWord = /^"[^"]*"$/.test(word) || (isBash ? /^[^*?[]*$/ : /^[^\s*?[]+$/).test(text ?? "");
+      return isOneWord ? text : undefined;
+    });
+    if (texts.includes(undefined)) return undefined;
+    const [first, second, third] = texts as string[];
+    if (texts.length === 1) return first !== "";
+    if (texts.length === 3 && /^[=!]?=$/.test(second)) return (first === third) === (second !== "!=");
+    if (texts.length !== 2) return undefined;
+    if (first === "-n" || first === "-z") return (second === "") === (first === "-z");
+    if (!/^-[defrs]$/.test(first) || this.#pathOf(second) === undefined) return undefined;
+    if (this.#world.isDirectory(second)) return first !== "-f";
+    // Reading a device could block.
+    if (second.startsWith("/dev/")) return undefined;
+    try {
+      const text = this.#world.readText(second);
+      return first !== "-d" && text !== undefined && (first !== "-s" || text !== "");
+    } catch {
+      return undefined;
     }
-    const length = /^\$[^({]/.test(rest) ? 2 : closingOf(rest);
-    return { text: this.#gap({ text: rest.slice(0, length), isUnset: false }), end: at + length };
   }
 
-  #known(name: string, written: string, hidden?: string): string {
-    if (name === hidden) return "";
-    return this.valueOf(name) ?? this.#gap({ text: written, isUnset: true });
+  /** Removes the quotes of a word, and replaces its variables. */
+  #expand(word: string, isQuoted = false): Value {
+    if (!isQuoted && /^[~(]/.test(word)) return [this.#piece(word[0] === "~" ? word : "an array", "unknown")];
+    const value: Piece[] = [];
+    for (let rest = word, part; rest !== ""; rest = rest.slice(part.length)) {
+      const [opening] = (isQuoted ? /^(?:\$[({]|["`])/ : /^(?:\$[({'"]|["'`])/).exec(rest) ?? [];
+      part = opening === undefined
+        ? /^(?:\\.|\$[A-Za-z_]\w*|\$[\d@*#?$![-]|.[^\\$"'`]*)/s.exec(rest)![0]
+        : rest.slice(0, afterClosing(rest, opening.length - 1));
+      if (opening === "'") value.push(this.#piece(part.slice(1, -1)));
+      else if (opening === '"') value.push(...this.#expand(part.slice(1, -1), true));
+      else if (opening !== undefined || /^\$[\w@*#?$![-]/.test(part)) {
+        value.push(...this.#substitute(part, isQuoted));
+      } else value.push(this.#piece(part.replace(isQuoted ? /^\\(?:\n|(?=["\\$`]))/ : /^\\\n?/, "")));
+    }
+    return value;
   }
 
-  #gap(gap: Gap): string {
-    if (this.#gaps.length < gapsMax) this.#gaps.push(gap);
-    return String.fromCharCode(firstGap + this.#gaps.length - 1);
+  #substitute(written: string, isQuoted: boolean): Value {
+    const [, name, colon, operator, word] = /^\$([A-Za-z_]\w*)$/.exec(written) ??
+      /^\$\{([A-Za-z_]\w*)(?:(:?)([-=+])(.*))?\}$/s.exec(written) ?? [];
+    if (name === undefined) return [this.#piece(written, "unknown")];
+    const value = this.valueOf(name);
+    if (operator === undefined) return value ?? [this.#piece(written, "missing")];
+    const hasText = value?.some(({ text, uncertainty }) => text !== "" && !uncertainty);
+    const isKnown = hasText || textOf(value ?? []) !== undefined;
+    const isSet = !isKnown ? undefined : colon === "" ? value !== undefined : hasText === true;
+    const [usesWord, otherwise] = operator === "+" ? [isSet, []] : [not(isSet), value ?? []];
+    if (usesWord === false) return otherwise;
+    const expanded = this.#expand(word, isQuoted);
+    const result = usesWord ? expanded : this.#either(otherwise, expanded);
+    if (operator === "=") this.#assign(name, result);
+    return result;
   }
-}
 
-function lineOf(text: string, at: number): number {
-  return text.slice(0, at).split("\n").length;
-}
-
-/** @returns Where a `$(…)`, a `${…}` or a part between backticks ends. */
-function closingOf(text: string): number {
-  if (text[0] === "`") return (text.indexOf("`", 1) + 1) || text.length;
-  const [open, close] = text[1] === "{" ? ["{", "}"] : ["(", ")"];
-  let depth = 0;
-  for (let at = 1; at < text.length; at++) {
-    if (text[at] === open) depth++;
-    else if (text[at] === close && --depth === 0) return at + 1;
+  #piece(text: string, uncertainty?: Piece["uncertainty"]): Piece {
+    return { text, where: this.#where, uncertainty };
   }
-  return text.length;
 }

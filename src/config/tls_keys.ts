@@ -1,4 +1,5 @@
 import * as z from "zod/mini";
+import { commaList } from "../base/text.ts";
 import { always, noEffect, protects, refused } from "./key_row.ts";
 import { flag, list, named, oneOf, path, text, type ValueType, whole } from "./values.ts";
 
@@ -6,15 +7,27 @@ export type TlsVersion = "TLSv1.2" | "TLSv1.3";
 
 const allVersions: readonly TlsVersion[] = ["TLSv1.2", "TLSv1.3"];
 
+const obsolete = /^(?:TLSv1(?:\.[01])?|SSLv3|SSLv2Hello)$/i;
+
+/** @returns The versions that one of Java's names stands for. */
+function versionsOf(name: string): readonly TlsVersion[] {
+  return allVersions.filter((version) => ["tls", "ssl", version.toLowerCase()].includes(name.toLowerCase()));
+}
+
 const versions: ValueType<readonly TlsVersion[]> = {
   schema: () =>
     z.pipe(
-      list("").schema().check(z.refine((names) => names.every((name) => /^TLSv1\.[23]$/i.test(name)))),
+      list("").schema().check(z.refine((names) =>
+        names.flatMap(versionsOf).length > 0 && names.every((name) =>
+          obsolete.test(name) || versionsOf(name).length > 0
+        )
+      )),
       z.transform((names) =>
-        allVersions.filter((version) => names.some((name) => name.at(-1) === version.at(-1)))
+        allVersions.filter((version) => names.flatMap(versionsOf).includes(version))
       ),
     ),
   expected: "TLSv1.3, TLSv1.2, or both with a comma between them",
+  leftOut: (text) => commaList(text).filter((name) => obsolete.test(name)),
 };
 
 /** Not needed: the format is recognized by the content of the store. */

@@ -13,6 +13,8 @@ export interface ValueType<T> {
   readonly isPath?: true;
   /** True for a value that Apache ignores. It changes nothing, and a warning names it. */
   isIgnored?(text: string): boolean;
+  /** @returns The items of a list that Zoon does not use. A warning names them. */
+  leftOut?(text: string): readonly string[];
 }
 
 /** The type of the checked values of a {@link ValueType}. */

@@ -8,15 +8,20 @@ import { nextConfigPath, versionOfDynamicConfigPath } from "../quorum/config_fil
 import { isMemberKey } from "../quorum/member_lines.ts";
 import type { Membership } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
+import { lenientProperties } from "../quorum/properties.ts";
 import { ConfigError, type ConfigProblem, isSecret } from "./config_error.ts";
 import type { ConfigNotice, ConfigParts } from "./config_parts.ts";
 import { type ConfigFiles, readEntries, readText } from "./config_file.ts";
 import { type ConfigEntry, lastOfEachKey } from "./entries.ts";
-import { type Environment, readJavaFlags } from "./java_flags.ts";
+import type { Environment } from "./env_files.ts";
+import { jaasPath, type JavaProperties } from "./jaas.ts";
+import { jaasKey } from "./jaas_file.ts";
+import { readJavaFlags } from "./java_flags.ts";
 import { reportKeys } from "./key_report.ts";
 import type { KeyRow } from "./key_row.ts";
-import { type KnownKey, knownKeyOf, knownKeys } from "./keys.ts";
+import { type KnownKey, knownKeyOf, knownKeys, type KnownValues, withoutPrefix } from "./keys.ts";
 import { mistakeIn } from "./mistakes.ts";
+import { reportOnlyInZoon } from "./only_in_zoon.ts";
 import { buildServerConfig, type ServerConfig } from "./server_config.ts";
 
 export { ConfigError, type ConfigProblem } from "./config_error.ts";
@@ -34,8 +39,10 @@ export interface ConfigSources extends ConfigFiles {
   readonly environment?: Environment;
   /** True if this system is Windows; absent if that is unknown. */
   readonly isWindows?: boolean;
-  /** True if a directory exists. Absent: none exists. */
-  isDirectory?(path: string): boolean;
+  /** The properties that Java sets itself, such as `user.home`. */
+  readonly builtInProperty?: JavaProperties;
+  /** True for a tool that serves no clients. Security flags that only a shell can evaluate do not stop it. */
+  readonly isOffline?: boolean;
 }
 
 /** A configuration, and what the log should say about it. */
@@ -67,11 +74,18 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
   const order = file === undefined
     ? [...fromFile, ...fromJava.entries]
     : [...fromJava.entries, ...fromFile.toSorted(byPrefix)];
-  const entries = lastOfEachKey([...order, ...overrides]);
+  const propertyOf: JavaProperties = (name) =>
+    fromFile.find(({ key }) => `zookeeper.${key}` === name)?.value ?? fromJava.properties.get(name) ??
+      sources.builtInProperty?.(name);
+  const entries = lastOfEachKey([...order, ...overrides]).map((entry) =>
+    knownKeyOf(entry.key) === jaasKey ? { ...entry, value: jaasPath(entry.value, propertyOf) } : entry
+  );
 
   const { values, whereOf, problems } = checkEntries(entries, sources);
-  // What is unknown in a flag does not matter if a key wins over it.
-  problems.push(...fromJava.problems.filter(({ key }) => !whereOf.has(knownKeyOf(key ?? "")!)));
+  // An uncertain flag does not matter if zoo.cfg or an option overrides it.
+  const nameOf = ({ key = "" }: { key?: string }) => knownKeyOf(key) ?? withoutPrefix(key);
+  const overridden = new Set([...fromFile, ...overrides].map(nameOf).filter((name) => name !== ""));
+  if (!sources.isOffline) problems.push(...fromJava.problems.filter((each) => !overridden.has(nameOf(each))));
   if (problems.length > 0) throw new ConfigError(problems);
   const report = reportKeys(entries, values);
   if (report.problems.length > 0) throw new ConfigError(report.problems);
@@ -92,10 +106,26 @@ export function loadServerConfig(sources: ConfigSources): LoadedConfig {
     serverId: sources.serverId ??
       readMyId(values.dataDir, sources, serverList.entries.some(({ key }) => isMemberKey(key))),
     readText: (path) => readText(path, sources),
+    propertyOf,
     notices,
     problems: [],
   });
-  return { config, notices: [...notices, ...report.notices] };
+  return { config, notices: [...notices, ...report.notices, ...reportOnlyInZoon(entries)] };
+}
+
+/**
+ * Reads the valid keys of a zoo.cfg and of the JVM flags in the environment, and ignores all mistakes. This
+ * is for commands that need only a directory or a port, such as `zkServer.sh stop`.
+ *
+ * @throws {ConfigError} If the zoo.cfg cannot be read.
+ */
+export function lenientValues(sources: ConfigSources): KnownValues {
+  const where = sources.file!;
+  const text = readText(where, sources);
+  if (text === undefined) throw new ConfigError([{ where, rule: "there is no such file" }]);
+  const lines = Array.from(lenientProperties(text), ([key, value]) => ({ key, value, where }));
+  const flags = readJavaFlags(undefined, sources.environment ?? {}, { readFile: () => undefined }).entries;
+  return checkEntries([...flags, ...lines.toSorted(byPrefix)], sources).values;
 }
 
 function byPrefix(left: ConfigEntry, right: ConfigEntry): number {

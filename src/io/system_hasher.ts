@@ -5,6 +5,8 @@ export const systemHasher: Hasher = {
   digest(algorithm, bytes) {
     // Loaded at the first use, which saves 4 ms at the start.
     const { createHash } = process.getBuiltinModule("node:crypto");
-    return new Uint8Array(createHash(algorithm.toLowerCase().replace("-", "")).update(bytes).digest());
+    return new Uint8Array(
+      createHash(algorithm.toLowerCase().replace("sha-", "sha").replace("/", "-")).update(bytes).digest(),
+    );
   },
 };

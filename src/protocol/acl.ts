@@ -23,8 +23,8 @@ export const openAcl: readonly Acl[] = [{ perms: Perms.all, scheme: "world", id:
 /** Everybody may read. */
 export const readAcl: readonly Acl[] = [{ perms: Perms.read, scheme: "world", id: "anyone" }];
 
-/** `user:` and the base64 of MD5, SHA-1, SHA-256, SHA-384 or SHA-512. */
-const digestId = /^[^:]*:(?:[\w+/]{22}==|[\w+/]{27}=|[\w+/]{43}=|[\w+/]{64}|[\w+/]{86}==)$/;
+/** `user:` and the base64 of a digest of 16, 20, 28, 32, 48 or 64 bytes. */
+const digestId = /^[^:]*:(?:[\w+/]{22}==|[\w+/]{27}=|[\w+/]{38}==|[\w+/]{43}=|[\w+/]{64}|[\w+/]{86}==)$/;
 
 /**
  * @returns Why no client can have the id of an ACL entry; undefined if one may have it. Never repeats the id,

@@ -135,3 +135,9 @@ function trim(text: string): string {
   while (to > from && text.charCodeAt(to - 1) <= 0x20) to -= 1;
   return text.slice(from, to);
 }
+
+/** @returns The keys and values without blanks around them. A malformed `\u` is no error. */
+export function lenientProperties(text: string): Map<string, string> {
+  const properties = parseProperties(text.replace(/\\u(?![0-9a-fA-F]{4})/g, "u"));
+  return new Map([...properties].map(([key, { value }]) => [key.trim(), value.trim()]));
+}

@@ -36,7 +36,9 @@ test.skipIf(Bun.which("dpkg-deb") === null)(
     const manual = gunzipSync(readFileSync(join(tree, "usr/share/man/man1/zoon.1.gz"))).toString();
     expect(manual).toContain(".SS zoon lock");
     expect(text("usr/share/bash-completion/completions/zoon")).toContain("zoon complete --");
-    for (const name of scriptNames) expect(text(`usr/lib/zoon/bin/${name}`)).toBe("#!/bin/sh\n");
+    for (const name of scriptNames) {
+      expect(text(`usr/lib/zoon/bin/${name}`)).toEndWith(`exec /usr/bin/zoon --as-script ${name} "$@"\n`);
+    }
   },
 );
 

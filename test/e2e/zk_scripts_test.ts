@@ -1,7 +1,16 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
 import { binary } from "../../scripts/build.ts";
 import { freePort } from "../../testing/free_port.ts";
@@ -98,4 +107,96 @@ test("an empty ZOOCFG or ZOOCFGDIR counts as not set, as in Apache's scripts", (
     env: { ...process.env, ZOOCFG: "", ZOOCFGDIR: "" },
   });
   expect(stderr).toBe(`Using config: ${join(conf, "zoo.cfg")}\n`);
+});
+
+/** An installation with `bin` and `conf`. Its commands are found through PATH. */
+function install(name: string, files: Record<string, string>) {
+  const home = join(directory, name);
+  const write = (path: string, text: string) => {
+    mkdirSync(dirname(join(home, path)), { recursive: true });
+    writeFileSync(join(home, path), text);
+  };
+  for (const [path, text] of Object.entries(files)) write(path, text);
+  expect(spawnSync(binary, ["install-links", join(home, "bin")]).status).toBe(0);
+  const env = { PATH: `${home}/bin:${process.env.PATH}`, ZOON: binary };
+  const sh = (line: string) => spawnSync("sh", ["-c", line], { encoding: "utf8", cwd: home, env });
+  return { home, write, sh };
+}
+
+test("the files are sourced by bash and in Apache's order, however the script is called", () => {
+  const { home, sh } = install("with a blank", {
+    "conf/zookeeper-env.sh": "set -eu; ZOOCFG=prod.cfg; JVMFLAGS=first",
+    "conf/java.env": '[[ $ZOOCFG == */conf/prod.cfg ]] && JVMFLAGS+=",$(echo second)"',
+    "bin/zkEnv.sh": "JVMFLAGS=$JVMFLAGS,third",
+    "other/java.env": "JVMFLAGS=other",
+  });
+  const check = (call: string) =>
+    expect(sh(`${call} print-cmd`), call).toMatchObject({
+      stderr: `Using config: ${home}/conf/prod.cfg\n`,
+      stdout: expect.stringContaining(" JVMFLAGS=first,second,third "),
+    });
+  sh("mkdir -p usr/bin && ln -s ../../bin/zkServer.sh usr/bin");
+  ["zkServer.sh", "bash zkServer.sh", "cd bin; sh zkServer.sh", "usr/bin/zkServer.sh"].forEach(check);
+  for (const words of ["--config other print-cmd", "print-cmd --config=other"]) {
+    expect(sh(`zkServer.sh ${words}`).stdout).toContain(" JVMFLAGS=other,third ");
+  }
+  // Earlier releases made links.
+  rmSync(join(home, "bin/zkServer.sh"));
+  symlinkSync(binary, join(home, "bin/zkServer.sh"));
+  check("zkServer.sh");
+  expect(sh('"$ZOON" install-links bin').status).toBe(0);
+  check("bash bin/zkServer.sh");
+});
+
+test("a server that java.env protects demands a login, and can be asked and stopped after a typo", async () => {
+  const port = await freePort();
+  const cfg = `dataDir=data\nclientPort=${port}\nclientPortAddress=127.0.0.1\n`;
+  const { home, write, sh } = install("protected", {
+    "n1/zoo.cfg": cfg,
+    "n1/java.env": "JVMFLAGS=-Dzookeeper.snapCount=77",
+    "conf/jaas":
+      'Server { M required user_bob="${pw}"; }; Client { M required username=bob password="${pw}"; };',
+    "conf/java.env": `ZOO_LOG_DIR=$ZOOBINDIR/../$(echo out) ZOO_DATADIR_AUTOCREATE_DISABLE=true
+JVMFLAGS=\${JVMFLAGS:-"-Djute.maxbuffer=3000000 -Dpw=$(echo secret) -Djava.security.auth.login.config=file:$ZOOCFGDIR/jaas"}
+case $(echo live) in live) SERVER_JVMFLAGS=-Dzookeeper.sessionRequireClientSASLAuth=true ;; esac`,
+    "large": `create /large ${"x".repeat(2_000_000)}\n`,
+  });
+  expect(sh("zkServer.sh start n1/zoo.cfg").status).toBe(1);
+  expect(existsSync(join(home, "data"))).toBe(false);
+  const initialize = "zkServer-initialize.sh --configfile=n1/zoo.cfg --myid 3";
+  expect(sh(initialize).stdout).toBe("Using myid of 3\n");
+  expect(sh(initialize).status).toBe(1);
+  try {
+    expect(sh("zkServer.sh start n1/zoo.cfg").stdout).toEndWith("STARTED\n");
+    const server = `-waitforconnection -server 127.0.0.1:${port}`;
+    expect(sh(`zkCli.sh ${server} < large`).stderr).toContain("Created /large");
+    expect(sh(`zkCli.sh --config n1 ${server} ls /`)).toMatchObject({
+      status: 1,
+      stderr: expect.stringMatching(/auth/i),
+    });
+    expect(sh(`${initialize} --force`).stderr).toContain("Stop it first");
+    expect(sh('ps -ww -o args -p "$(cat data/zookeeper_server.pid)"').stdout).toContain("QuorumPeerMain");
+    const log = readFileSync(join(home, "out", readdirSync(join(home, "out"))[0]), "utf8");
+    expect(log).toMatch(/Apache ZooKeeper ignores it.*snapCount=77/);
+    expect(log).not.toContain("nearby");
+
+    write("n1/zoo.cfg", `${cfg}tickTime=2ooo\nserver.1=\nx=\\users\n`);
+    rmSync(join(home, "conf/jaas"));
+    expect(sh("zkServer.sh restart n1/zoo.cfg").status).toBe(2);
+    expect(sh("zkServer.sh status n1/zoo.cfg").stdout).toEndWith("Mode: standalone\n");
+  } finally {
+    expect(sh("zkServer.sh stop n1/zoo.cfg").stdout).toEndWith("STOPPED\n");
+  }
+});
+
+test("upgrade-check runs nothing, and objects to security settings that Apache may not have", () => {
+  const { home, write, sh } = install("checked", {
+    "conf/zoo.cfg": "dataDir=data\nclientPort=2181\n",
+    "conf/java.env": "touch ran && JVMFLAGS=-Dzookeeper.skipACL=yes",
+  });
+  const objection = (text: string) => ({ status: 1, stdout: expect.stringContaining(text) });
+  expect(sh('"$ZOON" upgrade-check conf')).toMatchObject(objection("conf/java.env:1: zookeeper.skipACL=yes"));
+  expect(existsSync(join(home, "ran"))).toBe(false);
+  write("conf/zoo.cfg", "dataDir=data\nclientPort=2181\nzookeeper.skipACL=yes\n");
+  expect(sh('"$ZOON" upgrade-check conf')).toMatchObject(objection("conf/zoo.cfg:3: zookeeper.skipACL=yes"));
 });

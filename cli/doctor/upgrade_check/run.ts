@@ -1,5 +1,7 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { isAboutSecurity } from "../../../src/config/keys.ts";
+import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
@@ -52,9 +54,18 @@ function planForFiles(path: string): UpgradePlan {
   const changes = findings.filter(({ severity }) => severity === "warning").map(({ seen }) => seen);
   if (obstacles.length > 0) return { obstacles, order: [], changes };
   const logging = { logLevel: "info", logFormat: "text" } as const;
-  const { config } = loadServerConfig(
+  const { config, notices } = loadServerConfig(
     isDataDir ? configSources(undefined, { ...logging, dataDir: path }) : configSources(zooCfg, logging),
   );
+  for (const { message, fields: { setting, line, remedy, flags } } of notices) {
+    if (flags !== undefined) changes.push(`${message}: ${flags}`);
+    // Such a server could lock out its clients and the other members, or let everybody in.
+    if (message === onlyInZoon && isAboutSecurity(`${setting}`.split("=")[0])) {
+      const seen = `${setting} is a security setting that would take effect only in Zoon`;
+      obstacles.push({ severity: "error", where: `${line}`, seen, advice: `${remedy}` });
+    }
+  }
+  if (obstacles.length > 0) return { obstacles, order: [], changes };
   if (servesObserversByPort(config)) {
     const advice = `${observerMasterAdvice}. Then remove it here`;
     return {

@@ -2,6 +2,8 @@
  * Reads what ZooKeeper's own shell would get: the settings in JVM flags, and in the properties file of
  * its client.
  */
+import { limits } from "../../../src/base/limits.ts";
+import type { ClientOptions } from "../../../src/client/types.ts";
 import { parseProperties } from "../../../src/quorum/properties.ts";
 import { readNamedText } from "../files/read_named_file.ts";
 import { tlsVariables } from "./tls_flags.ts";
@@ -49,4 +51,11 @@ export function apacheClientSettings(
     }
   }
   return (name) => settings.get(name.toLowerCase());
+}
+
+/** @returns The client's limits for `jute.maxbuffer`; none without a valid one. */
+export function clientByteLimits(): Pick<ClientOptions, "requestBytesMax" | "replyBytesMax"> {
+  const bytes = Number(apacheClientSettings(process.env)("jute.maxbuffer")?.value);
+  if (!Number.isInteger(bytes) || bytes < 1) return {};
+  return { requestBytesMax: bytes, replyBytesMax: Math.max(bytes, limits.clientReplyBytesMax) };
 }

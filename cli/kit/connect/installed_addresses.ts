@@ -7,11 +7,13 @@ import { hostAndPort } from "../../../src/base/host.ts";
 import { plainText } from "../../../src/base/text.ts";
 import { parseMemberLines } from "../../../src/quorum/member_lines.ts";
 import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../src/quorum/membership.ts";
-import { parseProperties } from "../../../src/quorum/properties.ts";
+import { lenientProperties } from "../../../src/quorum/properties.ts";
 
 export interface InstalledAddresses {
   /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
   readonly own: string | undefined;
+  /** The same as it is configured. Its host is empty or a wildcard for all addresses. */
+  readonly listening: ClientAddress | undefined;
   /** `host:port,host:port…` of all members. */
   readonly all: string;
   /** True if these ports speak TLS. */
@@ -47,16 +49,12 @@ export function installedAddresses(zooCfg: string, wantsTls: boolean): Installed
   // A certificate is for the server's name, and rarely for 127.0.0.1.
   const own = named(self, isSecure ? self?.addresses[0].host : "");
   const all = servers.flatMap((each) => named(each, each.addresses[0].host) ?? []);
-  return { own, all: all.join(",") || own!, isSecure };
+  return { own, listening: addressOf(kind, self), all: all.join(",") || own!, isSecure };
 }
 
 /** What is wrong with a file, the server and `zoon doctor` say. */
 function keysIn(path: string | undefined): Map<string, string> {
-  try {
-    return new Map([...parseProperties(textOf(path))].map(([key, { value }]) => [key.trim(), value.trim()]));
-  } catch {
-    return new Map();
-  }
+  return lenientProperties(textOf(path));
 }
 
 function textOf(path: string | undefined): string {

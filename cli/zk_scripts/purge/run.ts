@@ -7,7 +7,7 @@ import { findPurgeable } from "../../../src/storage/snapshots/purge.ts";
 import { ExitCode, failure, wrongUsage } from "../../kit/errors.ts";
 import { writeOut } from "../../kit/output.ts";
 import { readTime } from "../../kit/text/times.ts";
-import { configPath } from "../script_variable.ts";
+import { configPath } from "../installation.ts";
 import { configOf } from "../zk_server.ts";
 
 export interface PurgeFlags {

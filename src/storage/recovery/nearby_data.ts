@@ -13,8 +13,8 @@ import {
   zxidOfName,
 } from "../file_names.ts";
 
-/** Files that show that a server has used a dataDir. The last one is from zkServer.sh. */
-const traces = ["version-2/currentEpoch", "version-2/acceptedEpoch", "zookeeper_server.pid"];
+/** Files that show that a server has used a dataDir. */
+const traces = ["version-2/currentEpoch", "version-2/acceptedEpoch"];
 
 /**
  * Looks for data in other places, before a server starts with an empty database. Often its dataDir is wrong

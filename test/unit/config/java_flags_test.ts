@@ -1,5 +1,9 @@
 import { describe, expect, test } from "bun:test";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
+import { digestBytes } from "../../../src/base/digest_algorithms.ts";
+import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
+import { systemHasher } from "../../../src/io/system_hasher.ts";
+import { impossibleId } from "../../../src/protocol/acl.ts";
 import { load, refusal } from "../../kit/load_config.ts";
 
 const cfg = "dataDir=/data\nclientPort=2181\n";
@@ -72,35 +76,82 @@ SERVER_JVMFLAGS='-Dzookeeper.4lw.commands.whitelist=ruok,mntr -Dcom.sun.manageme
   });
 });
 
+describe("a setting that takes effect only in Zoon", () => {
+  const named = (lines: string, JVMFLAGS = "", files = {}) =>
+    load({ cfg: cfg + lines, environment: { JVMFLAGS }, files }).notices
+      .filter(({ message }) => message === onlyInZoon).map(({ fields }) =>
+        `${fields.line} ${fields.setting}`
+      );
+
+  test.each([
+    "zookeeper.sslQuorum=false",
+    "zookeeper.maxClientCnxns=1",
+    "zookeeper.syncEnabled=false",
+    "zookeeper.metricsProvider.httpPort=7001",
+    "zookeeper.jute.maxbuffer=5000",
+    "jute.maxbuffer.extrasize=5000",
+  ])("is named if it is the flag -D%s", (flag) => {
+    expect(named("", `-D${flag}`)).toEqual([`JVMFLAGS -D${flag}`]);
+  });
+
+  test("is named if zoo.cfg has it with a prefix, but a secret is not shown", () => {
+    expect(named("zookeeper.skipACL=yes\nzookeeper.ssl.keyStore.password=x\n")).toEqual([
+      "zoo.cfg:3 zookeeper.skipACL=yes",
+      "zoo.cfg:4 zookeeper.ssl.keyStore.password=***",
+    ]);
+  });
+
+  test("is named if java.env replaces the variable that has it", () => {
+    const flag = "-Dzookeeper.skipACL=yes";
+    expect(named("", flag, { "java.env": "JVMFLAGS=-Xmx1g" })).toEqual([`JVMFLAGS ${flag}`]);
+    expect(named("", flag, { "java.env": 'JVMFLAGS="$JVMFLAGS -Xmx1g"' })).toEqual([]);
+  });
+
+  test("is not named if Apache gets the same value", () => {
+    expect(named("tickTime=5\nzookeeper.skipACL=yes\n", "-Dzookeeper.tickTime=5 -Dzookeeper.skipACL=yes"))
+      .toEqual([]);
+    const flags = [
+      "multiAddress.enabled=true",
+      "observer.syncEnabled=false",
+      "jute.maxbuffer.extrasize=5000",
+    ];
+    expect(named("", flags.map((each) => `-Dzookeeper.${each}`).join(" "))).toEqual([]);
+  });
+});
+
+describe("values that Java accepts", () => {
+  test.each(["file:/a%20b/j", "file:///a%20b/j", "=/a b/j", "${base}/j"])(
+    "include the JAAS path %s",
+    (path) => {
+      const environment = {
+        JVMFLAGS: `-Dbase="/a b" -Dpw=it's "-Djava.security.auth.login.config=${path}" -Dx=it's`,
+      };
+      const files = { "/a b/j": 'Server { M required user_bob="${pw}!"; };' };
+      expect(load({ cfg, environment, files }).config.auth.sasl?.passwords).toEqual({ bob: "it's!" });
+    },
+  );
+
+  test.each(Object.entries(digestBytes))("include the digest %s", (name, bytes) => {
+    const { auth } = load({ cfg: `${cfg}DigestAuthenticationProvider.digestAlg=${name}` }).config;
+    const digest = systemHasher.digest(auth.digestAlgorithm, new Uint8Array(1));
+    expect(digest).toHaveLength(bytes);
+    expect(impossibleId({ scheme: "digest", id: `bob:${Buffer.from(digest).toString("base64")}` }))
+      .toBeUndefined();
+  });
+
+  test("include the protocol TLS, and old protocols among newer ones", () => {
+    const tls = `${cfg}secureClientPort=2281\nssl.keyStore.location=k\nssl.clientAuth=none\n`;
+    expect(load({ cfg: `${tls}ssl.protocol=TLS` }).config.tls?.versions).toEqual(["TLSv1.2", "TLSv1.3"]);
+    const { config, notices } = load({ cfg: `${tls}ssl.enabledProtocols=SSLv3,TLSv1.1,TLSv1.2` });
+    expect(config.tls?.versions).toEqual(["TLSv1.2"]);
+    expect(notices.map(({ fields }) => fields.values)).toEqual(["SSLv3, TLSv1.1"]);
+    expect(refusal({ cfg: `${tls}ssl.enabledProtocols=TLSv1.1` })).toContain("must be TLSv1.3");
+  });
+});
+
 describe("the flags in a script", () => {
   const readFile = (files: Record<string, string>) => (path: string) =>
     files[path] === undefined ? undefined : new TextEncoder().encode(files[path]);
-  const settingsOf = (script: string, environment: Record<string, string> = {}) =>
-    Object.fromEntries(
-      readJavaFlags("zoo.cfg", environment, { readFile: readFile({ "java.env": script }) }).entries
-        .map(({ key, value }) => [key, value]),
-    );
-
-  test.each([
-    `JVMFLAGS="-Dzookeeper.a=1 -Dzookeeper.b=2"`,
-    `export JVMFLAGS="-Dzookeeper.a=1"' -Dzookeeper.b=2'; echo x`,
-    `SECURE="-Dzookeeper.a=1"\nJVMFLAGS="$SECURE -Dzookeeper.b=\${B:-2}"`,
-    `JVMFLAGS="-Dzookeeper.a=1"\nJVMFLAGS="$JVMFLAGS -Dzookeeper.b=2"`,
-    `JVMFLAGS="-Dzookeeper.a=1"\nJVMFLAGS="-Dzookeeper.b=2"`,
-    `JVMFLAGS="-Dzookeeper.a=1 \\\n -Dzookeeper.b=2" # -Dzookeeper.c=3`,
-    `if [ -n "x" ]; then\n  SERVER_JVMFLAGS=-Dzookeeper.a=1\nfi\nJVMFLAGS=\${NONE:+-Dzookeeper.c=3}`,
-    `A=x#y; JVMFLAGS=-Dzookeeper.a=$A`,
-  ])("are those that a shell finds: %s", (script) => {
-    const shell = Bun.spawnSync([
-      "sh",
-      "-c",
-      `${script}\nfor flag in $SERVER_JVMFLAGS $JVMFLAGS; do printf '%s\\n' "$flag"; done >&2`,
-    ]);
-    const flags = shell.stderr.toString().trim().split("\n").map((flag) =>
-      flag.replace(/^-D/, "").split("=")
-    );
-    expect(settingsOf(script)).toEqual(Object.fromEntries(flags));
-  });
 
   test("may be Debian's, in two files of which the second wins", () => {
     const files = {
@@ -112,9 +163,9 @@ describe("the flags in a script", () => {
     const { entries } = readJavaFlags("/etc/zookeeper/conf/zoo.cfg", {}, { readFile: readFile(files) });
     expect(entries.map(({ key, value }) => `${key}=${value}`)).toEqual([
       "zookeeper.snapCount=5",
-      "zookeeper.maxCnxns=7",
       "java.security.auth.login.config=/etc/jaas",
       "zookeeper.sessionRequireClientSASLAuth=true",
+      "zookeeper.maxCnxns=7",
     ]);
     const absolute = (path: string) => `/etc/zookeeper/conf/${path}`;
     expect(readJavaFlags("zoo.cfg", {}, { readFile: readFile(files), absolute }).entries).toHaveLength(2);
@@ -135,19 +186,32 @@ describe("the flags in a script", () => {
 
   test("stop the start if they may protect the server and only a shell knows them", () => {
     const refused = (script: string) => refusal({ cfg, files: { "java.env": script } });
-    expect(refused('X=1\nJVMFLAGS="-Dzookeeper.sessionRequireClientSASLAuth=$(cat on)"')).toBe(
+    expect(refused('X=1\nJVMFLAGS="-Dzookeeper.sessionRequireClientSASLAuth=$(cat on)"')).toStartWith(
       "java.env:2: zookeeper.sessionRequireClientSASLAuth=$(cat on) may be a security setting, " +
-        "and Zoon cannot evaluate $(cat on): write its value, or set the key in zoo.cfg",
+        "and Zoon cannot evaluate its value: set the key in zoo.cfg, or start the server with zkServer.sh",
     );
     expect(refused("JVMFLAGS=-Djava.security.auth.login.config=$HERE/jaas.conf")).toContain(
-      "cannot evaluate $HERE",
+      "$HERE/jaas.conf may be a security setting",
     );
     expect(refused('JVMFLAGS="-Xmx1g `cat flags`"')).toContain("`cat flags` may supply JVM flags");
     expect(refused('JVMFLAGS="-Xmx1g $SECURITY_FLAGS"')).toContain("$SECURITY_FLAGS may supply");
-    expect(refused(". $(dirname $0)/security.sh")).toContain(
-      "java.env:1: $(dirname $0)/security.sh may supply",
+    expect(refused(". $(dirname $0)/more.sh")).toContain(
+      "java.env:1: $(dirname $0)/more.sh may supply",
     );
     expect(refused("X=1\n. ./sasl.env")).toContain("java.env:2: ./sasl.env (no such file) may supply");
+  });
+
+  test("stop it even if another flag has the same key, or if they were added to zkEnv.sh", () => {
+    const script = 'JVMFLAGS=-Dzookeeper.skipACL=yes\nis_live && JVMFLAGS+=" -Dzookeeper.skipACL=no"';
+    expect(refusal({ cfg, files: { "java.env": script } })).toStartWith(
+      "java.env:2: zookeeper.skipACL=no may be",
+    );
+    const files = {
+      "../bin/zkEnv.sh": '# -Dzookeeper.skipACL=yes\nJVMFLAGS="-Dzookeeper.enforce.auth.enabled=true"',
+    };
+    expect(refusal({ cfg, files })).toStartWith(
+      "../bin/zkEnv.sh:2: zookeeper.enforce.auth.enabled=true may be",
+    );
   });
 
   test("do not stop it if zoo.cfg has the key, or they are about something else", () => {
@@ -155,8 +219,6 @@ describe("the flags in a script", () => {
       'JVMFLAGS="-Xmx$(free)m $GC_FLAGS -Dmy.auth=$(x) -Dzookeeper.snapCount=$N -Dzookeeper.enforce.auth.enabled=$E"';
     const { notices } = load({ cfg: `${cfg}enforce.auth.enabled=false\n`, files: { "java.env": script } });
     expect(notices.map(({ fields }) => fields.part)).toEqual(["$GC_FLAGS", "-Dzookeeper.snapCount=$N"]);
-    const included = load({ cfg, files: { "java.env": ". $(dirname $0)/gc.sh" } });
-    expect(included.notices.map(({ fields }) => fields.part)).toEqual(["$(dirname $0)/gc.sh"]);
     const missing = load({
       cfg,
       files: { "java.env": "[ -e /sasl ] && . /sasl\nif [ -e /sasl ]; then . /sasl; fi\nsource /gc.sh" },

@@ -146,7 +146,7 @@ describe("a server that starts", () => {
       "/Data /version-2/snapshot.5": ["/Data /version-2"],
       "/data/version-2/acceptedEpoch": ["/data/version-2/acceptedEpoch"],
       "/data/version-2/snapshot.5.bak": ["/data/version-2/snapshot.5.bak"],
-      "/data/zookeeper_server.pid": ["/data/zookeeper_server.pid"],
+      "/data/zookeeper_server.pid": [],
     };
     for (const [file, found] of Object.entries(nearby)) {
       const disk = new MemoryDisk();

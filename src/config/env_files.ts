@@ -1,0 +1,86 @@
+/** Finds the files that Apache's and Debian's start scripts source, such as `java.env`, and reads them. */
+import { type ConfigFiles, readText } from "./config_file.ts";
+import { ShellScript, textOf } from "./shell_script.ts";
+
+/** Values of the environment's variables. */
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Environment variable that is set if `zkServer.sh` or a similar name started this process. It says what has
+ * happened to the files in `ZOOCFGDIR`: "sourced" by a shell, or "unread" on a system without one.
+ */
+export const envFilesVariable = "ZOON_ENV_FILES";
+
+const [zookeeperEnv, javaEnv, debianEnv] = ["zookeeper-env.sh", "java.env", "environment"];
+const debianDefaults = "/etc/default/zookeeper";
+
+/** The variables that the files of one directory leave. */
+export interface EnvFiles {
+  /** After the files of Apache's zkEnv.sh. */
+  readonly apache: ShellScript;
+  /** After the files of Debian's service. It does not pass on the flags of its environment. */
+  readonly debian: ShellScript;
+}
+
+/**
+ * @param file Path of the zoo.cfg; undefined without one.
+ * @returns `main` is from the configuration directory. If zkServer.sh was given a zoo.cfg in another
+ *   directory, `other` is from there: Apache ignores those files, but a Zoon server may depend on them.
+ * @throws {ConfigError} If a file cannot be read. A shell would go on without it.
+ */
+export function readEnvFiles(
+  file: string | undefined,
+  environment: Environment,
+  files: ConfigFiles,
+): { readonly main: EnvFiles; readonly other: EnvFiles } {
+  const own = file === undefined ? undefined : directoryOf(file);
+  const state = environment[envFilesVariable];
+  const main = state === undefined ? own : `${environment.ZOOCFGDIR}/`;
+  // The contents are compared, because a directory may have several names.
+  const [ownTexts, mainTexts] = [own, main].map((directory) =>
+    state && directory !== undefined &&
+    [zookeeperEnv, javaEnv, debianEnv].map((name) => readText(directory + name, files)).join("\0")
+  );
+  return {
+    main: readDirectory(state === "sourced" ? undefined : main, environment, files),
+    other: readDirectory(ownTexts === mainTexts ? undefined : own, withoutFlags(environment), files),
+  };
+}
+
+/** @returns The directory of a file with a separator at its end; "" for the current one. */
+export function directoryOf(file: string): string {
+  return file.replace(/[^\\/]*$/, "");
+}
+
+function readDirectory(
+  directory: string | undefined,
+  environment: Environment,
+  files: ConfigFiles,
+): EnvFiles {
+  const ZOOCFGDIR = directory === "" ? "." : directory?.slice(0, -1) || "/";
+  const [apache, debian] = [environment, withoutFlags(environment)].map((variables) =>
+    new ShellScript({
+      variable: (name) => name === "ZOOCFGDIR" ? ZOOCFGDIR : variables[name],
+      readText: (path) => readText(path, files),
+      isDirectory: (path) => files.isDirectory?.(path) ?? false,
+    })
+  );
+  if (directory === undefined) return { apache, debian };
+  apache.source(directory + zookeeperEnv);
+  // That file may have named another directory.
+  const named = textOf(apache.valueOf("ZOOCFGDIR") ?? []);
+  if (named === ZOOCFGDIR || named === undefined || !apache.source(`${named}/${javaEnv}`)) {
+    apache.source(directory + javaEnv, named === ZOOCFGDIR);
+  }
+  debian.source(directory + debianEnv);
+  if (/^\/etc\/zookeeper(?:\/|$)/.test(files.absolute?.(ZOOCFGDIR) ?? ZOOCFGDIR)) {
+    debian.source(debianDefaults);
+  }
+  return { apache, debian };
+}
+
+function withoutFlags(environment: Environment): Environment {
+  return Object.fromEntries(
+    Object.entries(environment).filter(([name]) => !/JVMFLAGS$|JAVA_(?:TOOL_)?OPT|^JMXPORT$/.test(name)),
+  );
+}

@@ -1,0 +1,43 @@
+/**
+ * Zoon takes each setting from zoo.cfg and from JVM flags, with or without `zookeeper.` before it. Apache
+ * takes only some of these forms. So a line that Apache has ignored for years may take effect when Zoon
+ * replaces it. This file finds such lines.
+ */
+import { shownValue } from "./config_error.ts";
+import { type ConfigNotice, notice } from "./config_parts.ts";
+import { type ConfigEntry, isReadByApache } from "./entries.ts";
+import type { KeyRow } from "./key_row.ts";
+import { isJavaOnly, knownKeyOf, knownKeys, withoutPrefix } from "./keys.ts";
+import { isSuperUserKey } from "./sasl.ts";
+
+export const onlyInZoon = "This setting takes effect in Zoon, but Apache ZooKeeper ignores it";
+
+/** @param entries Those that are in force. */
+export function reportOnlyInZoon(entries: readonly ConfigEntry[]): ConfigNotice[] {
+  const notices: ConfigNotice[] = [];
+  const flags: string[] = [];
+  for (const entry of entries) {
+    const { key, value, where, isJavaFlag, override } = entry;
+    const name = withoutPrefix(key), known = knownKeyOf(key);
+    const row = known && knownKeys[known] as KeyRow<unknown>;
+    const hasEffect = row === undefined
+      ? isSuperUserKey(key)
+      : (row.isMissed === undefined || known === "metricsProvider.className") && !row.isIgnored?.(value);
+    if (override || !hasEffect || isReadByApache(entry)) continue;
+    // The guide recommends this form, so it is not a mistake.
+    if (!isJavaFlag && isJavaOnly(key)) flags.push(`-D${key}=${value}`);
+    else {
+      const form = isJavaOnly(name) ? `-D${name}=… in SERVER_JVMFLAGS` : `${name}=… in zoo.cfg`;
+      notices.push(notice(onlyInZoon, {
+        setting: `${isJavaFlag ? "-D" : ""}${key}=${shownValue(key, value)}`,
+        line: where,
+        remedy: `remove it, or write it as ${form}, which both read`,
+      }));
+    }
+  }
+  if (flags.length === 0) return notices;
+  const message =
+    "Apache ZooKeeper ignores these keys in zoo.cfg. If its servers share this ensemble or ever open this " +
+    "data, start them with the same values in SERVER_JVMFLAGS";
+  return [...notices, notice(message, { flags: flags.join(" ") })];
+}

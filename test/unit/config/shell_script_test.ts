@@ -1,0 +1,53 @@
+/**
+ * Compares the reading of `java.env` with bash. Each line of `shell_samples.txt` is a file: ⏎ is a line
+ * break, and FLAG1 is a security flag. Zoon must read those above the empty line, and refuse those below it.
+ */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "bun:test";
+import { configSources } from "../../../cli/server_files/config_sources.ts";
+import { readJavaFlags } from "../../../src/config/java_flags.ts";
+
+const [certain, uncertain] = readFileSync(join(import.meta.dir, "shell_samples.txt"), "utf8").trim().split(
+  "\n\n",
+)
+  .map((part) => part.split("\n"));
+const directory = mkdtempSync(join(tmpdir(), "zoon-env-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+writeFileSync(join(directory, "more.sh"), "JVMFLAGS=-Dzookeeper.acl9=yes");
+const env = { PATH: process.env.PATH, RESCUE: "no", ZOOCFGDIR: directory };
+
+function read(sample: string) {
+  const text = sample.replaceAll("⏎", "\n").replace(/FLAG(\d)/g, "-Dzookeeper.acl$1=yes");
+  writeFileSync(join(directory, "java.env"), text);
+  const files = configSources(undefined, { logLevel: "info", logFormat: "text" });
+  const { entries, problems, notices } = readJavaFlags(join(directory, "zoo.cfg"), env, files);
+  return { settings: Object.fromEntries(entries.map(({ key, value }) => [key, value])), problems, notices };
+}
+
+/** @returns The settings that Java would get after the sample that was read last. */
+function settingsOfBash(): Record<string, string> {
+  const script = '. "$ZOOCFGDIR/java.env" >&2; echo $(printenv JAVA_TOOL_OPTIONS) $SERVER_JVMFLAGS $JVMFLAGS';
+  const flags = Bun.spawnSync(["bash", "-c", script], { env }).stdout.toString();
+  return Object.fromEntries(
+    Array.from(flags.matchAll(/-D(zookeeper\.\w+)=(\S*)/g), (match) => match.slice(1)),
+  );
+}
+
+test.each(certain)("gives the flags that bash gives: %s", (sample) => {
+  expect(read(sample)).toEqual({ settings: settingsOfBash(), problems: [], notices: [] });
+});
+
+test.each(uncertain)("is refused with file and line: %s", (sample) => {
+  expect(read(sample).problems[0]?.where).toBe(join(directory, "java.env:1"));
+});
+
+test("two samples in one file give the flags that bash gives, or a refusal", () => {
+  const all = [...certain, ...uncertain];
+  const pairs = all.flatMap((first) => all.map((second) => `${first}\n${second}`));
+  for (const sample of pairs.filter((_, at) => at % 23 === 0)) {
+    const { settings, problems } = read(sample);
+    if (problems.length === 0) expect(settings, sample).toEqual(settingsOfBash());
+  }
+});
