@@ -1,128 +1,170 @@
 #!/usr/bin/env bun
-/**
- * `npm run bench:apache`: Zoon beside Apache ZooKeeper 3.8 on this machine, one server and three, with logs
- * that are fsynced.
- */
-import { resolve } from "node:path";
+/** `npm run bench:apache`: Zoon compared with Apache ZooKeeper on this machine, under each kind of load. */
 import type { Result } from "../cli/bench/result.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
 import { whole } from "../cli/kit/flags.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
-import { against, alternate, resultsOf } from "./load.ts";
+import { memoryRows } from "./large_tree.ts";
+import { alternate, roundsOf, startBench, warmUp } from "./load.ts";
 import { tableText } from "./markdown.ts";
+import { cpuUsOf, rateRow, ratioCells, ratioTable, type Row } from "./ratio_table.ts";
 import { type Rig, startChild } from "./rig.ts";
-import { coresText, pin, readyMs, start, startServer } from "./servers.ts";
-import { rateRow, ratioTable, type Row } from "./ratio_table.ts";
+import { apacheVersion, bothSides, readyMs, start, startServer } from "./servers.ts";
+import { SlowFsync } from "./slow_fsync.ts";
 
-/** Name, flags of `zoon bench`, and the least number of servers that get the load. */
-const loads = [
-  ["gets, 32 in flight", "--mix get --in-flight 32", 1],
-  ["gets, closed loop", "--mix get", 1],
-  ["sets, 32 in flight", "--mix set --in-flight 32", 1],
-  ["sets, closed loop", "--mix set", 1],
-  ["10:1 mix, 8 in flight", "--in-flight 8", 3],
-] as const;
-const shapes = {
-  one: { voters: 1, shape: "one server", connections: 50, words: "server --client-port 0" },
-  three: { voters: 3, shape: "three servers", connections: 48, words: "ensemble --base-port 0" },
+/** Flags of `zoon bench`, by the name of the load. */
+type Loads = Readonly<Record<string, string>>;
+
+const basicLoads: Loads = {
+  "get, 48 clients, pipelined": "--mix get --connections 48 --in-flight 32",
+  "get, 48 clients": "--mix get --connections 48",
+  "set, 48 clients, pipelined": "--mix set --connections 48 --in-flight 32",
+  "set, 48 clients": "--mix set --connections 48",
 };
+/** Large values come last, as they fill the page cache and Apache's heap. */
+const allLoads: Loads = {
+  ...basicLoads,
+  "set, 12 clients": "--mix set --connections 12",
+  "set, 1 client": "--mix set --connections 1",
+  "get, 1 client": "--mix get --connections 1",
+  "10 gets to 1 set, 48 clients": "--mix get=10,set=1 --connections 48",
+  "create and delete, 48 clients": "--mix create,delete --connections 48",
+  "multi, 48 clients": "--mix multi --connections 48",
+  "set that 300 clients watch": "--mix watch --connections 300",
+  "new session, 12 clients": "--mix connect --connections 12",
+  "get of 100 KiB, 12 clients": "--mix get --connections 12 --value-size 100k --keys 20",
+  "set of 10 KiB, 12 clients": "--mix set --connections 12 --value-size 10k --keys 20",
+  "set of 100 KiB, 12 clients": "--mix set --connections 12 --value-size 100k --keys 20",
+  "set of 900 KiB, 3 clients": "--mix set --connections 3 --value-size 900k --keys 6",
+};
+const warmUpLoad = "--mix get=3,set=3,create,delete,multi --connections 48 --in-flight 4";
+const shapes = {
+  three: {
+    title: "three servers",
+    voters: 3,
+    loads: allLoads,
+    warmUpSeconds: 60,
+    command: "ensemble --base-port 0",
+  },
+  one: {
+    title: "one server",
+    voters: 1,
+    loads: basicLoads,
+    warmUpSeconds: 20,
+    command: "server --client-port 0",
+  },
+};
+const slowDiskMs = 2;
+/** Apache keeps its last 500 txns in memory. With the largest values they need more than its default heap. */
+const heapMb = 3000;
 
 const about =
-  "Compares dist/zoon with Apache ZooKeeper 3.8, which is installed if it is missing and this user is root.";
-const options = benchCommand("bench:apache", about, ["one", "three", "shell", "failover"])
-  .option("--rounds <n>", "rounds of each load", whole(1, 1000), 5)
-  .option("--kills <n>", "leaders that are killed on each side", whole(1, 1000), 20).parse().opts();
-const sides = ["zoon", "apache"] as const;
-const rows: Row[] = [];
-const details: (string | number)[][] = [];
+  `Compares dist/zoon with Apache ZooKeeper ${apacheVersion}, which it installs if it is missing. ` +
+  "Takes about 11 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
+const options = benchCommand("bench:apache", about, ["three", "one", "starts", "memory", "failover"])
+  .option("--rounds <n>", "rounds of each load", whole(1, 1000), 3)
+  .option("--kills <n>", "leaders that are killed on each side", whole(1, 1000), 5).parse().opts();
 
 await runBench("bench:apache", options, async (rig) => {
-  ensureApache("3.8");
-  for (const [part, shape] of Object.entries(shapes)) if (rig.wants(part)) await measureLoads(rig, shape);
-  if (rig.wants("shell")) rows.push(await shellRow(rig));
-  if (rig.wants("failover")) rows.push(...await failoverRows(rig, [["zoon"], ["apache"]], options));
-  const method =
-    "Rates are medians of rounds of 3 s. A ratio is the median over pairs of rounds, with its range in parentheses.";
-  const head = [
-    "load",
-    "server",
-    "p50 ms",
-    "p99 ms",
-    "p99.9 ms",
-    "server CPU µs/request",
-    "of it kernel, %",
-    "generator CPU",
+  ensureApache(apacheVersion);
+  const slowFsync = new SlowFsync(rig.directory("fsync"));
+  const rows = [
+    ...rig.wants("starts") ? await startRows(rig) : [],
+    ...rig.wants("memory") ? await memoryRows(rig, bothSides) : [],
+    ...rig.wants("failover") ? await failoverRows(rig, bothSides, options) : [],
   ];
+  const loads: [string, Measured[]][] = [];
+  for (const [part, shape] of Object.entries(shapes).toReversed()) {
+    if (rig.wants(part)) loads.unshift([shape.title, await measureLoads(rig, shape, slowFsync)]);
+  }
   const pages = {
-    "performance.md": [rig.surroundings("3.8"), ratioTable("Apache", rows), method].join("\n\n"),
-    "measurements.md": [
-      `One server has 50 connections; ${coresText}. Three servers have 48, and share all cores with the generator. The canned ` +
-      "server answers with prepared bytes and stores nothing: it shows the highest rate that this machine and runtime allow.",
-      tableText(head, details),
+    "performance.md": [
+      rig.surroundings(apacheVersion),
+      ...loads.map(([title, measured]) => rateTable(title, measured)),
+      ...rows.length > 0 ? [ratioTable("Apache", rows)] : [],
     ].join("\n\n"),
+    "measurements.md": loads.map(([title, measured]) => costTable(title, measured)).join("\n\n"),
   };
-  return { pages, figures: { rows, details } };
+  return { pages, figures: { rows, loads: Object.fromEntries(loads) } };
 });
 
-async function measureLoads(
-  rig: Rig,
-  { voters, shape, connections, words }: typeof shapes.one,
-): Promise<void> {
-  const [ours] = await alternate([words], rig.quick ? 3 : 20, () => readyMs(rig, rig.binary, words));
-  const [theirs] = await alternate([voters], rig.quick ? 1 : 3, async () => {
-    await using started = await start(rig, "apache", { voters });
-    return started.startMs;
-  });
-  await using zoon = await start(rig, "zoon", { voters });
-  await using apache = await start(rig, "apache", { voters });
-  for (const [name, flags] of loads.filter(([, , least]) => voters >= least)) {
-    const found = await against(rig, [zoon, apache], `${flags} --connections ${connections}`, options.rounds);
-    rows.push(rateRow(`${shape}: ${name}`, found));
-    found.forEach((rounds, side) => addDetails(`${shape}: ${name}`, sides[side], rounds));
-    if (voters > 1 || !name.startsWith("gets")) continue;
-    await using canned = startChild([
-      process.execPath,
-      resolve(import.meta.dir, "../test/wire/canned_server.ts"),
-    ]);
-    const target = {
-      servers: [{ host: "127.0.0.1", port: Number(await canned.line()) }],
-      generator: pin(canned.process.pid),
-    };
-    addDetails(
-      `${shape}: ${name}`,
-      "canned",
-      await resultsOf(rig.binary, target, `${flags} --duration 2s --rounds ${found[0].length}`),
-    );
+/** The rounds of one load, Zoon's and Apache's. Reads are not measured on the slow disk. */
+interface Measured {
+  readonly name: string;
+  readonly local: Result[][];
+  readonly slow: Result[][] | null;
+}
+
+async function measureLoads(rig: Rig, shape: typeof shapes.one, slowFsync: SlowFsync): Promise<Measured[]> {
+  const { title, voters, loads, warmUpSeconds } = shape;
+  await using zoon = await slowFsync.preload(async () => await start(rig, "zoon", { voters }));
+  await using apache = await slowFsync.preload(async () =>
+    await start(rig, "apache", { voters, heapMb, version: apacheVersion })
+  );
+  rig.say(`${title}: warming up`);
+  await warmUp(rig, zoon, warmUpLoad, { secondsMin: 4, stepSeconds: 1 });
+  await warmUp(rig, apache, warmUpLoad, { secondsMin: warmUpSeconds, stepSeconds: warmUpSeconds / 10 });
+  const measured: Measured[] = [];
+  for (const [name, flags] of Object.entries(loads)) {
+    rig.say(`${title}: ${name}`);
+    await warmUp(rig, apache, flags, { secondsMin: 3, stepSeconds: 1 });
+    if (!rig.quick) await startBench(rig.binary, zoon, `${flags} --warmup 0 --duration 1s`).report();
+    const measure = () => roundsOf(rig, [zoon, apache], flags, options.rounds);
+    const local = await measure();
+    measured.push({
+      name,
+      local,
+      slow: name.startsWith("get") ? null : await slowFsync.during(slowDiskMs, measure),
+    });
   }
-  rows.push({ measure: `${shape}: start to ready, ms`, values: [ours, theirs] });
+  return measured;
 }
 
-function addDetails(name: string, server: string, rounds: readonly Result[]): void {
-  const figures = rounds.map((
-    { all, cpu, generator },
-  ) => [
-    all.p50Ms,
-    all.p99Ms,
-    all.p999Ms,
-    cpu?.serverUsPerRequest,
-    100 * (cpu?.serverKernelShare ?? NaN),
-    generator.cpu,
-  ]);
-  details.push([
-    name,
-    server,
-    ...figures[0].map((_, at) => medianOf(figures.map((round) => round[at] ?? NaN))),
-  ]);
+function rateTable(title: string, measured: readonly Measured[]): string {
+  return tableText(
+    [`${title}, per second`, "Zoon", "Apache", "ratio", "slow disk: Zoon", "Apache", "ratio"],
+    measured.map(({ name, local, slow }) => [
+      name,
+      ...[local, slow].flatMap((sides) =>
+        sides === null ? ["-", "-", "-"] : ratioCells(rateRow(name, sides))
+      ),
+    ]),
+  );
 }
 
-async function shellRow(rig: Rig): Promise<Row> {
+function costTable(title: string, measured: readonly Measured[]): string {
+  const columns: Record<string, (rounds: Result[]) => number[]> = {
+    "p50 ms": (rounds) => rounds.map(({ all }) => all.p50Ms!),
+    "p99 ms": (rounds) => rounds.map(({ all }) => all.p99Ms!),
+    "CPU µs": cpuUsOf,
+  };
+  return tableText(
+    [title, ...Object.keys(columns).flatMap((column) => [`${column}: Zoon`, "Apache"])],
+    measured.map((
+      { name, local },
+    ) => [name, ...Object.values(columns).flatMap((of) => local.map(of).map(medianOf))]),
+  );
+}
+
+async function startRows(rig: Rig): Promise<Row[]> {
+  rig.say("starts");
+  const rows: Row[] = [];
+  const count = rig.quick ? 1 : 9;
+  for (const { title, voters, command } of [shapes.one, shapes.three]) {
+    const [ours] = await alternate([command], count, () => readyMs(rig, rig.binary, command));
+    const [theirs] = await alternate([voters], rig.quick ? 1 : 3, async () => {
+      await using started = await start(rig, "apache", { voters, version: apacheVersion });
+      return started.startMs;
+    });
+    rows.push({ measure: `${title}: start to ready, ms`, values: [ours, theirs] });
+  }
   await using server = await startServer(rig, "zoon", { flags: [] });
-  const values = await alternate([server], rig.quick ? 3 : 20, async ({ address }) => {
+  const values = await alternate([server], count, async ({ address }) => {
     const beganMs = performance.now();
     await startChild([rig.binary, "shell", "-s", address, "ls", "/"]).process.exited;
     return performance.now() - beganMs;
   });
-  return { measure: "zoon shell ls /, whole process, ms", values };
+  return [...rows, { measure: "zoon shell ls /, whole process, ms", values }];
 }

@@ -23,26 +23,22 @@ export interface BenchReport {
 /**
  * @param name Of its npm script, and of its sections in the docs.
  * @param parts What `--only` may name.
- * @param writable Those of them that have a section of their own.
  */
 export function benchCommand(
   name: string,
   about: string,
   parts: readonly string[] = [],
-  writable: readonly string[] = [],
 ) {
   const command = new Command(name).usage("[-- options]").description(about)
     .option("--quick", "short measurements and fewer of them")
     .option("--binary <file>", "Zoon's executable, which is not built anew", binary)
     .option("--dir <dir>", "parent of the data directories; it should be on a real disk", tmpdir())
     .option("--json", "print one JSON object; progress goes to stderr")
-    .option("--write", "also write the report into docs/, and its headline figures into README.md");
+    .option("--write", "also update the tables of this command in docs/ and README.md, if it has any");
   if (parts.length === 0) return command;
-  const withWrite = writable.length === 0 ? "not with --write" : `with --write only ${writable.join(", ")}`;
-  command.option("--only <parts>", `some of ${parts.join(", ")}; ${withWrite}`, (text) => {
+  command.option("--only <parts>", `some of ${parts.join(", ")}; not with --write`, (text) => {
     const named = text.split(",");
-    const allowed = process.argv.includes("--write") ? writable : parts;
-    if (named.every((part) => allowed.includes(part))) return named;
+    if (!process.argv.includes("--write") && named.every((part) => parts.includes(part))) return named;
     return command.help({ error: true });
   });
   return command;

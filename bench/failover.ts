@@ -1,13 +1,13 @@
 #!/usr/bin/env bun
 /**
- * `npm run bench:failover`: how long no write succeeds after the leader is killed or falls silent, beside
- * Apache.
+ * `npm run bench:failover`: how long no write succeeds after the leader is killed or falls silent, compared
+ * with Apache.
  */
 import { whole } from "../cli/kit/flags.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { alternate, fillTree, startBench } from "./load.ts";
 import type { Rig } from "./rig.ts";
-import { type ServerOptions, type Side, startEnsemble } from "./servers.ts";
+import { apacheVersion, bothSides, type Sides, startEnsemble } from "./servers.ts";
 import { ratioTable, type Row } from "./ratio_table.ts";
 
 /** The signal for the leader, and how long the load lasts. */
@@ -19,7 +19,7 @@ const faults = {
 /** Hits the leaders of an ensemble of three on each side in turns, and starts them again. */
 export async function failoverRows(
   rig: Rig,
-  sides: readonly (readonly [Side, ServerOptions?])[],
+  sides: Sides,
   { kills, znodes = 0, fault = "killed" }: { kills: number; znodes?: number; fault?: keyof typeof faults },
 ): Promise<Row[]> {
   const { signal, seconds } = faults[fault];
@@ -27,7 +27,7 @@ export async function failoverRows(
   const ensembles = [];
   for (const [side, options] of sides) ensembles.push(stack.use(await startEnsemble(rig, side, options)));
   if (znodes > 0) await Promise.all(ensembles.map((ensemble) => fillTree(ensemble, znodes)));
-  const values = await alternate(ensembles, rig.quick ? 2 : kills, async ({ ensemble, servers }) => {
+  const values = await alternate(ensembles, rig.quick ? 1 : kills, async ({ ensemble, servers }) => {
     const leader = await ensemble.settled();
     const hit = ["--fault", `run:kill -${signal} ${leader.pid}@500ms`, "--duration", `${seconds}s`];
     const flags = ["--mix", "set", "--connections", "2", "--rate", "1000", "--warmup", "200ms", ...hit];
@@ -54,19 +54,21 @@ export async function failoverRows(
 
 if (import.meta.main) {
   const about =
-    "Kills the leader of three under writes, or stops it by SIGSTOP. Zoon and Apache ZooKeeper 3.8 take turns, with " +
+    "Kills the leader of three under writes, or stops it by SIGSTOP. Zoon and Apache ZooKeeper take turns, with " +
     "the timing of Apache's sample zoo.cfg.";
   const options = benchCommand("bench:failover", about, ["zoon"])
     .option("--kills <n>", "faults on each side", whole(1, 1000), 20)
     .option("--znodes <n>", "znodes of 100 bytes in each ensemble", whole(0, 1e7), 0)
     .option("--silent", "the leader falls silent, and is not killed").parse().opts();
   await runBench("bench:failover", options, async (rig) => {
-    const sides = (["zoon", "apache"] as const).filter((side) => rig.wants(side)).map((side) =>
-      [side] as const
-    );
+    const sides = bothSides.filter(([side]) => rig.wants(side));
     const rows = await failoverRows(rig, sides, { ...options, fault: options.silent ? "silent" : "killed" });
     return {
-      pages: { "": `${rig.surroundings()}\n\n${ratioTable("Apache", rows)}` },
+      pages: {
+        "": `${rig.surroundings(rig.wants("apache") ? apacheVersion : undefined)}\n\n${
+          ratioTable("Apache", rows)
+        }`,
+      },
       figures: rows,
     };
   });

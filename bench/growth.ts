@@ -6,7 +6,7 @@ import { fillTree, resultsOf, type Target } from "./load.ts";
 import { numberText, tableText } from "./markdown.ts";
 import { watchesText, workersText } from "./pairs.ts";
 import { pausesText } from "./pauses.ts";
-import { type Rig, startChild } from "./rig.ts";
+import type { Rig } from "./rig.ts";
 import { coresText, memoryMb, type ServerOptions, start } from "./servers.ts";
 
 /** Servers that are started for one row, or for all rows of a list. */
@@ -14,8 +14,8 @@ interface Setup extends ServerOptions {
   readonly at?: string;
   /** Further flags of `zoon bench`. */
   readonly load?: string;
-  /** Runs before the loads. What it adds to the stack ends after them. */
-  prepare?(target: Target, stack: AsyncDisposableStack, rig: Rig, dataDir: string): Promise<void> | void;
+  /** Runs before the loads. */
+  prepare?(target: Target): Promise<void>;
 }
 
 interface Sweep {
@@ -32,22 +32,12 @@ const sweeps: Readonly<Record<string, Sweep>> = {
   connections: {
     about: "One request in flight on each.",
     list: "connections",
-    flags: "--connections 10,100,1k,10k",
-  },
-  "in-flight": {
-    about: "On each of 50 connections.",
-    list: "in-flight",
-    flags: "--in-flight 1,2,4,8,16,32,64,128",
-  },
-  values: {
-    about: "Bytes of data; 20 connections, one request in flight on each, 100 znodes.",
-    list: "value-size",
-    flags: "--value-size 0,100,1k,10k,100k,512k --connections 20 --keys 100",
+    flags: "--connections 100,1k,10k",
   },
   znodes: {
     about: "Further znodes of 100 bytes; 50 connections, 8 in flight.",
     flags: "--in-flight 8",
-    setups: [1e3, 1e4, 1e5, 1e6].map((count) => ({
+    setups: [1e4, 1e6].map((count) => ({
       at: numberText(count),
       prepare: (target) => fillTree(target, count),
     })),
@@ -55,24 +45,9 @@ const sweeps: Readonly<Record<string, Sweep>> = {
   servers: {
     about: "48 connections over all of them, 8 in flight; servers and generator share the cores.",
     flags: "--connections 48 --in-flight 8",
-    setups: [[1, 0], [3, 0], [5, 0], [3, 2]].map(([voters, observers]) => (
+    setups: [[3, 0], [5, 0], [3, 2]].map(([voters, observers]) => (
       { at: `${voters}${observers > 0 ? ` and ${observers} observers` : ""}`, voters, observers, flags: [] }
     )),
-  },
-  churn: {
-    about:
-      "20,000 znodes, 50 connections, 8 in flight. The churning server takes snapshots all the time, and is purged every 2 s.",
-    flags: "--in-flight 8 --keys 20k",
-    setups: [{ at: "calm", cfg: { snapCount: "1000000000" } }, {
-      at: "churning",
-      cfg: { snapCount: "20000" },
-      prepare(_target, stack, { binary }, dataDir) {
-        stack.adopt(
-          setInterval(() => startChild([binary, "purge", dataDir, "-n", "3"]), 2000),
-          clearInterval,
-        );
-      },
-    }],
   },
   "fan-out": {
     about:
@@ -84,8 +59,8 @@ const sweeps: Readonly<Record<string, Sweep>> = {
   sessions: {
     about:
       "Idle sessions with a timeout of 10 s, which ping every 2.5 s. CPU µs / 1000 is their cost in percent of a core.",
-    flags: "--rate 10",
-    setups: [1, 2500, 5000, 10_000].map((count) => ({
+    flags: "--rate 10 --duration 5s",
+    setups: [1, 10_000].map((count) => ({
       at: count.toLocaleString("en"),
       load: `--connections ${count}`,
     })),
@@ -93,16 +68,16 @@ const sweeps: Readonly<Record<string, Sweep>> = {
   },
 };
 
-/** Tables with sections of their own. */
-const pairs = { watches: watchesText, workers: workersText };
+/** Parts that take minutes, and run only if `--only` names them. The docs do not have their tables. */
+const extras = { watches: watchesText, pauses: pausesText };
 
-const about = "Measures dist/zoon with zoon bench. A table that the system does not allow is left out.";
-const options = benchCommand(
-  "bench:growth",
-  about,
-  [...Object.keys({ ...sweeps, ...pairs }), "pauses"],
-  Object.keys(pairs),
-).parse().opts();
+const about = "Measures dist/zoon with zoon bench. A table that the system does not allow is left out. " +
+  "The parts watches and pauses run only with --only.";
+const options = benchCommand("bench:growth", about, [
+  ...Object.keys(sweeps),
+  "workers",
+  ...Object.keys(extras),
+]).parse().opts();
 const figures: Record<string, unknown> = {};
 
 await runBench("bench:growth", options, async (rig) => {
@@ -114,37 +89,34 @@ await runBench("bench:growth", options, async (rig) => {
     );
     parts.push(`**By ${name}.** ${sweep.about}`, table);
   }
-  if (rig.wants("pauses")) parts.push(await pausesText(rig));
+  for (const [name, textOf] of Object.entries(extras)) {
+    if ("only" in options && rig.wants(name)) parts.push(await textOf(rig));
+  }
   const method =
     `One Zoon server; ${coresText}, unless a table says otherwise. 1,000 znodes of 100 bytes. CPU is the servers' ` +
     "CPU time for each request. \\* marks where the generator used nearly a whole core and may have been the limit.";
   const pages: Record<string, string> = {};
   if (parts.length > 0) pages["measurements.md"] = [rig.surroundings(), method, ...parts].join("\n\n");
-  for (const [name, textOf] of Object.entries(pairs).filter(([name]) => rig.wants(name))) {
-    pages[`measurements.md#${name}`] = `${await textOf(rig)}\n\n${rig.surroundings()}`;
-  }
+  if (rig.wants("workers")) pages["measurements.md#workers"] = await workersText(rig);
   return { pages, figures };
 });
 
 async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
-  const { list, mixes = ["get", "set", "get=10,set=1"], setups = [{}] } = sweep;
+  const { list, mixes = ["get", "set"], setups = [{}] } = sweep;
   const flags = rig.quick
     ? `${sweep.flags.replace(/( \w+,\w+)\S*/, "$1")} --warmup 200ms --duration 500ms`
-    : `${sweep.flags} --warmup 1s --duration 3s`;
+    : `--warmup 1s --duration 1500ms ${sweep.flags}`;
   const cells = (
     { all, generator, cpu }: ReportedResult,
   ) => [
     `${numberText(all.opsPerSecond)}${generator.saturated ? "\\*" : ""}`,
     all.p99Ms,
-    all.p999Ms,
     cpu?.serverUsPerRequest ?? null,
   ];
   const rows = [];
   for (const setup of setups.slice(0, rig.quick ? 2 : undefined)) {
-    await using stack = new AsyncDisposableStack();
-    const dataDir = rig.directory(name);
-    const target = stack.use(await start(rig, "zoon", { ...setup, dataDir }));
-    await setup.prepare?.(target, stack, rig, dataDir);
+    await using target = await start(rig, "zoon", setup);
+    await setup.prepare?.(target);
     // By then the server has returned the memory that filling used.
     if (setup.prepare !== undefined) await Bun.sleep(rig.quick ? 1000 : 4000);
     const byMix: ReportedResult[][] = figures[`${name} ${setup.at ?? ""}`.trim()] = [];
@@ -160,6 +132,6 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
   }
   const head = mixes.flatMap((
     mix,
-  ) => [`${mix.includes(",") ? "10:1" : mix}/s`, "p99 ms", "p99.9 ms", "CPU µs"]);
-  return tableText([name, ...list === undefined ? ["most MB"] : [], ...head], rows);
+  ) => [`${mix}/s`, "p99 ms", "CPU µs"]);
+  return tableText([name, ...list === undefined ? ["peak MB"] : [], ...head], rows);
 }

@@ -11,13 +11,15 @@ import { tableText } from "./markdown.ts";
 
 export const readmeFile: string = join(root, "README.md");
 
-/** Title in the README, measure in docs/performance.md, and the unit to put after each figure. */
+/** Title in the README, row in docs/performance.md, Zoon's column there, and the unit of the figures. */
 const headlines = [
-  ["reads a second", "three servers: gets, 32 in flight, /s", ""],
-  ["writes a second", "three servers: sets, 32 in flight, /s", ""],
-  ["memory for a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", " MB"],
-  ["start of a server", "one server: start to ready, ms", " ms"],
-  ["failover after `kill -9`", "leader killed to the next acknowledged write, median, ms", " ms"],
+  ["reads a second, pipelined", "get, 48 clients, pipelined", 1, ""],
+  ["writes a second, pipelined", "set, 48 clients, pipelined", 1, ""],
+  ["writes a second, not pipelined", "set, 48 clients", 1, ""],
+  ["the same on a slow disk", "set, 48 clients", 4, ""],
+  ["memory for a million znodes", "memory with 1,000,000 znodes of 100 bytes, MB", 1, " MB"],
+  ["start of a server", "one server: start to ready, ms", 1, " ms"],
+  ["failover after `kill -9`", "leader killed to the next acknowledged write, median, ms", 1, " ms"],
 ] as const;
 
 /**
@@ -27,11 +29,11 @@ const headlines = [
 export function headlineTable(performance: string): string {
   const rows = performance.split("\n").map((line) => line.split("|").slice(1).map((cell) => cell.trim()));
   return tableText(
-    ["", "Zoon", "Apache 3.8"],
-    headlines.map(([title, measure, unit]) => {
+    ["", "Zoon", `Apache ${/Apache ZooKeeper (\d+\.\d+)/.exec(performance)?.[1]}`],
+    headlines.map(([title, measure, column, unit]) => {
       const row = rows.find(([name]) => name === measure);
       if (row === undefined) throw new Error(`docs/performance.md has no row "${measure}"`);
-      return [title, row[1] + unit, row[2] + unit];
+      return [title, row[column] + unit, row[column + 1] + unit];
     }),
   );
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bun
-/** `npm run bench:large`: a server with a million znodes beside Apache. Memory, starts and snapshots. */
+/** `npm run bench:large`: starts and snapshots of a server with a million znodes, compared with Apache. */
 import { cpSync, rmSync } from "node:fs";
 import { cpuMsOf } from "../cli/bench/machine.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
@@ -10,7 +10,7 @@ import { benchCommand, runBench } from "./command.ts";
 import { alternate, fillTree, load } from "./load.ts";
 import { numberText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
-import { memoryMb, type ServerOptions, type Side, startServer } from "./servers.ts";
+import { apacheVersion, bothSides, memoryMb, type Sides, startServer } from "./servers.ts";
 import { ratioTable, type Row } from "./ratio_table.ts";
 
 type Server = Awaited<ReturnType<typeof startServer>>;
@@ -26,14 +26,15 @@ interface Tree {
 
 const never = 1e9;
 const snapshotLine = /(?:Snapshot written .*\bms=|Snapshot taken in )(\d+)/g;
+const znodesOf = (rig: Rig) => rig.quick ? 20_000 : 1_000_000;
 
 /** Measures the sides in turns. The servers are not pinned to a core. */
 export async function largeTreeRows(
   rig: Rig,
-  sides: readonly (readonly [Side, ServerOptions?])[],
+  sides: Sides,
   rounds: number,
 ): Promise<Row[]> {
-  const znodes = rig.quick ? 20_000 : 1_000_000;
+  const znodes = znodesOf(rig);
   const trees = sides.map(([side, options]): Tree => ({
     logs: rig.directory(side),
     snapshot: rig.directory(side),
@@ -48,7 +49,10 @@ export async function largeTreeRows(
       rows.push({ measure, values: found.map((all) => all.map((figures) => figures[measure])) });
     }
   };
-  await add("memory", 1, (tree) => fill(rig, tree, znodes));
+  await Promise.all(trees.map(async (tree) => {
+    await using server = await tree.start(tree.logs);
+    await fillTree(server, znodes);
+  }));
   await add("starts from logs", rounds, (tree) => startCopy(rig, tree, "logs"));
   await add("snapshots", 1, (tree) => snapshotIdle(rig, tree, rounds));
   await add("starts from a snapshot", rounds, (tree) => startCopy(rig, tree, "snapshot"));
@@ -56,17 +60,24 @@ export async function largeTreeRows(
   return rows;
 }
 
-async function fill(rig: Rig, tree: Tree, znodes: number): Promise<Figures> {
-  await using server = await tree.start(tree.logs);
-  await Bun.sleep(2000);
-  const idleMb = memoryMb(server.pid);
-  await fillTree(server, znodes);
-  // By then the server has returned the memory that filling used.
-  await Bun.sleep(rig.quick ? 2000 : 30_000);
-  return {
-    "memory, idle, MB": idleMb,
-    [`memory with ${numberText(znodes)} znodes of 100 bytes, MB`]: memoryMb(server.pid),
-  };
+/** Measures the resident memory of a server on each side, empty and filled. */
+export async function memoryRows(rig: Rig, sides: Sides): Promise<Row[]> {
+  rig.say("memory");
+  const found = await Promise.all(sides.map(async ([side, options]) => {
+    await using server = await startServer(rig, side, {
+      ...options,
+      flags: [],
+      cfg: { snapCount: String(never) },
+    });
+    await Bun.sleep(2000);
+    const idleMb = memoryMb(server.pid);
+    await fillTree(server, znodesOf(rig));
+    // By then the server has returned the memory that filling used.
+    await Bun.sleep(rig.quick ? 2000 : 30_000);
+    return [idleMb, memoryMb(server.pid)];
+  }));
+  return ["memory, idle, MB", `memory with ${numberText(znodesOf(rig))} znodes of 100 bytes, MB`]
+    .map((measure, at) => ({ measure, values: found.map((figures) => [figures[at]]) }));
 }
 
 /** It starts from a copy, since Apache writes a snapshot at every start. */
@@ -103,7 +114,7 @@ async function snapshotIdle(rig: Rig, tree: Tree, rounds: number): Promise<Figur
 }
 
 async function writeBesideSnapshots(rig: Rig, tree: Tree): Promise<Figures> {
-  const seconds = rig.quick ? 2 : 10;
+  const seconds = rig.quick ? 2 : 6;
   const figures: Figures = {};
   let snapCount = never;
   for (const when of ["no snapshot", "during snapshots"]) {
@@ -127,15 +138,14 @@ function snapshotTimes(server: Server): number[] {
 }
 
 if (import.meta.main) {
-  const about =
-    "Fills dist/zoon and Apache ZooKeeper 3.8 with a million znodes. Measures memory, starts and snapshots.";
+  const about = "Fills dist/zoon and Apache ZooKeeper with a million znodes. Measures starts and snapshots.";
   const options = benchCommand("bench:large", about)
-    .option("--rounds <n>", "starts of each kind, and snapshots", whole(1, 1000), 5).parse().opts();
+    .option("--rounds <n>", "starts of each kind, and snapshots", whole(1, 1000), 3).parse().opts();
   await runBench("bench:large", options, async (rig) => {
-    ensureApache("3.8");
-    const rows = await largeTreeRows(rig, [["zoon"], ["apache"]], options.rounds);
+    ensureApache(apacheVersion);
+    const rows = await largeTreeRows(rig, bothSides, options.rounds);
     return {
-      pages: { "performance.md": `${rig.surroundings("3.8")}\n\n${ratioTable("Apache", rows)}` },
+      pages: { "performance.md": `${rig.surroundings(apacheVersion)}\n\n${ratioTable("Apache", rows)}` },
       figures: rows,
     };
   });

@@ -56,7 +56,57 @@ export async function load(binary: string, target: Target, flags: string | reado
   return { ...all, maxMs: all.maxMs! };
 }
 
-/** Runs a load on two targets in turns. @returns The rounds of each. */
+/** A rate that beats the best one so far by less than this factor no longer rises. */
+const riseMin = 1.03;
+
+/** Runs a load in steps until its rate no longer rises. A JVM compiles for a minute or more. */
+export async function warmUp(
+  rig: Rig,
+  target: Target,
+  flags: string,
+  { secondsMin, stepSeconds }: { secondsMin: number; stepSeconds: number },
+): Promise<void> {
+  const bench = startBench(rig.binary, target, `${flags} --warmup 0 --duration 1h --ticks`);
+  const nextSecond = async (): Promise<number> => JSON.parse(await bench.line(/"tick"/)).done;
+  await nextSecond();
+  for (let seconds = 1, best = 0; !rig.quick;) {
+    let done = 0;
+    for (const end = seconds + stepSeconds; seconds < end; seconds++) done += await nextSecond();
+    if (seconds >= secondsMin && done <= riseMin * best) break;
+    best = Math.max(best, done);
+  }
+  bench.process.kill("SIGINT");
+  await bench.report();
+}
+
+const attemptsMax = 3;
+
+/** Runs a load on two warm targets in turns, for 1 s each time. @returns The rounds of each. */
+export async function roundsOf(
+  rig: Rig,
+  sides: readonly [Target, Target],
+  flags: string,
+  rounds: number,
+): Promise<Result[][]> {
+  const times = rig.quick
+    ? "--duration 300ms --warmup 0 --rounds 2"
+    : `--duration 1s --warmup 100ms --rounds ${rounds}`;
+  for (let attempt = 1;; attempt++) {
+    try {
+      const results = await resultsOf(
+        rig.binary,
+        sides[0],
+        `${flags} --against ${hostsOf(sides[1])} ${times}`,
+      );
+      return sides.map((_, side) => results.filter(({ clusterIndex }) => clusterIndex === side));
+    } catch (error) {
+      if (attempt === attemptsMax) throw error;
+      rig.say(`${(error as Error).message}; trying again`);
+    }
+  }
+}
+
+/** Like {@link roundsOf}, after a warm-up of both targets. */
 export async function against(
   rig: Rig,
   sides: readonly [Target, Target],
@@ -64,15 +114,8 @@ export async function against(
   rounds: number,
 ): Promise<Result[][]> {
   rig.say(flags);
-  const both = `${flags} --against ${hostsOf(sides[1])} --duration ${rig.quick ? "1s --warmup 200ms" : "3s"}`;
-  // The first rounds are not counted: the runtimes compile what the load needs, a JVM for seconds.
-  await startBench(rig.binary, sides[0], `${both} --rounds ${rig.quick ? 1 : 2}`).report();
-  const run = () => resultsOf(rig.binary, sides[0], `${both} --rounds ${rig.quick ? 2 : rounds}`);
-  const results = await run().catch((error: Error) => {
-    rig.say(`${error.message}; trying once more`);
-    return run();
-  });
-  return sides.map((_, side) => results.filter(({ clusterIndex }) => clusterIndex === side));
+  for (const side of sides) await warmUp(rig, side, flags, { secondsMin: 3, stepSeconds: 1 });
+  return roundsOf(rig, sides, flags, rounds);
 }
 
 /**

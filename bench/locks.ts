@@ -1,5 +1,5 @@
 #!/usr/bin/env bun
-/** `npm run bench:locks`: locks and elections of zoon/recipes beside Curator's, on the same server. */
+/** `npm run bench:locks`: locks and elections of zoon/recipes compared with Curator's. */
 import { resolve } from "node:path";
 import { whole } from "../cli/kit/flags.ts";
 import { javaProgram } from "../test/interop/client_programs.ts";
@@ -46,7 +46,7 @@ await runBench("bench:locks", options, async (rig) => {
     rows.push({ measure: `${name}, /s`, values: rates.map((all) => all.slice(1)) });
   }
   return {
-    pages: { "performance.md": `${rig.surroundings()}\n\n${ratioTable("Curator 5.9", rows)}` },
+    pages: { "": `${rig.surroundings()}\n\n${ratioTable("Curator 5.9", rows)}` },
     figures: rows,
   };
 });

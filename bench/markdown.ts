@@ -1,6 +1,5 @@
 /** Writes tables of figures in Markdown. */
 import { markdownTable } from "../cli/bench/report/formats.ts";
-import { countText, milliseconds } from "../cli/bench/report/numbers.ts";
 import type { Spread } from "../cli/bench/statistics.ts";
 
 /** A table; the first column is text, the others are numbers. */
@@ -14,9 +13,10 @@ export function tableText(
   );
 }
 
-/** @returns A number with three significant digits, or as a whole number if it is larger. */
+/** @returns A number with two significant digits. A second run would not repeat a third. */
 export function numberText(value: number | null): string {
-  return value !== null && value >= 1000 ? countText(value) : milliseconds(value);
+  if (value === null || Number.isNaN(value)) return "-";
+  return value.toLocaleString("en", { minimumSignificantDigits: 2, maximumSignificantDigits: 2 });
 }
 
 /** @returns The median with its unit, and in parentheses the least and the most if they differ. */

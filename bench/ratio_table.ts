@@ -1,4 +1,4 @@
-/** The table of Zoon beside another. */
+/** The table of Zoon compared with another product or build. */
 import type { Result } from "../cli/bench/result.ts";
 import { medianOf, spreadOf } from "../cli/bench/statistics.ts";
 import { numberText, spreadText, tableText } from "./markdown.ts";
@@ -33,18 +33,20 @@ function ratioOf({ values: [ours, theirs] }: Row) {
   );
 }
 
+/** @returns Both medians, and their ratio. */
+export function ratioCells(row: Row): (string | number)[] {
+  const [ours, theirs] = row.values;
+  return [
+    medianOf(ours),
+    ...theirs === undefined ? ["-", "-"] : [medianOf(theirs), spreadText(ratioOf(row), "×")],
+  ];
+}
+
 /** @param other Name of the other side. @returns The table in Markdown, without columns that are empty. */
 export function ratioTable(other: string, rows: readonly Row[], own = "Zoon"): string {
-  const cells = rows.map((row) => {
-    const { measure, values: [ours, theirs], cpuRatio } = row;
-    const beside = theirs === undefined ? ["-", "-"] : [medianOf(theirs), spreadText(ratioOf(row), "×")];
-    return [
-      measure,
-      medianOf(ours),
-      ...beside,
-      cpuRatio ? `${numberText(cpuRatio)}×` : "-",
-    ];
-  });
+  const cells = rows.map((
+    row,
+  ) => [row.measure, ...ratioCells(row), row.cpuRatio ? `${numberText(row.cpuRatio)}×` : "-"]);
   const filled = <T>(row: readonly T[]) =>
     row.filter((_, column) => cells.some((each) => each[column] !== "-"));
   return tableText(filled(["measure", own, other, "ratio", "by CPU time"]), cells.map(filled));

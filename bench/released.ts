@@ -1,6 +1,6 @@
 #!/usr/bin/env bun
 /**
- * `npm run bench:released`: today's build beside a release, in turns. It shows whether a feature costs speed.
+ * `npm run bench:released`: compares this build with a release, to show whether a feature costs speed.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
@@ -9,7 +9,7 @@ import { whole } from "../cli/kit/flags.ts";
 import { root } from "../scripts/suites.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
-import { largeTreeRows } from "./large_tree.ts";
+import { largeTreeRows, memoryRows } from "./large_tree.ts";
 import { against, alternate } from "./load.ts";
 import type { Rig } from "./rig.ts";
 import { readyMs, start, startServer } from "./servers.ts";
@@ -20,14 +20,16 @@ const loads = {
   "gets, closed loop": "--mix get",
   "sets, 32 in flight": "--mix set --in-flight 32",
   "sets, closed loop": "--mix set",
+  "sets, one client": "--mix set --connections 1",
+  "sets of 100 KiB": "--mix set --connections 12 --value-size 100k --keys 20",
   "creates and deletes, 32 in flight": "--mix create,delete --in-flight 32",
 };
 
 const about =
   "Compares dist/zoon with a release, which it builds from git once: CPU time of requests, starts, a large tree, and failover.";
 const options = benchCommand("bench:released", about, ["starts", "loads", "large", "failover"])
-  .option("--release <commit>", "the release, or the path of its executable", "f7c2ab65")
-  .option("--rounds <n>", "rounds of each load, and of the large tree", whole(1, 1000), 3)
+  .option("--release <commit>", "the release, or the path of its executable", "e136514e")
+  .option("--rounds <n>", "rounds of the large tree; each load gets three times as many", whole(1, 1000), 3)
   .option("--runs <n>", "how often the rounds are run, each time with new processes", whole(1, 1000), 1)
   .option("--servers <n>", "servers under load; more than one are an ensemble", whole(1, 9), 1)
   .option("--starts <n>", "starts of each program", whole(1, 1000), 15)
@@ -45,13 +47,15 @@ await runBench("bench:released", options, async (rig) => {
     await using today = await start(rig, "zoon", { voters: options.servers });
     await using released = await start(rig, "zoon", { voters: options.servers, binary: binaries[1] });
     for (const [at, flags] of Object.values(loads).entries()) {
-      const sides = await against(rig, [today, released], `${flags} --warmup 200ms`, options.rounds);
+      const sides = await against(rig, [today, released], flags, 3 * options.rounds);
       sides.forEach((rounds, side) => cpuUs[at].values[side].push(...cpuUsOf(rounds)));
     }
   }
   if (rig.wants("loads")) rows.push(...cpuUs);
   const sides = binaries.map((binary) => ["zoon", { binary }] as const);
-  if (rig.wants("large")) rows.push(...await largeTreeRows(rig, sides, options.rounds));
+  if (rig.wants("large")) {
+    rows.push(...await memoryRows(rig, sides), ...await largeTreeRows(rig, sides, options.rounds));
+  }
   if (rig.wants("failover")) rows.push(...await failoverRows(rig, sides, options));
   return { pages: { "": `${rig.surroundings()}\n\n${ratioTable(options.release, rows)}` }, figures: rows };
 });

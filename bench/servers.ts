@@ -8,8 +8,13 @@ import { type Rig, startChild } from "./rig.ts";
 /** The product that is measured. */
 export type Side = "zoon" | "apache";
 
+/** The release of Apache that speed is compared with. */
+export const apacheVersion: ApacheVersion = "3.9.5";
+export type Sides = readonly (readonly [Side, ServerOptions?])[];
+export const bothSides: Sides = [["zoon"], ["apache", { version: apacheVersion }]];
+
 /** The heap that zkServer.sh gives Apache by default. */
-const heapMb = 1000;
+const defaultHeapMb = 1000;
 const readyTimeoutMs = 120_000;
 const canPin = spawnSync("taskset", ["-c", "1", "true"]).status === 0;
 export const coresText = canPin
@@ -23,6 +28,8 @@ export interface ServerOptions {
   readonly flags?: string[];
   /** Version of Apache (default: 3.8). */
   readonly version?: ApacheVersion;
+  /** Apache's heap. */
+  readonly heapMb?: number;
   /** Zoon's executable (default: that of the rig). */
   readonly binary?: string;
   /** More than one make an ensemble, which shares all cores with the generator. */
@@ -45,7 +52,7 @@ export async function startServer(rig: Rig, side: Side, options: ServerOptions =
   const beganMs = performance.now();
   const server = side === "zoon"
     ? await startZoon({ cfg, dataDir, readyTimeoutMs, binary, flags })
-    : await startApache({ cfg, dataDir, readyTimeoutMs, version, heapMb });
+    : await startApache({ cfg, dataDir, readyTimeoutMs, version, heapMb: options.heapMb ?? defaultHeapMb });
   return {
     ...server,
     startMs: performance.now() - beganMs,
@@ -61,7 +68,7 @@ export async function startEnsemble(rig: Rig, side: Side, options: ServerOptions
   const { voters = 3, observers = 0, cfg, version = "3.8", binary = rig.binary } = options;
   const members = alike(side === "zoon" ? side : `apache-${version}`, voters + observers, observers);
   const ensemble = await createEnsemble(members, {
-    ...{ dir: rig.directory(side), binary, heapMb, base: sampleCfg(), cfg },
+    ...{ dir: rig.directory(side), binary, heapMb: options.heapMb ?? defaultHeapMb, base: sampleCfg(), cfg },
     onDeath: (what) => what.includes("SIGKILL") || rig.say(`${side}: ${what}`),
   });
   const beganMs = performance.now();

@@ -1,21 +1,30 @@
 /*
  * A slow disk for any program on Linux, loaded with LD_PRELOAD. Each fsync and fdatasync does its work, and then
- * returns no earlier than FSYNC_US microseconds after it was called.
+ * sleeps. The file SLOW_FSYNC_FILE has the time in microseconds, as an int32 that may change at any moment.
  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
+static volatile int *delayUs;
+
+__attribute__((constructor)) static void mapDelay(void) {
+  int file = open(getenv("SLOW_FSYNC_FILE"), O_RDONLY);
+  delayUs = mmap(NULL, sizeof(int), PROT_READ, MAP_SHARED, file, 0);
+  if (delayUs == MAP_FAILED) abort();
+  close(file);
+}
+
 static int slowly(long call, int descriptor) {
-  struct timespec end;
-  clock_gettime(CLOCK_MONOTONIC, &end);
-  long long ns = end.tv_nsec + FSYNC_US * 1000LL;
-  end.tv_sec += ns / 1000000000;
-  end.tv_nsec = ns % 1000000000;
   int result = syscall(call, descriptor);
-  while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &end, NULL) == EINTR) {}
+  int us = *delayUs;
+  struct timespec left = {us / 1000000, us % 1000000 * 1000};
+  while (us > 0 && clock_nanosleep(CLOCK_MONOTONIC, 0, &left, &left) == EINTR) {}
   return result;
 }
 

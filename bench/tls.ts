@@ -1,17 +1,16 @@
 #!/usr/bin/env bun
-/** `npm run bench:tls`: what mutual TLS costs, beside Apache ZooKeeper 3.9.5 with the same certificates. */
+/** `npm run bench:tls`: what mutual TLS costs, compared with Apache ZooKeeper with the same certificates. */
 import { join } from "node:path";
 import { medianOf } from "../cli/bench/statistics.ts";
 import { whole } from "../cli/kit/flags.ts";
 import { CertificateFiles } from "../cli/server_files/certificate_files.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
-import { against, resultsOf, startBench } from "./load.ts";
+import { against, resultsOf, startBench, warmUp } from "./load.ts";
 import { numberText } from "./markdown.ts";
-import { start } from "./servers.ts";
+import { apacheVersion as version, start } from "./servers.ts";
 import { cpuUsOf, rateRow, ratioTable, type Row } from "./ratio_table.ts";
 
-const version = "3.9.5";
 /** Name, and flags of `zoon bench`. */
 const loads = [["gets, 32 in flight", "--mix get --in-flight 32"], [
   "gets, closed loop",
@@ -57,6 +56,7 @@ await runBench("bench:tls", options, async (rig) => {
         { message },
       ) => rig.say(message));
     }
+    await warmUp(rig, apache, `--mix get ${tls}`, { secondsMin: 20, stepSeconds: 2 });
     for (const [name, flags] of loads) {
       const sides = await against(rig, [zoon, apache], `${flags} ${tls}`, options.rounds);
       rows.push(rateRow(`${shape}: ${name}`, sides));
@@ -72,5 +72,5 @@ await runBench("bench:tls", options, async (rig) => {
   const cost = `With TLS a request costs Zoon's server ${numberText(least)} to ${numberText(most)} times ` +
     "the CPU time of one without.";
   const text = [rig.surroundings(version), ratioTable("Apache", rows), cost].join("\n\n");
-  return { pages: { "performance.md": text }, figures: { rows, costs } };
+  return { pages: { "": text }, figures: { rows, costs } };
 });

@@ -7,7 +7,7 @@ const rounds = (rates: readonly number[], serverUsPerRequest: number) =>
 const sides = [rounds([80, 300, 90], 2), rounds([10, 100, 9], 8)];
 
 test("the ratio of rates is the median of each round's ratio, not the ratio of medians", () => {
-  expect(ratioTable("Apache", [rateRow("gets", sides)])).toContain("| 90.0 | 10.0 | 8.00× (3.00 to 10.0) |");
+  expect(ratioTable("Apache", [rateRow("gets", sides)])).toContain("| 90 | 10 | 8.0× (3.0 to 10) |");
 });
 
 test("a row may lack the other side, and the ratio by CPU time", () => {
@@ -17,9 +17,9 @@ test("a row may lack the other side, and the ratio by CPU time", () => {
     { measure: "shell, ms", values: [[60]] },
   ];
   expect(ratioTable("Apache", rows).split("\n").slice(2)).toEqual([
-    "| gets, /s | 90.0 | 10.0 | 8.00× (3.00 to 10.0) | 4.00× |",
-    "| memory, MB | 70.0 | 140 | 0.50× | - |",
-    "| shell, ms | 60.0 | - | - | - |",
+    "| gets, /s | 90 | 10 | 8.0× (3.0 to 10) | 4.0× |",
+    "| memory, MB | 70 | 140 | 0.50× | - |",
+    "| shell, ms | 60 | - | - | - |",
   ]);
 });
 
