@@ -1,9 +1,9 @@
 import { adminCommands } from "./commands.ts";
 import type { AdminCommand, FourLetterSettings } from "./command.ts";
-import { sicknessLine } from "./sickness_text.ts";
 import type { StatusView } from "./status_view.ts";
 import { unservedLines } from "./words/mntr.ts";
 import { commaList } from "../base/text.ts";
+import { faultLines } from "./words/stat.ts";
 
 export { FourLetterSettings } from "./command.ts";
 
@@ -76,7 +76,7 @@ export function fourLetterReply(
   const { text, answersUnserved } = commandsByWord.get(word)!;
   if (!view.serving && answersUnserved !== "word" && answersUnserved !== "both") {
     const newline = word === "hash" ? "" : "\n";
-    const more = word === "mntr" ? unservedLines(view) : word === "srvr" ? sicknessLine(view.sickness) : "";
+    const more = word === "mntr" ? unservedLines(view) : word === "srvr" ? faultLines(view) : "";
     return `This ZooKeeper instance is not currently serving requests${newline}${more}`;
   }
   return text!(view, settings, extraBytes);

@@ -5,6 +5,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
+import type { FailedLookup } from "./lookup_text.ts";
 
 import type { HighCounter } from "../protocol/sequence_counter.ts";
 
@@ -90,6 +91,7 @@ export interface EnsembleStatus {
    * logins.
    */
   readonly refusedPeers?: ReadonlyMap<string, number>;
+  readonly failedLookups?: readonly FailedLookup[];
   /** Undefined unless a leader's data has replaced that of this server since the start. */
   readonly healed?: HealedStatus;
   /** Undefined unless this member has served nobody for a while. */

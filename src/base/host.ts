@@ -20,6 +20,11 @@ export function ipv6Groups(address: string): number[] | undefined {
   return groups.map((group) => parseInt(group, 16));
 }
 
+/** True for an IP address, false for a host name. */
+export function isNumeric(host: string): boolean {
+  return host.includes(":") || /^\d+(?:\.\d+){3}$/.test(host);
+}
+
 /** True for `localhost` and the numeric addresses of loopback. */
 export function isLoopback(host: string): boolean {
   return /^127(?:\.\d+){3}$/.test(host) || ["localhost", "::1", "0:0:0:0:0:0:0:1"].includes(host);

@@ -1,3 +1,5 @@
+import type { HostNames } from "./host_names.ts";
+
 /** One side of a TCP connection. */
 export interface Socket {
   /** Numeric address of the other side. An IPv4 address has IPv4's form, even on an IPv6 socket. */
@@ -60,10 +62,7 @@ export interface CertificateTimes {
   readonly firstEndMs: number | undefined;
 }
 
-/** Code of a {@link ListenError} for a host name that has no address in DNS. It may get one later. */
-export const noAddress = "ENOTFOUND";
-
-/** A port could not be opened. `code` is errno's name, or {@link noAddress}. */
+/** A port could not be opened. `code` is errno's name, or `noAddress` if its host name has none. */
 export class ListenError extends Error {
   override name = "ListenError";
   readonly code: string;
@@ -86,6 +85,8 @@ export type TlsUse = "required" | "optional";
 
 /** Opens ports and makes connections. */
 export interface Network {
+  /** The addresses behind {@link dial} and {@link resolve}. Absent in a network that wraps another. */
+  readonly names?: HostNames;
   /** Absent if no port uses TLS. */
   readonly handshakes?: HandshakeCounts;
   /**
@@ -113,7 +114,7 @@ export interface Network {
    * @returns The numeric addresses of a name, or the address itself; none for a name that cannot be resolved.
    */
   resolve?(host: string): Promise<readonly string[]>;
-  /** Connects, and resolves the name anew each time. @throws {Error} If there is no connection in time. */
+  /** Connects as `HostNames.dial` describes. @throws {Error} If there is no connection in time. */
   dial(
     host: string,
     port: number,

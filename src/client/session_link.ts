@@ -4,6 +4,7 @@
  * connection and the timer, does what the machine says, and tells it what happened.
  */
 import type { Timer } from "../base/clock.ts";
+import { HostNames } from "../base/host_names.ts";
 import { limits } from "../base/limits.ts";
 import type { Socket, SocketEvents } from "../base/network.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
@@ -42,6 +43,9 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   readonly #onStateChange: (change: StateChange) => void;
   /** Sent on each new connection. */
   readonly #credentials: Credential[] = [];
+  /** Undefined if the network resolves names by itself. */
+  readonly #names: HostNames | undefined;
+  readonly #servers: readonly ServerAddress[];
   readonly #addresses = new AddressChoice();
   #state: ClientState = "connecting";
   /** One for each attempt of the machine. */
@@ -71,7 +75,9 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
       throw badArguments("connect", null, `a session timeout is 1 to 2147483647 ms, not ${sessionTimeoutMs}`);
     }
     const { tls, replyBytesMax, onAttemptFailed } = options;
-    this.environment = environment;
+    const { network, clock } = this.environment = environment;
+    this.#names = network.resolve && new HostNames((host) => network.resolve!(host), clock);
+    this.#servers = servers;
     this.#options = { tls, replyBytesMax, onAttemptFailed };
     this.#login = loginOf(environment, options.sasl);
     this.#delivery = delivery;
@@ -191,6 +197,8 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   established(readOnly: boolean, attempt: Attempt): void {
     this.#connection = this.#connections.get(attempt)!;
     if (!readOnly && this.machine.hasOtherServers) this.#freezeCheck = this.#freezeCheckOf(attempt);
+    // DNS may be down when the client needs another server.
+    for (const { host } of this.#servers) if (host !== attempt.server.host) this.#names?.refresh(host);
     this.pipe.connect(this.#credentials);
     this.#change(readOnly ? "connectedReadOnly" : "connected", null);
     this.flush();
@@ -230,16 +238,23 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   ): Promise<void> {
     const { network, random } = this.environment;
     const tls = this.#tlsFor(host);
-    if (network.resolve === undefined) {
+    const names = this.#names;
+    if (names === undefined) {
       await network.dial(host, port, timeoutMs, open, tls, signal);
       return;
     }
-    const addresses = await network.resolve(host);
+    const addresses = await names.resolve(host);
     const pending = [...this.#connections.keys()].filter(({ server }) => server.port === port);
     const free = addresses.filter((each) => !pending.some(({ address }) => address === each));
     const address = this.#addresses.next(host, free.length > 0 ? free : addresses, random);
     const dialTimeoutMs = onResolved(address, addresses.length);
-    if (dialTimeoutMs !== null) await network.dial(address, port, dialTimeoutMs, open, tls, signal);
+    if (dialTimeoutMs === null) return;
+    await new Promise((resolve, reject) => {
+      const watch = names.watch(host, address, () => reject(new Error("its name has another address now")));
+      network.dial(address, port, dialTimeoutMs, open, tls, signal).then(resolve, reject).finally(
+        watch.cancel,
+      );
+    });
   }
 
   /** @param onYes Gets the address that has answered. */

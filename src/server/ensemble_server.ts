@@ -2,6 +2,7 @@ import type { AdminServiceParts } from "../admin/http/admin_service.ts";
 import type { ServerMode } from "../admin/status_view.ts";
 import { randomBelow } from "../base/random.ts";
 import type { EnsembleConfig, ServerConfig } from "../config/server_config.ts";
+import { MemberNames } from "../replication/member_names.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
 import { adminPartsOf } from "./admin_parts.ts";
@@ -28,6 +29,7 @@ export class EnsembleServer implements RunningServer {
   readonly admin: AdminServiceParts;
   readonly #core: ServerCore;
   readonly #phases: Phases;
+  readonly #names: MemberNames | undefined;
   readonly #recovered: Recovered;
   #stopped: Promise<void> | null = null;
   /** Set while a stop waits for the disk. */
@@ -48,7 +50,7 @@ export class EnsembleServer implements RunningServer {
         onStepEnd: () => this.#phases.onLogProgress(),
         onFatal,
       },
-      ensembleStatus: () => this.#phases.status,
+      ensembleStatus: () => ({ ...this.#phases.status, failedLookups: this.#names?.failed }),
       onDigestMismatch: () => this.#phases.replaceData(),
       onFatal,
     });
@@ -57,6 +59,8 @@ export class EnsembleServer implements RunningServer {
     const self = isMirror ? -1 - randomBelow(world.random, mirrorIdsMax) : config.serverId!;
     const parts = { self, core, ensemble, onServing: this.#serving.resolve, onFatal };
     this.#phases = isMirror ? new MirrorPhases(parts) : new MemberPhases(parts);
+    const { names } = world.network;
+    this.#names = names && new MemberNames(names, () => this.#phases.members.hosts, world);
     this.#recovered = this.#phases.load();
   }
 
@@ -70,6 +74,7 @@ export class EnsembleServer implements RunningServer {
 
   /** Opens the ports and looks for a leader. @throws {ListenError} */
   async listen(): Promise<void> {
+    this.#names?.start();
     await this.#phases.ports?.listen();
     await this.#core.ports.listen(this.#core.config.client);
     this.#core.startPeriodicTasks(this.#recovered);
@@ -77,6 +82,7 @@ export class EnsembleServer implements RunningServer {
   }
 
   stop(): Promise<void> {
+    this.#names?.stop();
     return this.#stopped ??= new Promise((resolve) =>
       this.#phases.finishWrites(() => {
         this.#phases.stop("the server stops");

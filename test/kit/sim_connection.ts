@@ -6,7 +6,7 @@ import type { SimProcess } from "./sim_process.ts";
 /** A machine with its connections. */
 export interface ConnectedHost {
   readonly name: string;
-  readonly address: string;
+  address: string;
   /** False between a power cut and the next start. */
   isUp: boolean;
   readonly endpoints: Set<Endpoint>;

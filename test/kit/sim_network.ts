@@ -1,3 +1,4 @@
+import { HostNames, noAddress } from "../../src/base/host_names.ts";
 import {
   type Listener,
   ListenError,
@@ -23,6 +24,8 @@ import type { SimProcess } from "./sim_process.ts";
 export interface SimHost extends ConnectedHost {
   /** Listeners of each port. Several are processes of one server. */
   readonly listeners: Map<number, readonly Listening[]>;
+  /** What is wrong with the DNS lookups that this machine makes; null for nothing. */
+  dnsFault: { readonly delayMs: number; readonly fails: boolean } | null;
 }
 
 interface Listening {
@@ -37,12 +40,16 @@ export interface NetworkSettings extends StreamSettings {
   readonly jitterMs: number;
   /** Chance that a dial opens a second connection that the dialler does not know. */
   ghostChance: number;
-  /** Chance that a name has no address for a moment. */
+  /** Chance that a lookup fails or is slow, and that a machine has a new address after a power cut. */
   noNameChance: number;
 }
 
 /** Between two processes of one machine, ms. */
 const localLatencyMs = 0.02;
+
+/** The time of a DNS lookup, and the longest time of a slow one, ms. */
+const lookupMs = 0.05;
+const slowLookupMsMax = 3000;
 
 /** Bytes of a dialler that its ghost sends too: as much as a handshake. */
 const ghostBytes = 64;
@@ -62,6 +69,7 @@ export class SimNetwork {
   readonly #byName = new Map<string, SimHost>();
   readonly #links = new Map<string, Link>();
   readonly #parts: EndpointParts;
+  #moves = 0;
   #nextPort = firstEphemeralPort;
   /** Number of connections that were opened twice. */
   ghosts = 0;
@@ -78,6 +86,7 @@ export class SimNetwork {
       name,
       address,
       isUp: true,
+      dnsFault: null,
       listeners: new Map(),
       endpoints: new Set(),
       waiting: new Set(),
@@ -91,13 +100,48 @@ export class SimNetwork {
 
   /** @returns The network as a process on that machine sees it. */
   for(process: SimProcess, host: SimHost): Network {
+    const names = new HostNames((name) => this.#lookUp(process, host, name), process);
     return {
+      names,
       listen: (address, port, accept, sharing) =>
         this.#listen(process, host, address || host.address, port, accept, sharing),
-      resolve: (name) =>
-        Promise.resolve(this.#byName.get(name)?.address).then((it) => it === undefined ? [] : [it]),
-      dial: (name, port, timeoutMs, open) => this.#dial(process, host, name, port, timeoutMs, open),
+      resolve: (name) => names.current(name),
+      // Processes of one machine connect by a Unix socket, which needs no lookup.
+      dial: (name, port, timeoutMs, open) =>
+        names.dial(
+          name === host.name ? host.address : name,
+          port,
+          timeoutMs,
+          (address, timeoutMs, signal) =>
+            this.#dial(process, host, { address, port, timeoutMs, signal }, open),
+        ),
     };
+  }
+
+  /** Gives a machine that is off a new address, as a pod gets. Nothing answers at the old one. */
+  move(host: SimHost): void {
+    this.#byName.delete(host.address);
+    host.address = `10.1.${++this.#moves >> 8}.${this.#moves & 0xff}`;
+    this.#byName.set(host.address, host);
+  }
+
+  #lookUp(process: SimProcess, from: SimHost, name: string): Promise<string[]> {
+    const { delayMs, fails } = from.dnsFault ?? this.#drawLookup();
+    return new Promise((resolve, reject) =>
+      this.#scheduler.at(process.nowMs + delayMs, () =>
+        process.take("io", () => {
+          const address = this.#byName.get(name)?.address;
+          if (!fails && address !== undefined) return resolve([address]);
+          reject(Object.assign(new Error(`getaddrinfo ${name}`), { code: fails ? "EAI_AGAIN" : noAddress }));
+        }))
+    );
+  }
+
+  #drawLookup(): NonNullable<SimHost["dnsFault"]> {
+    const chance = this.#chance;
+    if (!chance.happens(this.settings.noNameChance)) return { delayMs: lookupMs, fails: false };
+    const isSlow = chance.happens(0.2);
+    return { delayMs: isSlow ? chance.between(0, slowLookupMsMax) : lookupMs, fails: !isSlow };
   }
 
   link(from: ConnectedHost, to: ConnectedHost): Link {
@@ -131,8 +175,9 @@ export class SimNetwork {
     for (const endpoint of [...host.endpoints]) if (endpoint.peer.remotePort === port) this.reset(endpoint);
   }
 
-  /** Restores all links and ports. */
+  /** Restores all links and ports, and DNS. */
   healAll(): void {
+    for (const host of this.hosts) host.dnsFault = null;
     for (const host of this.hosts) host.blockedPorts.clear();
     for (const from of this.hosts) for (const to of this.hosts) this.heal(from, to);
     for (const link of this.#links.values()) link.latencyMs = link.usualLatencyMs;
@@ -140,6 +185,7 @@ export class SimNetwork {
 
   /** A machine has power again. It does not know its old connections. */
   powerOn(host: SimHost): void {
+    if (!host.isUp && this.#chance.happens(this.settings.noNameChance)) this.move(host);
     host.isUp = true;
     for (const pipe of takeAll(host.waiting)) pipe.retry();
   }
@@ -206,9 +252,12 @@ export class SimNetwork {
   #dial(
     process: SimProcess,
     host: SimHost,
-    name: string,
-    port: number,
-    timeoutMs: number,
+    { address, port, timeoutMs, signal }: {
+      address: string;
+      port: number;
+      timeoutMs: number;
+      signal: AbortSignal;
+    },
     open: (socket: Socket) => SocketEvents,
   ): Promise<Socket> {
     const { promise, resolve, reject } = Promise.withResolvers<Socket>();
@@ -219,18 +268,14 @@ export class SimNetwork {
         if (isOver) return;
         isOver = true;
         timer.cancel();
-        reject(new Error(`Cannot connect to ${name}:${port}: ${why}`));
+        reject(new Error(`Cannot connect to ${address}:${port}: ${why}`));
       });
     const timer = process.setTimer(timeoutMs, () => fail(`no answer within ${Math.round(timeoutMs)} ms`));
-    const target = this.#byName.get(name);
-    // Processes of one machine connect by a Unix socket: its name always resolves, and it opens no second
-    // connection.
+    signal.onabort = () => this.#scheduler.at(process.nowMs, () => fail("its name has another address now"));
+    const target = this.#byName.get(address);
+    if (target === undefined) return promise;
     const isLocal = target === host;
-    if (target === undefined || (!isLocal && this.#chance.happens(this.settings.noNameChance))) {
-      this.#scheduler.at(process.nowMs + 1, () => fail("the name has no address"));
-      return promise;
-    }
-    const near = new Endpoint(this.#parts, host, process, { address: target.address, port });
+    const near = new Endpoint(this.#parts, host, process, { address, port });
     // Bytes that arrive before the owner knows of the connection wait.
     near.pause();
     const connected = () => {
@@ -245,7 +290,7 @@ export class SimNetwork {
       });
     };
     const arrive = () => {
-      if (!target.isUp) return;
+      if (!target.isUp || target.address !== address) return;
       const listenings = target.listeners.get(port);
       if (listenings === undefined || target.blockedPorts.has(port)) {
         return this.#send(target, host, this.#scheduler.nowMs, () => fail("ECONNREFUSED"));

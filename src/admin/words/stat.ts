@@ -3,6 +3,7 @@ import type { CommandFields, FourLetterSettings } from "../command.ts";
 import { NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import { javaDouble } from "../java_text.ts";
+import { lookupLines } from "../lookup_text.ts";
 import { sicknessFields, sicknessLine } from "../sickness_text.ts";
 import type { StatusView } from "../status_view.ts";
 import { connectionText } from "./connection_text.ts";
@@ -14,7 +15,12 @@ export function nodeCount(view: StatusView): number {
 
 /** @returns The reply to `srvr` (StatCommand, ServerStats). */
 export function srvr(view: StatusView, settings?: FourLetterSettings): string {
-  return heading(view) + summary(view) + (settings?.tlsLines ?? "") + sicknessLine(view.sickness);
+  return heading(view) + summary(view) + (settings?.tlsLines ?? "") + faultLines(view);
+}
+
+/** @returns The lines that Zoon adds to `srvr` while the server has a fault, even if it does not serve. */
+export function faultLines({ sickness, ensemble }: StatusView): string {
+  return sicknessLine(sickness) + lookupLines(ensemble?.failedLookups);
 }
 
 /** The reply to `stat` in pieces: `srvr` with the clients in it. */

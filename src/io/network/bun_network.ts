@@ -4,15 +4,16 @@ import {
   type Listener,
   ListenError,
   type Network,
-  noAddress,
   type PortSharing,
   type Socket,
   type SocketEvents,
   type TlsUse,
 } from "../../base/network.ts";
 import { hostAndPort } from "../../base/host.ts";
-import { isIpv4, normalAddress } from "./address.ts";
+import { type HostNames, noAddress } from "../../base/host_names.ts";
+import { normalAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
+import { systemNames } from "./system_names.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
 import { certificateOf, TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
 
@@ -34,6 +35,7 @@ export class BunNetwork implements Network {
   readonly #options: BunNetworkOptions;
   readonly #socketsMax: number;
   readonly handshakes: HandshakeCounts = { pending: 0, failed: 0, exceeded: 0 };
+  readonly names: HostNames = systemNames;
   #isFull = false;
 
   constructor(options: BunNetworkOptions = {}) {
@@ -77,11 +79,7 @@ export class BunNetwork implements Network {
   }
 
   async resolve(host: string): Promise<readonly string[]> {
-    try {
-      return (await addressesOf(host)).map(normalAddress);
-    } catch {
-      return [];
-    }
+    return (await this.names.current(host)).map(normalAddress);
   }
 
   async dial(
@@ -91,21 +89,14 @@ export class BunNetwork implements Network {
     open: (socket: Socket) => SocketEvents,
   ): Promise<Socket> {
     const { dialKeepAlive: keepAlive = false, dialTls } = this.#options;
-    const dueMs = performance.now() + timeoutMs;
-    // A negative time would make the runtime print a warning.
-    const addresses = await resolveInTime(host, port, Math.max(timeoutMs, 0));
-    let failure: Error | null = null;
-    for (const [index, address] of addresses.entries()) {
-      // Each address gets an equal share of the time left, as one that never answers would use up all of it.
-      const shareMs = Math.max(dueMs - performance.now(), 0) / (addresses.length - index);
-      try {
-        const secure = dialTls && { ...dialTls, host, ...await import("../tls/tls_dial.ts") };
-        return await connectTo(address, port, { timeoutMs: shareMs, keepAlive, secure }, open);
-      } catch (error) {
-        failure = error as Error;
-      }
-    }
-    throw failure ?? dialError(host, port, "the name has no address");
+    const secure = dialTls && { ...dialTls, host, ...await import("../tls/tls_dial.ts") };
+    return await this.names.dial(
+      host,
+      port,
+      timeoutMs,
+      (address, timeoutMs, signal) =>
+        connectTo(address, port, { timeoutMs, signal, keepAlive, secure }, open),
+    );
   }
 }
 
@@ -189,44 +180,25 @@ const reasons = new Map([
   ["EADDRNOTAVAIL", "this machine does not have the address (EADDRNOTAVAIL)"],
 ]);
 
-/** @returns The addresses of a host, those of IPv4 first. @throws If it has none. */
-async function addressesOf(host: string): Promise<string[]> {
-  if (isIpv4(host)) return [host];
-  // Loaded only here, as it makes a start slower.
-  const { lookup } = process.getBuiltinModule("node:dns/promises");
-  return (await lookup(host, { all: true, order: "ipv4first" })).map(({ address }) => address);
-}
-
-async function addressToBind(host: string, port: number): Promise<string> {
+/** @throws {ListenError} If the name has never had an address. */
+export async function addressToBind(host: string, port: number): Promise<string> {
   try {
-    return (await addressesOf(host))[0];
+    return (await systemNames.resolve(host))[0];
   } catch {
     throw new ListenError(
       noAddress,
-      `Cannot listen on ${hostAndPort(host, port)}: the name has no address`,
+      `Cannot listen on ${hostAndPort(host, port)}: the DNS lookup failed: ${systemNames.problemOf(host)}`,
       { host, port },
     );
   }
 }
 
-function resolveInTime(host: string, port: number, timeoutMs: number): Promise<string[]> {
-  return new Promise((resolve, reject) => {
-    const timer = setTimeout(
-      () => reject(dialError(host, port, `no address within ${timeoutMs} ms`)),
-      timeoutMs,
-    );
-    addressesOf(host).then(
-      resolve,
-      (error) => reject(dialError(host, port, "the name has no address", error)),
-    ).finally(() => clearTimeout(timer));
-  });
-}
-
 function connectTo(
   address: string,
   port: number,
-  { timeoutMs, keepAlive, secure }: {
+  { timeoutMs, signal, keepAlive, secure }: {
     readonly timeoutMs: number;
+    readonly signal: AbortSignal;
     readonly keepAlive: boolean;
     readonly secure: (DialTls & { readonly host: string } & typeof import("../tls/tls_dial.ts")) | undefined;
   },
@@ -235,15 +207,25 @@ function connectTo(
   return new Promise((resolve, reject) => {
     let late = false;
     let connected: RawSocket | null = null;
-    const fail = (why: string, cause?: unknown) => {
+    const disarm = () => {
       clearTimeout(timer);
-      reject(dialError(address, port, why, cause));
+      signal.onabort = null;
     };
-    const timer = setTimeout(() => {
+    const fail = (why: string, cause?: unknown) => {
+      disarm();
+      reject(new Error(`Cannot connect to ${hostAndPort(address, port)}: ${why}`, { cause }));
+    };
+    const giveUp = (why: string) => {
       late = true;
       connected?.terminate();
-      fail(`no ${connected === null ? "answer" : "TLS handshake"} within ${Math.round(timeoutMs)} ms`);
-    }, timeoutMs);
+      fail(why);
+    };
+    const timer = setTimeout(
+      () =>
+        giveUp(`no ${connected === null ? "answer" : "TLS handshake"} within ${Math.round(timeoutMs)} ms`),
+      timeoutMs,
+    );
+    signal.onabort = () => giveUp("its name has another address now");
     Bun.connect<RawEvents>({
       hostname: address,
       port,
@@ -260,7 +242,7 @@ function connectTo(
             connected = raw;
             return secure.dialSecurely(raw, { ...secure, address }, {
               done(tls) {
-                clearTimeout(timer);
+                disarm();
                 const opened = BunSocket.open(tls, address, port, open, certificateOf(tls));
                 secure.identity.watch(opened);
                 resolve(opened);
@@ -268,17 +250,13 @@ function connectTo(
               failed: (reason) => void (late || fail(reason)),
             });
           }
-          clearTimeout(timer);
+          disarm();
           resolve(BunSocket.open(raw, address, port, open));
         },
         connectError: (_raw, error) => fail(codeOf(error), error),
       },
     }).catch((error) => fail(codeOf(error), error));
   });
-}
-
-function dialError(host: string, port: number, why: string, cause?: unknown): Error {
-  return new Error(`Cannot connect to ${hostAndPort(host, port)}: ${why}`, { cause });
 }
 
 function codeOf(error: unknown): string {

@@ -44,8 +44,9 @@ export async function hasNameAt(
   resolve: Resolve,
 ): Promise<boolean> {
   const names = dnsNamesOf(certificate).filter((name) => !name.includes("*")).slice(0, lookupsMax);
-  const found = await Promise.all(names.map(resolve));
-  return found.flat().includes(address);
+  // The first match decides: the lookup of another name may hang.
+  const matches = names.map(async (name) => (await resolve(name)).includes(address) || Promise.reject());
+  return await Promise.any(matches).catch(() => false);
 }
 
 export function dnsNamesOf({ subjectAltName, subject }: X509Certificate): string[] {

@@ -1,10 +1,10 @@
 import type { Clock } from "../../base/clock.ts";
+import { noAddress } from "../../base/host_names.ts";
 import type { Logger } from "../../base/log.ts";
 import {
   type Listener,
   ListenError,
   type Network,
-  noAddress,
   type Socket,
   type SocketEvents,
 } from "../../base/network.ts";

@@ -192,6 +192,8 @@ export class ElectionPort {
       socket.destroy();
       return null;
     }
+    // It may have restarted with a new address, which this server must know before DNS fails.
+    for (const { host } of this.#options.addressesOf(sid)) void this.#world.network.resolve?.(host);
     if (sid > this.#options.self) return this.#establish(peer, socket);
     socket.end();
     const isCrossing = peer.link !== null &&

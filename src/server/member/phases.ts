@@ -71,7 +71,7 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   designated: DesignatedLeader | undefined;
   protected readonly parts: PhasesParts;
   protected readonly core: ServerCore;
-  protected readonly members: MembershipKeeper;
+  readonly members: MembershipKeeper;
   protected readonly network: MemberNetwork;
   protected readonly reconfiguration: Reconfiguration;
   protected readonly readOnly: ReadOnlyFallback;

@@ -1,0 +1,28 @@
+/** What a server and the tools say about a failed DNS lookup: the line in `srvr`, and the remedy. */
+
+/** The host name of a member that this server cannot look up. */
+export interface FailedLookup {
+  readonly host: string;
+  readonly reason: string;
+  /** The address that the server dials meanwhile; absent if it has never had one. */
+  readonly lastAddress?: string;
+}
+
+export const lookupRemedy =
+  "check the name in the server.N lines, and this server's DNS (getent hosts NAME, /etc/resolv.conf). " +
+  "In a container cluster a name may have no address while its server is down";
+
+/** @returns The lines for `srvr`, the only word that every server may answer. */
+export function lookupLines(lookups: readonly FailedLookup[] = []): string {
+  return lookups.map(({ host, reason, lastAddress }) =>
+    `Failed lookup: ${host}; ${reason}${lastAddress === undefined ? "" : `; last address ${lastAddress}`}\n`
+  ).join("");
+}
+
+/** Finds the {@link lookupLines} in a reply to `srvr`. @returns Undefined if there are none. */
+export function readLookupLines(srvr: string): FailedLookup[] | undefined {
+  const lines = [...srvr.matchAll(/^Failed lookup: (\S+); (.*?)(?:; last address (\S+))?$/gm)];
+  return lines.length === 0
+    ? undefined
+    : lines.map(([, host, reason, lastAddress]) => ({ host, reason, lastAddress }));
+}
