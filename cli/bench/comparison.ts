@@ -7,10 +7,10 @@ import {
   estimateOfPairs,
   estimateOfRuns,
   geometricMeanOf,
+  meanOf,
   medianOf,
   type Spread,
   spreadOf,
-  sumOf,
 } from "./statistics.ts";
 
 /** One figure of an operation on both sides, over all rounds. */
@@ -34,12 +34,16 @@ export interface OperationComparison {
   readonly p99Ms: Figure | null;
 }
 
+type OperationEstimate = Estimate & { readonly operation: string };
+
 /** The ratio is B divided by A. */
 export interface Verdict extends Estimate {
   /** What is compared: the rate, or the median latency if `--rate` makes the rates equal. */
   readonly figure: "opsPerSecond" | "p50Ms";
-  /** `all`, or the one operation that a `--rate` shows to have slowed down more than all together. */
+  /** `all`, or the one operation that a `--rate` shows to have changed more than all together. */
   readonly operation: string;
+  /** Of all requests and then, with `--rate`, of each operation. */
+  readonly estimates: readonly OperationEstimate[];
   /** True if the interval does not contain 1. */
   readonly isDifferent: boolean;
   /** How much slower B is, such as 0.2; negative if it is faster. */
@@ -90,26 +94,39 @@ export function compare(
   }));
 
   const figure = rate === null ? "opsPerSecond" : "p50Ms";
-  const overTime = (result: SavedResult) =>
-    rate === null ? result.ratesPerSecond : result.timeline?.p50Ms.filter((ms) => ms !== null) ?? [];
+  const overTime = ({ ratesPerSecond, timeline, operations }: SavedResult, operation: string) => {
+    if (rate === null) return ratesPerSecond;
+    if (operation === "all") return timeline?.p50Ms.filter((ms) => ms !== null) ?? [];
+    return operations.find((each) => each.operation === operation)?.mediansMs ?? [];
+  };
   const estimates = ["all", ...rate !== null && names.length > 1 ? names : []].flatMap((operation) => {
     const values = valuesOf(operation, figure);
     if (values === null) return [];
     const [before, after] = values.map(geometricMeanOf);
-    const share = operation === "all" ? 1 : mix[operation] / sumOf(Object.values(mix));
+    const series = [a, b].map((side) => side.flatMap((result) => overTime(result, operation)));
     const estimate = tookTurns && a.length > 1
       ? estimateOfPairs(values[1].map((value, round) => value / values[0][round]))
-      : estimateOfRuns(after / before, [a.flatMap(overTime), b.flatMap(overTime)], unfairnessOf(a, b), share);
+      : estimateOfRuns(after / before, series, unfairnessOf(a, b), rate === null ? meanOf : medianOf);
     const sureShare = ([result]: SavedResult[], ms: number) =>
       rate === null || result.excludesTimer ? 1 : Math.max(0.01, 1 - oldTimerMs / ms);
     const [low, high] = [estimate.low * sureShare(b, after), estimate.high / sureShare(a, before)];
     return { ...estimate, low, high, operation };
   });
   if (estimates.length === 0) return null;
-  // The median of all requests is that of the most frequent operation. It would hide slow writes among reads.
-  const worst = estimates.reduce((one, other) => other.low > Math.max(1, one.high) ? other : one);
-  const subject = worst.operation === "all" && names.length === 1 ? names[0] : worst.operation;
-  return { comparison, verdict: verdictOf(worst, figure, subject, sides) };
+  const shown = mostTelling(estimates);
+  const subject = shown.operation === "all" && names.length === 1 ? names[0] : shown.operation;
+  return { comparison, verdict: { ...verdictOf(shown, figure, subject, sides), estimates } };
+}
+
+/**
+ * The median of all requests is that of the most frequent operation, and would hide slow writes among reads.
+ *
+ * @returns The estimate that proves the largest slowdown, else the largest speed-up, else the first.
+ */
+function mostTelling(estimates: readonly OperationEstimate[]): OperationEstimate {
+  const slowest = estimates.reduce((one, other) => other.low > one.low ? other : one);
+  const fastest = estimates.reduce((one, other) => other.high < one.high ? other : one);
+  return slowest.low > 1 ? slowest : fastest.high < 1 ? fastest : estimates[0];
 }
 
 function figureOf(values: readonly (readonly number[])[] | null, tookTurns: boolean): Figure | null {
@@ -153,11 +170,11 @@ export function sideName(side: Side, at: number): string {
 }
 
 function verdictOf(
-  estimate: Estimate & { readonly operation: string },
+  estimate: OperationEstimate,
   figure: Verdict["figure"],
   subject: string,
   sides: readonly Side[],
-): Verdict {
+): Omit<Verdict, "estimates"> {
   const { ratio, low, high } = estimate;
   const [a, b] = sides.map(sideName);
   const requests = subject === "all" ? "requests" : requestsOf(subject);
@@ -187,9 +204,12 @@ function isPrecise({ ratio, high }: Estimate): boolean {
 }
 
 /** @returns Whether B is slower by more than this share; null if the interval allows both answers. */
-export function isSlowerBy({ low, high, figure }: Verdict, share: number): boolean | null {
-  const [one, other] = [low, high].map((ratio) => slowerAt(ratio, figure) > share);
-  return one === other ? one : null;
+export function isSlowerBy({ estimates, figure }: Verdict, share: number): boolean | null {
+  const isBeyond = (ratio: number) => slowerAt(ratio, figure) > share;
+  if (estimates.some(({ low, high }) => isBeyond(low) && isBeyond(high))) return true;
+  // A rare operation has a wide interval. That alone must not prevent a PASS.
+  const [{ low, high }] = estimates;
+  return [low, high, ...estimates.map(({ ratio }) => ratio)].some(isBeyond) ? null : false;
 }
 
 /**

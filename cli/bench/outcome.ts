@@ -66,6 +66,8 @@ export class Outcome {
     p99Ms: [] as (number | null)[],
     maxMs: [] as (number | null)[],
   };
+  /** The median of each operation, for each interval in which it had requests. */
+  readonly mediansMs = new Map<OperationName, number[]>();
   ends: readonly WorkerEnd[] = [];
   cpu: CpuUse | null = null;
   /** True if the user stopped the round before its end. */
@@ -83,10 +85,17 @@ export class Outcome {
   add(ticks: readonly Tick[]): Interval {
     const tally = new Tally();
     tally.waitingMs = maxOf(ticks.map(({ waitingMs }) => waitingMs));
-    for (const each of ticks.flatMap(({ operations }) => operations)) {
-      if (!this.#operations.has(each.operation)) this.#operations.set(each.operation, new Tally());
-      this.#operations.get(each.operation)!.add(each);
-      tally.add(each);
+    const parts = Map.groupBy(ticks.flatMap(({ operations }) => operations), ({ operation }) => operation);
+    for (const [operation, ofWorkers] of parts) {
+      if (!this.#operations.has(operation)) {
+        this.#operations.set(operation, new Tally());
+        this.mediansMs.set(operation, []);
+      }
+      const own = new Tally();
+      for (const sum of [own, tally, this.#operations.get(operation)!]) {
+        for (const each of ofWorkers) sum.add(each);
+      }
+      if (own.latencies.count > 0) this.mediansMs.get(operation)!.push(own.latencies.quantileMs(0.5));
     }
     const atMs = maxOf(ticks.map((tick) => tick.atMs));
     // Later intervals only wait for the last replies.

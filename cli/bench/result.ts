@@ -43,7 +43,12 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
     measuredMs: rounded(outcome.measuredMs),
     operations: outcome.operations.map((operation) => {
       const tally = outcome.tally((each) => each === operation);
-      return { operation, ...figuresOf(outcome, tally), errors: tally.errors };
+      return {
+        operation,
+        ...figuresOf(outcome, tally),
+        errors: tally.errors,
+        mediansMs: outcome.mediansMs.get(operation),
+      };
     }),
     all: { ...figuresOf(outcome, all), failed: all.failed },
     ratesPerSecond: outcome.rates,

@@ -21,7 +21,11 @@ const figures = z.object({
 const result = z.object({
   measuredMs: amount,
   operations: z.array(
-    figures.extend({ operation: z.string(), errors: z.record(z.string(), amount).optional() }),
+    figures.extend({
+      operation: z.string(),
+      errors: z.record(z.string(), amount).optional(),
+      mediansMs: z.array(amount).optional(),
+    }),
   ),
   all: figures.extend({ failed: amount }),
   ratesPerSecond: z.array(amount),

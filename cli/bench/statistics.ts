@@ -108,21 +108,21 @@ const unknownNoise = 0.1;
  *
  * @param series The figure over time, of each run.
  * @param unfairness A factor by which the machine is known to have favoured one run.
- * @param share The ratio is about this share of the requests in the series. Fewer requests have more noise.
+ * @param middleOf Gives the figure of a fifth.
  */
 export function estimateOfRuns(
   ratio: number,
   series: readonly (readonly number[])[],
   unfairness: number,
-  share: number,
+  middleOf: (values: readonly number[]) => number,
 ): Estimate {
   const noises = series.map((values) => {
-    const parts = partsOf(values, partCount).map(meanOf);
+    const parts = partsOf(values, partCount).map(middleOf);
     return parts.length < partCount ? unknownNoise : deviationOf(parts) / meanOf(parts);
   });
   return estimate(
     ratio,
-    2.2 * Math.hypot(...noises) / Math.sqrt(share) + Math.abs(Math.log(unfairness)),
+    2.2 * Math.hypot(...noises) + Math.abs(Math.log(unfairness)),
     apartAllowance,
   );
 }

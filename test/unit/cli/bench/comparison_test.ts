@@ -96,6 +96,22 @@ describe("compare()", () => {
     expect([0.1, 0.5, 0.6].map((share) => isSlowerBy(verdict, share))).toEqual([true, null, false]);
   });
 
+  test("judges each operation of saved runs by its own samples, however noisy the others are", () => {
+    const round = roundOf({ gets: 100, sets: 10 });
+    const [get, set] = round.operations;
+    const noisy = [1, 1, 40, 1, 1];
+    const runOf = (p50Ms: number) => [{
+      ...round,
+      timeline: { p50Ms: noisy, p99Ms: noisy, maxMs: noisy },
+      operations: [{ ...get, mediansMs: noisy }, { ...set, p50Ms, mediansMs: new Array(5).fill(p50Ms) }],
+    }];
+    const verdicts = [[2, 52], [52, 2]].map((sides) => {
+      const { verdict } = compare(sides.map(runOf), { mix: { get: 10, set: 1 }, rate: 110 }, false)!;
+      return [verdict.operation, verdict.isDifferent, isSlowerBy(verdict, 0.1)];
+    });
+    expect(verdicts).toEqual([["set", true, true], ["set", true, null]]);
+  });
+
   test("finds slow writes among reads under a --rate", () => {
     const round = roundOf({ gets: 100, sets: 10 });
     const [get, set] = round.operations;
