@@ -16,7 +16,7 @@ let unsaved: string | undefined;
  */
 export function ownLogin(env: Readonly<Record<string, string | undefined>> = process.env): string {
   const file = statePath("restore_login", env);
-  const password = readPassword(file) ?? (unsaved ??= randomBytes(24).toString("hex"));
+  const password = (file && readPassword(file)) ?? (unsaved ??= randomBytes(24).toString("hex"));
   return `zoon-restore:${password}`;
 }
 

@@ -26,14 +26,19 @@ export async function zoonCommand(
     JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")).devDependencies.bun;
   // This module is JavaScript in the package. In the repository the sources run as they are.
   const file = import.meta.url.endsWith(".js") ? join("lib", "cli", "zoon.js") : join("cli", "main.ts");
-  return [await findBun(version, packageRoot, cacheDirectory(), notice), join(packageRoot, file)];
+  return [await findBun(version, packageRoot, cacheDirectory(packageRoot), notice), join(packageRoot, file)];
 }
 
-function cacheDirectory(): string {
+function cacheDirectory(packageRoot: string): string {
   const { XDG_CACHE_HOME, LOCALAPPDATA } = process.env;
-  if (process.platform === "win32") return join(LOCALAPPDATA ?? homedir(), "zoon");
-  if (process.platform === "darwin") return join(homedir(), "Library", "Caches", "zoon");
-  return join(XDG_CACHE_HOME || join(homedir(), ".cache"), "zoon");
+  try {
+    if (process.platform === "win32") return join(LOCALAPPDATA ?? homedir(), "zoon");
+    if (process.platform === "darwin") return join(homedir(), "Library", "Caches", "zoon");
+    return join(XDG_CACHE_HOME || join(homedir(), ".cache"), "zoon");
+  } catch {
+    // The user has no home directory, as in many containers.
+    return join(packageRoot, ".cache");
+  }
 }
 
 function rootAbove(directory: string): string {

@@ -62,6 +62,37 @@ function open(args: readonly string[] = ["-s", address], env: Record<string, str
 }
 
 describe("the prompt", () => {
+  test.each([1, 300])("keeps what is above a wrapped line that was typed %d keys at a time", async (step) => {
+    const shell = open();
+    const line = `echo ${"x".repeat(2 * columns)}`;
+    const shows = (text: string) => shell.until(text, ({ lines }) => lines.join("").endsWith(text.trimEnd()));
+    const typeLine = async () => {
+      for (let at = 0; at < line.length; at += step) {
+        shell.type(line.slice(at, at + step));
+        await shows(`] ${line.slice(0, at + step)}`);
+      }
+    };
+    const prompt = (number: number) => `[zk: ${address}(CONNECTED) ${number}] `;
+    await shell.prompt(0);
+    shell.type("addWatch /apple\r");
+    await shell.prompt(1);
+    await typeLine();
+    await zk.setData("/apple", null);
+    await shell.until("event", ({ lines }) => /NodeDataChanged.*x{200}$/.test(lines.join("")));
+    // Ctrl-A first: the line must stay whole wherever the cursor is.
+    shell.type(`\x01${ctrlC}`);
+    await shows(`${line}^C${prompt(1)}`);
+    await typeLine();
+    shell.type("\r");
+    await shell.prompt(2);
+    shell.type("\x12echo");
+    await shows(`${line}${line.slice(5)}(search 'echo') ${line}`);
+    shell.type("\x07");
+    await shows(`${prompt(1)}${line}^C${prompt(1)}${line}${line.slice(5)}${prompt(2)}`);
+    expect(shell.screen.lines.join("").match(/addWatch|NodeDataChanged|echo/g))
+      .toEqual(["addWatch", "NodeDataChanged", "echo", "echo"]);
+  }, 60_000);
+
   test("drops the rest of a paste after a line that fails", async () => {
     const shell = open();
     await shell.prompt(0);

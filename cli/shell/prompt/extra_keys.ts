@@ -25,6 +25,14 @@ export interface KeyHost {
 /** The editor turns completion off for a Tab in the middle of pasted text. */
 type Editor = Interface & { isCompletionEnabled?: boolean };
 
+/**
+ * Tells the editor how many rows of its line are above the cursor, which it erases when it draws again. Its
+ * own count misses what others have printed, and rows that a paste has filled.
+ */
+export function setRowsAbove(editor: Interface, rows = editor.getCursorPos().rows): void {
+  (editor as Interface & { prevRows: number }).prevRows = rows;
+}
+
 interface Search {
   query: string;
   /** Place in the history of the line that is shown; -1 before the first match. */
@@ -88,6 +96,7 @@ export class ExtraKeys {
   }
 
   #edit(text: string | undefined, key: Key): void {
+    if (/^\p{Cc}/u.test(key.sequence ?? "")) setRowsAbove(this.#editor);
     if (this.#search !== null && this.#searchTakes(this.#search, text, key)) return;
     const isCutting = cuts(key);
     if (isCutting) this.#onCut(text, key);

@@ -15,7 +15,7 @@ import { ShellSession } from "../shell_session.ts";
 import { ShellState } from "../shell_state.ts";
 import { ZkCli } from "../zkcli/zkcli.ts";
 import { complete, type Completion } from "./completion.ts";
-import { ExtraKeys } from "./extra_keys.ts";
+import { ExtraKeys, setRowsAbove } from "./extra_keys.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "./history_file.ts";
 import { grouped } from "../../kit/text/quantities.ts";
 
@@ -124,7 +124,7 @@ class Terminal implements ShellOutput {
     if (text.length > 0) {
       this.#endsInLine = typeof text === "string" ? !/(?:\n|\x1b\[2J)$/.test(text) : text.at(-1) !== 10;
     }
-    if (isTyping) this.#prompt(true);
+    if (isTyping) this.#promptHere();
   }
 
   warn(text: string): void {
@@ -186,9 +186,10 @@ class Terminal implements ShellOutput {
       this.#shell.interrupt();
       return;
     }
-    process.stdout.write("^C\n");
     // Ctrl-E, then Ctrl-U: the latter deletes only up to the cursor.
     this.#readline.write(null, { ctrl: true, name: "e" });
+    process.stdout.write("^C\n");
+    setRowsAbove(this.#readline, 0);
     this.#readline.write(null, { ctrl: true, name: "u" });
     this.#prompt(false);
   }
@@ -199,6 +200,7 @@ class Terminal implements ShellOutput {
     process.stdin.setRawMode(false);
     process.kill(isInForeground() ? 0 : process.pid, "SIGTSTP");
     // Without job control the signal is ignored, and no SIGCONT follows.
+    if (!this.#busy) this.#promptHere();
     this.#takeTerminal();
   }
 
@@ -241,6 +243,12 @@ class Terminal implements ShellOutput {
     };
   }
 
+  /** Draws the line from the cursor's row on, below what was printed. */
+  #promptHere(): void {
+    setRowsAbove(this.#readline, 0);
+    this.#prompt(true);
+  }
+
   #prompt(keepLine: boolean): void {
     if (this.#ended) return;
     this.#readline.setPrompt(this.#keys.prompt ?? this.#usualPrompt());
@@ -259,7 +267,9 @@ class Terminal implements ShellOutput {
   }
 
   #redraw(): void {
-    if (!this.#busy) this.#prompt(true);
+    if (this.#busy || this.#ended) return;
+    setRowsAbove(this.#readline);
+    this.#prompt(true);
   }
 
   /** Lists children for Tab. Empty if the server is slow or not connected. */
