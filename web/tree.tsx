@@ -255,6 +255,18 @@ export function Tree({ selected, isShown, changes, marks }: {
   );
 }
 
+/** A name that does not fit is cut before its sequence number, which tells the children of a lock apart. */
+function Name({ text }: { readonly text: string }) {
+  const at = text.search(/(?:[a-z]{1,6}-|__[a-z]{4,5}__)?\d{10}$/i);
+  if (at <= 0) return <bdi class="name" title={text}>{text}</bdi>;
+  return (
+    <bdi class="name numbered" title={text}>
+      <span>{text.slice(0, at)}</span>
+      {text.slice(at)}
+    </bdi>
+  );
+}
+
 /** The deepest levels stand closer together: names must keep some room. */
 function indentOf(depth: number): string {
   return `min(${6 + Math.min(depth, 8) * 16 + Math.max(0, depth - 8) * 5}px, 55%)`;
@@ -296,7 +308,7 @@ function Line({ row, line, top, isSelected, marks, onToggle }: {
       >
         {hasChildren ? isOpen ? "▾" : "▸" : ""}
       </span>
-      <bdi class="name">{visible(name)}</bdi>
+      <Name text={visible(name)} />
       {info !== null && info.kind !== "persistent" && info.kind !== "lasting" && (
         <span class="tag">{info.kind}</span>
       )}
