@@ -6,6 +6,7 @@ import { graceOf, type HeldEnd, HeldRun } from "../kit/process/held_command.ts";
 import { writeErr, writeOut } from "../kit/output.ts";
 import { checkedPath } from "../kit/znode_path.ts";
 import { showText } from "../kit/text/show.ts";
+import { refuseOtherKind } from "../kit/process/lock_kinds.ts";
 
 /** Values of the flags of `zoon elect`. */
 export interface ElectFlags extends ClientFlags {
@@ -64,7 +65,9 @@ async function lead(
     const election = new Election(zk, path, { id: flags.id, graceMs, strict: flags.strict === true });
     // Time enough for one answer, if the servers came late.
     const timeoutMs = Math.max(deadlineMs - performance.now(), Math.min(flags.timeout ?? Infinity, 1_000));
-    return await election.campaign({ timeoutMs, signal: run.signal });
+    const held = await election.campaign({ timeoutMs, signal: run.signal });
+    await refuseOtherKind("lock", zk, path, held);
+    return held;
   });
   try {
     if (command.length === 0) writeOut(leadershipText(leadership, flags.json === true));

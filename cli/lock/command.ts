@@ -15,7 +15,7 @@ if zoon itself gets the signal KILL or STOP, the command continues without the l
 has expired.
 
 It is compatible with Curator's InterProcessMutex on the same path, or with kazoo's Lock if you give
---layout kazoo.
+--layout kazoo. Locks with and without --holders cannot share a path: the later one is refused.
 
 ${serversHelp}
 

@@ -12,6 +12,7 @@ import { CliError, ExitCode } from "../kit/errors.ts";
 import { graceOf, HeldRun } from "../kit/process/held_command.ts";
 import { writeErr, writeOut } from "../kit/output.ts";
 import { checkedPath } from "../kit/znode_path.ts";
+import { refuseOtherKind } from "../kit/process/lock_kinds.ts";
 
 /** Values of the flags of `zoon lock`. */
 export interface LockFlags extends ClientFlags {
@@ -49,7 +50,9 @@ export async function runLock(text: string, command: readonly string[], flags: L
         await run.refuseSelfDeadlock(zk, path, flags.shared === true);
       }
       const timeoutMs = Math.max(0, deadlineMs - performance.now());
-      return acquire(lockableOf(zk, path, flags, graceMs), timeoutMs, run);
+      const held = await acquire(lockableOf(zk, path, flags, graceMs), timeoutMs, run);
+      await refuseOtherKind(flags.holders === undefined ? "lock" : "semaphore", zk, path, held);
+      return held;
     });
   } catch (error) {
     if (run.signalExitCode !== null) return run.signalExitCode;
