@@ -14,8 +14,8 @@ import { deleteSubtree } from "../znodes/subtree_delete.ts";
 import { directoriesFor, keyPath, needsKeys } from "./load/layout.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
+import { checkDataSize, writesInFlight } from "../kit/connect/large_requests.ts";
 
-const bytesInFlightMax = 8 * 1024 * 1024;
 /** Attempts to delete the parent. Requests of broken connections may still create znodes meanwhile. */
 const removalsMax = 5;
 const removalMaxMs = 120_000;
@@ -91,8 +91,9 @@ export class BenchTree {
       onProgress(++made / (directories.length + keys.length));
     };
     try {
+      await checkDataSize(client, null, valueBytesMax * (operations.has("multi") ? 2 : 1));
       await forEachPipelined(directories, walkRequestsMax, signal, create);
-      const atOnce = Math.min(walkRequestsMax, Math.ceil(bytesInFlightMax / (valueBytesMax + 100)));
+      const atOnce = writesInFlight(valueBytesMax, walkRequestsMax);
       await forEachPipelined(keys, atOnce, signal, (key) => create(keyPath(this.path, depth, key), value()));
     } catch (error) {
       throw failure(`cannot prepare ${this.path} on ${this.hosts}: ${(error as Error).message}`);

@@ -63,6 +63,10 @@ Examples:
   $ zoon bench --servers 3 --fault kill:leader@3s`;
 
 const serverOption = () => new Option("-s, --server <hosts>", "servers to load: host:port,host:port…/chroot");
+const serversOption = () =>
+  new Option("--servers <n>", "start a temporary ensemble of this size, and load that").argParser(
+    list(serverCount),
+  ).conflicts("server");
 const jsonOption = () => new Option("--json", "print one JSON object").conflicts(["csv", "markdown"]);
 const markdownOption = () => new Option("--markdown", "print the report in Markdown").conflicts("csv");
 const htmlOption = () => new Option("--html <file>", "also write a page with charts, which needs no network");
@@ -82,10 +86,7 @@ export function defineBenchCommand() {
     .usage("[options] | <command>")
     .addOption(serverOption())
     .optionsGroup("Local servers:")
-    .addOption(
-      new Option("--servers <n>", "start a temporary ensemble of this size, and load that")
-        .argParser(list(serverCount)).conflicts("server"),
-    )
+    .addOption(serversOption())
     .option("--fsync-delay <time>", "add this to each of its fsyncs, such as 2ms", list(fsyncDelay))
     .option("--set <key=value>", "any key of its zoo.cfg; may be repeated", collect)
     .option("--base-port <port>", "its first port for clients (default: free ports)", whole(0, basePortMax))
@@ -186,6 +187,7 @@ function defineCheck() {
   return withTlsFlags(new CommandWithHints("check"))
     .description("Test servers with a fixed load: PASS or FAIL, line by line.")
     .addOption(serverOption())
+    .addOption(serversOption())
     .addOption(new Option("--load <size>", "size of the load").choices(loads).default("s" as const))
     .addOption(
       new Option("--duration <time>", "how long to measure, after 1 s of warm-up").argParser(durationMs)

@@ -13,11 +13,8 @@ export interface SizeRange {
   readonly max: number;
 }
 
-/**
- * Most bytes of data in a request. Servers refuse requests above 1 MiB (`jute.maxbuffer`), including path and
- * header.
- */
-export const sizeMax = 1_000_000;
+/** Most bytes of a value. From 1 MiB on, the servers need a raised `jute.maxbuffer`. */
+const sizeMax = 60 * 1024 * 1024;
 export const rateMax = 10_000_000;
 /** Requests per second of `zoon bench check`: small, medium and large. */
 export const checkRates = { s: 1_100, m: 11_000, l: 55_000 };
@@ -32,7 +29,7 @@ export function range(text: string): SizeRange {
 }
 
 function sizeOf(text: string): number {
-  const [, digits, unit] = /^([0-9]{1,7}(?:\.[0-9]{1,3})?) ?(?:([km])(?:i?b)?|b|bytes?)?$/i.exec(text) ?? [];
+  const [, digits, unit] = /^([0-9]{1,8}(?:\.[0-9]{1,3})?) ?(?:([km])(?:i?b)?|b|bytes?)?$/i.exec(text) ?? [];
   const bytes = Number(digits) * ({ k: 1024, m: 1024 ** 2 }[unit?.toLowerCase()] ?? 1);
   return digits === undefined || (unit === undefined && !Number.isInteger(bytes)) ? -1 : Math.round(bytes);
 }

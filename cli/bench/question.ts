@@ -1,7 +1,7 @@
 /** Turns the flags of `zoon bench` into loads and what to do with them. */
 import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../kit/errors.ts";
-import { type Condition, type Fault, fault, sizeMax, type SizeRange } from "./flags.ts";
+import { type Condition, type Fault, fault, type SizeRange } from "./flags.ts";
 import { covers, type Goal, inFlightFor } from "./goal.ts";
 import { defaultMix, isLone, mixOfReadRatio, type MixPart } from "./load/operations.ts";
 import type { Distribution, LoadPlan } from "./load/plan.ts";
@@ -129,14 +129,11 @@ function checkQuestions(flags: BenchFlags, lists: readonly SeriesFlag[], isSearc
 }
 
 function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags): void {
-  const { mix, valueBytesMax, workers, connections, durationMs } = load;
+  const { mix, workers, connections, durationMs } = load;
   const [{ operation }] = mix;
   const other = rate ? "rate" : goal ? "goal" : fault ? "fault" : killLeader && "kill-leader";
   if (isLone(operation) && other !== undefined) {
     throw wrongUsage(`--mix ${operation} does not go with --${other}`);
-  }
-  if (mix.some((part) => part.operation === "multi") && 2 * valueBytesMax > sizeMax) {
-    throw wrongUsage(`--value-size: a multi has two values, ${sizeMax} bytes at most together`);
   }
   if (workers > connections) {
     throw wrongUsage(`--workers ${workers} must not be more than --connections ${connections}`);

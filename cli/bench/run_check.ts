@@ -1,3 +1,4 @@
+import { wrongUsage } from "../kit/errors.ts";
 import { checkRates, goal } from "./flags.ts";
 import { type BenchFlags, questionOf } from "./question.ts";
 import { lengthText } from "./report/presentation.ts";
@@ -19,6 +20,7 @@ const common = {
 
 /** Runs `zoon bench --rate … --goal …` with fixed values. @returns 0 if the servers keep every limit. */
 export function runCheck(flags: BenchFlags & { readonly load: keyof typeof checkRates }): Promise<number> {
+  if ((flags.servers?.length ?? 0) > 1) throw wrongUsage("check takes one value of --servers, not a list");
   const profile = { ...common, rate: checkRates[flags.load] };
   const { connections, keys, valueBytes, rate, rateMin } = profile;
   const conditions = goal(

@@ -4,6 +4,7 @@
 import { type ClientOptions, openClient, type ZooKeeper } from "../../mod.ts";
 import { ChildLists } from "./child_lists.ts";
 import type { ConnectionView } from "./messages.ts";
+import { anyRequestSize } from "../kit/connect/large_requests.ts";
 
 export interface SessionEvents {
   /** The state, the server or the reason has changed. */
@@ -34,6 +35,7 @@ export class ConsoleSession {
   use(): { readonly client: ZooKeeper; readonly lists: ChildLists } {
     if (this.#open !== null) return this.#open;
     const client = openClient(this.#servers, {
+      ...anyRequestSize,
       ...this.#options,
       readOnlyAllowed: true,
       onAttemptFailed: ({ reason }) => {

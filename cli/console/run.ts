@@ -19,10 +19,12 @@ import { askWithOwn } from "./own_words.ts";
 import { PageFiles } from "./page.ts";
 import { filesOf, serversOf } from "./server_places.ts";
 import { sitesOf } from "./sites.ts";
+import { limits } from "../../src/base/limits.ts";
 
 /** Before the answer to a wrong password, so that guessing is slow. */
 const wrongPasswordMs = 500;
-const bodyBytesMax = 3 * 1024 * 1024;
+/** Room for the largest znode that a client reads, in base64. */
+const bodyBytesMax = 1.5 * limits.clientReplyBytesMax;
 
 /**
  * Serves the console until a signal.

@@ -9,6 +9,7 @@ import { deleteSubtree } from "../znodes/subtree_delete.ts";
 import type { SubtreeSize } from "./messages.ts";
 import { undelete } from "./undelete.ts";
 import type { LogPlace } from "./znode_history.ts";
+import { checkDataSize } from "../kit/connect/large_requests.ts";
 
 /** Znodes of one copy: all of them are in memory at once. */
 const copyMax = 100_000;
@@ -21,7 +22,7 @@ export const znodePath = z.string().max(10_000).refine((text) => {
   }
 }, "is no path of a znode");
 
-const data = z.base64().max(2_000_000);
+const data = z.base64();
 const version = z.int().min(0);
 
 /** The shape of the page's `WriteRequest`. */
@@ -56,6 +57,7 @@ export async function write(
   findLogs: () => Promise<LogPlace>,
   signal: AbortSignal,
 ): Promise<void> {
+  if ("data" in change) await checkDataSize(client, change.path, Buffer.byteLength(change.data, "base64"));
   switch (change.op) {
     case "create":
       await client.create(change.path, Buffer.from(change.data, "base64"));

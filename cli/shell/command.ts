@@ -111,7 +111,11 @@ export function defineShellCommand() {
     )
     .option("--json", "print each result as one line of JSON")
     .option("-k, --keep-going", "continue a script after a failure")
-    .option("-f, --file <script>", "check a script, then run it; - is standard input")
+    .option(
+      "-f, --file <script>",
+      "check a script, then run it; - is standard input; may be repeated",
+      collect,
+    )
     .option("--var <name=value>", "set a variable of the script; may be repeated", collectVariable)
     .option("--check", "only check the script")
     .option("--strict", "refuse a script that has a warning, before any line runs")
@@ -140,7 +144,7 @@ export function defineShellCommand() {
           ...readCredentials(flags),
           json: flags.json === true,
           keepGoing: flags.keepGoing === true,
-          file: flags.file,
+          files: flags.file ?? [],
           checkOnly: flags.check === true,
           isStrict: flags.strict === true,
           variables: flags.var ?? new Map(),

@@ -2,7 +2,7 @@ import { isatty } from "node:tty";
 import { ExitCode, wrongUsage } from "../kit/errors.ts";
 import { failureOf } from "../kit/error_text.ts";
 import { linesOf } from "../kit/text/lines.ts";
-import { writeErr, writeOut } from "../kit/output.ts";
+import { printedWarnings, writeErr, writeOut } from "../kit/output.ts";
 import { readNamedFile } from "../kit/files/read_named_file.ts";
 import { type BatchHost, batchHost, runBatch } from "./batch.ts";
 import { commandTable } from "./command_table.ts";
@@ -22,32 +22,34 @@ import { ShellState } from "./shell_state.ts";
  * @returns The exit code. @throws {CliError} The script cannot be read.
  */
 export async function runShell(options: ShellOptions, words: readonly string[]): Promise<number> {
-  const { file, checkOnly, isZkCli } = options;
-  if (words.length === 0 && file === undefined && !checkOnly && isatty(0) && isatty(1)) {
+  const { files, checkOnly, isZkCli } = options;
+  if (words.length === 0 && files.length === 0 && !checkOnly && isatty(0) && isatty(1)) {
     return await (await import("./prompt/interactive.ts")).runInteractive(options);
   }
   if (isZkCli) return await (await import("./zkcli/run.ts")).runZkCli(options, words);
   if (words.length > 0) return await runOneCommand(options, words);
-  const isStdin = file === undefined || file === "-";
-  const script: Script = {
-    name: isStdin ? "stdin" : file,
-    source: isStdin ? "stdin" : "file",
-    printedWarnings: new Set(),
-  };
-  if (file === undefined && !checkOnly && !options.isStrict) {
-    return await runLines(options, script, linesOf(Bun.stdin.stream()));
+  if (files.length === 0 && !checkOnly && !options.isStrict) {
+    return await runScripts(options, [{ name: "stdin", lines: linesOf(Bun.stdin.stream()) }]);
   }
-  const lines = await Array.fromAsync(linesOf([isStdin ? await Bun.stdin.bytes() : readNamedFile(file)]));
-  if (!await passesCheck(options, script, lines)) return ExitCode.usage;
-  return checkOnly ? ExitCode.done : await runLines(options, script, lines);
+  if (files.indexOf("-") !== files.lastIndexOf("-")) {
+    throw wrongUsage("-f - can read standard input only once");
+  }
+  const scripts = await Promise.all((files.length === 0 ? ["-"] : files).map(async (file) => ({
+    name: file === "-" ? "stdin" : file,
+    lines: await Array.fromAsync(linesOf([file === "-" ? await Bun.stdin.bytes() : readNamedFile(file)])),
+  })));
+  if (!await passesCheck(options, scripts)) return ExitCode.usage;
+  return checkOnly ? ExitCode.done : await runScripts(options, scripts);
 }
 
-interface Script {
+interface Script<Lines = AsyncIterable<string> | Iterable<string>> {
   /** Its name in messages. */
   readonly name: string;
-  readonly source: "file" | "stdin";
-  /** The warnings that its check has printed. They are not printed again when their lines run. */
-  readonly printedWarnings: Set<string>;
+  readonly lines: Lines;
+}
+
+function sourceOf({ files }: ShellOptions): "file" | "stdin" {
+  return files.length === 0 || files.includes("-") ? "stdin" : "file";
 }
 
 async function runOneCommand(options: ShellOptions, words: readonly string[]): Promise<number> {
@@ -66,18 +68,27 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
   );
 }
 
-function runLines(
-  options: ShellOptions,
-  { name, source, printedWarnings }: Script,
-  lines: AsyncIterable<string> | Iterable<string>,
-): Promise<number> {
-  const run = options.keepGoing ? runAll : runUntilFailure;
-  return withShell(options, batchHost(source, options.json), ExitCode.failed, (shell) => {
+/** Runs scripts one after the other, in one session. */
+function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<number> {
+  return withShell(options, batchHost(sourceOf(options), options.json), ExitCode.failed, async (shell) => {
+    let script: Script;
     const onWarning = (message: string, line: number | null) => {
-      const text = findingText(name, { line, message, isMistake: false });
+      const text = findingText(script.name, { line, message, isMistake: false });
+      // The check may have printed it.
       if (!printedWarnings.has(text)) shell.warn(text);
     };
-    return run(new Interpreter(shell, { ...options, onWarning }), lines);
+    const interpreter = new Interpreter(shell, { ...options, onWarning });
+    let result = 0;
+    for (script of scripts) {
+      interpreter.beginScript();
+      const exitCode = options.keepGoing
+        ? await runAll(interpreter, script.lines)
+        : await runUntilFailure(interpreter, script.lines, scripts.length > 1 ? script.name : undefined);
+      if (exitCode !== 0 && !options.keepGoing) return exitCode;
+      if (result === 0 || exitCode === ExitCode.unknown) result = exitCode;
+    }
+    interpreter.warnOfUnused();
+    return result;
   });
 }
 
@@ -104,16 +115,19 @@ function withShell(
   });
 }
 
-/** Prints the mistakes and warnings of a script. @returns True if it may run. */
-async function passesCheck(
-  { variables, checkOnly, isStrict, json }: ShellOptions,
-  { name, source, printedWarnings }: Script,
-  lines: readonly string[],
-): Promise<boolean> {
-  const { checkScript } = await import("./script/check_script.ts");
-  const findings = await checkScript(lines, commandTable, variables, source);
+/** Prints the mistakes and warnings of scripts. @returns True if they may run. */
+async function passesCheck(options: ShellOptions, scripts: readonly Script<string[]>[]): Promise<boolean> {
+  const { variables, checkOnly, isStrict, json } = options;
+  const { checkScripts } = await import("./script/check_script.ts");
+  const found = await checkScripts(
+    scripts.map(({ lines }) => lines),
+    commandTable,
+    variables,
+    sourceOf(options),
+  );
+  const findings = scripts.flatMap(({ name }, at) => found[at].map((finding) => ({ name, ...finding })));
   for (const finding of findings) {
-    const { line, message, isMistake } = finding;
+    const { name, line, message, isMistake } = finding;
     const text = findingText(name, finding);
     printedWarnings.add(text);
     writeErr(`${text}\n`);

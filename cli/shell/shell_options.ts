@@ -17,8 +17,8 @@ export interface ShellOptions {
   readonly json: boolean;
   /** A script continues after a failure. */
   readonly keepGoing: boolean;
-  /** The script of `-f`. */
-  readonly file?: string;
+  /** The scripts of `-f`. */
+  readonly files: readonly string[];
   /** The script is only parsed. */
   readonly checkOnly: boolean;
   /** Each warning is a refusal. */

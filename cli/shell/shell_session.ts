@@ -14,6 +14,7 @@ import { diagnose } from "../kit/connect/diagnosis.ts";
 import { hex } from "../kit/text/hex.ts";
 import { noSessionText, waitForSession } from "../kit/connect/session.ts";
 import type { ShellOptions } from "./shell_options.ts";
+import { anyRequestSize } from "../kit/connect/large_requests.ts";
 
 /** How long a command waits for a connection without `--wait-for-connection`, in ms. */
 const connectTimeoutMs = 5_000;
@@ -165,6 +166,7 @@ export class ShellSession {
     let client: ZooKeeper;
     try {
       client = openClient(this.#servers, {
+        ...anyRequestSize,
         sessionTimeoutMs: this.#options.timeoutMs,
         connectTimeoutMs: this.#host.interactive ? undefined : this.#waitMs,
         readOnlyAllowed: this.#options.readOnly,

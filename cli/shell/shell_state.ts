@@ -11,6 +11,7 @@ import { repeatingReads } from "./repeat_reads.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
 import { watchEndsText, watchJson, watchLine, watchText } from "./watch_text.ts";
+import { checkDataSize, isLarge } from "../kit/connect/large_requests.ts";
 
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;
@@ -122,6 +123,9 @@ export class ShellState implements Shell {
     this.#use(this.session.ready);
     if (command.writes === true) this.#writesSent++;
     try {
+      if (command.writes === true && isLarge(call.data?.length)) {
+        await checkDataSize(this.client, call.text(0), call.data?.length);
+      }
       return await command.run!(call, this);
     } catch (error) {
       throw await explainRefusal(error, this.session.ready);

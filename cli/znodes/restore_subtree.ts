@@ -26,6 +26,7 @@ import { addCreate, countersOf, placeIn, type ZnodeContent } from "./subtree_cop
 import { isFateUnknown } from "../kit/error_text.ts";
 import { CliError, ExitCode, failure } from "../kit/errors.ts";
 import { batchesInFlight, batchesOf } from "../kit/txn_batches.ts";
+import { checkDataSize, isLarge } from "../kit/connect/large_requests.ts";
 
 /** How {@link restoreSubtree} treats what exists. */
 export interface RestoreOptions {
@@ -107,6 +108,12 @@ export async function* restoreSubtree(
       });
       counters.push(...countersOf(target, found.map(({ znode }) => znode)));
       const steps = await compare(client, found, present, parents, options);
+      // A large znode is alone in its batch. Its check may cost the connection, so nothing may be in flight.
+      const [first] = steps;
+      if (first?.action !== "setAcl" && isLarge(first?.znode?.data?.length)) {
+        while (sent.length > 0) yield* await sent.shift()!;
+        await checkDataSize(client, first.path, first.znode?.data?.length);
+      }
       const { done } = await send(client, steps, parents, options);
       sent.push(done);
       if (sent.length >= batchesInFlight) yield* await sent.shift()!;

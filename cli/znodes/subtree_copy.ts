@@ -23,6 +23,7 @@ import { LimitedParents } from "./limited_parents.ts";
 import { advanceCounters, type Counter, sequenceOf } from "./sequence_counters.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "./subtree.ts";
 import { kindOf, type LastingKind } from "./znode_kind.ts";
+import { checkDataSize, writesInFlight } from "../kit/connect/large_requests.ts";
 
 /** A znode of a subtree, without its place in the tree. */
 export interface ZnodeContent {
@@ -105,6 +106,25 @@ export function countersOf(root: string, nodes: readonly ZnodeContent[]): Counte
 }
 
 /**
+ * To be called before the first write, so that a copy does not stop halfway.
+ *
+ * @returns The bytes of the largest znode.
+ * @throws {BadArgumentsError} The server would not take it.
+ */
+export async function checkLargest(
+  client: ZooKeeper,
+  root: string,
+  nodes: readonly ZnodeContent[],
+): Promise<number> {
+  let [bytes, path] = [0, ""];
+  for (const { data, relativePath } of nodes) {
+    if (data && data.length > bytes) [bytes, path] = [data.length, relativePath];
+  }
+  await checkDataSize(client, placeIn(root, path), bytes);
+  return bytes;
+}
+
+/**
  * Creates a subtree below a parent that exists.
  *
  * @param nodes Parents before their children.
@@ -118,11 +138,12 @@ export async function createSubtree(
   signal: AbortSignal,
   onCreated: (count: number) => void = () => {},
 ): Promise<string[]> {
+  const atOnce = writesInFlight(await checkLargest(client, root, nodes), batchesInFlight);
   const parents = new LimitedParents(client);
   const batches = [...batchesOf(await openParents(root, nodes, parents))];
   let count = 0;
   try {
-    await forEachPipelined(batches, batchesInFlight, signal, async (batch) => {
+    await forEachPipelined(batches, atOnce, signal, async (batch) => {
       const multi = client.multi();
       for (const node of batch) addCreate(multi, placeIn(root, node.relativePath), node);
       await multi.commit();

@@ -4,6 +4,7 @@ import { LimitedParents } from "./limited_parents.ts";
 import { hasData } from "./has_data.ts";
 import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
 import {
+  checkLargest,
   childCounts,
   createOptionsOf,
   finishCopy,
@@ -11,6 +12,7 @@ import {
   placeIn,
   type ZnodeContent,
 } from "./subtree_copy.ts";
+import { writesInFlight } from "../kit/connect/large_requests.ts";
 
 export interface Merged {
   readonly created: number;
@@ -31,6 +33,7 @@ export async function mergeSubtree(
   nodes: readonly ZnodeContent[],
   { ifDifferent, signal }: { readonly ifDifferent: boolean; readonly signal: AbortSignal },
 ): Promise<Merged> {
+  const atOnce = writesInFlight(await checkLargest(client, root, nodes), walkRequestsMax);
   const parents = new LimitedParents(client);
   const pathOf = ({ relativePath }: ZnodeContent) => placeIn(root, relativePath);
   const children = childCounts(nodes);
@@ -57,9 +60,9 @@ export async function mergeSubtree(
     }
   };
   const missing = await openParents(root, nodes.filter((node) => !present.has(node)), parents);
-  await forEachPipelined([...present], walkRequestsMax, signal, replace);
+  await forEachPipelined([...present], atOnce, signal, replace);
   // In their order, so that parents exist before their children.
-  await forEachPipelined(missing, walkRequestsMax, signal, async (node) => {
+  await forEachPipelined(missing, atOnce, signal, async (node) => {
     try {
       await client.create(pathOf(node), node.data, createOptionsOf(node));
       created++;

@@ -36,6 +36,8 @@ export class PendingRequest<T = unknown> {
   readonly chroot: string;
   readonly listener: WatchListener | undefined;
   xid = 0;
+  /** Length of its frame. */
+  bytes = 0;
   /** Of the reply. */
   zxid: Zxid = 0;
   #resolve: ((value: unknown) => void) | undefined;

@@ -135,6 +135,7 @@ export class RequestPipe {
       this.#frameAt = -1;
       return Promise.reject(tooLarge(request, bytes, this.#requestBytesMax));
     }
+    request.bytes = bytes;
     if (this.#connected) {
       this.#append(request);
     } else {
@@ -257,7 +258,10 @@ export class RequestPipe {
     for (let request; (request = this.#inFlight.shift()) !== undefined; sentCount--) {
       const mayHaveHappened = request.kind.writes === true && sentCount > 0;
       const fate = mayHaveHappened ? "it may have been done or not" : "nothing was changed";
-      request.lose(mayHaveHappened, `no reply, ${reason}; ${fate}`);
+      const size = request.bytes > limits.frameBytesMax
+        ? `. Its ${request.bytes} bytes may be more than the server's jute.maxbuffer`
+        : "";
+      request.lose(mayHaveHappened, `no reply, ${reason}; ${fate}${size}`);
     }
   }
 

@@ -13,6 +13,7 @@ import { diagnose, type Finding, findingsText } from "./diagnosis.ts";
 import { failure, wrongUsage } from "../errors.ts";
 import { writeErr } from "../output.ts";
 import { howToStart } from "../files/own_server_data.ts";
+import { anyRequestSize } from "./large_requests.ts";
 
 /** How long a command waits for a session, in ms. */
 export const connectTimeoutMs = 5_000;
@@ -97,6 +98,7 @@ export async function openSession(
   let client: ZooKeeper;
   try {
     client = openClient(servers, {
+      ...anyRequestSize,
       ...ownCredentials(),
       tls: clientTls(),
       connectTimeoutMs: wait.forEver ? undefined : wait.timeoutMs ?? connectTimeoutMs,

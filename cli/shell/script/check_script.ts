@@ -15,33 +15,37 @@ export interface Finding {
   readonly isMistake: boolean;
 }
 
-/** @param variables The values of `--var`. @returns Findings in the order of their lines. */
-export async function checkScript(
-  lines: readonly string[],
+/**
+ * @param scripts The lines of scripts that run one after the other, and share their variables.
+ * @param variables The values of `--var`.
+ * @returns The findings of each script, in the order of their lines.
+ */
+export async function checkScripts(
+  scripts: readonly (readonly string[])[],
   commands: readonly ShellCommand[],
   variables: ReadonlyMap<string, string>,
   source: "file" | "stdin" = "file",
-): Promise<Finding[]> {
-  const findings: Finding[] = [];
-  const onWarning = (message: string, line: number | null) =>
-    void findings.push({ line, message, isMistake: false });
+): Promise<Finding[][]> {
+  const all: Finding[][] = [];
+  const add = (message: string, line: number | null, isMistake = false) =>
+    void all.at(-1)!.push({ line, message, isMistake });
   const shell = new RehearsalShell(commands, source);
-  const interpreter = new Interpreter(shell, { variables, onWarning });
-  let withoutCommit: number | undefined;
-  for (const [index, text] of lines.entries()) {
-    const number = index + 1;
-    const { line, failure } = await interpreter.runLine({ number, text });
-    for (const message of shell.warnings.splice(0)) onWarning(message, number);
-    // A commit that fails names a line that was reported before.
-    if (failure !== undefined && line.number === number) {
-      findings.push({ line: number, message: failure.message, isMistake: true });
+  const interpreter = new Interpreter(shell, { variables, onWarning: add });
+  for (const lines of scripts) {
+    all.push([]);
+    interpreter.beginScript();
+    let withoutCommit: number | undefined;
+    for (const [index, text] of lines.entries()) {
+      const number = index + 1;
+      const { line, failure } = await interpreter.runLine({ number, text });
+      for (const message of shell.warnings.splice(0)) add(message, number);
+      // A commit that fails names a line that was reported before.
+      if (failure !== undefined && line.number === number) add(failure.message, number, true);
+      // The lines after a quit are checked, but never run.
+      if (shell.quitting || number === lines.length) withoutCommit ??= interpreter.begin?.number ?? 0;
     }
-    // The lines after a quit are checked, but never run.
-    if (shell.quitting || number === lines.length) withoutCommit ??= interpreter.begin?.number ?? 0;
-  }
-  if (withoutCommit) {
-    findings.push({ line: withoutCommit, message: "This begin has no commit", isMistake: true });
+    if (withoutCommit) add("This begin has no commit", withoutCommit, true);
   }
   interpreter.warnOfUnused();
-  return findings.sort((one, other) => (one.line ?? 0) - (other.line ?? 0));
+  return all.map((findings) => findings.sort((one, other) => (one.line ?? 0) - (other.line ?? 0)));
 }

@@ -10,6 +10,7 @@ import { type Mistake, readLine, readWords, type Scope, type Statement } from ".
 import { OpenTransaction, StepError } from "./transaction.ts";
 import { Variables } from "./variables.ts";
 import { nounFor } from "../../kit/text/quantities.ts";
+import { isLarge } from "../../kit/connect/large_requests.ts";
 
 export interface InterpreterOptions {
   /** The values of `--var`. */
@@ -100,6 +101,7 @@ export class Interpreter implements LineRunner {
     if (statement.warnings.length > 0 && this.#isStrict) return null;
     if (this.isInTransaction || shell.hasWatched || shell.session.ready === null) return null;
     if (call.flags.file !== undefined || command.sendsAtOnce?.(call) !== true) return null;
+    if (isLarge(call.data?.length)) return null;
     const warned = (report: Report) => () => {
       this.#warn(statement, line);
       return report();
@@ -110,7 +112,13 @@ export class Interpreter implements LineRunner {
     );
   }
 
-  /** To be called after the last line of a script. */
+  /** A `quit` or a transaction ends with its script. The session and the variables pass on to the next. */
+  beginScript(): void {
+    this.shell.quitting = false;
+    this.#transaction = null;
+  }
+
+  /** To be called after the last script. */
   warnOfUnused(): void {
     for (const name of this.#variables.unused) {
       this.#onWarning(`No line uses the value of --var ${name}`, null);
@@ -124,7 +132,6 @@ export class Interpreter implements LineRunner {
    * @returns The exit code: 1 if there is such a failure, else 0.
    */
   end(): number {
-    this.warnOfUnused();
     try {
       this.shell.checkEphemerals();
       if (this.#transaction !== null) {

@@ -10,10 +10,16 @@ import type { Interpreter, Report } from "./interpreter.ts";
 const groupLinesMax = 1_000;
 const groupBytesMax = 2 * 1024 * 1024;
 
-/** Runs the lines of a script until one fails. @returns Its exit code, or 0. */
+/**
+ * Runs the lines of a script until one fails.
+ *
+ * @param name Of the script, if there are several.
+ * @returns Its exit code, or 0.
+ */
 export async function runUntilFailure(
   interpreter: Interpreter,
   lines: AsyncIterable<string> | Iterable<string>,
+  name?: string,
 ): Promise<number> {
   const { shell } = interpreter;
   let number = 0;
@@ -21,8 +27,9 @@ export async function runUntilFailure(
     if (shell.signal.aborted) break;
     const { exitCode, line } = await interpreter.runLine({ number: ++number, text });
     if (exitCode !== 0) {
+      const where = `line ${line.number}${name === undefined ? "" : ` of ${name}`}`;
       shell.warn(
-        `Stopped at line ${line.number}: ${cut(withoutSecret(shell.commands, line.text).trim(), 100)}`,
+        `Stopped at ${where}: ${cut(withoutSecret(shell.commands, line.text).trim(), 100)}`,
       );
       return exitCode;
     }

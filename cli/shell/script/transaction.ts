@@ -4,6 +4,7 @@ import { explainRefusal } from "../../kit/explain_refusal.ts";
 import type { Line } from "../line_runner.ts";
 import type { Answer, FlagTable, Shell, StepSpec } from "../shell_command.ts";
 import type { Statement } from "./statement.ts";
+import { checkDataSize } from "../../kit/connect/large_requests.ts";
 
 /** A line between `begin` and `commit`. */
 export interface Step extends Statement {
@@ -54,6 +55,8 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   const multi = shell.client.multi();
   for (const { spec, call } of steps) spec.add(call, multi, shell);
   try {
+    const bytes = steps.reduce((sum, { call }) => sum + call.text(0).length + (call.data?.length ?? 0), 0);
+    await checkDataSize(shell.client, null, bytes);
     const results = await multi.commit();
     return steps.map(({ spec, call }, index) => spec.answer(call, results[index], shell));
   } catch (error) {

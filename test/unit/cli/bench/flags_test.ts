@@ -53,7 +53,7 @@ describe("values of flags", () => {
     expect(range("100")).toEqual({ min: 100, max: 100 });
     expect(range("0-4k")).toEqual({ min: 0, max: 4096 });
     expect(["1KB", "1KiB", "0.5kb", "100B"].map((text) => range(text).max)).toEqual([1024, 1024, 512, 100]);
-    for (const bad of ["1.5", "", "4k-1", "1-2-3", "2000000", "1m"]) expect(() => range(bad)).toThrow();
+    for (const bad of ["1.5", "", "4k-1", "1-2-3", "99000000", "61m"]) expect(() => range(bad)).toThrow();
   });
 
   test("a list has counts, in which k is 1000", () => {
@@ -122,7 +122,6 @@ describe("zoon bench", () => {
         ["--fault", "kill:leader@3s", "--rounds", "2"],
         ["--html", "/no/such/directory/page.html"],
         ["--json", "--markdown"],
-        ["--mix", "multi", "--value-size", "600000"],
         ["--kill-leader", "--ops", "10"],
         ["--kill-leader", "--against", "127.0.0.1:1"],
         ["check", "--load", "xxl"],

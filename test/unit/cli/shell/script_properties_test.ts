@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { CliError } from "../../../../cli/kit/errors.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
-import { checkScript } from "../../../../cli/shell/script/check_script.ts";
+import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { readLine, type Statement } from "../../../../cli/shell/script/statement.ts";
 import { Variables } from "../../../../cli/shell/script/variables.ts";
 import { splitLine, typeWord } from "../../../../cli/shell/words.ts";
@@ -147,7 +147,7 @@ describe("whatever a line holds", () => {
       const command = chance.pick(commandTable.filter(({ name }) => name !== "begin"));
       const line = `${chance.pick(["", "x = "])}${command.name} ${chance.pick(["", "/a "])}${textOf(chance)}`;
       const result = read(line, { v: "5" })!;
-      const findings = await checkScript([line], commandTable, new Map([["v", "5"]]));
+      const [findings] = await checkScripts([[line]], commandTable, new Map([["v", "5"]]));
       const mistakes = findings.filter(({ isMistake }) => isMistake).length;
       if ("error" in result) {
         expect([result.error instanceof CliError, mistakes], line).toEqual([true, 1]);

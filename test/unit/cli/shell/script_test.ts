@@ -3,7 +3,7 @@ import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { defineShellCommand } from "../../../../cli/shell/command.ts";
 import { zoonCommands } from "../../../../cli/shell/find_command.ts";
 import { inColumns } from "../../../../cli/shell/commands/list_text.ts";
-import { checkScript } from "../../../../cli/shell/script/check_script.ts";
+import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { ChildList } from "../../../../cli/znodes/child_list.ts";
 import { isUnknown } from "../../../../cli/command_table.ts";
@@ -11,7 +11,7 @@ import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";
 
 const mistakesOf = async (script: string) =>
-  (await checkScript(script.split("\n"), commandTable, new Map([["given", "x"]])))
+  (await checkScripts([script.split("\n")], commandTable, new Map([["given", "x"]])))[0]
     .filter(({ isMistake }) => isMistake).map(({ line, message }) => `${line}: ${message}`);
 
 describe("a check of a script", () => {

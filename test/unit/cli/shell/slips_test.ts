@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
-import { checkScript } from "../../../../cli/shell/script/check_script.ts";
+import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { splitLine } from "../../../../cli/shell/words.ts";
 import { Chance } from "../../../kit/chance.ts";
@@ -17,7 +17,7 @@ afterAll(() => rmSync(directory, { recursive: true }));
 
 async function findingsOf(script: string, given: Record<string, string> = {}): Promise<string[]> {
   const lines = script.replaceAll("DIR", directory).split("\n");
-  const findings = await checkScript(lines, commandTable, new Map(Object.entries(given)));
+  const [findings] = await checkScripts([lines], commandTable, new Map(Object.entries(given)));
   return findings.map(({ line, message, isMistake }) =>
     `${line} ${isMistake ? "mistake" : "warning"}: ${message}`
   );
