@@ -34,10 +34,10 @@ export function displayFor(
   const terminal = {
     write,
     get columns() {
-      return process.stdout.columns ?? 80;
+      return process.stdout.columns || 80;
     },
     get rows() {
-      return process.stdout.rows ?? 24;
+      return process.stdout.rows || 24;
     },
   };
   const live = new LiveDisplay(terminal, { paint: paintOf(true), hints, wallMs: () => Date.now() });

@@ -127,9 +127,9 @@ function defineEnsembleStatus() {
       "after",
       "\nExit code: 0 if there is a leader, else 1.\n\nExample:\n  $ zoon ensemble status",
     )
-    .action(async (_flags, command) => {
+    .action(async (flags) => {
       const { showEnsemble } = await import("./run_orders.ts");
-      process.exitCode = await showEnsemble(orderFlags(command.optsWithGlobals()));
+      process.exitCode = await showEnsemble(orderFlags(flags));
     });
 }
 
@@ -140,9 +140,9 @@ function defineNodeCommand(action: NodeAction, description: string, example: str
     .option("--data-dir <dir>", `directory of the ensemble (default: ${defaultDataDir})`)
     .option("--json", "print one JSON object")
     .addHelpText("after", `\nExample:\n  $ zoon ensemble ${example}`)
-    .action(async (nodes, _flags, command) => {
+    .action(async (nodes, flags) => {
       const { orderNodes } = await import("./run_orders.ts");
-      process.exitCode = await orderNodes(action, nodes, orderFlags(command.optsWithGlobals()));
+      process.exitCode = await orderNodes(action, nodes, orderFlags(flags));
     });
 }
 
@@ -152,13 +152,12 @@ function defineEnsembleDown() {
     .option("--data-dir <dir>", `directory of the ensemble (default: ${defaultDataDir})`)
     .option("--json", "print one JSON object")
     .addHelpText("after", "\nExample:\n  $ zoon ensemble down")
-    .action(async (_flags, command) => {
+    .action(async (flags) => {
       const { takeDown } = await import("./run_orders.ts");
-      process.exitCode = await takeDown(orderFlags(command.optsWithGlobals()));
+      process.exitCode = await takeDown(orderFlags(flags));
     });
 }
 
-/** The flags may come before the command's name or after it. */
 function orderFlags(flags: { dataDir?: string; json?: true; delay?: number }): OrderFlags {
   return { dataDir: flags.dataDir ?? defaultDataDir, json: flags.json === true, delayMs: flags.delay };
 }

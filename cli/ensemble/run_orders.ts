@@ -36,7 +36,7 @@ export async function showEnsemble({ dataDir, json }: OrderFlags): Promise<ExitC
     const screen = isScreen();
     const paint = paintOf(screen);
     const lines = [
-      ...nodeTable(nodes, { paint, width: screen ? process.stdout.columns : Infinity }),
+      ...nodeTable(nodes, { paint, width: screen && process.stdout.columns || Infinity }),
       "",
       `In ${dataDir} for ${durationText(upMs)} (process ${pid}); clients connect to ${hostsOf(nodes)}`,
     ];

@@ -1,6 +1,7 @@
 import { Command, CommanderError, type CommandUnknownOpts } from "@commander-js/extra-typings";
 import { CliError, ExitCode, wrongUsage } from "./errors.ts";
 import { refusalOfFile } from "./files/file_reason.ts";
+import { refuseDash, takeParentFlags, warnOfRepeats } from "./flag_checks.ts";
 import { writeErr, writeOut } from "./output.ts";
 import { versionText } from "./version.ts";
 import { fitText } from "./text/wrap_text.ts";
@@ -35,7 +36,11 @@ export function buildProgram(
     .enablePositionalOptions()
     // Commander's own message only counts excess arguments; refuseExcess() names them.
     .allowExcessArguments()
-    .hook("preAction", (_program, command) => refuseExcess(command))
+    .hook("preAction", (_program, command) => {
+      refuseExcess(command);
+      takeParentFlags(command);
+      refuseDash(command);
+    })
     .showHelpAfterError("(-h prints the help)")
     .exitOverride()
     .configureOutput({
@@ -64,7 +69,7 @@ export function buildProgram(
 }
 
 function fitted(text: string, { columns }: { readonly columns?: number }): string {
-  return columns === undefined ? text : fitText(text, columns);
+  return columns ? fitText(text, columns) : text;
 }
 
 /**
@@ -108,6 +113,7 @@ function refuseExcess(command: CommandUnknownOpts): void {
 
 function inheritSettings(command: CommandUnknownOpts, parent: CommandUnknownOpts): void {
   command.copyInheritedSettings(parent);
+  warnOfRepeats(command);
   if (command.commands.length > 0) command.helpCommand("help [command]", helpAbout);
   for (const child of command.commands) inheritSettings(child, command);
 }

@@ -62,7 +62,7 @@ export async function runTop({ server, interval, count, timeout, json }: TopFlag
 
 /** Draws over the last picture, so that nothing flickers. */
 function draw(load: EnsembleLoad): void {
-  const { columns, rows } = process.stdout;
+  const [columns, rows] = [process.stdout.columns || 80, process.stdout.rows || 24];
   // The last column and row stay free: some terminals scroll when they are filled.
   const lines = loadLines(load, { width: columns - 1, rows: rows - 1, paint: paintOf(true) });
   writeOut(`\x1b[H${lines.map((line) => `${line}\x1b[K\r\n`).join("")}\x1b[J`);

@@ -28,7 +28,7 @@ export function withTlsFlags<C extends CommandUnknownOpts>(command: C): C {
       new Option("--key <file>", `key of --cert, if in another file; password in ${passwordVariable}`),
     )
     .hook("preAction", (_command, action) => {
-      const flags: Record<string, unknown> = action.optsWithGlobals();
+      const flags: Record<string, unknown> = action.opts();
       for (const [flag, variable] of Object.entries(tlsVariables)) {
         const value = flags[flag];
         if (value === true) process.env[variable] = "true";
