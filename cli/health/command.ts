@@ -15,18 +15,20 @@ Exit code: 0 healthy, 1 not, 2 wrong usage.
 Examples:
   $ zoon health                      # the server answers
   $ zoon health --ready              # it serves clients: it leads or follows, or is alone
+  $ zoon health --ready zoo.cfg
   $ zoon health -s 127.0.0.1:2182 --timeout 500`;
 
 /** `zoon health`: an exit code for probes. */
 export function defineHealthCommand() {
   return withTlsFlags(new Command("health"))
     .description("Tell by the exit code whether a server is healthy.")
+    .argument("[zoo_cfg]", "configuration of the server to ask")
     .option("-s, --server <host:port>", "server to ask")
     .option("--ready", "healthy only if the server also serves clients")
     .option("--timeout <ms>", "how long to wait for the answer", milliseconds(600_000), 2_000)
     .addHelpText("after", more)
-    .action(async ({ server, ready, timeout }) => {
+    .action(async (zooCfg, { server, ready, timeout }) => {
       const { runHealth } = await import("./run.ts");
-      process.exitCode = await runHealth(server, ready === true, timeout);
+      process.exitCode = await runHealth({ server, zooCfg }, ready === true, timeout);
     });
 }

@@ -7,7 +7,7 @@ import { problemOf, sicknessAdvice, sicknessOf, statusOf } from "../servers/serv
 import type { ServerFinding } from "../servers/server_report.ts";
 import { namedServers } from "../kit/connect/named_servers.ts";
 import { showText } from "../kit/text/show.ts";
-import { reachInstalled } from "../server_files/installed_server.ts";
+import { reachInstalled, reachNamed } from "../server_files/installed_server.ts";
 
 /**
  * Asks one server for its state and prints it in one line.
@@ -16,11 +16,17 @@ import { reachInstalled } from "../server_files/installed_server.ts";
  * @throws {CliError} If the address is malformed.
  */
 export async function runHealth(
-  server: string | undefined,
+  { server, zooCfg }: { readonly server?: string; readonly zooCfg?: string },
   mustServe: boolean,
   timeoutMs: number,
 ): Promise<ExitCode> {
-  const status = await statusOf(addressOf(server ?? ownServer()), timeoutMs);
+  const address = zooCfg === undefined ? server ?? ownServer() : reachNamed(zooCfg, server).own;
+  if (address === undefined) {
+    throw wrongUsage(
+      `the dataDir of ${zooCfg} has no readable myid of one of its servers: name the server with -s`,
+    );
+  }
+  const status = await statusOf(addressOf(address), timeoutMs);
   const { finding } = status;
   const sickness = sicknessOf(status);
   const advice = sickness && showText(sicknessAdvice(sickness));

@@ -7,6 +7,8 @@ import { hostsOfEnsemble } from "../kit/local_ensemble.ts";
 import { namedServers } from "../kit/connect/named_servers.ts";
 import { installedConfig } from "../kit/files/own_server_data.ts";
 import { configSources } from "./config_sources.ts";
+import { wrongUsage } from "../kit/errors.ts";
+import { readNamedFile } from "../kit/files/read_named_file.ts";
 
 /** @returns The servers that `status`, `top` and `doctor` ask by default. */
 export async function hostsToAsk(): Promise<string> {
@@ -25,8 +27,7 @@ export function hostsOfInstalled(file: string = installedConfig): string | undef
  * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this
  * process connects with the server's own from now on, as `zkServer.sh status` does.
  */
-export function reachInstalled(): InstalledAddresses | undefined {
-  const zooCfg = installedZooCfg();
+export function reachInstalled(zooCfg = installedZooCfg()): InstalledAddresses | undefined {
   if (zooCfg === undefined) return undefined;
   const hasFlags = clientTls() !== undefined;
   const addresses = installedAddresses(zooCfg, hasFlags);
@@ -38,5 +39,22 @@ export function reachInstalled(): InstalledAddresses | undefined {
     // Not every user may read the server's key. The command then says that the port speaks TLS, and names the
     // flags.
   }
+  return addresses;
+}
+
+/**
+ * As {@link reachInstalled}, for a zoo.cfg on the command line.
+ *
+ * @param server The value of `-s`.
+ * @throws {CliError} The file cannot be read or has no client port, or `-s` is given, too.
+ */
+export function reachNamed(zooCfg: string, server: string | undefined): InstalledAddresses {
+  if (server !== undefined) throw wrongUsage(`${zooCfg} and -s both name the servers: give only one of them`);
+  if (/(^|:)\d+$/.test(zooCfg)) {
+    throw wrongUsage(`${zooCfg} is no zoo.cfg. To name servers, write -s ${zooCfg}`);
+  }
+  readNamedFile(zooCfg);
+  const addresses = reachInstalled(zooCfg);
+  if (addresses === undefined) throw wrongUsage(`${zooCfg} has no client port: name the server with -s`);
   return addresses;
 }

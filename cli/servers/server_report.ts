@@ -37,6 +37,8 @@ export type ServerFinding =
     readonly kind: "looking";
     readonly waiting?: Waiting;
     readonly zxid?: string;
+    /** The number of voters in its ensemble, and whether it is one. */
+    readonly voters?: { readonly count: number; readonly hasThis: boolean };
     readonly isMntrForbidden?: true;
     readonly sickness?: SicknessStatus;
   }
@@ -63,7 +65,9 @@ export function lookingFindingOf(
   const text = mntr.kind === "text" ? mntr.text : "";
   if (readSrvr(text).kind === "forbidden") return { ...looking, isMntrForbidden: true };
   const figures = figuresOf(text);
-  return { ...looking, waiting: waitingOf(figures), zxid: figures.get("last_zxid") };
+  const count = Number(figures.get("voters"));
+  const voters = count > 0 ? { count, hasThis: figures.get("is_voter") === "1" } : undefined;
+  return { ...looking, voters, waiting: waitingOf(figures), zxid: figures.get("last_zxid") };
 }
 
 /**

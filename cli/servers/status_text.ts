@@ -38,8 +38,16 @@ const stateStyles: Readonly<Record<string, Style>> = {
   unreachable: "red",
 };
 
-/** @returns The table, the problems of single servers, and a sentence about the leader. */
-export function statusText(servers: readonly ServerStatus[], paint: Paint, width: number): string {
+/**
+ * @param voters Their client addresses, if a zoo.cfg lists them.
+ * @returns The table, the problems of single servers, and a sentence about the leader.
+ */
+export function statusText(
+  servers: readonly ServerStatus[],
+  paint: Paint,
+  width: number,
+  voters?: readonly string[],
+): string {
   const lines = tableLines(columns, servers.map(rowOf), { width, paint });
   const [leader] = leadersOf(servers);
   const problems = servers.flatMap((each) => {
@@ -50,7 +58,7 @@ export function statusText(servers: readonly ServerStatus[], paint: Paint, width
   const say = (text: string, style: Style | null) =>
     lines.push(...wrapText(text, width).map((line) => style === null ? line : paint(style, line)));
   lines.push("");
-  const { text, style } = verdict(servers);
+  const { text, style } = verdict(servers, voters);
   say(text, style);
   for (const status of servers) {
     const sickness = sicknessOf(status);
@@ -128,7 +136,10 @@ function rowOf(status: ServerStatus): Cell[] {
 }
 
 /** @returns A sentence about the leader, with a style if something is wrong. */
-function verdict(servers: readonly ServerStatus[]): { text: string; style: Style | null } {
+function verdict(
+  servers: readonly ServerStatus[],
+  voters?: readonly string[],
+): { text: string; style: Style | null } {
   const leaders = leadersOf(servers);
   const [{ server, monitor }] = servers;
   if (servers.length === 1 && monitor?.mirror !== undefined) {
@@ -136,7 +147,7 @@ function verdict(servers: readonly ServerStatus[]): { text: string; style: Style
     const behind = count === undefined ? "" : `, ${count} ${nounFor(count, "txn")} behind`;
     return { text: `${server} is a copy that zoon mirror makes. ${showText(mirror)}${behind}.`, style: null };
   }
-  if (leaders.length === 0) return { text: noLeaderText(servers), style: "red" };
+  if (leaders.length === 0) return { text: noLeaderText(servers, voters), style: "red" };
   if (leaders.length > 1) {
     const names = leaders.map(({ server }) => server).join(" and ");
     const why = "they belong to different ensembles, or one of them was leader until a moment ago";
@@ -183,7 +194,7 @@ export function diskProblem(code: string): string {
 }
 
 /** @returns Why there is no leader. In most cases too few servers run. */
-function noLeaderText(servers: readonly ServerStatus[]): string {
+function noLeaderText(servers: readonly ServerStatus[], listed?: readonly string[]): string {
   const [first] = servers;
   const mode = reportOf(first)?.mode;
   if (servers.length === 1 && (mode === "follower" || mode === "observer")) {
@@ -191,24 +202,47 @@ function noLeaderText(servers: readonly ServerStatus[]): string {
       mode === "follower" ? "a" : "an"
     } ${mode}: name the others with -s to see the leader.`;
   }
-  const running = servers.filter(({ finding }) => finding.kind !== "unreachable").length;
-  const needed = Math.floor(servers.length / 2) + 1;
-  if (running >= needed) {
-    if (servers.length === 1) {
-      return "No leader: this server has no quorum. Name the others with -s to see which are missing.";
-    }
-    const isWaiting = servers.some(({ finding }) =>
-      finding.kind === "looking" && finding.waiting !== undefined
-    );
-    const why = isWaiting
-      ? "and they say above what comes next."
-      : "which is enough; they may still be electing one.";
-    return `No leader: ${running} of ${servers.length} servers run, ${why}`;
+  const running = servers.filter(({ finding }) => finding.kind !== "unreachable");
+  const nameOthers = "Name the others with -s to see which are missing.";
+  if (servers.length === 1) {
+    return running.length === 0
+      ? "No leader: the server does not answer."
+      : `No leader: this server has no quorum. ${nameOthers}`;
   }
-  const verb = running === 1 ? "runs" : "run";
-  return servers.length === 1
-    ? "No leader: the server does not answer."
-    : `No leader: ${running} of ${servers.length} servers ${verb}, and ${needed} are needed.`;
+  const voters = countVoters(servers, running, listed);
+  const { up, all } = voters ?? { up: running.length, all: servers.length };
+  const noun = all === servers.length && up === running.length ? "server" : "voter";
+  const count = `No leader: ${up} of ${counted(all, noun)} ${up === 1 ? "runs" : "run"}`;
+  const needed = Math.floor(all / 2) + 1;
+  if (voters !== undefined && up < needed) {
+    return `${count}, and ${needed} ${needed === 1 ? "is" : "are"} needed.${
+      servers.length < all ? ` ${nameOthers}` : ""
+    }`;
+  }
+  if (
+    running.some(({ finding }) => finding.kind === "looking" && finding.waiting !== undefined) && up >= needed
+  ) {
+    return `${count}, and they say above what comes next.`;
+  }
+  return voters === undefined
+    ? `${count}. An election needs a quorum of the voters; observers do not count.`
+    : `${count}, which is enough; they may still be electing one.`;
+}
+
+/** @returns Undefined if neither the running servers nor the zoo.cfg tell which of the servers vote. */
+function countVoters(
+  servers: readonly ServerStatus[],
+  running: readonly ServerStatus[],
+  listed: readonly string[] = [],
+): { up: number; all: number } | undefined {
+  const told = running.flatMap(({ finding }) => finding.kind === "looking" && finding.voters || []);
+  if (told.length > 0 && told.length === running.length) {
+    return { up: told.filter(({ hasThis }) => hasThis).length, all: told[0].count };
+  }
+  const isListed = ({ server }: ServerStatus) => listed.includes(server);
+  return listed.length > 0 && servers.filter(isListed).length === listed.length
+    ? { up: running.filter(isListed).length, all: listed.length }
+    : undefined;
 }
 
 /** `2 followers (1 of them without a vote) and 1 observer`; null if the leader does not report it. */

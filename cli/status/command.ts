@@ -12,6 +12,7 @@ Exit code: 0 one leader or standalone server serves; 1 none does, or several do;
 
 Examples:
   $ zoon status
+  $ zoon status zoo.cfg
   $ zoon status -s zk1:2181,zk2:2181,zk3:2181
   $ zoon status --json | jq .leader`;
 
@@ -19,12 +20,13 @@ Examples:
 export function defineStatusCommand() {
   return withTlsFlags(new Command("status"))
     .description("Show the servers of an ensemble in one table: who leads, who follows, and their load.")
+    .argument("[zoo_cfg]", "configuration that lists the servers to ask")
     .option("-s, --server <hosts>", "servers to ask: host:port,host:port…")
     .option("--timeout <ms>", "how long each server may take", milliseconds(600_000), 2_000)
     .option("--json", "print one JSON object")
     .addHelpText("after", more)
-    .action(async (flags) => {
+    .action(async (zooCfg, flags) => {
       const { runStatus } = await import("./run.ts");
-      process.exitCode = await runStatus(flags);
+      process.exitCode = await runStatus({ ...flags, zooCfg });
     });
 }

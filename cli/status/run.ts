@@ -1,6 +1,6 @@
 import { sicknessRemedy } from "../../src/admin/sickness_text.ts";
 import { ExitCode } from "../kit/errors.ts";
-import { hostsToAsk } from "../server_files/installed_server.ts";
+import { hostsToAsk, reachNamed } from "../server_files/installed_server.ts";
 import { howToStart } from "../kit/files/own_server_data.ts";
 import { writeErr, writeOut } from "../kit/output.ts";
 import type { ServerReport } from "../servers/server_report.ts";
@@ -22,6 +22,7 @@ import { namedServers } from "../kit/connect/named_servers.ts";
 import { openPortText, type TriedPort, tryPorts } from "../servers/port_trials.ts";
 
 export interface StatusFlags {
+  readonly zooCfg?: string;
   readonly server?: string;
   readonly timeout: number;
   readonly json?: true;
@@ -33,8 +34,9 @@ export interface StatusFlags {
  * @returns 0 if exactly one leader or standalone server serves. Two of them are a split ensemble.
  * @throws {CliError} The connection string is not valid.
  */
-export async function runStatus({ server, timeout, json }: StatusFlags): Promise<ExitCode> {
-  const hosts = server ?? await hostsToAsk();
+export async function runStatus({ zooCfg, server, timeout, json }: StatusFlags): Promise<ExitCode> {
+  const listed = zooCfg === undefined ? undefined : reachNamed(zooCfg, server);
+  const hosts = listed?.all ?? server ?? await hostsToAsk();
   const addresses = await distinctServers(readConnectionString(hosts).servers);
   const servers = seenTogether(await askAll(addresses, timeout));
   const open = await openPorts(addresses, servers, timeout);
@@ -42,11 +44,11 @@ export async function runStatus({ server, timeout, json }: StatusFlags): Promise
   writeOut(
     json === true
       ? `${JSON.stringify({ ...statusJson(servers), ...(open && { openPorts: open }) })}\n`
-      : statusText(servers, paintOf(screen), screen ? process.stdout.columns : Infinity) +
+      : statusText(servers, paintOf(screen), screen && process.stdout.columns || Infinity, listed?.voters) +
         openText(open ?? []),
   );
   if (leadersOf(servers).length === 1) return ExitCode.done;
-  const isNoneHere = (server ?? namedServers()) === undefined &&
+  const isNoneHere = (zooCfg ?? server ?? namedServers()) === undefined &&
     servers.every(({ finding }) => finding.kind === "unreachable" && finding.nothingListens);
   if (isNoneHere && json !== true) writeErr(`\n${howToStart()}.\n`);
   return ExitCode.failed;

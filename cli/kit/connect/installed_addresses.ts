@@ -16,6 +16,8 @@ export interface InstalledAddresses {
   readonly listening: ClientAddress | undefined;
   /** `host:port,host:port…` of all members. */
   readonly all: string;
+  /** `host:port` of each voter; undefined if the quorum is not a simple majority of them. */
+  readonly voters: readonly string[] | undefined;
   /** True if these ports speak TLS. */
   readonly isSecure: boolean;
 }
@@ -27,7 +29,7 @@ export interface InstalledAddresses {
 export function installedAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {
   const keys = keysIn(zooCfg);
   const lines = [...keys, ...keysIn(keys.get("dynamicConfigFile"))].map(([key, value]) => ({ key, value }));
-  const { servers } = parseMemberLines(lines, { version: 0, multiAddress: true }).membership;
+  const { servers, groups } = parseMemberLines(lines, { version: 0, multiAddress: true }).membership;
   const id = Number(textOf(`${keys.get("dataDir")}/myid`).trim() || NaN);
   const self = servers.length === 1 ? servers[0] : servers.find((each) => each.id === id);
 
@@ -49,7 +51,16 @@ export function installedAddresses(zooCfg: string, wantsTls: boolean): Installed
   // A certificate is for the server's name, and rarely for 127.0.0.1.
   const own = named(self, isSecure ? self?.addresses[0].host : "");
   const all = servers.flatMap((each) => named(each, each.addresses[0].host) ?? []);
-  return { own, listening: addressOf(kind, self), all: all.join(",") || own!, isSecure };
+  const voters = servers.filter(({ observer }) => !observer).map((each) =>
+    named(each, each.addresses[0].host) ?? ""
+  );
+  return {
+    own,
+    listening: addressOf(kind, self),
+    all: all.join(",") || own!,
+    voters: groups === undefined ? voters : undefined,
+    isSecure,
+  };
 }
 
 /** What is wrong with a file, the server and `zoon doctor` say. */

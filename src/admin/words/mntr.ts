@@ -2,6 +2,7 @@ import type { CommandFields } from "../command.ts";
 import { type Json, NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { Summary } from "../../metrics/histogram.ts";
+import { votersOf } from "../../quorum/membership.ts";
 import { gaugesOf, namespaceFigures } from "../gauges.ts";
 import { javaDouble } from "../java_text.ts";
 import { sicknessFields } from "../sickness_text.ts";
@@ -92,9 +93,18 @@ export function unservedLines(view: StatusView): string {
   const newest = view.lastZxid < 0 ? "" : `zk_last_zxid\t0x${zxidToHex(view.lastZxid)}\n`;
   const elections = view.metrics.recentElections;
   return newest + waitingLines(view) + textLines({
+    ...voterFields(view),
     ...(view.sickness && { sick: 1, ...sicknessFields(view.sickness) }),
     ...(elections > 0 && { recent_elections: elections }),
   });
+}
+
+/** Lets `zoon status` count the voters while there is no leader to ask. With groups, a count tells nothing. */
+function voterFields({ ensemble, config }: StatusView): Record<string, number> {
+  const membership = ensemble?.member?.membership;
+  if (membership === undefined || membership.groups !== undefined) return {};
+  const voters = votersOf(membership);
+  return { voters: voters.length, is_voter: Number(voters.some(({ id }) => id === config.serverId)) };
 }
 
 /** @returns The lines that say why a member serves nobody. */

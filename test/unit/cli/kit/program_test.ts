@@ -88,7 +88,7 @@ describe("zoon", () => {
   test("names extra arguments, and the subcommands of a command", async () => {
     for (
       const [words, message] of [
-        [["status", "-s", "127.0.0.1:1", "a", "b"], /^error: status does not take "a b"$/m],
+        [["status", "-s", "127.0.0.1:1", "zoo.cfg", "a", "b"], /^error: status does not take "a b"$/m],
         [["server", "zoo.cfg", "x"], /^error: server does not take "x"$/m],
         [["bench", "chek"], /^error: bench does not take "chek"; its commands are check, compare$/m],
       ] as const

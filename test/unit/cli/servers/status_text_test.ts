@@ -76,7 +76,7 @@ describe("statusText()", () => {
     expect(shown).toContain("b:1: runs, but may not tell: add srvr to its 4lw.commands.whitelist\n");
     expect(shown).toContain("c:1: no such host\n");
     expect(shown).toEndWith(
-      "\nNo leader: 2 of 3 servers run, which is enough; they may still be electing one.\n",
+      "\nNo leader: 2 of 3 servers run. An election needs a quorum of the voters; observers do not count.\n",
     );
   });
 
@@ -106,8 +106,18 @@ describe("statusText()", () => {
       finding: { kind: "unreachable", problem: "connection refused", nothingListens: true },
       monitor: null,
     });
-    expect(text([looking, gone("b:1"), gone("c:1")]))
-      .toEndWith("\nNo leader: 1 of 3 servers runs, and 2 are needed.\n");
+    const member = (hasThis: boolean): ServerStatus => ({
+      ...looking,
+      finding: { kind: "looking", voters: { count: 3, hasThis } },
+    });
+    const down = [gone("b:1"), gone("c:1")];
+    expect(text([member(true), ...down])).toEndWith("\nNo leader: 1 of 3 servers runs, and 2 are needed.\n");
+    const ofVoters = "\nNo leader: 1 of 3 voters runs, and 2 are needed.\n";
+    expect(text([member(true), member(false), ...down])).toEndWith(ofVoters);
+    expect(statusText([looking, ...down, gone("d:1")], plain, Infinity, ["a:1", "b:1", "c:1"])).toEndWith(
+      ofVoters,
+    );
+    expect(text([member(true), member(true), ...down])).toContain("2 of 3 voters run, which is enough");
     expect(text([gone("a:1")])).toEndWith("\nNo leader: the server does not answer.\n");
     expect(text([looking])).toContain("No leader: this server has no quorum.");
   });
