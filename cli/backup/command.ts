@@ -30,6 +30,9 @@ HTTP, which needs admin.enableServer=true in their zoo.cfg and the super user's 
 server gives an exact snapshot over HTTP only while nobody writes; reading its directory has no such
 limit.
 
+A server that is stopped or has no leader may have old data. That causes a warning, or with
+--require-serving a failure.
+
 The file appears under its name when it is complete. It is compressed if the name ends in .gz.
 
 Credentials can also come from the variable ${credentialsVariable}, which keeps them out of the
@@ -53,6 +56,12 @@ function defineSave() {
     .addOption(
       new Option("-s, --server <hosts>", "ask running servers: host:port,host:port… of their HTTP ports")
         .conflicts("at"),
+    )
+    .addOption(
+      new Option("--require-serving", "fail unless the server serves clients now; for cron jobs").conflicts([
+        "server",
+        "at",
+      ]),
     )
     .option("--auth <credentials>", "with -s: the super user, digest:super:password", collect)
     .option("--auth-file <file>", "with -s: a file with these credentials")

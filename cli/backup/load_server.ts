@@ -9,6 +9,8 @@ import { readDisk } from "../kit/text/reading_progress.ts";
 import { logElsewhere, requireLog, type ServerStorage, storageOf } from "../server_files/server_storage.ts";
 import { otherMember } from "./other_member.ts";
 import { failure, wrongUsage } from "../kit/errors.ts";
+import { nearbyHint } from "../server_files/data_near_config.ts";
+import { checkServing } from "./check_serving.ts";
 
 /** A running server may complete a snapshot after its log was read, which needs another try. */
 const triesMax = 3;
@@ -27,9 +29,10 @@ export interface LoadedServer {
  * @param source See {@link storageOf}.
  * @throws {CliError} If the data is missing, incomplete or damaged. @throws {DiskError}
  */
-export function loadServer(source: string): LoadedServer {
+export async function loadServer(source: string, mustServe: boolean): Promise<LoadedServer> {
   const storage = storageOf(source);
   requireData(source, storage);
+  await checkServing(storage, mustServe);
   const { dirs, config } = storage;
   const changed = newTree();
   const cursor = mergeSnapshot({
@@ -60,7 +63,11 @@ function requireData(source: string, storage: ServerStorage): void {
   const { dirs } = storage;
   const snapshots = nodeDisk.exists(dirs.snapshots) ? listDated(nodeDisk, dirs.snapshots, "snapshot") : [];
   if (snapshots.length === 0) {
-    throw wrongUsage(`There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg`);
+    throw wrongUsage(
+      `There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg${
+        nearbyHint(storage.config)
+      }`,
+    );
   }
   requireLog(source, storage);
 }

@@ -16,6 +16,7 @@ import { NewFile } from "./new_file.ts";
 export interface SaveFlags extends CredentialFlags {
   readonly server?: string;
   readonly at?: string;
+  readonly requireServing?: true;
   readonly json?: true;
 }
 
@@ -45,7 +46,9 @@ export async function saveBackup(words: readonly string[], flags: SaveFlags): Pr
     try {
       const { zxid, znodes } = server === undefined
         ? await saveTree(
-          at === undefined ? loadServer(words[0]) : { tree: await loadMoment(words[0], at), cursor: null },
+          at === undefined
+            ? await loadServer(words[0], flags.requireServing === true)
+            : { tree: await loadMoment(words[0], at), cursor: null },
           file,
         )
         : await fetchSnapshot(server, flags, file);

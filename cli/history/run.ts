@@ -13,6 +13,7 @@ import { readDisk } from "../kit/text/reading_progress.ts";
 import { readTime, showTime } from "../kit/text/times.ts";
 import { showText } from "../kit/text/show.ts";
 import { checkedPath } from "../kit/znode_path.ts";
+import { warnOfStoppedMember } from "../server_files/stale_data.ts";
 
 export interface HistoryFlags {
   readonly dataDir?: string;
@@ -25,8 +26,10 @@ export interface HistoryFlags {
 export async function runHistory(path: string, flags: HistoryFlags): Promise<ExitCode> {
   checkedPath(path);
   const sinceMs = flags.since === undefined ? undefined : await readTime(flags.since);
-  const directory = storageOf(flags.dataDir ?? ownServerData()).dirs.logs;
-  if (!nodeDisk.exists(directory)) throw noDataError(directory);
+  const storage = storageOf(flags.dataDir ?? ownServerData());
+  const directory = storage.dirs.logs;
+  if (!nodeDisk.exists(directory)) throw noDataError(directory, storage.config);
+  warnOfStoppedMember(storage);
   const output = new LineOutput();
   const note = (text: string) => {
     output.end();

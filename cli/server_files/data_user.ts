@@ -8,6 +8,7 @@ import type { DataDirs } from "../../src/storage/data_dirs.ts";
 import { CliError, failure } from "../kit/errors.ts";
 import { entriesOf, findPortOwner, linkOf, portOwnerText, textOf } from "../kit/process/port_owner.ts";
 import { type ServerStorage, storageOf } from "./server_storage.ts";
+import { processIdentity } from "../../src/io/process/process_identity.ts";
 
 /**
  * Matches the command line of an Apache server: its main class, then a zoo.cfg, or a port and a data
@@ -83,4 +84,15 @@ function realPath(path: string): string {
   } catch {
     return path;
   }
+}
+
+/**
+ * @returns The process of the server that uses a data directory now: Zoon by its lock, Apache by
+ *   zkServer.sh's file.
+ */
+export function runningServer(dataDir: string): number | undefined {
+  const identity = textOf(join(dataDir, ".zoon.lock")).split("\n")[0];
+  if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);
+  const pid = Number(textOf(join(dataDir, "zookeeper_server.pid")).trim());
+  return pid > 0 && textOf(`/proc/${pid}/cmdline`).includes("zookeeper") ? pid : undefined;
 }

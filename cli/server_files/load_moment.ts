@@ -17,13 +17,16 @@ import { ownServerData } from "../kit/files/own_server_data.ts";
 import { readDisk } from "../kit/text/reading_progress.ts";
 import { readTime, readZxid, showTime } from "../kit/text/times.ts";
 import { failure } from "../kit/errors.ts";
+import { warnOfStoppedMember } from "./stale_data.ts";
 
 /** @returns The files of the server that `--data-dir` names. @throws {CliError} There are none. */
 export function pastFilesOf(path: string = ownServerData()): PastFiles {
-  const { dirs } = storageOf(path);
-  if (nodeDisk.exists(dirs.snapshots) && nodeDisk.exists(dirs.logs)) return { disk: readDisk, dirs };
-  const missing = nodeDisk.exists(dirs.snapshots) ? dirs.logs : dirs.snapshots;
-  throw noDataError(missing);
+  const storage = storageOf(path);
+  const { dirs, config } = storage;
+  const missing = [dirs.snapshots, dirs.logs].find((directory) => !nodeDisk.exists(directory));
+  if (missing !== undefined) throw noDataError(missing, config);
+  warnOfStoppedMember(storage);
+  return { disk: readDisk, dirs };
 }
 
 /**

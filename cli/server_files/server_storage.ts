@@ -10,6 +10,7 @@ import { CliError, wrongUsage } from "../kit/errors.ts";
 import { howToStart } from "../kit/files/own_server_data.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
 import { configSources } from "./config_sources.ts";
+import { nearbyHint } from "./data_near_config.ts";
 
 /** Where a server keeps its data. */
 export interface ServerStorage {
@@ -87,9 +88,11 @@ function otherFormatOf(path: string): string | undefined {
 }
 
 /** @returns The error if a command about earlier states finds no usable data directory. */
-export function noDataError(directory: string): CliError {
+export function noDataError(directory: string, config: ServerConfig): CliError {
   return wrongUsage(
-    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, by --data-dir. ${howToStart()}`,
+    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, by --data-dir. ${howToStart()}${
+      nearbyHint(config)
+    }`,
   );
 }
 
