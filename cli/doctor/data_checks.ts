@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
 import { memoryShares } from "../../src/base/memory_budget.ts";
+import { DiskError } from "../../src/base/disk.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { memoryLimit } from "../../src/io/process/memory_limit.ts";
@@ -28,6 +29,16 @@ const manyChildren = 1000;
  * @returns The tree; undefined if there is no data or it does not load.
  */
 export function checkData(config: ServerConfig, add: AddFinding): DataTree | undefined {
+  try {
+    return loadAndCheck(config, add);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    add("error", `the data cannot be read: ${error.reason}`, "run doctor as the server's user", error.path);
+    return undefined;
+  }
+}
+
+function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefined {
   const { dataDir, dataLogDir } = config.storage;
   const dirs = dataDirsOf(config);
   const misplaced = misplacedDataOf(config);

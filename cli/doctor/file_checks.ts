@@ -1,7 +1,7 @@
 import { readdirSync, statfsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { shownValue } from "../../src/config/config_error.ts";
-import { ConfigError, type LoadedConfig, loadServerConfig } from "../../src/config/zoo_cfg.ts";
+import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { membershipLines } from "../../src/quorum/membership.ts";
 import { zxidOfName } from "../../src/storage/file_names.ts";
@@ -10,13 +10,16 @@ import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { AddFinding, Finding } from "../servers/finding.ts";
-import { checkDiskSpeed, checkMemory, runningServer } from "./machine_checks.ts";
+import { checkDiskSpeed, checkMemory } from "./machine_checks.ts";
 import { emptiedDirectories, existingPart } from "../server_files/emptied_directory.ts";
 import { checkPorts, checkSharedPorts } from "./port_checks.ts";
+import { checkStart } from "./start_checks.ts";
 import { checkUser } from "./user_checks.ts";
 import { checkNetwork } from "./network_checks.ts";
 import { checkListedPorts } from "./open_port_checks.ts";
 import { checkMembers } from "./server_checks.ts";
+import { dataNearConfig } from "../server_files/data_near_config.ts";
+import { runningServer } from "../server_files/data_user.ts";
 
 /** Files of one kind in a data directory. */
 interface FileCount {
@@ -47,8 +50,12 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
       `stop the server, move the data to another directory such as /var/lib/zookeeper, and set ${key} to it`,
     );
   }
-  checkUser(config, configFiles, add);
   const pid = runningServer(config.storage.dataDir);
+  checkUser(config, configFiles, add);
+  // A server that runs has started, perhaps as another user and from another directory.
+  if (pid === undefined) checkStart(config, add);
+  const nearby = dataNearConfig(config);
+  if (nearby !== undefined) add("warning", nearby.seen, nearby.advice);
   await checkCertificates(config, add);
   checkDiskSpeed(config, add);
   checkMemory(pid, checkData(config, add)?.store.totalBytes ?? 0, add);
@@ -96,7 +103,10 @@ export function checkConfig(
     seen: `${message}: ${Object.values(fields).join(", ")}`,
     // JVM flags are advice for Apache's servers. The lines themselves are right.
     ...fields.flags === undefined
-      ? { severity: "warning", advice: "remove or correct the lines" }
+      ? {
+        severity: message === noClients && config.ensemble === undefined ? "error" : "warning",
+        advice: "remove or correct the lines",
+      }
       : { severity: "note", advice: "nothing, if all servers run Zoon" },
   }));
   const add = collector(findings, zooCfg);

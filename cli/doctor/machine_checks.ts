@@ -5,10 +5,10 @@ import { DiskError } from "../../src/base/disk.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { memoryLimit } from "../../src/io/process/memory_limit.ts";
-import { processIdentity } from "../../src/io/process/process_identity.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { textOf } from "../kit/process/port_owner.ts";
+import { existingPart } from "../server_files/emptied_directory.ts";
 
 const fsyncsMeasured = 40;
 const fsyncsMeasuredMs = 1000;
@@ -18,7 +18,9 @@ const slowFsyncMs = 10;
 /** Measures how long the disk of the txn log takes for a small write. */
 export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfig, add: AddFinding): void {
   const times = fsyncTimes(dataLogDir);
-  if (times.length > 0) judgeDisk(times, statSync(dataDir).dev === statSync(dataLogDir).dev, dataLogDir, add);
+  if (times.length > 0) {
+    judgeDisk(times, statSync(existingPart(dataDir)).dev === statSync(dataLogDir).dev, dataLogDir, add);
+  }
 }
 
 /** @param times Of small writes, in ms. @param isShared Snapshots are on the same device. */
@@ -113,15 +115,4 @@ export function heapBytes(commandLine: string): number {
   const units: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
   const [, digits = "0", unit = ""] = [...commandLine.matchAll(/(?:^|\0)-Xmx(\d+)([kmg]?)/gi)].at(-1) ?? [];
   return Number(digits) * units[unit.toLowerCase()];
-}
-
-/**
- * @returns The process of the server that uses a data directory now: Zoon by its lock, Apache by
- *   zkServer.sh's file.
- */
-export function runningServer(dataDir: string): number | undefined {
-  const identity = textOf(join(dataDir, ".zoon.lock")).split("\n")[0];
-  if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);
-  const pid = Number(textOf(join(dataDir, "zookeeper_server.pid")).trim());
-  return pid > 0 && textOf(`/proc/${pid}/cmdline`).includes("zookeeper") ? pid : undefined;
 }

@@ -1,6 +1,8 @@
 import { createServer } from "node:net";
+import { hostAndPort } from "../../src/base/host.ts";
 import { namedPorts, settingsOfPort } from "../../src/config/named_ports.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
+import type { ClientAddress } from "../../src/quorum/membership.ts";
 import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
 import type { AddFinding } from "../servers/finding.ts";
 
@@ -21,40 +23,59 @@ export function checkSharedPorts(config: ServerConfig, add: AddFinding): void {
   }
 }
 
-/** Looks whether other programs use the server's ports. @param pid The server's process, if it runs. */
+/** Tries to listen on the server's ports. @param pid The server's process, if it runs. */
 export async function checkPorts(
   config: ServerConfig,
   pid: number | undefined,
   add: AddFinding,
 ): Promise<void> {
   if (pid !== undefined) return;
-  const own = config.ensemble?.membership.servers.find(({ id }) => id === config.serverId)?.addresses[0];
-  const ports: [key: string, port: number | undefined, severity: "error" | "warning"][] = [
-    ["clientPort", config.client?.port, "error"],
-    ["secureClientPort", config.tls?.port?.port, "error"],
-    [`server.${config.serverId}`, own?.quorumPort, "error"],
-    [`server.${config.serverId}`, own?.electionPort, "error"],
-    ["admin.serverPort", config.http.admin?.port, "warning"],
-    ["metricsProvider.httpPort", config.http.metrics?.port, "warning"],
-    ["metricsProvider.httpsPort", config.http.secureMetrics?.port, "warning"],
+  const { client, tls, ensemble, serverId, http } = config;
+  const own = ensemble?.membership.servers.find(({ id }) => id === serverId)?.addresses ?? [];
+  const addresses: (readonly [key: string, address: ClientAddress | undefined])[] = [
+    ["clientPort", client],
+    ["secureClientPort", tls?.port],
+    ...own.flatMap(({ host, quorumPort, electionPort }) =>
+      [quorumPort, electionPort].map((port) =>
+        [`server.${serverId}`, { host: ensemble?.listenOnAllAddresses ? "" : host, port }] as const
+      )
+    ),
+    ["admin.serverPort", http.admin],
+    ["metricsProvider.httpPort", http.metrics],
+    ["metricsProvider.httpsPort", http.secureMetrics],
   ];
-  for (const [key, port, severity] of ports) {
-    if (port === undefined || port === 0 || !(await isTaken(port))) continue;
-    const owner = findPortOwner(port);
-    // Probably this very server: Apache's leaves no lock by which `runningServer` would know it.
-    if (owner?.name === "java") continue;
-    add(
-      severity,
-      `port ${port} is used by ${portOwnerText(owner)}`,
-      `stop that, or choose another port with ${key}`,
-    );
+  for (const [key, address] of addresses) {
+    if (address === undefined) continue;
+    const { host, port } = address;
+    const severity = ofHttp.test(key) ? "warning" : "error";
+    const code = await listenProblem(address);
+    if (code === "EADDRINUSE") {
+      const owner = findPortOwner(port);
+      // Probably this very server: Apache's leaves no lock by which `runningServer` would know it.
+      if (owner?.name === "java") continue;
+      add(
+        severity,
+        `port ${port} is used by ${portOwnerText(owner)}`,
+        `stop that, or choose another port with ${key}`,
+      );
+    } else if (code === "EACCES") {
+      add(severity, `this user may not listen on port ${port}`, `choose a port above 1023 with ${key}`);
+    } else if (key.startsWith("server.") ? code === "EADDRNOTAVAIL" : code !== undefined) {
+      // `checkNetwork` reports a member's name that has no address.
+      add(
+        severity,
+        `the server cannot listen on ${hostAndPort(host, port)} (${code})`,
+        `give ${key} an address of this machine`,
+      );
+    }
   }
 }
 
-function isTaken(port: number): Promise<boolean> {
+/** @returns The system's error code; undefined if it can listen there. */
+function listenProblem({ host, port }: ClientAddress): Promise<string | undefined> {
   const server = createServer();
   return new Promise((resolve) => {
-    server.once("error", (error: NodeJS.ErrnoException) => resolve(error.code === "EADDRINUSE"));
-    server.listen(port, () => server.close(() => resolve(false)));
+    server.once("error", ({ code }: NodeJS.ErrnoException) => resolve(code));
+    server.listen({ host: host || undefined, port }, () => server.close(() => resolve(undefined)));
   });
 }

@@ -1,4 +1,4 @@
-import { closeSync, openSync, realpathSync, rmSync, statSync } from "node:fs";
+import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { ServerConfig } from "../../src/config/server_config.ts";
 import { installedConfig } from "../kit/files/own_server_data.ts";
@@ -51,7 +51,7 @@ export function checkUser(config: ServerConfig, configFiles: readonly string[], 
  *   Undefined if nobody else is known.
  */
 function userOf({ storage: { dataDir }, configFile }: ServerConfig): SystemUser | undefined {
-  const owner = statSync(dataDir, { throwIfNoEntry: false });
+  const owner = existsSync(dataDir) ? statSync(dataDir) : undefined;
   if (owner !== undefined && owner.uid !== 0) {
     const { uid, gid } = owner;
     return findUser((user) => user.uid === uid) ?? { name: String(uid), uid, gid, home: "/" };
@@ -88,7 +88,7 @@ function isReadable(path: string): boolean {
   }
 }
 
-function isWritable(directory: string): boolean {
+export function isWritable(directory: string): boolean {
   const probe = join(directory, `.zoon-doctor.${process.pid}`);
   try {
     closeSync(openSync(probe, "wx"));

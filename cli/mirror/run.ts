@@ -22,6 +22,7 @@ import { copyStorage, readSource, writeSource } from "./copy_directory.ts";
 import { mirrorConfig } from "./mirror_config.ts";
 import { type MirrorReport, reportLine, reportOf } from "./report.ts";
 import { membersOf, requireSameEnsemble } from "./source.ts";
+import { requireFiles } from "../servers/open_files.ts";
 
 /** Values of the flags of `zoon mirror`. */
 export interface MirrorFlags {
@@ -59,6 +60,7 @@ export async function runMirror(words: readonly string[], flags: MirrorFlags): P
   const config = mirrorConfig({ directory, membership, file, client });
   writeSource(directory, source);
   const { logger, drain } = openStderrLog("error", "text");
+  requireFiles(config);
   const server = await serve(config, logger).catch((error) => {
     throw startFailure(error, config);
   });
@@ -127,7 +129,7 @@ async function showProgress(server: RunningServer, json: boolean): Promise<never
   let shownMs = -Infinity;
   for (;;) {
     const report = await stateOf(server);
-    if (isLive) progressLine.update(() => reportLine(report).slice(0, process.stdout.columns - 1));
+    if (isLive) progressLine.update(() => reportLine(report).slice(0, (process.stdout.columns || 80) - 1));
     else if (stepOf(report) !== shown || (json && performance.now() - shownMs >= jsonEveryMs)) {
       writeOut(
         json

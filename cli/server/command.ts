@@ -8,6 +8,7 @@ serves clients it prints one line on stdout. Its log goes to stderr. SIGTERM or 
 
 Examples:
   $ zoon server
+  $ zoon server --sample-config > zoo.cfg
   $ zoon server /etc/zookeeper/conf/zoo.cfg --log-format json
   $ zoon server --client-port 0 --data-dir /tmp/zk --set snapCount=1000
   $ zoon server --workers 4          # reads on four cores`;
@@ -17,6 +18,7 @@ export function defineServerCommand() {
   return new Command("server")
     .description("Run one server in the foreground.")
     .argument("[zoo_cfg]", "configuration file of Apache ZooKeeper")
+    .option("--sample-config", "print a zoo.cfg with comments, and start nothing")
     .option("--client-port <port>", "port for clients; 0 picks a free one and prints it (default: 2181)")
     .option("--client-address <host>", "address for clients (default: 127.0.0.1 without ZOO_CFG, else all)")
     .option("--data-dir <dir>", "directory of the snapshots (default: ./zoon-data)")
@@ -58,6 +60,7 @@ export function defineServerCommand() {
     .addOption(new Option("--main-class <name>").hideHelp())
     .addHelpText("after", more)
     .action(async (file, flags) => {
+      if (flags.sampleConfig) return (await import("./print_sample.ts")).printSample();
       const { runServer } = await import("../servers/run_server.ts");
       await runServer(file, flags);
     });

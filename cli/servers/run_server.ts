@@ -13,6 +13,8 @@ import { writeAll } from "../kit/output.ts";
 import { onStopAsked } from "../kit/process/stop_signals.ts";
 import type { ServerFlags } from "../server_files/server_flags.ts";
 import { startFailure } from "./start_failure.ts";
+import { dataNearConfig } from "../server_files/data_near_config.ts";
+import { requireFiles } from "./open_files.ts";
 
 /** How long a process may take to end by itself after a failed start, ms. */
 const halfStartedMs = 500;
@@ -25,6 +27,7 @@ const halfStartedMs = 500;
 export async function runServer(file: string | undefined, flags: ServerFlags): Promise<void> {
   const stopAsked = stopRequest(flags.exitWithParent === true);
   const { config, notices } = load(file, flags);
+  requireFiles(config);
   const workers = readWorkers(flags, config);
   const { logger, drain } = openStderrLog(flags.logLevel, flags.logFormat);
   logger.info("Starting", { version: processStatus.version, pid: process.pid, config: file ?? "none" });
@@ -37,6 +40,8 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
       reason,
     });
   }
+  const nearby = dataNearConfig(config);
+  if (nearby !== undefined) logger.warn(nearby.seen, { remedy: `${nearby.advice}, and restart` });
 
   const stopStart = new AbortController();
   void stopAsked.then((reason) => stopStart.abort(reason));

@@ -124,7 +124,7 @@ export class ShellState implements Shell {
     if (command.writes === true) this.#writesSent++;
     try {
       if (command.writes === true && isLarge(call.data?.length)) {
-        await checkDataSize(this.client, call.text(0), call.data?.length);
+        await checkDataSize(this.session.ready ?? this.client, call.text(0), call.data?.length);
       }
       return await command.run!(call, this);
     } catch (error) {

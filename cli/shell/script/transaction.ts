@@ -56,7 +56,7 @@ export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<A
   for (const { spec, call } of steps) spec.add(call, multi, shell);
   try {
     const bytes = steps.reduce((sum, { call }) => sum + call.text(0).length + (call.data?.length ?? 0), 0);
-    await checkDataSize(shell.client, null, bytes);
+    await checkDataSize(shell.session.ready ?? shell.client, null, bytes);
     const results = await multi.commit();
     return steps.map(({ spec, call }, index) => spec.answer(call, results[index], shell));
   } catch (error) {

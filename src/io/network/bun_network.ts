@@ -101,7 +101,7 @@ export class BunNetwork implements Network {
 }
 
 /** File descriptors kept free of clients: for log and snapshots, other servers, and the runtime. */
-const filesReserved = 64;
+export const filesReserved = 64;
 
 const noIpv6: ReadonlySet<string> = new Set(["EAFNOSUPPORT", "EADDRNOTAVAIL", "EINVAL"]);
 

@@ -1,0 +1,6 @@
+import { writeOut } from "../kit/output.ts";
+import { sampleConfig } from "./sample_config.ts" with { type: "macro" };
+
+export function printSample(): void {
+  writeOut(sampleConfig());
+}
