@@ -102,6 +102,10 @@ export class Pipe {
   }
 
   write(bytes: Uint8Array, nowMs: number): void {
+    // TCP probes a closed window, and so learns that the receiver has dropped the connection.
+    if (this.#to.isClosed && !this.#isScheduled && !this.isEmpty && this.#to.host.isUp && !this.#isCut) {
+      this.#to.onBytes(bytes, nowMs);
+    }
     const room = this.#keptBytes > 0 ? 0 : Math.max(this.#settings.windowBytes - this.#bytesInFlight, 0);
     if (room > 0) this.#send(bytes.slice(0, room), nowMs);
     if (room >= bytes.length) return;
