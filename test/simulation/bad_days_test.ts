@@ -147,3 +147,11 @@ test("the search over states computes the scenes that the simulator reaches", ()
     expect(comparable(scene), JSON.stringify(plan)).toEqual(comparable(sceneAfterSteps(plan)));
   }
 }, 60_000);
+
+test("three empty servers of five wait for the others if one of them has met data", () => {
+  const stops = (...ids: number[]) => ids.map((id): Step => ["stop", id]);
+  const steps: Step[] = [...stops(2, 3), ["replace", 1], ...stops(4, 5), ["wipe", 2], ["wipe", 3]];
+  const order = [2, 3, 4, 5, 1];
+  expect(() => playBadDay({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 1 })).not
+    .toThrow();
+});

@@ -61,9 +61,10 @@ export function* distinctPlans(
 
 /** All that the rest of the day depends on. The state of a running server follows from the stops. */
 function keyOfState({ scene: { files, notes }, stops }: State, by: SameBy): string {
-  const { written, undecided, alone, hasChosen } = notes;
+  const { written, undecided, alone, hasChosen, chosenEmpty } = notes;
   const running = files.includes(null) ? stops.steps : "";
-  return [files.map((one) => one?.[by]), running, written, undecided.length, alone, hasChosen].join(" ");
+  return [files.map((one) => one?.[by]), running, written, undecided.length, alone, hasChosen, chosenEmpty]
+    .join(" ");
 }
 
 /** Only servers that are stopped start. */

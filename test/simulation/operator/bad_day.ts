@@ -8,7 +8,6 @@
  * 4. A server that has run beside data begins no new ensemble while that data is away.
  * 5. Servers that cannot elect a leader come to rest: they do not begin round after round.
  */
-import { noZnode } from "../../../src/tree/znode_store.ts";
 import { machineOf, type SimServer } from "../../kit/sim_server.ts";
 import { Stage } from "../scenarios/stage.ts";
 import { installConfig, ports } from "../sim_config.ts";
@@ -27,14 +26,15 @@ import {
 import { type Interruption, isInterruption, type Plan, type Step, stopsOf } from "./plans.ts";
 import {
   act,
+  chosenEmptyOn,
   Files,
   isAllowed,
-  keyOf,
   type Notes,
   noteStep,
   noteWrites,
   type Props,
   type Scene,
+  znodesOf,
 } from "./scene.ts";
 
 /** Longer than new servers wait for the others, ms. */
@@ -70,7 +70,7 @@ class BadDay {
   readonly #stage: Stage;
   readonly #voters: SimServer[];
   readonly #note: (text: string) => void;
-  #notes: Notes = { written: [], undecided: [], alone: null, hasChosen: false, sawData: [] };
+  #notes: Notes = { written: [], undecided: [], alone: null, hasChosen: false, chosenEmpty: [], sawData: [] };
   readonly #removed = new Map<SimServer, Image | null>();
 
   constructor(plan: Plan, trace?: Trace) {
@@ -187,6 +187,7 @@ class BadDay {
     ensemble.run(waitMs, () => this.#voters.every(({ isOn, isServing }) => !isOn || isServing));
     this.#stage.pass(300);
     this.#expectNoNewBeginning();
+    this.#noteWhoSeesData();
     const after = this.#copies();
     for (const [place, paths] of before.entries()) {
       const lost = this.#notes.undecided.filter((path) => paths.has(path) && !after[place].has(path));
@@ -197,21 +198,28 @@ class BadDay {
     }
   }
 
-  /** Property 4. Call it when the servers have run for a moment. */
-  #expectNoNewBeginning(): void {
-    const { written, sawData } = this.#notes;
-    const hasData = (server: SimServer) => written.some((path) => znodesOf(server).has(path));
+  /** Call it when the servers have run for a moment. */
+  #noteWhoSeesData(): void {
     const running = this.#voters.filter(({ isOn }) => isOn);
-    if (running.some(hasData)) {
-      const told = running.filter(({ disk }) => !disk.exists("/data/initialize")).map(({ id }) => id);
-      this.#notes = { ...this.#notes, sawData: [...new Set([...sawData, ...told])] };
-      return;
-    }
+    if (!running.some((server) => this.#hasData(server))) return;
+    const told = running.filter(({ disk }) => !disk.exists("/data/initialize")).map(({ id }) => id);
+    this.#notes = { ...this.#notes, sawData: [...new Set([...this.#notes.sawData, ...told])] };
+  }
+
+  #hasData(server: SimServer): boolean {
+    const znodes = znodesOf(server);
+    return this.#notes.written.some((path) => znodes.has(path));
+  }
+
+  /** Property 4. */
+  #expectNoNewBeginning(): void {
+    const { chosenEmpty, sawData } = this.#notes;
     const leader = this.#stage.ensemble.leader();
-    if (leader === undefined || !this.#voters.some(hasData) || this.#voters.length > 3) return;
-    // An operator may decide for an empty tree.
-    if (readImage(imageOf(leader)).data.history.some(({ decision }) => decision !== undefined)) return;
-    const knowing = running.filter(({ id, isServing }) => isServing && sawData.includes(id));
+    if (leader === undefined || this.#hasData(leader)) return;
+    if (!this.#voters.some((server) => this.#hasData(server))) return;
+    const { history } = readImage(imageOf(leader)).data;
+    if (history.some(({ decision }) => decision && chosenEmpty.includes(decision.begins))) return;
+    const knowing = this.#voters.filter(({ id, isServing }) => isServing && sawData.includes(id));
     this.#stage.expect(
       knowing.length === 0,
       `server ${knowing[0]?.id} has met data, and serves an empty tree`,
@@ -233,6 +241,8 @@ class BadDay {
     this.#stage.pass(300);
     const leader = ensemble.leader();
     if (leader === undefined) return;
+    // The write would hide that this ensemble began empty.
+    this.#expectNoNewBeginning();
     const session = ensemble.openSession({
       servers: [{ host: machineOf(leader.id).name, port: ports.client }],
       timeoutMs: 2000,
@@ -311,6 +321,7 @@ class BadDay {
     if (text.includes("touch ")) named.forEach(initialize);
     else if (text.includes("zoon backup repair")) {
       stage.expect(repair(named[0]), `there is nothing to repair: ${text}`);
+      this.#notes = { ...this.#notes, chosenEmpty: [...this.#notes.chosenEmpty, ...chosenEmptyOn(named[0])] };
     } else if (text.includes("mv ")) named.forEach((server) => setBack(server, new Map()));
     else if (text.includes("each zoo.cfg")) {
       this.#voters.forEach((server) => installConfig(server, stage.ensemble.parameters));
@@ -319,22 +330,4 @@ class BadDay {
     if (text.includes("mv ")) this.#notes = { ...this.#notes, hasChosen: true };
     this.#start(this.#voters.filter(({ isOn }) => !isOn));
   }
-}
-
-/** The znodes of data directories, by {@link keyOf}. Many plans begin with the same files. */
-const knownZnodes = new Map<string, ReadonlySet<string>>();
-const knownZnodesMax = 20_000;
-
-/** @returns The children of the root that can be read from a server's files. */
-function znodesOf(server: SimServer): ReadonlySet<string> {
-  const image = imageOf(server);
-  if (knownZnodes.size === knownZnodesMax) knownZnodes.clear();
-  return knownZnodes.getOrInsertComputed(keyOf(image), () => {
-    const { store } = readImage(image).tree;
-    const paths = new Set<string>();
-    for (let ref = store.firstChildOf(store.root); ref !== noZnode; ref = store.nextSiblingOf(ref)) {
-      paths.add(store.pathOf(ref));
-    }
-    return paths;
-  });
 }

@@ -2,6 +2,7 @@
  * A bad day as a value: the files on the disks, and what the operator remembers. A step on a stopped server
  * needs no more.
  */
+import { noZnode } from "../../../src/tree/znode_store.ts";
 import { openDatabase } from "../../kit/databases.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import type { Parameters } from "../parameters.ts";
@@ -78,6 +79,8 @@ export interface Notes {
   readonly alone: number | null;
   /** Somebody has chosen data that may not be the most. */
   readonly hasChosen: boolean;
+  /** The first zxid of each empty tree that an operator has decided for. */
+  readonly chosenEmpty: readonly number[];
   /**
    * Servers that have run beside one with data, since they got their present disk or a file named
    * `initialize`.
@@ -105,6 +108,8 @@ export interface Effect {
   /** The log that the operator has taken away from it, and can put back. */
   readonly removed: Image | null;
   readonly isDecision: boolean;
+  /** See {@link Notes.chosenEmpty}. */
+  readonly chosenEmpty: readonly number[];
 }
 
 /** Two servers that each list only themselves never reach each other, so there is at most one. */
@@ -160,16 +165,28 @@ export function act(
       // No decision: it gives up what is lost, and nothing that can be read.
       initialize(machine);
   }
-  return { removed, isDecision };
+  return { removed, isDecision, chosenEmpty: isDecision ? chosenEmptyOn(machine) : [] };
+}
+
+/** Call it right after a decision. @returns The zxid of the new data, if it has none of the plan's writes. */
+export function chosenEmptyOn(machine: Machine): number[] {
+  const hasWrites = znodesOf(machine).values().some((path) => path !== "/zookeeper");
+  return hasWrites ? [] : [readImage(imageOf(machine)).data.history.at(-1)!.decision!.begins];
 }
 
 /** @returns The notes after {@link act}. */
-export function noteStep(notes: Notes, action: Action, id: number, { isDecision }: Effect): Notes {
+export function noteStep(
+  notes: Notes,
+  action: Action,
+  id: number,
+  { isDecision, chosenEmpty }: Effect,
+): Notes {
   if (isDecision) {
     return {
       ...notes,
       undecided: [],
       hasChosen: true,
+      chosenEmpty: [...notes.chosenEmpty, ...chosenEmpty],
       alone: action === "recover quorum" ? id : notes.alone,
     };
   }
@@ -184,4 +201,22 @@ export function noteStep(notes: Notes, action: Action, id: number, { isDecision 
 
 export function noteWrites(notes: Notes, paths: readonly string[]): Notes {
   return { ...notes, written: [...notes.written, ...paths], undecided: [...notes.undecided, ...paths] };
+}
+
+/** The znodes of data directories, by {@link keyOf}. Many plans begin with the same files. */
+const knownZnodes = new Map<string, ReadonlySet<string>>();
+const knownZnodesMax = 20_000;
+
+/** @returns The children of the root that can be read from a server's files. */
+export function znodesOf(server: Machine): ReadonlySet<string> {
+  const image = imageOf(server);
+  if (knownZnodes.size === knownZnodesMax) knownZnodes.clear();
+  return knownZnodes.getOrInsertComputed(keyOf(image), () => {
+    const { store } = readImage(image).tree;
+    const paths = new Set<string>();
+    for (let ref = store.firstChildOf(store.root); ref !== noZnode; ref = store.nextSiblingOf(ref)) {
+      paths.add(store.pathOf(ref));
+    }
+    return paths;
+  });
 }
