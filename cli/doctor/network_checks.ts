@@ -1,8 +1,9 @@
-import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { hostAndPort } from "../../src/base/host.ts";
+import { noAddress } from "../../src/base/host_names.ts";
 import type { ServerConfig } from "../../src/config/server_config.ts";
+import { nodeDialer } from "../../src/io/network/node_network.ts";
 import type { EnsembleAddress, EnsembleMember } from "../../src/quorum/membership.ts";
 import { connectionProblem } from "../kit/connect/connection_problem.ts";
 import type { AddFinding } from "../servers/finding.ts";
@@ -18,16 +19,29 @@ export async function checkNetwork(
   config: ServerConfig,
   timeoutMs: number,
   add: AddFinding,
-  resolve: (host: string) => Promise<string[]> = addressesOf,
+  resolve: (host: string) => Promise<readonly string[]> = nodeDialer.resolve,
   isOwn: (address: string) => boolean = isAddressOfThisMachine,
 ): Promise<void> {
   const voters = new Map<string, string[]>();
   const here: number[] = [];
-  for (const server of config.ensemble!.membership.servers) {
+  const { servers } = config.ensemble!.membership;
+  const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host));
+  const lookups = new Map(
+    hosts.map((host) => [host, isIP(host) === 0 ? inTime(resolve(host), timeoutMs) : [host]]),
+  );
+  for (const server of servers) {
     for (const address of server.addresses) {
       const { host } = address;
-      const addresses = isIP(host) !== 0 ? [host] : await resolve(host);
+      const addresses = await lookups.get(host)!;
       const name = `server.${server.id}`;
+      if (typeof addresses === "string") {
+        add(
+          "error",
+          `${name}: the DNS lookup of ${host} fails: ${addresses}`,
+          "check the name servers in /etc/resolv.conf, or add the name to /etc/hosts",
+        );
+        continue;
+      }
       if (addresses.length === 0) {
         add("error", `${name}: the name ${host} has no address`, "add it to DNS or /etc/hosts");
         continue;
@@ -102,7 +116,11 @@ async function checkPortsOf(
   if (finding !== undefined) add(finding.severity, finding.seen, finding.advice);
 }
 
-async function addressesOf(host: string): Promise<string[]> {
-  const found = await lookup(host, { all: true }).catch(() => []);
-  return found.map(({ address }) => address);
+/** @returns The addresses, which are none for an unknown name; or why DNS gave no answer. */
+function inTime(lookup: Promise<readonly string[]>, timeoutMs: number): Promise<readonly string[] | string> {
+  return new Promise((done) => {
+    const timer = setTimeout(done, timeoutMs, `no answer within ${timeoutMs} ms`);
+    lookup.then(done, ({ code }) => done(code === noAddress ? [] : `the name service fails (${code})`))
+      .finally(() => clearTimeout(timer));
+  });
 }

@@ -6,7 +6,12 @@ import { bytesText } from "../kit/text/quantities.ts";
 import type { Finding } from "../servers/finding.ts";
 import { type ServerEvidence, waitingIn } from "../servers/server_evidence.ts";
 import { limitFindings } from "../servers/limit_findings.ts";
-import { followerFaultsOf, followerFinding, slowDiskFinding } from "../servers/present_faults.ts";
+import {
+  followerFaultsOf,
+  followerFinding,
+  lookupFinding,
+  slowDiskFinding,
+} from "../servers/present_faults.ts";
 import { highestCounterOf, treeSizeOf } from "../servers/server_report.ts";
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
@@ -60,6 +65,7 @@ const serverChecks: readonly ServerCheck[] = [
       advice: "start it, or check the address and the firewall",
     };
   },
+  ({ failedLookups }) => lookupFinding(failedLookups),
   ({ sickness }) =>
     sickness && {
       severity: sickness.cause === "port" || hasFallenBehind(sickness) ? "error" : "warning",

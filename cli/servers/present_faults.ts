@@ -1,4 +1,5 @@
-/** Faults that a server's `mntr` shows, and that do not make it sick. `status` and `doctor` say the same. */
+/** Faults that a server reports, and that do not make it sick. `status` and `doctor` say the same. */
+import { type FailedLookup, lookupRemedy } from "../../src/admin/lookup_text.ts";
 import { sicknessRemedy } from "../../src/admin/sickness_text.ts";
 import type { Finding } from "./finding.ts";
 
@@ -35,6 +36,23 @@ export function followerFinding(fault: FollowerFault): Omit<Finding, "where"> {
     severity: "warning",
     seen: `${server} could not lead: its quorum port ${fault.blockedQuorumPort} takes no connection`,
     advice: sicknessRemedy({ cause: "port" }),
+  };
+}
+
+/** @returns One finding for all names, as a DNS outage hits them together; undefined if there is none. */
+export function lookupFinding(lookups: readonly FailedLookup[] = []): Omit<Finding, "where"> | undefined {
+  if (lookups.length === 0) return undefined;
+  const hostsOf = (some: readonly FailedLookup[]) => some.map(({ host }) => host).join(", ");
+  const causes = [...Map.groupBy(lookups, ({ reason }) => reason)]
+    .map(([reason, some]) => `the DNS lookup of ${hostsOf(some)} fails: ${reason}`);
+  const unknown = lookups.filter(({ lastAddress }) => lastAddress === undefined);
+  const effect = unknown.length === 0
+    ? "It uses the last known addresses"
+    : `It cannot connect to ${hostsOf(unknown)}`;
+  return {
+    severity: unknown.length === 0 ? "warning" : "error",
+    seen: `${causes.join("; ")}. ${effect}`,
+    advice: lookupRemedy,
   };
 }
 

@@ -1,3 +1,4 @@
+import { type FailedLookup, readLookupLines } from "../../src/admin/lookup_text.ts";
 import { readSicknessLine } from "../../src/admin/sickness_text.ts";
 import type { SicknessStatus } from "../../src/admin/status_view.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
@@ -20,6 +21,7 @@ export interface ServerEvidence {
   readonly report?: ServerReport;
   /** From `srvr`, also while it does not serve. */
   readonly sickness?: SicknessStatus;
+  readonly failedLookups?: readonly FailedLookup[];
   /** Bytes of the snapshots and of the log, from `dirs`. */
   readonly disk?: { readonly snapshots: number; readonly log: number };
   readonly conf?: ReadonlyMap<string, string>;
@@ -87,6 +89,7 @@ function readTexts({ srvr, conf, mntr, cons, hash, dirs, envi }: Partial<Record<
   return {
     report: finding?.kind === "serving" ? finding.report : undefined,
     sickness: readSicknessLine(srvr ?? ""),
+    failedLookups: readLookupLines(srvr ?? ""),
     disk: dirs === undefined ? undefined : diskOf(pairsOf(dirs, ": ")),
     environment: envi === undefined ? undefined : pairsOf(envi, "="),
     conf: conf === undefined ? undefined : pairsOf(conf, "="),

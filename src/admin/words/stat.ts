@@ -20,7 +20,7 @@ export function srvr(view: StatusView, settings?: FourLetterSettings): string {
 
 /** @returns The lines that Zoon adds to `srvr` while the server has a fault, even if it does not serve. */
 export function faultLines({ sickness, ensemble }: StatusView): string {
-  return sicknessLine(sickness) + lookupLines(ensemble?.failedLookups);
+  return lookupLines(ensemble?.failedLookups) + sicknessLine(sickness);
 }
 
 /** The reply to `stat` in pieces: `srvr` with the clients in it. */

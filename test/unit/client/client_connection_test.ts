@@ -600,3 +600,38 @@ test("on a read-only server the client finds the read-write one behind the same 
   await world.advance(2_000);
   expect([client.state, world.dials.at(-1)]).toEqual(["connected", "10.0.0.3:2181"]);
 });
+
+test.each(["fail", "hang"])("the client moves to another server while lookups %s", async (outage) => {
+  const world = new FakeWorld();
+  const servers = [world.server("10.0.0.1:2181"), world.server("10.0.0.2:2181")];
+  const network = {
+    dial: world.network.dial,
+    resolve: (host: string) => Promise.resolve([`10.0.0.${host[2]}`]),
+  };
+  const client = new Client({ ...world, network }, "zk1,zk2", { sessionTimeoutMs: 9_000 });
+  await world.settle();
+  network.resolve = () => outage === "fail" ? Promise.reject(new Error("EAI_AGAIN")) : new Promise(() => {});
+  const first = servers.find(({ connections }) => connections.length > 0)!;
+  first.mode = "refuse";
+  first.connection.close();
+  await world.advance(500);
+  expect([client.state, ...servers.map(({ connections }) => connections.length)]).toEqual([
+    "connected",
+    1,
+    1,
+  ]);
+});
+
+test("the client leaves a silent address when a slow lookup finds a new one", async () => {
+  const world = new FakeWorld();
+  const old = world.server("10.0.0.1:2181");
+  const network = { dial: world.network.dial, resolve: () => Promise.resolve(["10.0.0.1"]) };
+  const client = new Client({ ...world, network }, "zk", { sessionTimeoutMs: 9_000 });
+  await world.settle();
+  network.resolve = () => new Promise((done) => world.clock.setTimer(500, () => done(["10.0.0.2"])));
+  world.server("10.0.0.2:2181");
+  old.mode = "silent";
+  old.connection.close();
+  await world.advance(1000);
+  expect([client.state, world.dials.at(-1)]).toEqual(["connected", "10.0.0.2:2181"]);
+});
