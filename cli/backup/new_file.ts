@@ -1,13 +1,14 @@
 import { existsSync, rmSync } from "node:fs";
 import { constants } from "node:os";
 import { basename, dirname, join } from "node:path";
-import type { DiskError, DiskFile } from "../../src/base/disk.ts";
+import type { DiskFile, FileCall } from "../../src/base/disk.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { packerFor } from "../../src/io/packers.ts";
 import { compressionOfName, partialName } from "../../src/storage/file_names.ts";
 import type { SnapshotPacker } from "../../src/storage/snapshots/snapshot_file.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { stopSignals } from "../kit/process/stop_signals.ts";
+import { calling, runAsync } from "../../src/storage/disk_work.ts";
 
 /**
  * A server on the same disk that fsyncs its log waits for the unwritten bytes of this file, too. So the file
@@ -85,17 +86,17 @@ export class NewFile {
   }
 
   async #append(bytes: Uint8Array): Promise<void> {
-    await later((done) => this.#file.writeLater(bytes, this.#position, done));
+    await later({ op: "write", file: this.#file, chunks: [bytes], position: this.#position });
     this.#position += bytes.length;
     this.#unfsyncedBytes += bytes.length;
   }
 
   async #fsync(): Promise<void> {
-    await later((done) => this.#file.fsyncLater(done));
+    await later({ op: "fsync", file: this.#file });
     this.#unfsyncedBytes = 0;
   }
 }
 
-function later(begin: (done: (error: DiskError | null) => void) => void): Promise<void> {
-  return new Promise((resolve, reject) => begin((error) => error === null ? resolve() : reject(error)));
+function later(call: FileCall): Promise<unknown> {
+  return runAsync(nodeDisk, calling(call));
 }

@@ -14,6 +14,7 @@ import { writeErr, writeOut } from "../kit/output.ts";
 import { damageRemedy, storageOf } from "../server_files/server_storage.ts";
 import { readZxid } from "../kit/text/times.ts";
 import { txnLine } from "./txn_text.ts";
+import { callNow } from "../../src/base/file_calls.ts";
 
 export interface TxnLogFlags {
   readonly dump?: true;
@@ -196,8 +197,9 @@ class LogCopy {
   }
 
   #write(): void {
-    this.#file.writeAt(this.#buffer.bytes, this.#position);
-    this.#position += this.#buffer.length;
-    this.#buffer.clear();
+    const { chunks, bytes } = this.#buffer.take();
+    callNow(nodeDisk, { op: "write", file: this.#file, chunks, position: this.#position });
+    this.#position += bytes;
+    this.#buffer.release();
   }
 }

@@ -31,10 +31,14 @@ export class DiskError extends Error {
   override name = "DiskError";
   readonly code: DiskErrorCode;
   readonly path: string;
+  /** An fsync has failed, so the content of the file is unknown. */
+  readonly isFromFsync: boolean;
+
   constructor(code: DiskErrorCode, path: string, what: string) {
     super(`${what} ${path}: ${reasonOf(code)}`);
     this.code = code;
     this.path = path;
+    this.isFromFsync = what === "fsync of";
   }
 
   /** The cause in words, with the code, without the path. */
@@ -84,16 +88,28 @@ export function unlessDiskError<T>(calls: () => T, code?: DiskErrorCode): T | un
  */
 export type OpenMode = "read" | "write" | "create" | "exclusive";
 
-/**
- * An open file. A write returns when the bytes are in the operating system's cache. Only an fsync makes them
- * durable.
- */
-export interface DiskFile extends Disposable {
+/** An open file. */
+export interface FileHandle extends Disposable {
   readonly path: string;
+  /**
+   * Calls in flight still finish and report. It does not block if {@link AsyncDisk.start} opened the file.
+   */
+  close(): void;
+}
+
+/** An open file with blocking reads. */
+export interface ReadableFile extends FileHandle {
   /** @returns Length in bytes. */
   size(): number;
   /** Reads up to `target.length` bytes at `position`. @returns Bytes read; 0 at the end of the file. */
   readAt(target: Uint8Array, position: number): number;
+}
+
+/**
+ * An open file with blocking reads and writes. A write returns when the bytes are in the operating system's
+ * cache. Only an fsync makes them durable.
+ */
+export interface DiskFile extends ReadableFile {
   /**
    * Writes all of `source` at `position`.
    * @throws {DiskError} ENOSPC and others. The first bytes may have been written.
@@ -106,24 +122,74 @@ export interface DiskFile extends Disposable {
    * @throws {DiskError} Then the content of the file is unknown.
    */
   fsync(): void;
-  /** The same without blocking. `done` is called later, exactly once. */
-  fsyncLater(done: (error: DiskError | null) => void): void;
-  /** Like `writeAt` without blocking. `source` must not change until `done` is called. */
-  writeLater(source: Uint8Array, position: number, done: (error: DiskError | null) => void): void;
-  /** Closes the file. Calls of `fsyncLater` and `writeLater` in flight still finish and report. */
-  close(): void;
 }
 
-/** A file system as storage sees it. Every call throws {@link DiskError} on failure. */
-export interface Disk {
+/** A {@link FileCall} that changes nothing. */
+export type ReadCall = Readonly<
+  | { op: "list" | "exists" | "sizeOf"; path: string }
+  | { op: "open"; path: string; mode: "read" }
+  | { op: "size"; file: FileHandle }
+  | { op: "read"; file: FileHandle; target: Uint8Array; position: number }
+>;
+
+export interface WriteCall {
+  /**
+   * `writeAndFsync` is for the txn log alone, which has a thread of its own. {@link DiskError.isFromFsync}
+   * tells which half has failed.
+   */
+  readonly op: "write" | "writeAndFsync";
+  readonly file: FileHandle;
+  /** Written back to back. They must not change until the call has ended. */
+  readonly chunks: readonly Uint8Array[];
+  readonly position: number;
+}
+
+/** A call of a {@link Disk} or a {@link DiskFile}, as data. */
+export type FileCall =
+  | ReadCall
+  | WriteCall
+  | Readonly<
+    | { op: "makeDirectory" | "remove" | "removeDirectory" | "fsyncDirectory"; path: string }
+    | { op: "open"; path: string; mode: OpenMode }
+    | { op: "rename"; path: string; to: string }
+    | { op: "truncate"; file: FileHandle; bytes: number }
+    | { op: "fsync"; file: FileHandle }
+    | { op: "close"; file: FileHandle }
+  >;
+
+/** The calls that have a result. */
+export interface CallResults {
+  list: string[];
+  exists: boolean;
+  sizeOf: number;
+  open: FileHandle;
+  size: number;
+  read: number;
+}
+
+export type CallDone = (error: DiskError | null, result?: unknown) => void;
+
+/** Blocking reads of a file system. Every call throws {@link DiskError} on failure. */
+export interface DiskReader {
   /** Names (not paths) in a directory, in no particular order. */
   list(directory: string): string[];
   exists(path: string): boolean;
+  /** @returns File length in bytes. */
+  sizeOf(path: string): number;
+  open(path: string, mode: "read"): ReadableFile;
+}
+
+/** The file system of a serving process: it has no blocking way to change a file. */
+export interface AsyncDisk extends DiskReader {
+  /** Makes a call on a thread, and calls `done` once. Calls in flight may take effect in any order. */
+  start(call: FileCall, done: CallDone): void;
+}
+
+/** A file system with blocking changes, too: for the start of a server, and for offline commands. */
+export interface Disk extends AsyncDisk {
   /** Creates the directory and missing parents. An existing one is no error. */
   makeDirectory(path: string): void;
   open(path: string, mode: OpenMode): DiskFile;
-  /** @returns File length in bytes. */
-  sizeOf(path: string): number;
   rename(from: string, to: string): void;
   remove(path: string): void;
   removeDirectory(path: string): void;
@@ -133,6 +199,4 @@ export interface Disk {
    * @throws {DiskError} EINVAL if the file system cannot do that.
    */
   fsyncDirectory(path: string): void;
-  /** The same without blocking. `done` is called later, exactly once. */
-  fsyncDirectoryLater(path: string, done: (error: DiskError | null) => void): void;
 }

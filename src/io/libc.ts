@@ -1,7 +1,7 @@
 /** Calls of the C library that the runtime does not offer. The library is loaded at the first use. */
 
 /** The library of Linux, of Linux with musl, and of macOS. */
-const libraries = process.platform === "darwin" ? ["libSystem.B.dylib"] : ["libc.so.6", "libc.so"];
+export const libraries = process.platform === "darwin" ? ["libSystem.B.dylib"] : ["libc.so.6", "libc.so"];
 const errnoFunction = process.platform === "darwin" ? "__error" : "__errno_location";
 
 /** A C function of a descriptor and a number. @returns 0, or errno. */

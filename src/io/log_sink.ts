@@ -2,6 +2,7 @@ import { fstatSync, write, writeSync } from "node:fs";
 import { concatBytes } from "../base/bytes.ts";
 import type { LogFields, Logger, LogLevel } from "../base/log.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
+import { enlargeThreadPool } from "./thread_pool.ts";
 
 /** How log lines look. */
 export type LogFormat = "text" | "json";
@@ -237,6 +238,8 @@ export interface StderrLog {
 
 /** Opens the process's log on stderr. Colours only where stderr is a terminal and NO_COLOR is not set. */
 export function openStderrLog(level: LogLevel, format: LogFormat): StderrLog {
+  // A log line is the first use of the pool in every serving process.
+  enlargeThreadPool();
   const lines = new LineWriter(fileWriter(2));
   process.on("exit", () => lines.writeWaitingNow());
   const color = isTerminal(2) && !process.env.NO_COLOR;

@@ -1,27 +1,49 @@
 import {
+  access,
   close,
   closeSync,
   existsSync,
   fdatasync,
   fdatasyncSync,
+  fstat,
   fstatSync,
   fsync,
   fsyncSync,
+  ftruncate,
   ftruncateSync,
+  mkdir,
   mkdirSync,
   open,
   openSync,
+  read,
+  readdir,
   readdirSync,
   readSync,
+  rename,
   renameSync,
+  rmdir,
   rmdirSync,
+  stat,
   statSync,
+  unlink,
   unlinkSync,
-  write,
   writeSync,
+  writev,
 } from "node:fs";
-import { type Disk, DiskError, diskErrorCodeOf, type DiskFile, type OpenMode } from "../base/disk.ts";
+import {
+  type CallDone,
+  type Disk,
+  DiskError,
+  diskErrorCodeOf,
+  type DiskFile,
+  type FileCall,
+  type OpenMode,
+  type WriteCall,
+} from "../base/disk.ts";
 import { DriveFlush, fullFsync } from "./drive_flush.ts";
+import { assert } from "../base/assert.ts";
+import { pathOf, writeThenFsync } from "../base/file_calls.ts";
+import { LogThread, type WriteFailure } from "./log_thread.ts";
 
 const openFlags: Readonly<Record<OpenMode, string>> = {
   read: "r",
@@ -33,7 +55,32 @@ const openFlags: Readonly<Record<OpenMode, string>> = {
 /** Follows each fsync where that leaves data in the drive's cache. */
 const driveFlush = process.platform === "darwin" ? new DriveFlush(fullFsync) : null;
 
-type Done = (error: Error | null) => void;
+const logThread = new LogThread();
+
+/** Systems take at most 1,024 chunks in one write. */
+const chunksMax = 1024;
+
+/** The calls, as error messages name them. */
+const verbs: Readonly<Record<FileCall["op"], string>> = {
+  list: "listing",
+  exists: "looking for",
+  sizeOf: "reading the size of",
+  size: "reading the size of",
+  open: "opening",
+  read: "reading",
+  write: "writing",
+  writeAndFsync: "writing",
+  truncate: "truncating",
+  fsync: "fsync of",
+  fsyncDirectory: "fsync of",
+  close: "closing",
+  makeDirectory: "creating directory",
+  rename: "renaming",
+  remove: "removing",
+  removeDirectory: "removing",
+};
+
+type Done = (error: Error | null, result?: unknown) => void;
 
 /** @returns The callback for an fsync. It calls `done` once the drive has the data. */
 function afterFlush(descriptor: number, done: Done): Done {
@@ -43,19 +90,20 @@ function afterFlush(descriptor: number, done: Done): Done {
 
 /** The machine's file system. */
 export const nodeDisk: Disk = {
-  list: (directory) => attempt(directory, "listing", () => readdirSync(directory)),
+  list: (directory) => attempt(directory, verbs.list, () => readdirSync(directory)),
   exists: (path) => existsSync(path),
   makeDirectory: (path) =>
-    attempt(path, "creating directory", () => void mkdirSync(path, { recursive: true })),
-  open: (path, mode) => attempt(path, "opening", () => new NodeFile(path, openSync(path, openFlags[mode]))),
-  sizeOf: (path) => attempt(path, "reading the size of", () => statSync(path).size),
-  rename: (from, to) => attempt(from, "renaming", () => renameSync(from, to)),
-  remove: (path) => attempt(path, "removing", () => removeFile(path)),
-  removeDirectory: (path) => attempt(path, "removing", () => rmdirSync(path)),
+    attempt(path, verbs.makeDirectory, () => void mkdirSync(path, { recursive: true })),
+  open: (path, mode) =>
+    attempt(path, verbs.open, () => new NodeFile(path, openSync(path, openFlags[mode]), "blocking")),
+  sizeOf: (path) => attempt(path, verbs.size, () => statSync(path).size),
+  rename: (from, to) => attempt(from, verbs.rename, () => renameSync(from, to)),
+  remove: (path) => attempt(path, verbs.remove, () => unlinkSync(path)),
+  removeDirectory: (path) => attempt(path, verbs.remove, () => rmdirSync(path)),
   fsyncDirectory(path) {
     // Windows has no such call: its file system keeps names in a journal.
     if (process.platform === "win32") return;
-    attempt(path, "fsync of", () => {
+    attempt(path, verbs.fsync, () => {
       const descriptor = openSync(path, "r");
       try {
         fsyncSync(descriptor);
@@ -65,78 +113,97 @@ export const nodeDisk: Disk = {
       }
     });
   },
-  fsyncDirectoryLater(path, done) {
-    if (process.platform === "win32") return void setImmediate(() => done(null));
-    open(path, "r", (openError, descriptor) => {
-      if (openError !== null) return done(diskError(openError, path, "fsync of"));
-      fsync(
-        descriptor,
-        afterFlush(descriptor, (error) => {
-          closeSync(descriptor);
-          done(error === null ? null : diskError(error, path, "fsync of"));
-        }),
-      );
-    });
+  start(call, done) {
+    if (call.op === "writeAndFsync") return (call.file as NodeFile).writeAndFsync(call, done);
+    const end: Done = (error, result) =>
+      error ? done(diskError(error, pathOf(call), verbs[call.op])) : done(null, result);
+    if ("file" in call) (call.file as NodeFile).start(call, end);
+    else startOnPath(call, end);
   },
 };
 
-/** Descriptors of removed files that are still open. The first one is being closed. */
-const removed: number[] = [];
-
-/**
- * Removes a file without blocking for its size. Freeing a file's blocks takes 0.3 ms for each MB on ext4, and
- * happens when the file has neither a name nor an open descriptor. So this function opens the file and
- * removes its name, and a thread closes it. One file at a time, so that the other threads stay free.
- */
-function removeFile(path: string): void {
-  let descriptor: number | null = null;
-  try {
-    descriptor = openSync(path, "r");
-  } catch {
-    // A file that cannot be opened may still be removable.
+function startOnPath(call: Extract<FileCall, { path: string }>, done: Done): void {
+  const { path } = call;
+  switch (call.op) {
+    case "list":
+      return readdir(path, done);
+    case "exists":
+      return access(path, (error) => done(null, !error));
+    case "sizeOf":
+      return stat(path, (error, stats) => done(error, stats?.size));
+    case "open":
+      return open(
+        path,
+        openFlags[call.mode],
+        (error, descriptor) =>
+          error ? done(error) : done(null, new NodeFile(path, descriptor, "on a thread")),
+      );
+    case "makeDirectory":
+      return mkdir(path, { recursive: true }, done);
+    case "rename":
+      return rename(path, call.to, done);
+    case "remove":
+      return unlink(path, done);
+    case "removeDirectory":
+      return rmdir(path, done);
+    case "fsyncDirectory":
+      if (process.platform === "win32") return void setImmediate(() => done(null));
+      return open(path, "r", (openError, descriptor) => {
+        if (openError) return done(openError);
+        fsync(
+          descriptor,
+          afterFlush(descriptor, (error) => {
+            closeSync(descriptor);
+            done(error);
+          }),
+        );
+      });
   }
-  try {
-    unlinkSync(path);
-  } catch (error) {
-    if (descriptor !== null) closeSync(descriptor);
-    throw error;
-  }
-  if (descriptor !== null && removed.push(descriptor) === 1) closeRemoved();
 }
 
-function closeRemoved(): void {
-  close(removed[0], () => {
-    removed.shift();
-    if (removed.length > 0) closeRemoved();
+function writeChunks(descriptor: number, chunks: readonly Uint8Array[], position: number, done: Done): void {
+  writev(descriptor, chunks.slice(0, chunksMax), position, (error, count) => {
+    if (error) return done(error);
+    let whole = 0, rest = count;
+    while (whole < chunks.length && rest >= chunks[whole].length) rest -= chunks[whole++].length;
+    if (whole === chunks.length) return done(null);
+    writeChunks(
+      descriptor,
+      [chunks[whole].subarray(rest), ...chunks.slice(whole + 1)],
+      position + count,
+      done,
+    );
   });
 }
 
 class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
+  readonly #closes: "blocking" | "on a thread";
   /** Calls that other threads have not finished. The descriptor is closed after them. */
   #pending = 0;
   #closed = false;
 
-  constructor(path: string, descriptor: number) {
+  constructor(path: string, descriptor: number, closes: "blocking" | "on a thread") {
     this.path = path;
     this.#descriptor = descriptor;
+    this.#closes = closes;
   }
 
   size(): number {
-    return attempt(this.path, "reading the size of", () => fstatSync(this.#descriptor).size);
+    return attempt(this.path, verbs.size, () => fstatSync(this.#descriptor).size);
   }
 
   readAt(target: Uint8Array, position: number): number {
     return attempt(
       this.path,
-      "reading",
+      verbs.read,
       () => readSync(this.#descriptor, target, 0, target.length, position),
     );
   }
 
   writeAt(source: Uint8Array, position: number): void {
-    attempt(this.path, "writing", () => {
+    attempt(this.path, verbs.write, () => {
       let done = 0;
       while (done < source.length) {
         done += writeSync(this.#descriptor, source, done, source.length - done, position + done);
@@ -145,48 +212,73 @@ class NodeFile implements DiskFile {
   }
 
   truncate(bytes: number): void {
-    attempt(this.path, "truncating", () => ftruncateSync(this.#descriptor, bytes));
+    attempt(this.path, verbs.truncate, () => ftruncateSync(this.#descriptor, bytes));
   }
 
   fsync(): void {
-    attempt(this.path, "fsync of", () => {
+    attempt(this.path, verbs.fsync, () => {
       fdatasyncSync(this.#descriptor);
       driveFlush?.now(this.#descriptor);
     });
   }
 
-  fsyncLater(done: (error: DiskError | null) => void): void {
+  start(call: Extract<FileCall, { file: unknown }>, done: Done): void {
+    assert(!this.#closed, "a closed file is not used: its descriptor may belong to another file by now");
+    const descriptor = this.#descriptor;
+    if (call.op === "close") {
+      assert(this.#pending === 0, "work closes a file after its calls");
+      this.#closed = true;
+      return close(descriptor, done);
+    }
     this.#pending++;
-    fdatasync(
-      this.#descriptor,
-      afterFlush(this.#descriptor, (error) => this.#finish(error, "fsync of", done)),
-    );
+    const end: Done = (error, result) => {
+      this.#onCallEnd();
+      done(error, result);
+    };
+    switch (call.op) {
+      case "size":
+        return fstat(descriptor, (error, stats) => end(error, stats?.size));
+      case "read":
+        return read(descriptor, call.target, 0, call.target.length, call.position, end);
+      case "truncate":
+        return ftruncate(descriptor, call.bytes, end);
+      case "fsync":
+        return fdatasync(descriptor, afterFlush(descriptor, end));
+      default:
+        return writeChunks(descriptor, call.chunks, call.position, end);
+    }
   }
 
-  writeLater(source: Uint8Array, position: number, done: (error: DiskError | null) => void): void {
-    this.#pending++;
-    const writeFrom = (from: number): void =>
-      write(this.#descriptor, source, from, source.length - from, position + from, (error, count) => {
-        if (error === null && from + count < source.length) writeFrom(from + count);
-        else this.#finish(error, "writing", done);
-      });
-    writeFrom(0);
+  writeAndFsync(call: WriteCall, done: CallDone): void {
+    const end = (failure: WriteFailure) => {
+      this.#onCallEnd();
+      done(failure && diskError(failure, this.path, failure.isWritten ? verbs.fsync : verbs.write));
+    };
+    const isTaken = driveFlush === null && !this.#closed &&
+      logThread.writeAndFsync(this.#descriptor, call.chunks, call.position, end);
+    if (isTaken) this.#pending++;
+    else writeThenFsync(nodeDisk, call, done);
   }
 
   close(): void {
     if (this.#closed) return;
     this.#closed = true;
-    if (this.#pending === 0) closeSync(this.#descriptor);
+    this.#closeIfUnused();
   }
 
   [Symbol.dispose](): void {
     this.close();
   }
 
-  #finish(error: Error | null, what: string, done: (error: DiskError | null) => void): void {
+  #onCallEnd(): void {
     this.#pending--;
-    if (this.#closed && this.#pending === 0) closeSync(this.#descriptor);
-    done(error === null ? null : diskError(error, this.path, what));
+    this.#closeIfUnused();
+  }
+
+  #closeIfUnused(): void {
+    if (!this.#closed || this.#pending > 0) return;
+    if (this.#closes === "blocking") closeSync(this.#descriptor);
+    else close(this.#descriptor, () => {});
   }
 }
 
@@ -198,6 +290,6 @@ function attempt<T>(path: string, what: string, call: () => T): T {
   }
 }
 
-function diskError(error: Error, path: string, what: string): DiskError {
+function diskError(error: object, path: string, what: string): DiskError {
   return new DiskError(diskErrorCodeOf((error as NodeJS.ErrnoException).code), path, what);
 }

@@ -6,9 +6,8 @@
  * the delay, too. Reads and writes stay fast, as they do with a real disk: they go to the operating system's
  * cache.
  */
-import type { Disk, DiskError, DiskFile } from "../base/disk.ts";
-
-type Done = (error: DiskError | null) => void;
+import type { CallDone, Disk, DiskFile } from "../base/disk.ts";
+import { hasFsync } from "../base/file_calls.ts";
 
 export class FsyncDelay {
   #delayMs = 0;
@@ -28,14 +27,13 @@ export class FsyncDelay {
       ...disk,
       open: (path, mode) => this.#slowFile(disk.open(path, mode)),
       fsyncDirectory: (path) => this.#block(() => disk.fsyncDirectory(path)),
-      fsyncDirectoryLater: (path, done) => disk.fsyncDirectoryLater(path, this.#hold(done)),
+      start: (call, done) => disk.start(call, hasFsync(call) ? this.#hold(done) : done),
     };
   }
 
   #slowFile(file: DiskFile): DiskFile {
-    const [fsync, fsyncLater] = [file.fsync.bind(file), file.fsyncLater.bind(file)];
+    const fsync = file.fsync.bind(file);
     file.fsync = () => this.#block(fsync);
-    file.fsyncLater = (done) => fsyncLater(this.#hold(done));
     return file;
   }
 
@@ -44,7 +42,7 @@ export class FsyncDelay {
     if (this.#delayMs > 0) Bun.sleepSync(this.#delayMs);
   }
 
-  #hold(done: Done): Done {
+  #hold(done: CallDone): CallDone {
     return (error) => {
       this.#held.push({ endedMs: performance.now(), report: () => done(error) });
       this.#reportDue();

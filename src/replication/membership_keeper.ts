@@ -67,7 +67,7 @@ export class MembershipKeeper {
   #ownLast: EnsembleMember | undefined;
 
   constructor(options: MembershipKeeperParts) {
-    const { self, config, zooCfg, disk, logger } = options;
+    const { self, config, zooCfg, logger } = options;
     this.#parts = options;
     this.#self = self;
     this.#logger = logger;
@@ -84,9 +84,7 @@ export class MembershipKeeper {
           "write this machine's name or address, and quorumListenOnAllIPs=true to listen on all of them",
       });
     }
-    this.#files = config.reconfigEnabled && zooCfg !== undefined
-      ? new DynamicConfig(disk, zooCfg, self)
-      : null;
+    this.#files = config.reconfigEnabled && zooCfg !== undefined ? new DynamicConfig(zooCfg, self) : null;
   }
 
   get committed(): Membership {
@@ -165,7 +163,9 @@ export class MembershipKeeper {
     if (!this.isChangeable || membership.version <= this.#lastSeen.version) return;
     if (isSetByOperator) return void (this.#remembered = membership);
     this.#lastSeen = membership;
-    const error = diskErrorOf(() => this.#files && runNow(this.#files.proposing(membership)));
+    const error = diskErrorOf(() =>
+      this.#files && runNow(this.#parts.disk, this.#files.proposing(membership))
+    );
     this.#isLastSeenKept = error === null;
     this.#logError(error);
   }
@@ -184,7 +184,7 @@ export class MembershipKeeper {
 
   /** Copies zoo.cfg before a reconfiguration rewrites it. @throws {DiskError} */
   backUp(): void {
-    this.#files?.backUp();
+    if (this.#files !== null) runNow(this.#parts.disk, this.#files.backingUp());
   }
 
   /** A newer membership was proposed. It counts from now on, and is durable before the next txn. */

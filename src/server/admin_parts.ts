@@ -35,8 +35,8 @@ export function adminPartsOf(core: ServerCore, restore?: RestoreAccess["restore"
       rateLimited: metrics.snapshotsRateLimited,
       export: () => snapshots.export(),
       write: (done) =>
-        snapshots.take((path) =>
-          done(path === null ? null : { zxid: snapshots.last!.zxid, byteLength: world.disk.sizeOf(path) })
+        snapshots.take((path, byteLength = 0) =>
+          done(path === null ? null : { zxid: snapshots.last!.zxid, byteLength })
         ),
     },
     restore: {

@@ -90,8 +90,7 @@ export class EnsembleServer implements RunningServer {
         const end = this.#endStop = () => {
           if (this.#endStop === null) return;
           this.#endStop = null;
-          this.#core.stop();
-          resolve();
+          this.#core.stop(resolve);
         };
         this.#core.database.whenAtRest(end);
       })

@@ -92,6 +92,9 @@ export interface ServerEnvironment {
   packerFor(compression: Compression): SnapshotPacker | null;
 }
 
+/** What the parts of a running server get. They reach files only through the database, which never blocks. */
+export type ServingEnvironment = Omit<ServerEnvironment, "disk">;
+
 export interface RunningServer {
   /** Address of the client port; undefined without one. */
   readonly address: string | undefined;

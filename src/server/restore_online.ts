@@ -1,5 +1,5 @@
 import { RestoreError } from "../admin/http/restore_command.ts";
-import { type Disk, DiskError } from "../base/disk.ts";
+import { type AsyncDisk, DiskError } from "../base/disk.ts";
 import type { History } from "../protocol/data_summary.ts";
 import { loadBackup } from "../storage/snapshots/backup.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
@@ -7,10 +7,12 @@ import { BadSnapshotError, RecoveryError } from "../storage/errors.ts";
 import { joinPath, partialName } from "../storage/file_names.ts";
 import { decide, findOldData } from "../storage/recovery/restore.ts";
 import type { DataTree } from "../tree/data_tree.ts";
+import { calling, runAsync } from "../storage/disk_work.ts";
+import { discarding } from "../storage/small_files.ts";
 
 /** What a restore needs of the server. */
 export interface OnlineRestore {
-  readonly disk: Disk;
+  readonly disk: AsyncDisk;
   readonly dirs: DataDirs;
   /** An empty tree for the new data. The server uses its old tree until the snapshot was checked. */
   readonly tree: DataTree;
@@ -46,16 +48,16 @@ export async function readUploaded(
     if (error instanceof DiskError) throw new RestoreError(`cannot use ${error.path}: ${error.reason}`);
     throw error;
   } finally {
-    if (disk.exists(path)) disk.remove(path);
+    await runAsync(disk, discarding(path));
   }
 }
 
-async function receive(disk: Disk, path: string, snapshot: AsyncIterable<Uint8Array>): Promise<void> {
-  using file = disk.open(path, "create");
+async function receive(disk: AsyncDisk, path: string, snapshot: AsyncIterable<Uint8Array>): Promise<void> {
+  using file = await runAsync(disk, calling({ op: "open", path, mode: "create" }));
   let position = 0;
   try {
     for await (const bytes of snapshot) {
-      file.writeAt(bytes, position);
+      await runAsync(disk, calling({ op: "write", file, chunks: [bytes], position }));
       position += bytes.length;
     }
   } catch (error) {

@@ -27,7 +27,7 @@ import { readStatus } from "./status.ts";
 import { TreeSize } from "./tree_size.ts";
 import { type PeriodicTask, PeriodicTasks } from "./periodic/periodic_tasks.ts";
 import { ClientHub } from "../serving/client_hub.ts";
-import type { ServerEnvironment } from "./environment.ts";
+import type { ServerEnvironment, ServingEnvironment } from "./environment.ts";
 import { batchedWritesMin } from "../replication/leader/proposal_batching.ts";
 import { RequestNumbers } from "../replication/request_numbers.ts";
 
@@ -63,9 +63,9 @@ const bufferCheckMs = 100;
  */
 export class ServerCore {
   readonly config: ServerConfig;
-  readonly world: ServerEnvironment;
+  readonly world: ServingEnvironment;
   readonly dirs: DataDirs;
-  /** The disk of {@link world}, with its fsyncs timed. */
+  /** Only for the start, before any port is open. */
   readonly disk: Disk;
   readonly metrics = new ServerMetrics();
   readonly tree: DataTree;
@@ -125,9 +125,22 @@ export class ServerCore {
     const { tree, metrics, hub } = this;
     const { packerFor } = world;
     const fsyncs = new FsyncTimer(disk);
-    this.disk = fsyncs.disk;
+    this.disk = disk;
     this.database = makeDatabase(
-      { config, budget, disk: fsyncs.disk, dirs, tree, logger, clock, random, metrics, trace, packerFor },
+      {
+        config,
+        budget,
+        disk: fsyncs.disk,
+        isDiskStalled: () => fsyncs.isStalled,
+        dirs,
+        tree,
+        logger,
+        clock,
+        random,
+        metrics,
+        trace,
+        packerFor,
+      },
       options.databaseUser ?? hub,
     );
     const silentLeaderMs = config.ensemble?.silentLeaderMs ?? 0;
@@ -170,7 +183,7 @@ export class ServerCore {
 
   /** Loads the state from the disk. @throws {RecoveryError | CorruptLogError | DiskError} */
   load(beforeFirstSnapshot?: () => void): Recovered {
-    return this.#onLoaded(this.database.load(beforeFirstSnapshot));
+    return this.#onLoaded(this.database.load(this.disk, beforeFirstSnapshot));
   }
 
   /** See {@link Database.loadLater}. */
@@ -248,15 +261,17 @@ export class ServerCore {
   }
 
   /** Fsyncs the log, and drops the clients. */
-  stop(): void {
+  stop(done = () => {}): void {
     // The files are no longer its own.
-    if (this.#isAbandoned) return;
+    if (this.#isAbandoned) return done();
     this.closePorts();
-    this.database.close();
-    this.hub.stop();
+    this.database.close(() => {
+      this.hub.stop();
+      done();
+    });
   }
 
-  /** Like {@link stop}, without blocking, before other data replaces the files. */
+  /** Like {@link stop}, before other data replaces the files. */
   abandon(): Promise<void> {
     this.#isAbandoned = true;
     this.closePorts();

@@ -31,7 +31,7 @@ export class StandaloneServer implements RunningServer {
   readonly #failed = Promise.withResolvers<Error>();
   /** Replaced by a restore. */
   #core: ServerCore;
-  #stopped = false;
+  #stopped: Promise<void> | null = null;
   #isRestoring = false;
   /** Set while a restore replaces the files and starts the server again. Never rejects. */
   #replacement: Promise<unknown> | null = null;
@@ -68,8 +68,7 @@ export class StandaloneServer implements RunningServer {
 
   async stop(): Promise<void> {
     if (this.#replacement !== null) await Promise.race([this.#replacement, this.failed]);
-    if (!this.#stopped) this.#core.stop();
-    this.#stopped = true;
+    await (this.#stopped ??= new Promise((resolve) => this.#core.stop(resolve)));
   }
 
   /** Loads the state from disk and begins to lead. */
@@ -130,7 +129,7 @@ export class StandaloneServer implements RunningServer {
       const { clock, disk } = this.#world;
       const [dirs, tree, wallMs] = [this.#dirs, this.#core.makeTree(), clock.wallMs()];
       const history = await readUploaded({ disk, dirs, tree, wallMs }, snapshot);
-      if (this.#stopped) throw new RestoreError("the server stops");
+      if (this.#stopped !== null) throw new RestoreError("the server stops");
       const replacement = this.#replace({ dirs, tree, history, aside: movedName("before", wallMs) });
       this.#replacement = replacement.catch(() => {});
       await replacement;
@@ -141,13 +140,13 @@ export class StandaloneServer implements RunningServer {
     }
   }
 
-  /** No fsync blocks, so the HTTP ports answer meanwhile. @throws {RestoreError} */
+  /** No change of a file blocks, so the HTTP ports answer meanwhile. @throws {RestoreError} */
   async #replace(data: Omit<NewData, "old">): Promise<void> {
     const { disk, logger } = this.#world;
     const { port } = this;
     await this.#core.abandon();
     try {
-      await runAsync(replacingData(disk, { ...data, old: findOldData(disk, data.dirs) }));
+      await runAsync(disk, replacingData({ ...data, old: findOldData(disk, data.dirs) }));
       logger.warn("All data was replaced by a snapshot; the old files were moved to a directory beside it", {
         zxid: `0x${zxidToHex(data.tree.lastProcessedZxid)}`,
         znodes: data.tree.store.size,

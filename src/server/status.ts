@@ -7,25 +7,23 @@ import type {
   StatusView,
 } from "../admin/status_view.ts";
 import type { Clock } from "../base/clock.ts";
-import { type Disk, unlessDiskError } from "../base/disk.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import type { ClientHub } from "../serving/client_hub.ts";
 import type { Connection } from "../serving/connection.ts";
 import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Database } from "../storage/database.ts";
-import { joinPath, listDated } from "../storage/file_names.ts";
-import type { ServerEnvironment } from "./environment.ts";
 import type { Sickness } from "./periodic/sickness.ts";
 import type { TreeSize } from "./tree_size.ts";
+import type { ServingEnvironment } from "./environment.ts";
 
 export interface StatusParts {
   readonly config: ServerConfig;
-  readonly world: ServerEnvironment;
+  readonly world: ServingEnvironment;
   readonly dirs: DataDirs;
   readonly hub: ClientHub;
   readonly treeSize: TreeSize;
   readonly sickness: Pick<Sickness, "status">;
-  readonly database: Pick<Database, "diskError" | "snapshots" | "log">;
+  readonly database: Pick<Database, "diskError" | "snapshots" | "survey" | "log">;
   /** The port that clients connect to, once it is open. */
   readonly ports: { readonly port: number | undefined };
   /** Monotonic ms. */
@@ -39,7 +37,7 @@ const dayMs = 86_400_000;
 /** @param ensemble Undefined for a standalone server. */
 export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefined): StatusView {
   const { config, world, dirs, hub, database } = parts;
-  const { clock, disk } = world;
+  const { clock } = world;
   const { tree, watches, metrics, clients } = hub;
   const { pending = 0, failed = 0, exceeded = 0 } = world.network.handshakes ?? {};
   metrics.pendingHandshakes.value = pending;
@@ -99,9 +97,9 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     },
     quotas: () => quotasOf(hub),
     digestHistory: () => tree.digestAudit.history,
-    snapshotDirBytes: () => directoryBytes(disk, dirs.snapshots),
-    logDirBytes: () => directoryBytes(disk, dirs.logs),
-    firstLoggedZxid: () => listDated(disk, dirs.logs, "log")[0]?.zxid ?? 0,
+    snapshotDirBytes: () => database.survey.snapshotDirBytes,
+    logDirBytes: () => database.survey.logDirBytes,
+    firstLoggedZxid: () => database.survey.firstLoggedZxid,
     keeperFeatures: () => hub.keeperZnodes.features(),
   };
 }
@@ -129,13 +127,6 @@ function quotasOf({ tree }: ClientHub): QuotaStatus[] {
     countUsage: Number(usage.count),
     bytesUsage: Number(usage.bytes),
   }));
-}
-
-function directoryBytes(disk: Disk, directory: string): number {
-  // A file that was purged meanwhile has no size.
-  const sizeOf = (name: string) =>
-    unlessDiskError(() => disk.sizeOf(joinPath(directory, name)), "ENOENT") ?? 0;
-  return disk.list(directory).reduce((bytes, name) => bytes + sizeOf(name), 0);
 }
 
 function statusOf(connection: Connection): ConnectionStatus {

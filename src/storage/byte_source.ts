@@ -1,4 +1,4 @@
-import type { DiskFile } from "../base/disk.ts";
+import type { ReadableFile } from "../base/disk.ts";
 
 /** A stream of bytes. */
 export interface ByteSource {
@@ -13,11 +13,11 @@ export interface ByteSource {
 
 /** The bytes of a file. */
 export class FileSource implements ByteSource {
-  readonly #file: DiskFile;
+  readonly #file: ReadableFile;
   /** Of the next byte. */
   position: number;
 
-  constructor(file: DiskFile, position = 0) {
+  constructor(file: ReadableFile, position = 0) {
     this.#file = file;
     this.position = position;
   }

@@ -1,4 +1,4 @@
-import { type Disk, DiskError, isDiskFull } from "../base/disk.ts";
+import { type AsyncDisk, type Disk, DiskError, isDiskFull } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
 import { DataDirectoryError } from "./errors.ts";
 import { joinPath, parentOf, partialName, zxidOfName } from "./file_names.ts";
@@ -11,7 +11,7 @@ export interface DataDirs {
 
 /** The files of a server, and the log for what happens to them. */
 export interface DataFiles {
-  readonly disk: Disk;
+  readonly disk: AsyncDisk;
   readonly dirs: DataDirs;
   readonly logger: Logger;
 }

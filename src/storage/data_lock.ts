@@ -1,7 +1,8 @@
 import { type Disk, diskErrorOf, isDiskFull } from "../base/disk.ts";
 import { DataDirectoryError } from "./errors.ts";
 import { joinPath } from "./file_names.ts";
-import { overwrite, readText } from "./small_files.ts";
+import { overwriting, readText } from "./small_files.ts";
+import { runNow } from "./disk_work.ts";
 
 /** The process that locks a data directory, and how it recognises others. */
 export interface LockHolder {
@@ -99,7 +100,7 @@ export function lockDataDirs(disk: Disk, directories: readonly string[], holder:
 function writeText(disk: Disk, path: string, text: string): void {
   const error = diskErrorOf(() => {
     if (disk.exists(path)) disk.remove(path);
-    overwrite(disk, path, text);
+    runNow(disk, overwriting(path, text));
   });
   if (error !== null && !isDiskFull(error)) throw error;
 }

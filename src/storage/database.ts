@@ -1,6 +1,4 @@
 import { assert } from "../base/assert.ts";
-import { DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
-import type { MemoryBudget } from "../base/memory_budget.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
 import { allCommitted, answerOf, givenUp, type HistoryUpTo, upTo } from "../consensus/history.ts";
@@ -14,21 +12,24 @@ import { DiskQueue, type DiskWork, runLater, runNow, type WorkDone } from "./dis
 import { truncatingLogs } from "./log/cut_logs.ts";
 import { DataRecord } from "./recovery/data_record.ts";
 import { removingDoubt, writingDoubt } from "./recovery/doubt.ts";
-import { type EpochName, raiseEpochs } from "./recovery/epoch_files.ts";
+import { type EpochName, raisingEpochs } from "./recovery/epoch_files.ts";
 import { CorruptLogError, isDamage, NoDatabaseError, RecoveryError } from "./errors.ts";
 import { fingerprintOf } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summaryOf } from "./recovery/inspect.ts";
 import type { Compression } from "./file_names.ts";
 import { openHistory } from "./log/log_history.ts";
-import { findReplaced, MovedFiles, movedName, movingAllBut } from "./recovery/moved_files.ts";
+import { MovedFiles, movedName, movingAllBut, redundantEnding } from "./recovery/moved_files.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
-import { fsyncingDataDirectory, prepareDataDirectory, removeInitializeFiles } from "./recovery/prepare.ts";
+import { fsyncingDataDirectory, prepareDataDirectory, removingInitializeFiles } from "./recovery/prepare.ts";
 import { ServerLog, type ServerLogParts, type ServerLogUser } from "./log/server_log.ts";
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
 import { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
 import type { Verdict } from "./recovery/verdict.ts";
+import { FileSurvey } from "./file_survey.ts";
+import { type Disk, DiskError } from "../base/disk.ts";
+import type { MemoryBudget } from "../base/memory_budget.ts";
 
 /** The server of a {@link Database}, which is told what becomes of its txns. */
 export type DatabaseUser =
@@ -59,6 +60,8 @@ export interface DatabaseParts extends ServerLogParts {
   readonly budget: MemoryBudget;
   readonly tree: DataTree;
   packerFor(compression: Compression): SnapshotPacker | null;
+  /** See `FsyncTimer.isStalled`. Default: false. */
+  isDiskStalled?(): boolean;
 }
 
 const compressions: Readonly<Record<ServerConfig["storage"]["snapshotCompression"], Compression>> = {
@@ -80,6 +83,7 @@ export class Database {
   readonly tree: DataTree;
   readonly log: ServerLog;
   readonly snapshots: SnapshotKeeper;
+  readonly survey: FileSurvey;
   readonly committedLog: CommittedLog;
   readonly #parts: DatabaseParts;
   readonly #user: DatabaseUser;
@@ -95,11 +99,13 @@ export class Database {
   /** Set while a leader's order changes the files: in between they add up to no state worth telling. */
   #summaryBeforeChange: DataSummary | null = null;
   /** For files that have no order with the txns. */
-  readonly #otherFiles = new DiskQueue();
+  readonly #otherFiles: DiskQueue;
 
   constructor(parts: DatabaseParts, user: DatabaseUser) {
     this.#parts = parts;
     this.#user = user;
+    this.#otherFiles = new DiskQueue(parts.disk);
+    this.survey = new FileSurvey(parts);
     const { config, tree } = parts;
     const { storage } = config;
     this.tree = tree;
@@ -200,29 +206,30 @@ export class Database {
   }
 
   /** @returns Directories of old data that may be removed to make room. */
-  replacedDirectories(): string[] {
-    const found = unlessDiskError(() => findReplaced(this.#parts.disk, this.#parts.dirs)) ?? [];
-    return found.flatMap(([, directories]) => directories);
+  replacedDirectories(): readonly string[] {
+    return this.survey.replacedDirectories;
   }
 
   /**
    * Reads the state from the disk, and writes the first snapshot if there is none. A member with damaged data
    * gets an empty tree, and changes no file: the missing ones may be put back.
    *
+   * @param disk The same disk as in the parts, with its blocking calls.
    * @param beforeFirstSnapshot Adds to the tree what no txn adds, such as the membership.
    * @throws {RecoveryError | CorruptLogError | DiskError}
    */
-  load(beforeFirstSnapshot?: () => void): Recovered {
-    const { config: { ensemble }, disk, dirs, trace } = this.#parts;
+  load(disk: Disk, beforeFirstSnapshot?: () => void): Recovered {
+    const { config: { ensemble }, dirs, logger, trace } = this.#parts;
+    this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember: ensemble !== undefined });
     const recovered = this.#read();
-    runNow(this.#makingDurable(recovered, beforeFirstSnapshot));
+    runNow(disk, this.#makingDurable(recovered, beforeFirstSnapshot));
     if (ensemble === undefined) return recovered;
     const { epochs, isAcceptedKnown } = this.#record;
-    if (this.#damage === null && isAcceptedKnown) raiseEpochs(disk, dirs.snapshots, epochs);
+    if (this.#damage === null && isAcceptedKnown) runNow(disk, raisingEpochs(dirs.snapshots, epochs));
     if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
     trace?.({ kind: "currentEpoch", epoch: epochs.currentEpoch });
     // The files may name no txn: Apache wrote them, or they were damaged.
-    this.#noteEnd();
+    runNow(disk, this.#notingEnd());
     return recovered;
   }
 
@@ -230,7 +237,7 @@ export class Database {
   #read(): Recovered {
     const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#parts;
     const isMember = ensemble !== undefined;
-    const isNew = this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember });
+    const isNew = this.#isDeclaredNew;
     let recovered = this.#damage === null ? this.#inspect(isMember) : noData;
     if (recovered.lastZxid === 0 && recovered.snapshotZxid === null && !storage.createDatabase && !isNew) {
       if (!isMember) throw new NoDatabaseError(noDatabase(dirs.snapshots));
@@ -250,6 +257,7 @@ export class Database {
 
   *#makingDurable(recovered: Recovered, beforeFirstSnapshot?: () => void): DiskWork {
     const { config, disk, dirs, trace } = this.#parts;
+    yield* this.#record.repairing();
     if (recovered === noData) return;
     if (config.storage.forceSync) {
       yield* fsyncingDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
@@ -323,8 +331,11 @@ export class Database {
       this.saveEpochLater("acceptedEpoch", this.acceptedEpoch, () => {});
     }
     this.expectEpoch(epoch);
-    const onEnd = (error: DiskError | null) => done(error ?? diskErrorOf(() => this.#onEpochSaved(name)));
-    this.log.add(this.#record.planEpoch(name, epoch, () => this.#loggedZxidFor(name), onEnd));
+    const endsNew = name === "currentEpoch" && this.#isDeclaredNew;
+    this.log.add(
+      this.#record.planEpoch(name, epoch, () => this.#loggedZxidFor(name), endsNew ? () => {} : done),
+    );
+    if (endsNew) this.#addStep(this.#endingNew(), (error) => done(error as DiskError | null));
   }
 
   /** See {@link DataRecord.expectEpoch}. */
@@ -332,15 +343,19 @@ export class Database {
     this.#record.expectEpoch(epoch, this.#parts.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
+  /** Expects the next epoch. The log is busy until the disk has taken or refused the files for that. */
+  prepareEpoch(): void {
+    this.expectEpoch(this.acceptedEpoch + 1);
+    this.#addStep(this.#record.awaitingExpectedEpoch(), () => {});
+  }
+
   #loggedZxidFor(name: EpochName): Zxid {
     return name === "currentEpoch" ? this.#fsyncedZxid : 0;
   }
 
   /** @throws {DiskError} */
-  #onEpochSaved(name: EpochName): void {
-    const { disk, dirs } = this.#parts;
-    if (name !== "currentEpoch" || !this.#isDeclaredNew) return;
-    removeInitializeFiles(disk, dirs);
+  *#endingNew(): DiskWork {
+    yield* removingInitializeFiles(this.#parts.dirs);
     this.#isDeclaredNew = false;
   }
 
@@ -361,7 +376,7 @@ export class Database {
   }
 
   hearOf(zxid: Zxid): void {
-    this.#record.hearOf(zxid, this.#otherFiles);
+    this.#record.hearOf(zxid);
   }
 
   /**
@@ -434,7 +449,7 @@ export class Database {
     let outcome: Parameters<WorkDone<Result>> = [null];
     this.log.add({
       run: (end) =>
-        runLater(work, (...ended) => {
+        runLater(this.#parts.disk, work, (...ended) => {
           outcome = ended;
           end(ended[0] instanceof DiskError ? ended[0] : null);
         }),
@@ -466,8 +481,9 @@ export class Database {
 
   *#truncating(zxid: Zxid, leader: HistoryUpTo | undefined): DiskWork<boolean> {
     const { config: { limits: { fieldBytesMax: entryBytesMax } }, logger, trace } = this.#parts;
-    const isSentAgain = leader !== undefined && answerOf(allCommitted(this.summary), leader) === "contains";
+    const isSentAgain = this.#isContainedIn(leader);
     this.#releaseFiles();
+    yield* this.snapshots.draining();
     yield* this.#record.forgettingTxnsAfter(zxid);
     const moved = isSentAgain ? undefined : this.#moveReplaced();
     try {
@@ -514,10 +530,11 @@ export class Database {
     const { tree, log } = this;
     assert(tree.lastProcessedZxid >= 0, "the tree has come from a leader");
     const end = this.#beginChange(done);
+    if (this.#received?.isDiscarded) this.#received = null;
     const txns = this.#received?.txns ?? [];
     const { data, replaces } = leader;
     const lost = data !== undefined && (replaces || this.#isDeclaredNew) ? givenUp(this.summary, data) : null;
-    const moved = this.#moveReplaced();
+    const moved = this.#moveReplaced(this.#isRedundant(leader));
     this.#addStep(this.#replacingSnapshots(leader, moved), (error) => {
       if (error !== null) return end(error);
       for (const entry of txns) {
@@ -530,24 +547,25 @@ export class Database {
 
   /** Leaves the snapshot of the leader's tree as the only data. */
   *#replacingSnapshots({ data, replaces }: LeaderData, moved: MovedFiles): DiskWork {
-    const { disk, dirs, tree: { lastProcessedZxid: zxid } } = this.#parts;
+    const { dirs, tree: { lastProcessedZxid: zxid } } = this.#parts;
     const received = this.#received;
     // If this fails, nothing has changed.
     if (received !== null) yield* received.completing();
     this.#received = null;
     this.#releaseFiles();
+    yield* this.snapshots.draining();
     const damage = this.#damage;
     const isDoubted = damage !== null || replaces;
-    if (isDoubted) yield* writingDoubt(disk, dirs, !replaces && damage!.isExact ? damage!.had : null);
+    if (isDoubted) yield* writingDoubt(dirs, !replaces && damage!.isExact ? damage!.had : null);
     const history = data === undefined ? [] : replaces ? data.history : undefined;
     yield* this.#record.forgettingTxnsAfter(zxid, history);
     const writingSnapshot = received ? this.snapshots.publishing(received) : this.snapshots.takingAtOnce();
     if (!isDoubted && !received?.txns.length && (yield* this.#cuttingForTree(moved))) {
       yield* writingSnapshot;
-      yield* movingAllBut(zxid, disk, dirs, moved);
+      yield* movingAllBut(zxid, dirs, moved);
     } else {
-      if (!isDoubted) yield* writingDoubt(disk, dirs, this.#lastZxid);
-      yield* movingAllBut(null, disk, dirs, moved);
+      if (!isDoubted) yield* writingDoubt(dirs, this.#lastZxid);
+      yield* movingAllBut(null, dirs, moved);
       yield* writingSnapshot;
     }
     const snapshotZxid = received?.zxid ?? zxid;
@@ -557,8 +575,8 @@ export class Database {
 
   /** The txns that followed the leader's tree are durable, too. */
   *#endingReplacement(moved: MovedFiles, lost: ReturnType<typeof givenUp>): DiskWork {
-    const { disk, dirs, tree: { lastProcessedZxid: zxid }, logger, trace } = this.#parts;
-    yield* removingDoubt(disk, dirs);
+    const { dirs, tree: { lastProcessedZxid: zxid }, logger, trace } = this.#parts;
+    yield* removingDoubt(dirs);
     this.#damage = null;
     trace?.({ kind: "durable", zxid });
     this.log.continueAfter(zxid);
@@ -590,6 +608,8 @@ export class Database {
   /** See {@link openHistory}. @param isPreferred The log is used even if a snapshot would be smaller. */
   openHistory(zxid: Zxid, isPreferred = false): HistoryReader | null {
     const { config: { storage }, disk, dirs, logger } = this.#parts;
+    // The log is read on the event loop. A snapshot comes from memory.
+    if (this.#parts.isDiskStalled?.()) return null;
     const { logPreallocateBytes: preallocBytes } = storage;
     const snapshotSizeFactor = storage.snapshotSizeFactor * (isPreferred ? Infinity : 1);
     return openHistory({ disk, dirs, logger, snapshotSizeFactor, preallocBytes }, zxid);
@@ -606,36 +626,48 @@ export class Database {
     else this.log.add({ onEnd: () => this.#parts.clock.endOfTurn(again) });
   }
 
-  /** Fsyncs what was appended, and closes the files. */
-  close(): void {
-    this.#stopSnapshots();
-    this.log.close();
-    this.endServing();
-    if (!this.log.hasFailed) this.#noteEnd();
-    this.#record.close();
+  /** Fsyncs what was appended, and closes the files. Later txns are ignored. */
+  close(done: () => void): void {
+    runLater(this.#parts.disk, this.#closing(), () => done());
   }
 
-  /**
-   * Like {@link close}, without blocking. It does not note the end of the log: other data will replace it.
-   */
+  /** Like {@link close}, but it does not note the end of the log: other data will replace it. */
   abandon(done: () => void): void {
-    this.log.add({
-      onEnd: () =>
-        this.#parts.clock.endOfTurn(() => {
-          this.#stopSnapshots();
-          this.log.close();
-          this.#record.abandon();
-          done();
-        }),
-    });
+    this.whenAtRest(() => runLater(this.#parts.disk, this.#abandoning(), () => done()));
   }
 
-  #noteEnd(): void {
-    if (this.#damage === null) this.#record.noteEnd(this.#fsyncedZxid);
+  *#abandoning(): DiskWork {
+    this.#stopSnapshots();
+    yield* this.log.closing();
+    yield* this.#record.abandoning();
+    yield* this.snapshots.draining();
   }
 
-  #moveReplaced(): MovedFiles {
-    return new MovedFiles(this.#parts.disk, movedName("replaced", this.#parts.clock.wallMs()));
+  *#closing(): DiskWork {
+    yield* this.#abandoning();
+    this.endServing();
+    if (!this.log.hasFailed) yield* this.#notingEnd();
+    yield* this.#record.notingStop();
+  }
+
+  *#notingEnd(): DiskWork {
+    if (this.#damage === null) yield* this.#record.notingEnd(this.#fsyncedZxid);
+  }
+
+  /** True if the leader's history proves that the files here are not the last copy of any txn. */
+  #isRedundant({ data, replaces }: LeaderData): boolean {
+    const lastEpoch = epochOf(this.summary.zxid);
+    const isProof = data?.history.some(({ epoch }) => epoch === lastEpoch) === true;
+    return isProof && this.#damage === null && !replaces && this.#isContainedIn(data);
+  }
+
+  #isContainedIn(leader: HistoryUpTo | undefined): boolean {
+    return leader !== undefined && answerOf(allCommitted(this.summary), leader) === "contains";
+  }
+
+  #moveReplaced(isRedundant = false): MovedFiles {
+    const name = movedName("replaced", this.#parts.clock.wallMs());
+    return new MovedFiles(isRedundant ? name + redundantEnding : name);
   }
 
   /**

@@ -1,5 +1,6 @@
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
+import { wrapDisk } from "../base/file_calls.ts";
 
 /**
  * Wraps a disk so that a directory that cannot be fsynced causes one warning, and no error. Some file systems
@@ -19,15 +20,7 @@ export function withOptionalDirectoryFsync(disk: Disk, logger: Logger): Disk {
     isReported = true;
     return true;
   };
-  return {
-    list: (directory) => disk.list(directory),
-    exists: (path) => disk.exists(path),
-    makeDirectory: (path) => disk.makeDirectory(path),
-    open: (path, mode) => disk.open(path, mode),
-    sizeOf: (path) => disk.sizeOf(path),
-    rename: (from, to) => disk.rename(from, to),
-    remove: (path) => disk.remove(path),
-    removeDirectory: (path) => disk.removeDirectory(path),
+  return wrapDisk(disk, {
     fsyncDirectory(path) {
       try {
         disk.fsyncDirectory(path);
@@ -35,8 +28,9 @@ export function withOptionalDirectoryFsync(disk: Disk, logger: Logger): Disk {
         if (!isUnsupported(error)) throw error;
       }
     },
-    fsyncDirectoryLater(path, done) {
-      disk.fsyncDirectoryLater(path, (error) => done(isUnsupported(error) ? null : error));
+    start(call, done) {
+      if (call.op !== "fsyncDirectory") disk.start(call, done);
+      else disk.start(call, (error) => done(isUnsupported(error) ? null : error));
     },
-  };
+  });
 }

@@ -1,84 +1,177 @@
 /**
- * Changes of files that need several fsyncs in a fixed order.
+ * Work on files that takes several calls in a fixed order.
  *
- * A running server must not block for an fsync, while a start, a stop and the commands may. So such a change
- * is written once, as a generator that yields each fsync, and the caller runs it in one of two ways.
+ * Any file call can block for a long time, so a serving process must not wait for one. A start and the
+ * offline commands may. So such work is written once, as a generator that yields each call, and there are two
+ * ways to run it. {@link runNow} needs a {@link Disk}, which a serving process does not have.
  *
  * The names of these generators end in -ing, such as `writingWhole`. A call alone does nothing: it needs
  * `yield*`, {@link runNow} or {@link runLater}.
  */
-import { type Disk, DiskError, diskErrorOf, type DiskFile } from "../base/disk.ts";
+import { assert } from "../base/assert.ts";
 import { CorruptLogError, RecoveryError } from "./errors.ts";
+import {
+  type AsyncDisk,
+  type CallResults,
+  type Disk,
+  DiskError,
+  type DiskReader,
+  type FileCall,
+  type ReadCall,
+} from "../base/disk.ts";
+import { callNow, readCallNow, reportCall } from "../base/file_calls.ts";
 
-/** A file or directory to fsync. If that fails, the `yield` throws the {@link DiskError}. */
-type Fsync = Pick<DiskFile, "fsync" | "fsyncLater">;
+/** Waits for something other than one file call. */
+type Wait = (done: WorkDone<unknown>) => void;
 
-export type DiskWork<Result = void> = Generator<Fsync, Result, void>;
+/** If a call fails, its `yield` throws the {@link DiskError}. */
+export type DiskWork<Result = void> = Generator<FileCall | Wait, Result, unknown>;
+
+/** Work that changes nothing. */
+export type ReadWork<Result> = Generator<ReadCall, Result, unknown>;
 
 export type StorageError = DiskError | RecoveryError | CorruptLogError;
 
 /** Gets the end of some work. There is a result only without an error. */
 export type WorkDone<Result = void> = (error: StorageError | null, result?: Result) => void;
 
-/** @returns What to yield to make created, renamed and removed names durable. */
-export function namesIn(disk: Disk, directory: string): Fsync {
-  return {
-    fsync: () => disk.fsyncDirectory(directory),
-    fsyncLater: (done) => disk.fsyncDirectoryLater(directory, done),
-  };
+type Starter = Pick<AsyncDisk, "start">;
+
+type ResultOf<Op> = Op extends keyof CallResults ? CallResults[Op] : void;
+
+/** One call as work. Unlike a plain `yield`, it has the type of the call's result. */
+export function* calling<const Call extends FileCall>(
+  call: Call,
+): Generator<Call, ResultOf<Call["op"]>, unknown> {
+  return (yield call) as ResultOf<Call["op"]>;
 }
 
-/** Does the work, and blocks for its fsyncs. @throws {StorageError} */
-export function runNow<Result>(work: DiskWork<Result>): Result {
-  for (let next = work.next();;) {
-    if (next.done) return next.value;
-    const { value: target } = next;
-    const error = diskErrorOf(() => target.fsync());
-    next = error === null ? work.next() : work.throw(error);
+/** @returns What to yield to make created, renamed and removed names durable. */
+export function namesIn(directory: string): FileCall {
+  return { op: "fsyncDirectory", path: directory };
+}
+
+/** Does work that may fail without harm. @returns Its error; null if there is none. */
+export function* trying(work: DiskWork<unknown> | FileCall): DiskWork<DiskError | null> {
+  try {
+    if ("op" in work) yield work;
+    else yield* work;
+    return null;
+  } catch (error) {
+    if (error instanceof DiskError) return error;
+    throw error;
   }
 }
 
-/** Begins the work, whose fsyncs run on a thread. Without an fsync, `done` is called at once. */
-export function runLater<Result>(work: DiskWork<Result>, done: WorkDone<Result>): void {
-  const goOn = (fsyncError: DiskError | null): void => {
-    let next: IteratorResult<Fsync, Result>;
-    try {
-      next = fsyncError === null ? work.next() : work.throw(fsyncError);
-    } catch (error) {
-      if (isStorageError(error)) return done(error);
-      throw error;
+/** Begins the work, whose calls run on threads. If it makes no call, `done` is called at once. */
+export function runLater<Result>(disk: Starter, work: DiskWork<Result>, done: WorkDone<Result>): void {
+  let failure: StorageError | null = null;
+  let value: unknown;
+  let hasAnswer = false;
+  let isRunning = false;
+  // A loop, as calls that end at once would overflow the stack.
+  const goOn: WorkDone<unknown> = (error, result) => {
+    failure = error;
+    value = result;
+    hasAnswer = true;
+    if (isRunning) return;
+    for (isRunning = true; hasAnswer;) {
+      hasAnswer = false;
+      let next: IteratorResult<FileCall | Wait, Result>;
+      try {
+        next = failure === null ? work.next(value) : work.throw(failure);
+      } catch (thrown) {
+        if (isStorageError(thrown)) return done(thrown);
+        throw thrown;
+      }
+      if (next.done) return done(null, next.value);
+      if (typeof next.value === "function") next.value(goOn);
+      else disk.start(next.value, goOn);
     }
-    if (next.done) return done(null, next.value);
-    const { value: target } = next;
-    const error = diskErrorOf(() => target.fsyncLater(goOn));
-    if (error !== null) goOn(error);
+    isRunning = false;
   };
   goOn(null);
 }
 
 /** {@link runLater} as a promise. @throws {StorageError} */
-export function runAsync<Result>(work: DiskWork<Result>): Promise<Result> {
+export function runAsync<Result>(disk: Starter, work: DiskWork<Result>): Promise<Result> {
   return new Promise((resolve, reject) =>
-    runLater(work, (error, result) => error === null ? resolve(result!) : reject(error))
+    runLater(disk, work, (error, result) => error === null ? resolve(result!) : reject(error))
   );
+}
+
+/** Does the work, and blocks. @throws {StorageError} */
+export function runNow<Result>(disk: Disk, work: DiskWork<Result>): Result {
+  return runBlocking(work, (call) => callNow(disk, call));
+}
+
+/** The same for work that changes nothing. @throws {StorageError} */
+export function readNow<Result>(disk: DiskReader, work: ReadWork<Result>): Result {
+  return runBlocking(work, (call) => readCallNow(disk, call as ReadCall));
+}
+
+function runBlocking<Result>(work: DiskWork<Result>, make: (call: FileCall) => unknown): Result {
+  let outcome = null as Parameters<WorkDone<Result>> | null;
+  runLater({ start: (call, done) => reportCall(() => make(call), done) }, work, (...end) => outcome = end);
+  assert(outcome !== null, "blocking work waits for nothing but its calls");
+  const [error, result] = outcome;
+  if (error !== null) throw error;
+  return result!;
+}
+
+/**
+ * Begins work that runs in parallel with the caller's.
+ * @returns What to yield, once, to wait for its end. That throws its error.
+ */
+export function inParallel(disk: Starter, work: DiskWork | FileCall): Wait {
+  let outcome: StorageError | null | undefined;
+  let waiter: WorkDone | undefined;
+  const done = (error: StorageError | null) => {
+    outcome = error;
+    waiter?.(error);
+  };
+  if ("op" in work) disk.start(work, done);
+  else runLater(disk, work, done);
+  return (goOn) => outcome === undefined ? waiter = goOn : goOn(outcome);
 }
 
 function isStorageError(error: unknown): error is StorageError {
   return error instanceof DiskError || error instanceof RecoveryError || error instanceof CorruptLogError;
 }
 
-/** Runs one piece of work after another, without blocking. */
+/**
+ * Runs one piece of work after another, without blocking. Calls on threads have no order of their own, so all
+ * work on one file goes through one queue. On a disk that hangs, a queue occupies one thread.
+ */
 export class DiskQueue {
+  readonly #disk: Starter;
   /** The first one is running. */
-  readonly #waiting: { readonly work: DiskWork | null; readonly done: WorkDone }[] = [];
+  readonly #waiting: { readonly work: DiskWork | null; readonly done?: WorkDone }[] = [];
+
+  constructor(disk: Starter) {
+    this.#disk = disk;
+  }
 
   get isBusy(): boolean {
     return this.#waiting.length > 0;
   }
 
-  /** @param work Null only waits for the work before it. */
-  add(work: DiskWork | null, done: WorkDone): void {
+  /**
+   * @param work Null only waits for the work before it.
+   * @param done Without it, an error is ignored.
+   */
+  add(work: DiskWork | null, done?: WorkDone): void {
     if (this.#waiting.push({ work, done }) === 1) this.#runFirst();
+  }
+
+  /** Like {@link add}, from within other work. @throws {StorageError} */
+  *running(work: DiskWork | null): DiskWork {
+    yield (done) => this.add(work, done);
+  }
+
+  /** Waits for all work that was added so far. */
+  draining(): DiskWork {
+    return this.running(null);
   }
 
   #runFirst(): void {
@@ -86,10 +179,10 @@ export class DiskQueue {
     const onEnd: WorkDone = (error) => {
       this.#waiting.shift();
       const hasMore = this.isBusy;
-      done(error);
+      done?.(error);
       if (hasMore) this.#runFirst();
     };
     if (work === null) onEnd(null);
-    else runLater(work, onEnd);
+    else runLater(this.#disk, work, onEnd);
   }
 }

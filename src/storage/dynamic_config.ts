@@ -1,13 +1,12 @@
-import type { Disk } from "../base/disk.ts";
 import { latin1, plainBytes } from "../base/text.ts";
 import { backupConfigPath, dynamicConfigPath, nextConfigPath } from "../quorum/config_files.ts";
 import { isMemberKey } from "../quorum/member_lines.ts";
 import { type Membership, membershipLines, serverOf } from "../quorum/membership.ts";
 import { escapeValue, withoutKeys } from "../quorum/properties.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { type DiskWork, namesIn } from "./disk_work.ts";
+import { calling, type DiskWork, namesIn } from "./disk_work.ts";
 import { parentOf } from "./file_names.ts";
-import { readBytes, removeIfThere, writeWhole, writingWhole } from "./small_files.ts";
+import { readingBytes, removingIfThere, writingWhole } from "./small_files.ts";
 
 /**
  * Stores the members of an ensemble that can be reconfigured, in files beside zoo.cfg. A restarted server
@@ -24,7 +23,6 @@ import { readBytes, removeIfThere, writeWhole, writingWhole } from "./small_file
  *   editStaticConfig, backupOldConfig
  */
 export class DynamicConfig {
-  readonly #disk: Disk;
   readonly #zooCfg: string;
   readonly #ownId: ServerId;
 
@@ -32,30 +30,31 @@ export class DynamicConfig {
    * @param zooCfg Absolute path of zoo.cfg. The setting `dynamicConfigFile` in it gets a path beside it.
    * @param ownId This server's id.
    */
-  constructor(disk: Disk, zooCfg: string, ownId: ServerId) {
-    this.#disk = disk;
+  constructor(zooCfg: string, ownId: ServerId) {
     this.#zooCfg = zooCfg;
     this.#ownId = ownId;
   }
 
   /** Copies zoo.cfg. Call it at the start if zoo.cfg has `server.N` lines: a commit removes them. */
-  backUp(): void {
+  *backingUp(): DiskWork {
     const path = backupConfigPath(this.#zooCfg);
-    const bytes = readBytes(this.#disk, this.#zooCfg);
-    if (this.#disk.exists(path) && latin1(readBytes(this.#disk, path)) === latin1(bytes)) return;
-    writeWhole(this.#disk, path, bytes);
+    const bytes = yield* readingBytes(this.#zooCfg);
+    if ((yield* calling({ op: "exists", path })) && latin1(yield* readingBytes(path)) === latin1(bytes)) {
+      return;
+    }
+    yield* writingWhole(path, bytes);
   }
 
   /** Stores a proposed membership. It replaces an earlier one. */
   *proposing(membership: Membership): DiskWork {
     const version = `version=${membership.version.toString(16)}`;
-    yield* writingWhole(this.#disk, nextConfigPath(this.#zooCfg), `${textOf(membership)}${version}\n`);
+    yield* writingWhole(nextConfigPath(this.#zooCfg), `${textOf(membership)}${version}\n`);
   }
 
   /** Forgets the proposed membership: it will never be committed. */
   *withdrawing(): DiskWork {
-    if (removeIfThere(this.#disk, nextConfigPath(this.#zooCfg))) {
-      yield namesIn(this.#disk, parentOf(this.#zooCfg));
+    if (yield* removingIfThere(nextConfigPath(this.#zooCfg))) {
+      yield namesIn(parentOf(this.#zooCfg));
     }
   }
 
@@ -68,18 +67,17 @@ export class DynamicConfig {
    */
   *committing(membership: Membership, isLast: boolean): DiskWork {
     const dynamicPath = dynamicConfigPath(this.#zooCfg, membership.version);
-    yield* writingWhole(this.#disk, dynamicPath, textOf(membership));
+    yield* writingWhole(dynamicPath, textOf(membership));
 
     const { client, secureClient } = serverOf(membership, this.#ownId) ?? {};
     const kept = withoutKeys(
-      latin1(plainBytes(readBytes(this.#disk, this.#zooCfg))),
+      latin1(plainBytes(yield* readingBytes(this.#zooCfg))),
       (key) =>
         isMemberKey(key) || key === "dynamicConfigFile" || key === "peerType" ||
         (client !== undefined && /^clientPort(?:Address)?$/.test(key)) ||
         (secureClient !== undefined && /^secureClientPort(?:Address)?$/.test(key)),
     );
     yield* writingWhole(
-      this.#disk,
       this.#zooCfg,
       bytesOf(`${kept}dynamicConfigFile=${escapeValue(dynamicPath)}\n`),
     );

@@ -1,5 +1,6 @@
-import type { Disk } from "../base/disk.ts";
+import type { DiskReader } from "../base/disk.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
+import { calling, readNow, type ReadWork } from "./disk_work.ts";
 
 /*
  * Names in a version-2 directory (Apache: Util.getZxidFromName, SnapStream.getStreamMode):
@@ -72,6 +73,11 @@ export function parentOf(path: string): string {
   return slash > 0 ? path.slice(0, slash) : slash === 0 ? "/" : ".";
 }
 
+/** @returns The last part of `path`. */
+export function nameOf(path: string): string {
+  return path.slice(path.lastIndexOf("/") + 1);
+}
+
 /** @returns A path as a word for a shell. */
 export function quoted(path: string): string {
   return /^[\w./@%+=:,-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
@@ -93,7 +99,7 @@ export function zxidOfName(name: string, kind: FileKind): Zxid | null {
  *
  * @returns Names, sorted.
  */
-export function listCopies(disk: Disk, directory: string): string[] {
+export function listCopies(disk: DiskReader, directory: string): string[] {
   const isCopy = (name: string) =>
     /^(log|snapshot)\.[0-9a-f]+\./i.test(name) && zxidOfName(name, "snapshot") === null;
   return disk.list(directory).filter(isCopy).sort();
@@ -106,9 +112,14 @@ export function compressionOfName(name: string): Compression {
 }
 
 /** @returns The logs or snapshots of a directory, by zxid. @throws {DiskError} */
-export function listDated(disk: Disk, directory: string, kind: FileKind): DatedFile[] {
+export function listDated(disk: DiskReader, directory: string, kind: FileKind): DatedFile[] {
+  return readNow(disk, listingDated(directory, kind));
+}
+
+/** {@link listDated} as work. */
+export function* listingDated(directory: string, kind: FileKind): ReadWork<DatedFile[]> {
   const files: DatedFile[] = [];
-  for (const name of disk.list(directory)) {
+  for (const name of yield* calling({ op: "list", path: directory })) {
     const zxid = zxidOfName(name, kind);
     if (zxid !== null) files.push({ name, path: joinPath(directory, name), zxid });
   }

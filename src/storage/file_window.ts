@@ -1,4 +1,4 @@
-import type { DiskFile } from "../base/disk.ts";
+import type { ReadableFile } from "../base/disk.ts";
 import { type ByteSource, FileSource } from "./byte_source.ts";
 
 /** A window grows to this size while the file fills it. Most files that a start looks into are small. */
@@ -28,7 +28,7 @@ export class FileWindow {
   }
 
   /** Begins at the start of a file, or at `offset`. The caller closes the file. */
-  open(file: DiskFile, offset = 0): void {
+  open(file: ReadableFile, offset = 0): void {
     this.#source = new FileSource(file, offset);
     this.at = 0;
     this.#filled = 0;

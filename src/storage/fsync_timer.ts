@@ -1,63 +1,71 @@
-import { type Disk, type DiskError, diskErrorOf } from "../base/disk.ts";
-import { joinPath, parentOf, partialName } from "./file_names.ts";
-import { removeQuietly } from "./small_files.ts";
+import type { AsyncDisk, FileCall } from "../base/disk.ts";
+import { hasFsync, pathOf, wrapDisk } from "../base/file_calls.ts";
+import { type DiskWork, runLater, trying } from "./disk_work.ts";
+import { joinPath, nameOf, nextLogName, parentOf, partialName, zxidOfName } from "./file_names.ts";
+import { creating, discarding } from "./small_files.ts";
 
-/** A disk is sick if an fsync takes this long, ms. */
+/** A disk is sick if a call takes this long, ms. */
 const slowMs = 1000;
+/** A disk may be hanging if a call has been in flight for this long, ms. */
+const stalledMs = 200;
+const probeName = partialName("probe");
 
-type Done = (error: DiskError | null) => void;
-
-/** An fsync on a thread. */
-export interface TimedFsync {
+/** A call that takes or took too long. */
+export interface SlowCall {
   readonly directory: string;
+  readonly ms: number;
+  readonly hasEnded: boolean;
+}
+
+interface TimedCall {
+  readonly call: FileCall;
   ms: number;
 }
 
 /**
- * Times the fsyncs that run on threads, while they last. A directory is slow from an fsync of 1 s or more
- * until the next one that is quicker.
+ * Times fsyncs and all other calls that run on threads, while they last. A directory is slow from a call of
+ * 1 s or more until the next fsync that is quicker.
  */
 export class FsyncTimer {
-  /** The given disk, with its fsyncs timed. */
-  readonly disk: Disk;
+  /** The given disk, with its calls timed. */
+  readonly disk: AsyncDisk;
   /** Oldest first. */
-  readonly #inFlight = new Set<TimedFsync>();
-  /** The last fsync of each directory, if it was slow. */
-  readonly #slow = new Map<string, TimedFsync>();
+  readonly #inFlight: TimedCall[] = [];
+  /** The last slow call of each slow directory. */
+  readonly #slow = new Map<string, SlowCall>();
+  #slowLog: SlowCall | undefined;
 
-  constructor(disk: Disk) {
-    this.disk = {
-      list: (directory) => disk.list(directory),
-      exists: (path) => disk.exists(path),
-      makeDirectory: (path) => disk.makeDirectory(path),
-      sizeOf: (path) => disk.sizeOf(path),
-      rename: (from, to) => disk.rename(from, to),
-      remove: (path) => disk.remove(path),
-      removeDirectory: (path) => disk.removeDirectory(path),
-      fsyncDirectory: (path) => disk.fsyncDirectory(path),
-      // On many file systems that is quick although the disk is slow, so it proves no recovery.
-      fsyncDirectoryLater: (path, done) => disk.fsyncDirectoryLater(path, this.#time(path, done, false)),
-      open: (path, mode) => {
-        const file = disk.open(path, mode);
-        const [directory, fsyncLater] = [parentOf(path), file.fsyncLater.bind(file)];
-        file.fsyncLater = (done) => fsyncLater(this.#time(directory, done, true));
-        return file;
+  constructor(disk: AsyncDisk) {
+    this.disk = wrapDisk(disk, {
+      start: (call, done) => {
+        const timed = { call, ms: 0 };
+        this.#inFlight.push(timed);
+        disk.start(call, (error, result) => {
+          this.#onEnd(timed);
+          done(error, result);
+        });
       },
-    };
+    });
   }
 
-  /** The fsync that shows that the disk is sick; undefined if there is none. */
-  get slow(): (TimedFsync & { readonly hasEnded: boolean }) | undefined {
-    const [[oldest], [last]] = [this.#inFlight, this.#slow.values()];
-    if (oldest !== undefined && oldest.ms >= Math.max(slowMs, last?.ms ?? 0)) {
-      return { ...oldest, hasEnded: false };
-    }
-    return last && { ...last, hasEnded: true };
+  /** The call that shows that a disk is slow, whichever file it is for; undefined if there is none. */
+  get slow(): SlowCall | undefined {
+    return slowerOf(this.#inFlight[0], this.#slow.values().next().value);
   }
 
-  /** The process has run for `ms`. The time in which it stood still is not the disk's. */
+  /** The same for the txn log alone. */
+  get slowLog(): SlowCall | undefined {
+    return slowerOf(this.#inFlight.find(({ call }) => isForLog(call)), this.#slowLog);
+  }
+
+  /** True if a blocking read might not return. */
+  get isStalled(): boolean {
+    return this.#inFlight[0]?.ms >= stalledMs;
+  }
+
+  /** The process has run for `ms`. The time in which it was paused is not the disk's. */
   onTime(ms: number): void {
-    for (const fsync of this.#inFlight) fsync.ms += ms;
+    for (const timed of this.#inFlight) timed.ms += ms;
   }
 
   /**
@@ -65,29 +73,49 @@ export class FsyncTimer {
    * recovered.
    */
   probe(): void {
-    if (this.#inFlight.size > 0) return;
     for (const directory of this.#slow.keys()) {
-      const path = joinPath(directory, partialName("probe"));
-      const error = diskErrorOf(() => {
-        using file = this.disk.open(path, "create");
-        file.writeAt(new Uint8Array(1), 0);
-        file.fsyncLater(() => removeQuietly(this.disk, path));
-      });
-      if (error === null) continue;
-      removeQuietly(this.disk, path);
-      // The log reports a disk that refuses writes.
-      this.#slow.delete(directory);
+      const isUsed = this.#inFlight.some(({ call }) => directoryOf(call) === directory);
+      if (!isUsed) runLater(this.disk, this.#probing(directory), () => {});
     }
   }
 
-  #time(directory: string, done: Done, provesRecovery: boolean): Done {
-    const fsync = { directory, ms: 0 };
-    this.#inFlight.add(fsync);
-    return (error) => {
-      this.#inFlight.delete(fsync);
-      if (fsync.ms >= slowMs) this.#slow.set(directory, fsync);
-      else if (provesRecovery) this.#slow.delete(directory);
-      done(error);
-    };
+  *#probing(directory: string): DiskWork {
+    const path = joinPath(directory, probeName);
+    // The log reports a disk that refuses writes.
+    if ((yield* trying(creating(path, new Uint8Array(1)))) !== null) this.#onRecovered(directory);
+    yield* discarding(path);
   }
+
+  #onEnd(timed: TimedCall): void {
+    const { call, ms } = timed;
+    this.#inFlight.splice(this.#inFlight.indexOf(timed), 1);
+    if (ms >= slowMs) {
+      const slow = { directory: directoryOf(call), ms, hasEnded: true };
+      this.#slow.set(slow.directory, slow);
+      if (isForLog(call)) this.#slowLog = slow;
+    } else if (this.#slow.size > 0 && hasFsync(call) && "file" in call) {
+      // Other calls are quick on a slow disk, too. On many file systems even the fsync of a directory is.
+      this.#onRecovered(directoryOf(call));
+    }
+  }
+
+  #onRecovered(directory: string): void {
+    this.#slow.delete(directory);
+    if (this.#slowLog?.directory === directory) this.#slowLog = undefined;
+  }
+}
+
+function slowerOf(running: TimedCall | undefined, ended: SlowCall | undefined): SlowCall | undefined {
+  if (running === undefined || running.ms < Math.max(slowMs, ended?.ms ?? 0)) return ended;
+  return { directory: directoryOf(running.call), ms: running.ms, hasEnded: false };
+}
+
+function directoryOf(call: FileCall): string {
+  return call.op === "fsyncDirectory" || call.op === "list" ? call.path : parentOf(pathOf(call));
+}
+
+/** No write waits for the removal of an old log. */
+function isForLog(call: FileCall): boolean {
+  const name = nameOf(pathOf(call));
+  return call.op !== "remove" && (name === nextLogName || zxidOfName(name, "log") !== null);
 }

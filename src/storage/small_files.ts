@@ -1,89 +1,87 @@
-/** Files that are read and written in one piece. */
-import { type Disk, type DiskError, diskErrorOf, unlessDiskError } from "../base/disk.ts";
-import { type DiskWork, namesIn, runNow } from "./disk_work.ts";
+/** Files that are read and written in one piece. All functions may throw a `DiskError`. */
 import { parentOf } from "./file_names.ts";
+import { DiskError, type DiskReader } from "../base/disk.ts";
+import { calling, type DiskWork, namesIn, readNow, type ReadWork, trying } from "./disk_work.ts";
 
 /** No text file of a data directory is longer, unless it is damaged. */
 const textBytesMax = 64 * 1024;
 
-/** @throws {DiskError} */
-export function readBytes(disk: Disk, path: string, bytesMax = Infinity): Uint8Array {
-  using file = disk.open(path, "read");
-  const bytes = new Uint8Array(Math.min(file.size(), bytesMax));
+/** @param from Where to begin. A negative number counts from the end. */
+export function* readingBytes(path: string, bytesMax = Infinity, from = 0): ReadWork<Uint8Array> {
+  using file = yield* calling({ op: "open", path, mode: "read" });
+  const size = yield* calling({ op: "size", file });
+  const start = from < 0 ? Math.max(0, size + from) : Math.min(from, size);
+  const bytes = new Uint8Array(Math.min(size - start, bytesMax));
   let length = 0;
   while (length < bytes.length) {
-    const count = file.readAt(bytes.subarray(length), length);
+    const count = yield* calling({
+      op: "read",
+      file,
+      target: bytes.subarray(length),
+      position: start + length,
+    });
     if (count === 0) break;
     length += count;
   }
   return bytes.subarray(0, length);
 }
 
-/** @returns Null if there is no such file. @throws {DiskError} */
-export function readText(disk: Disk, path: string): string | null {
-  if (!disk.exists(path)) return null;
-  // Another process may remove it meanwhile.
-  return unlessDiskError(() => new TextDecoder().decode(readBytes(disk, path, textBytesMax)), "ENOENT") ??
-    null;
-}
-
-/** Writes a file, durably. After an error or a crash it is as before or complete. @throws {DiskError} */
-export function* writingWhole(disk: Disk, path: string, content: string | Uint8Array): DiskWork {
-  const next = `${path}.tmp`;
-  {
-    using file = disk.open(next, "create");
-    file.writeAt(typeof content === "string" ? new TextEncoder().encode(content) : content, 0);
-    yield file;
+/** @returns Null if there is no such file. */
+export function* readingText(path: string): ReadWork<string | null> {
+  if (!(yield* calling({ op: "exists", path }))) return null;
+  try {
+    return new TextDecoder().decode(yield* readingBytes(path, textBytesMax));
+  } catch (error) {
+    // Another process may remove it meanwhile.
+    if (error instanceof DiskError && error.code === "ENOENT") return null;
+    throw error;
   }
-  disk.rename(next, path);
-  yield namesIn(disk, parentOf(path));
 }
 
-/** The same, blocking. @throws {DiskError} */
-export function writeWhole(disk: Disk, path: string, content: string | Uint8Array): void {
-  runNow(writingWhole(disk, path, content));
+/** The same, blocking. */
+export function readText(disk: DiskReader, path: string): string | null {
+  return readNow(disk, readingText(path));
 }
 
-/**
- * Like {@link writeWhole}, without waiting for the disk. A crash soon after it may still leave the old file.
- *
- * @param isWanted Asked before the new file replaces the old one.
- * @param done Is called later, exactly once, unless this call throws.
- * @throws {DiskError}
- */
-export function writeWholeLater(
-  disk: Disk,
-  path: string,
-  text: string,
-  isWanted: () => boolean,
-  done: (error: DiskError | null) => void,
-): void {
-  const next = `${path}.tmp`;
-  using file = disk.open(next, "create");
-  file.writeAt(new TextEncoder().encode(text), 0);
-  file.fsyncLater((error) => done(error ?? (isWanted() ? diskErrorOf(() => disk.rename(next, path)) : null)));
+/** Writes a file, durably. After an error or a crash it is as before or complete. */
+export function* writingWhole(path: string, content: string | Uint8Array): DiskWork {
+  yield* creating(`${path}.tmp`, content);
+  yield* renaming(`${path}.tmp`, path);
 }
 
-/**
- * Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk.
- *
- * @throws {DiskError}
- */
-export function overwrite(disk: Disk, path: string, text: string): void {
+/** Creates a file, and makes its content durable, but not its name. */
+export function* creating(path: string, content: string | Uint8Array): DiskWork {
+  using file = yield* calling({ op: "open", path, mode: "create" });
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
+  yield { op: "write", file, chunks: [bytes], position: 0 };
+  yield { op: "fsync", file };
+  yield { op: "close", file };
+}
+
+/** Renames a file, and makes the new name durable. */
+export function* renaming(path: string, to: string): DiskWork {
+  yield { op: "rename", path, to };
+  yield namesIn(parentOf(to));
+}
+
+/** Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk. */
+export function* overwriting(path: string, text: string): DiskWork {
   const bytes = new TextEncoder().encode(text);
-  using file = disk.open(path, disk.exists(path) ? "write" : "create");
-  file.writeAt(bytes, 0);
-  if (file.size() > bytes.length) file.truncate(bytes.length);
+  const mode = (yield* calling({ op: "exists", path })) ? "write" : "create";
+  using file = yield* calling({ op: "open", path, mode });
+  yield { op: "write", file, chunks: [bytes], position: 0 };
+  const size = yield* calling({ op: "size", file });
+  if (size > bytes.length) yield { op: "truncate", file, bytes: bytes.length };
 }
 
-/** Removes a file if it exists. @returns True if it did. @throws {DiskError} */
-export function removeIfThere(disk: Disk, path: string): boolean {
-  const error = diskErrorOf(() => disk.remove(path));
+/** Removes a file if it exists. @returns True if it did. */
+export function* removingIfThere(path: string): DiskWork<boolean> {
+  const error = yield* trying({ op: "remove", path });
   if (error !== null && error.code !== "ENOENT") throw error;
   return error === null;
 }
 
 /** Removes an unfinished file, which nobody reads. If that fails, the next start removes it. */
-export function removeQuietly(disk: Disk, path: string): void {
-  diskErrorOf(() => disk.remove(path));
+export function* discarding(path: string): DiskWork {
+  yield* trying({ op: "remove", path });
 }

@@ -1,88 +1,73 @@
-import { type Disk, type DiskError, diskErrorOf } from "../base/disk.ts";
-import { joinPath, partialName } from "./file_names.ts";
-import { removeQuietly } from "./small_files.ts";
-
-type Done = (error: DiskError | null) => void;
-
-/** A new text under its temporary name. */
-interface Staged {
-  readonly text: string;
-  isDurable: boolean;
-  /** Set while {@link StagedFile.replace} waits for the fsync. */
-  onFsynced?: Done;
-}
+import type { AsyncDisk } from "../base/disk.ts";
+import { calling, DiskQueue, type DiskWork, trying } from "./disk_work.ts";
+import { discarding } from "./small_files.ts";
 
 /**
- * A small file that is replaced as a whole, without blocking. After a crash it has the old text or the new
- * one.
- *
- * That takes two fsyncs in a row: the new text under a temporary name, and the directory after the rename.
- * A caller that can guess the text stages it early. If the guess was right, it waits for the second one only.
+ * A file that is written and fsynced under a temporary name before it is needed. Then only its rename is left
+ * to wait for. Epoch files and txn logs begin this way.
  */
-export class StagedFile {
-  readonly #disk: Disk;
-  readonly #directory: string;
+export class StagedFile<Content> {
+  readonly #queue: DiskQueue;
   readonly #path: string;
-  readonly #stagedPath: string;
-  #staged: Staged | null = null;
+  readonly #creating: (path: string, content: Content) => DiskWork;
+  /** What the file is to have, and what it has durably; null for no file. */
+  #wanted: Content | null = null;
+  #staged: Content | null = null;
 
-  constructor(disk: Disk, directory: string, name: string) {
-    this.#disk = disk;
-    this.#directory = directory;
-    this.#path = joinPath(directory, name);
-    this.#stagedPath = joinPath(directory, partialName(name));
-  }
-
-  /** Prepares for {@link replace} with this text. An error is ignored, since that call tries again. */
-  stage(text: string): void {
-    if (this.#staged?.onFsynced === undefined) diskErrorOf(() => this.#stage(text));
+  /** @param creating Creates the file at `path`, and makes its content durable. */
+  constructor(disk: AsyncDisk, path: string, creating: (path: string, content: Content) => DiskWork) {
+    this.#queue = new DiskQueue(disk);
+    this.#path = path;
+    this.#creating = creating;
   }
 
   /**
-   * One call at a time.
-   *
-   * @param done Is called later, unless this call throws or {@link drop} comes before the rename.
-   * @throws {DiskError}
+   * Prepares for {@link renaming} with this content. An error is ignored, since that call tries again.
+   * @param content Null removes what is staged.
    */
-  replace(text: string, done: Done): void {
-    const staged = this.#stage(text);
-    if (staged.isDurable) return this.#rename(done);
-    staged.onFsynced = (error) => {
-      error ??= diskErrorOf(() => this.#rename(done));
-      if (error !== null) done(error);
-    };
+  stage(content: Content | null): void {
+    if (content === this.#wanted) return;
+    this.#wanted = content;
+    this.#queue.add(this.#stagingIfWanted(content));
   }
 
-  /** Removes what is staged. */
-  drop(): void {
-    if (this.#staged === null) return;
+  /** Puts a file with this content at `to`. Its name is not durable yet. @throws {DiskError} */
+  renaming(to: string, content: Content): DiskWork {
+    this.#wanted = content;
+    return this.#queue.running(this.#renaming(to, content));
+  }
+
+  /** Waits until the last {@link stage} has succeeded or failed. */
+  draining(): DiskWork {
+    return this.#queue.draining();
+  }
+
+  /** Removes what is staged, and waits for that. */
+  *closing(): DiskWork {
+    this.stage(null);
+    yield* this.draining();
+  }
+
+  *#renaming(to: string, content: Content): DiskWork {
+    const path = this.#path;
+    // An operator may have removed it.
+    if (this.#staged !== null && !(yield* calling({ op: "exists", path }))) this.#staged = null;
+    yield* this.#staging(content);
+    yield { op: "rename", path, to };
     this.#staged = null;
-    removeQuietly(this.#disk, this.#stagedPath);
+    if (this.#wanted === content) this.#wanted = null;
   }
 
-  #stage(text: string): Staged {
-    if (this.#staged?.text === text && this.#disk.exists(this.#stagedPath)) return this.#staged;
-    this.drop();
-    const staged: Staged = this.#staged = { text, isDurable: false };
-    try {
-      using file = this.#disk.open(this.#stagedPath, "create");
-      file.writeAt(new TextEncoder().encode(text), 0);
-      file.fsyncLater((error) => {
-        if (staged !== this.#staged) return;
-        if (error === null) staged.isDurable = true;
-        else this.drop();
-        staged.onFsynced?.(error);
-      });
-    } catch (error) {
-      this.drop();
-      throw error;
-    }
-    return staged;
+  *#stagingIfWanted(content: Content | null): DiskWork {
+    if (content === this.#wanted) yield* this.#staging(content);
   }
 
-  #rename(done: Done): void {
+  *#staging(content: Content | null): DiskWork {
+    if (content === this.#staged) return;
     this.#staged = null;
-    this.#disk.rename(this.#stagedPath, this.#path);
-    this.#disk.fsyncDirectoryLater(this.#directory, done);
+    const error = content === null ? null : yield* trying(this.#creating(this.#path, content));
+    if (content === null || error !== null) yield* discarding(this.#path);
+    if (error !== null) throw error;
+    this.#staged = content;
   }
 }

@@ -7,8 +7,8 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { nodeDisk } from "../../src/io/node_disk.ts";
-import { removeOldFile } from "../../src/storage/recovery/moved_files.ts";
-import { findPurgeable } from "../../src/storage/snapshots/purge.ts";
+import { removingOldFile } from "../../src/storage/recovery/moved_files.ts";
+import { findingPurgeable } from "../../src/storage/snapshots/purge.ts";
 import { abandonSessions } from "./abandoned_sessions.ts";
 import type { Flavor } from "../interop/target.ts";
 import { alike, createEnsemble, type Ensemble, sampleCfg } from "../kit/ensemble.ts";
@@ -24,6 +24,7 @@ import { LogKeeper, logPlaceOf } from "./log_keeper.ts";
 import { Recording } from "./recording.ts";
 import { clear, layOut, loadBallast } from "./round_layout.ts";
 import type { SmallDisk } from "./small_disk.ts";
+import { runNow } from "../../src/storage/disk_work.ts";
 
 /** Options of a run. */
 export interface ChaosOptions {
@@ -322,8 +323,8 @@ export class ChaosRun {
   /** Old snapshots and logs were judged. In a long run they would fill the disk. */
   #purge(): void {
     for (const { versionDir: logs } of this.#ensemble.members) {
-      const old = findPurgeable(nodeDisk, { snapshots: logs, logs }, { keep: 3, nowMs: Infinity });
-      for (const path of old) removeOldFile(nodeDisk, path);
+      const old = runNow(nodeDisk, findingPurgeable({ snapshots: logs, logs }, { keep: 3, nowMs: Infinity }));
+      for (const path of old) runNow(nodeDisk, removingOldFile(path));
     }
   }
 

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { nodeDisk } from "../../src/io/node_disk.ts";
 import { openAcl } from "../../src/protocol/acl.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
-import { SnapshotWriter } from "../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
 import { Applier, create, makeTree, remove, setData } from "./txns.ts";
+import { writeSnapshotNow } from "./log_files.ts";
 
 export interface Age {
   /** The stored sequence counter of `/old`. */
@@ -37,7 +37,7 @@ export function writeAgedData(dataDir: string, age: Age): string {
   const directory = join(dataDir, "version-2");
   mkdirSync(directory, { recursive: true });
   const tree = agedTree(age);
-  SnapshotWriter.writeNow({
+  writeSnapshotNow({
     disk: nodeDisk,
     directory,
     tree,

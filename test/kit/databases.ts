@@ -97,7 +97,7 @@ export function openDatabase(
     trace: (event) => trace.push(event),
     packerFor: () => null,
   }, user);
-  database.load();
+  database.load(disk);
   return { disk, database, user, tree, trace };
 }
 
@@ -110,6 +110,10 @@ export function finish<Result = void>(disk: MemoryDisk, begin: (done: WorkDone<R
   const [error, result] = outcome ?? [new DiskError("EIO", dirs.logs, "finishing work in")];
   if (error !== null) throw error;
   return result!;
+}
+
+export function closeDatabase({ disk, database }: Pick<OpenDatabase, "disk" | "database">): void {
+  finish(disk, (done) => database.close(() => done(null)));
 }
 
 export function saveEpoch({ disk, database }: OpenDatabase, name: EpochName, epoch: number): void {

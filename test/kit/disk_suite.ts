@@ -4,6 +4,8 @@
  */
 import { describe, expect, test } from "bun:test";
 import { type Disk, DiskError } from "../../src/base/disk.ts";
+import { calling, type DiskWork, runLater, trying } from "../../src/storage/disk_work.ts";
+import { readingText } from "../../src/storage/small_files.ts";
 
 /** A disk under test. */
 export interface DiskFixture {
@@ -123,14 +125,14 @@ export function testDisk(name: string, make: () => DiskFixture): void {
       expect(codeOf(() => disk.removeDirectory(`${directory}/x`))).toBe("ENOENT");
     });
 
-    test("writeLater and fsyncLater call back once, after they have returned, even if the file is closed", async () => {
+    test("a write and an fsync on a thread call back once, after they have returned, even if the file is closed", async () => {
       const { disk, directory, settle } = make();
       const path = `${directory}/a`;
       const file = disk.open(path, "create");
       const told: string[] = [];
-      file.writeLater(bytesOf("later"), 0, (error) => {
+      disk.start({ op: "write", file, chunks: [bytesOf("later")], position: 0 }, (error) => {
         told.push(`written ${error}`);
-        file.fsyncLater((syncError) => told.push(`synced ${syncError}`));
+        disk.start({ op: "fsync", file }, (syncError) => told.push(`synced ${syncError}`));
         file.close();
       });
       expect(told).toEqual([]);
@@ -139,14 +141,37 @@ export function testDisk(name: string, make: () => DiskFixture): void {
       expect(textOf(disk, path)).toBe("later");
     });
 
-    test("fsyncDirectoryLater calls back once, after it has returned", async () => {
+    test("the fsync of a directory on a thread calls back once, after it has returned", async () => {
       const { disk, directory, settle } = make();
       write(disk, `${directory}/a`, "a");
       const told: unknown[] = [];
-      disk.fsyncDirectoryLater(directory, (error) => told.push(error));
+      disk.start({ op: "fsyncDirectory", path: directory }, (error) => told.push(error));
       expect(told).toEqual([]);
       await settle(() => told.length === 1);
       expect(told).toEqual([null]);
+    });
+
+    test("each call on a thread does what the blocking one does", async () => {
+      const { disk, directory, settle } = make();
+      const [below, path, to] = ["x", "x/a", "x/b"].map((name) => `${directory}/${name}`);
+      function* working(): DiskWork<unknown[]> {
+        yield { op: "makeDirectory", path: below };
+        const file = yield* calling({ op: "open", path, mode: "exclusive" });
+        // More chunks than one system call takes.
+        yield { op: "writeAndFsync", file, chunks: Array(1500).fill(bytesOf("ab")), position: 1 };
+        const size = yield { op: "sizeOf", path };
+        yield { op: "truncate", file, bytes: 4 };
+        yield { op: "close", file };
+        yield { op: "rename", path, to };
+        const seen = [size, yield { op: "list", path: below }, yield* readingText(to)];
+        yield { op: "remove", path: to };
+        yield { op: "removeDirectory", path: below };
+        return [...seen, yield { op: "exists", path: below }, (yield* trying({ op: "remove", path }))?.code];
+      }
+      let outcome: unknown;
+      runLater(disk, working(), (error, result) => outcome = error ?? result);
+      await settle(() => outcome !== undefined);
+      expect(outcome).toEqual([3001, ["b"], "\0aba", false, "ENOENT"]);
     });
 
     test("a file keeps its content under a new name while it is open", () => {

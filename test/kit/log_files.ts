@@ -1,5 +1,5 @@
 /** Logs and recoveries for the tests of storage: on a disk in memory, with a clock that stands still. */
-import { type Disk, type DiskError, diskErrorOf } from "../../src/base/disk.ts";
+import type { Disk, DiskError } from "../../src/base/disk.ts";
 import { type Logger, silentLogger } from "../../src/base/log.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import type { Zxid } from "../../src/protocol/zxid.ts";
@@ -17,6 +17,11 @@ import type { DataTree } from "../../src/tree/data_tree.ts";
 import { stillClock } from "./manual_clock.ts";
 import type { MemoryDisk } from "./memory_disk.ts";
 import { create, entryOf, makeTree, utf8 } from "./txns.ts";
+import { callNow, reportCall, wrapDisk } from "../../src/base/file_calls.ts";
+import { runLater, runNow } from "../../src/storage/disk_work.ts";
+import type { SnapshotSource } from "../../src/storage/snapshots/snapshot_bytes.ts";
+import type { SnapshotTarget } from "../../src/storage/snapshots/snapshot_file.ts";
+import { SnapshotWriter } from "../../src/storage/snapshots/snapshot_writer.ts";
 
 /** One directory for logs and snapshots, as without a dataLogDir. */
 export const dirs: DataDirs = { snapshots: "/data/version-2", logs: "/data/version-2" };
@@ -62,17 +67,20 @@ export class RecordedEffects implements LogEffects {
 /** When the fsyncs that a log starts end: at once, or when the test tells the disk. */
 export type FsyncEnd = "at once" | "later";
 
-/** @returns The same disk, on which `fsyncLater` and `fsyncDirectoryLater` have ended when they return. */
+/** @returns The same disk, on which every call has ended when `start` returns. */
 function withQuickFsyncs(disk: Disk): Disk {
-  const quick: Partial<Disk> = {
-    fsyncDirectoryLater: (path, done) => done(diskErrorOf(() => disk.fsyncDirectory(path))),
-    open(path, mode) {
-      const file = disk.open(path, mode);
-      file.fsyncLater = (done) => done(diskErrorOf(() => file.fsync()));
-      return file;
-    },
-  };
-  return new Proxy(disk, { get: (_, name: keyof Disk) => quick[name] ?? disk[name].bind(disk) });
+  return wrapDisk(disk, { start: (call, done) => reportCall(() => callNow(disk, call), done) });
+}
+
+/** Writes a whole snapshot, blocking. @returns Its zxid. */
+export function writeSnapshotNow(options: SnapshotSource & SnapshotTarget & { disk: Disk }): Zxid {
+  return runNow(options.disk, SnapshotWriter.writingAtOnce(options));
+}
+
+/** Closes a log, and lets the disk finish that. */
+export function closeLog(log: LogWriter, disk: MemoryDisk): void {
+  runLater(disk, log.closing(), () => {});
+  disk.settle();
 }
 
 /** A log in {@link dirs} that preallocates 64 KiB. By default its fsyncs end at once. */

@@ -1,12 +1,16 @@
 import {
+  type CallDone,
   type Disk,
   DiskError,
   type DiskErrorCode,
   diskErrorOf,
   type DiskFile,
+  type FileCall,
+  type FileHandle,
   type OpenMode,
 } from "../../src/base/disk.ts";
 import { type Random, randomBelow, seededRandom } from "../../src/base/random.ts";
+import { callNow, hasFsync, pathOf, reportCall, writeThenFsync } from "../../src/base/file_calls.ts";
 
 /** The next call of a {@link MemoryDisk}. */
 export interface DiskCall {
@@ -115,15 +119,17 @@ interface Later {
 /**
  * A disk for tests that guarantees no more than a real one. A crash may lose everything that was not synced,
  * separately for each file and directory. Calls fail when a test wants it, and the space is limited.
- * `fsyncLater` and `writeLater` end when the test says so.
+ * An fsync by `start` ends when the test says so: see {@link defers}.
  */
 export class MemoryDisk implements Disk {
   /**
    * Called before each call. If it returns an error code, the call fails. A failed write has written a part.
    */
   fault: ((call: DiskCall) => DiskErrorCode | null) | null = null;
-  /** Called with the work of each `fsyncLater` and `writeLater`. After a crash the work does nothing. */
-  onLater: ((run: () => void) => void) | null = null;
+  /** Called with the work of each deferred call. After a crash the work does nothing. */
+  onLater: ((run: () => void, call?: FileCall) => void) | null = null;
+  /** Which calls of {@link start} are deferred. The others have ended when it returns. */
+  defers: "fsyncs" | "all" = "fsyncs";
   /** Space in bytes. A file takes one block of 4096 bytes, and one more for each block with data. */
   capacityBytes = Infinity;
   /** Directories that cannot be changed. */
@@ -136,6 +142,7 @@ export class MemoryDisk implements Disk {
   readonly #random: Random;
   #root = new DirectoryNode();
   readonly #later: Later[] = [];
+  readonly #nodes = new WeakMap<FileHandle, () => FileNode>();
   #usedBytes = 0;
   #changeId = 0;
   /** Number of crashes. Files that were opened before one cannot be used any more. */
@@ -145,7 +152,7 @@ export class MemoryDisk implements Disk {
     this.#random = seededRandom(seed);
   }
 
-  /** Calls of `fsyncLater` and `writeLater` that are not done yet. */
+  /** Deferred calls that are not done yet. */
   get laterCount(): number {
     return this.#later.length;
   }
@@ -158,7 +165,7 @@ export class MemoryDisk implements Disk {
   /** Puts other work into the queue of those calls: the next step of a snapshot. */
   readonly giveWay = (run: () => void): void => this.#startLater({ run, onCrash() {} });
 
-  /** Carries out the pending call of `fsyncLater` or `writeLater` at `index` in the queue. */
+  /** Carries out the deferred call at `index` in the queue. */
   runLater(index = 0): void {
     const [later] = this.#later.splice(index, 1);
     if (later === undefined) throw new Error("no call is pending");
@@ -214,6 +221,7 @@ export class MemoryDisk implements Disk {
         else node.unsynced = [];
       }
     };
+    this.#later.length = 0;
     forget(this.#root);
     this.crash(seededRandom(0));
   }
@@ -223,9 +231,7 @@ export class MemoryDisk implements Disk {
    * some of the pending calls are carried out.
    */
   kill(random: Random): void {
-    for (const later of this.#later.splice(0)) {
-      if (chance(random, 2)) later.onCrash();
-    }
+    for (const later of this.#later.splice(0)) if (chance(random, 2)) later.onCrash();
     this.#boot++;
     this.openFiles = 0;
   }
@@ -379,22 +385,44 @@ export class MemoryDisk implements Disk {
     directory.unsynced = [];
   }
 
-  fsyncDirectoryLater(path: string, done: (error: DiskError | null) => void): void {
-    const code = this.#faultOf("fsyncDirectory", path);
-    const directory = this.#directoryAt(path, "fsync of");
-    const covered = new Set(directory.unsynced);
-    this.#startLater({
-      run: () => {
-        if (code !== null) return done(new DiskError(code, path, "fsync of"));
-        directory.unsynced = directory.unsynced.filter((step) => {
-          if (!covered.has(step)) return true;
-          step(directory.durable);
-          return false;
-        });
-        done(null);
-      },
-      onCrash: () => {},
-    });
+  start(call: FileCall, done: CallDone): void {
+    if (call.op === "writeAndFsync") return writeThenFsync(this, call, done);
+    if (this.defers === "fsyncs" && !hasFsync(call)) return reportCall(() => callNow(this, call), done);
+    const make = this.#deferred(call);
+    // Even a call that nobody will hear of may have taken effect. Only an fsync proves nothing then.
+    const onCrash = () => hasFsync(call) || chance(this.#random, 2) || diskErrorOf(make);
+    this.#startLater({ run: () => reportCall(make, done), onCrash }, call);
+  }
+
+  /** @returns What makes the call later. An fsync covers only the changes up to now. */
+  #deferred(call: FileCall): () => unknown {
+    const path = pathOf(call);
+    if (call.op === "fsync") {
+      const [node, code, upTo] = [
+        this.#nodes.get(call.file)!(),
+        this.#faultOf("fsync", path),
+        this.#changeId,
+      ];
+      return () => this.#fsync(path, node, code, upTo);
+    }
+    if (call.op === "fsyncDirectory") {
+      const code = this.#faultOf("fsyncDirectory", path);
+      const found = this.#find(path);
+      const covered = new Set(found instanceof DirectoryNode ? found.unsynced : []);
+      return () => {
+        if (code !== null) throw new DiskError(code, path, "fsync of");
+        const directory = this.#directoryAt(path, "fsync of");
+        for (const step of directory.unsynced) if (covered.has(step)) step(directory.durable);
+        directory.unsynced = directory.unsynced.filter((step) => !covered.has(step));
+      };
+    }
+    if (call.op !== "write") return () => callNow(this, call);
+    const sumOf = () => call.chunks.map((chunk) => Bun.hash(chunk)).join();
+    const before = sumOf();
+    return () => {
+      if (sumOf() !== before) throw new Error(`bytes for ${path} changed while they were being written`);
+      callNow(this, call);
+    };
   }
 
   #handle(path: string, node: FileNode): DiskFile {
@@ -403,8 +431,9 @@ export class MemoryDisk implements Disk {
     const use = () => {
       if (closed) throw new Error(`${path} is used after it was closed`);
       if (boot !== this.#boot) throw new Error(`${path} is used after a crash`);
+      return node;
     };
-    return {
+    const file: DiskFile = {
       path,
       size: () => {
         use();
@@ -432,29 +461,6 @@ export class MemoryDisk implements Disk {
         use();
         this.#fsync(path, node, this.#faultOf("fsync", path), this.#changeId);
       },
-      fsyncLater: (done) => {
-        use();
-        const error = this.#faultOf("fsync", path);
-        const upTo = this.#changeId;
-        this.#startLater({
-          run: () => done(diskErrorOf(() => this.#fsync(path, node, error, upTo))),
-          onCrash: () => {},
-        });
-      },
-      writeLater: (source, position, done) => {
-        use();
-        const error = this.#faultOf("write", path);
-        const before = source.slice();
-        this.#startLater({
-          run: () => {
-            if (before.some((byte, at) => byte !== source[at])) {
-              throw new Error(`bytes for ${path} changed while they were being written`);
-            }
-            done(diskErrorOf(() => this.#write(path, node, source, position, error)));
-          },
-          onCrash: () => this.#put(node, source, position),
-        });
-      },
       close: () => {
         if (!closed && boot === this.#boot) this.openFiles--;
         closed = true;
@@ -463,14 +469,16 @@ export class MemoryDisk implements Disk {
         this.close();
       },
     };
+    this.#nodes.set(file, use);
+    return file;
   }
 
-  #startLater(later: Later): void {
+  #startLater(later: Later, call?: FileCall): void {
     this.#later.push(later);
     this.onLater?.(() => {
       const index = this.#later.indexOf(later);
       if (index >= 0) this.runLater(index);
-    });
+    }, call);
   }
 
   #faultOf(operation: DiskCall["operation"], path: string): DiskErrorCode | null {

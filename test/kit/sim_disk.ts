@@ -1,9 +1,10 @@
 import { assert } from "../../src/base/assert.ts";
-import type { Disk, DiskError, DiskFile, OpenMode } from "../../src/base/disk.ts";
+import type { CallDone, Disk, DiskFile, FileCall, OpenMode } from "../../src/base/disk.ts";
 import type { MemoryDisk } from "./memory_disk.ts";
 import type { Chance } from "./chance.ts";
 import type { Scheduler } from "./scheduler.ts";
 import type { SimProcess } from "./sim_process.ts";
+import { callNow, hasFsync, pathOf, writeThenFsync } from "../../src/base/file_calls.ts";
 
 /** How long a simulated disk takes, in ms. */
 export interface DiskTimes {
@@ -18,6 +19,11 @@ export interface DiskTimes {
    * then.
    */
   slowed?: { readonly byMs: number; readonly untilMs: number };
+  /**
+   * Calls for paths that begin with `below` hang until the virtual time `untilMs`: all changes, as under
+   * `fsfreeze`, or all calls, as on a block device that hangs.
+   */
+  hung?: { readonly calls: "changes" | "all"; readonly untilMs: number; readonly below?: string };
 }
 
 /** What a {@link SimDisk} is made of. */
@@ -42,78 +48,73 @@ export class SimDisk implements Disk {
 
   constructor(parts: SimDiskParts) {
     this.#parts = parts;
-    parts.disk.onLater = (run) => parts.scheduler.at(parts.process.nowMs + this.#syncMs(), run);
+    parts.disk.defers = "all";
+    parts.disk.onLater = (run, call) => parts.scheduler.at(parts.process.nowMs + this.#msOf(call), run);
   }
 
-  list(directory: string): string[] {
-    return this.#enter().list(directory);
+  start(call: FileCall, done: CallDone): void {
+    const { process } = this.#parts;
+    if (call.op === "writeAndFsync") return writeThenFsync(this, call, done);
+    this.#enter().start(call, (error, result) => process.take("io", () => done(error, result)));
+  }
+
+  list(path: string): string[] {
+    return this.#block({ op: "list", path }) as string[];
   }
 
   exists(path: string): boolean {
-    return this.#enter().exists(path);
+    return this.#block({ op: "exists", path }) as boolean;
   }
 
   makeDirectory(path: string): void {
-    this.#enter().makeDirectory(path);
+    this.#block({ op: "makeDirectory", path });
   }
 
   open(path: string, mode: OpenMode): DiskFile {
-    const file = this.#enter().open(path, mode);
-    const enter = () => {
-      this.#enter();
-      return file;
-    };
-    const { process } = this.#parts;
+    const file = this.#block({ op: "open", path, mode }) as DiskFile;
     return {
       path,
-      size: () => enter().size(),
-      readAt: (target, position) => enter().readAt(target, position),
-      writeAt: (source, position) => enter().writeAt(source, position),
-      truncate: (bytes) => enter().truncate(bytes),
-      fsync: () => {
-        enter();
-        this.#block(path);
-        file.fsync();
-      },
-      fsyncLater: (done) => enter().fsyncLater((error) => process.take("io", () => done(error))),
-      writeLater: (source, position, done) =>
-        enter().writeLater(source, position, (error) => process.take("io", () => done(error))),
+      size: () => this.#block({ op: "size", file }) as number,
+      readAt: (target, position) => this.#block({ op: "read", file, target, position }) as number,
+      writeAt: (source, position) => this.#block({ op: "write", file, chunks: [source], position }),
+      truncate: (bytes) => this.#block({ op: "truncate", file, bytes }),
+      fsync: () => this.#block({ op: "fsync", file }),
       close: () => file.close(),
       [Symbol.dispose]: () => file.close(),
     };
   }
 
   sizeOf(path: string): number {
-    return this.#enter().sizeOf(path);
+    return this.#block({ op: "sizeOf", path }) as number;
   }
 
-  rename(from: string, to: string): void {
-    this.#enter().rename(from, to);
+  rename(path: string, to: string): void {
+    this.#block({ op: "rename", path, to });
   }
 
   remove(path: string): void {
-    this.#enter().remove(path);
+    this.#block({ op: "remove", path });
   }
 
   removeDirectory(path: string): void {
-    this.#enter().removeDirectory(path);
+    this.#block({ op: "removeDirectory", path });
   }
 
   fsyncDirectory(path: string): void {
-    this.#enter();
-    this.#block(path);
-    this.#parts.disk.fsyncDirectory(path);
+    this.#block({ op: "fsyncDirectory", path });
   }
 
-  fsyncDirectoryLater(path: string, done: (error: DiskError | null) => void): void {
-    this.#enter().fsyncDirectoryLater(path, (error) => this.#parts.process.take("io", () => done(error)));
-  }
-
-  /** An fsync that blocks would keep beats and four-letter words waiting, and nobody would time it. */
-  #block(path: string): void {
+  /** Makes a call on the event loop. Heartbeats and four-letter words wait for it, and nobody times it. */
+  #block(call: FileCall): unknown {
     const { process, isListening } = this.#parts;
-    assert(!isListening(), `no fsync blocks a server whose ports are open: ${path}`);
-    process.block(this.#syncMs());
+    const disk = this.#enter();
+    assert(
+      isRead(call) || !isListening(),
+      `no ${call.op} blocks a server whose ports are open: ${pathOf(call)}`,
+    );
+    const ms = hasFsync(call) ? this.#msOf(call) : this.#hangMs(call);
+    if (ms > 0) process.block(ms);
+    return callNow(disk, call);
   }
 
   #enter(): MemoryDisk {
@@ -122,6 +123,21 @@ export class SimDisk implements Disk {
     beforeCall();
     process.checkAlive();
     return disk;
+  }
+
+  /** Most calls are far quicker than an fsync, but any of them may take as long. */
+  #msOf(call: FileCall | undefined): number {
+    const { chance, times } = this.#parts;
+    if (call === undefined) return this.#syncMs();
+    if (hasFsync(call)) return this.#hangMs(call) + this.#syncMs();
+    const msMax = chance.happens(times.slowChance) ? 10 * times.syncMs : Math.min(0.05, times.syncMs);
+    return this.#hangMs(call) + chance.between(0, msMax);
+  }
+
+  #hangMs(call: FileCall): number {
+    const { times: { hung }, process } = this.#parts;
+    if (hung === undefined || (hung.calls === "changes" && isRead(call))) return 0;
+    return pathOf(call).startsWith(hung.below ?? "") ? Math.max(0, hung.untilMs - process.nowMs) : 0;
   }
 
   #syncMs(): number {
@@ -134,4 +150,10 @@ export class SimDisk implements Disk {
     const delayMs = Math.max(Math.min(byMs, untilMs - process.nowMs), 0);
     return delayMs + (chance.happens(times.slowChance) ? ms * chance.between(10, 100) : ms);
   }
+}
+
+function isRead(call: FileCall): boolean {
+  return call.op === "open"
+    ? call.mode === "read"
+    : ["list", "exists", "sizeOf", "size", "read"].includes(call.op);
 }

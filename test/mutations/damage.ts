@@ -79,14 +79,14 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a crash while a leader's data arrives leaves files that look whole",
     file: database,
-    from: "      if (!isDoubted) yield* writingDoubt(disk, dirs, this.#lastZxid);\n",
+    from: "      if (!isDoubted) yield* writingDoubt(dirs, this.#lastZxid);\n",
     to: "",
     noticedBy: [`${databaseTest}#with txns that follow the tree`],
   },
   {
     bug: "a healed server heals again at each start",
     file: database,
-    from: "    yield* removingDoubt(disk, dirs);\n",
+    from: "    yield* removingDoubt(dirs);\n",
     to: "",
     noticedBy: [databaseTest],
   },
@@ -122,8 +122,7 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a server that cut off txns for its leader misses them later",
     file: "src/storage/recovery/data_record.ts",
-    from:
-      '    yield* writingWhole(disk, joinPath(dirs.snapshots, "currentEpoch"), epochText(currentEpoch, 0));\n',
+    from: '    yield* writingEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);\n',
     to: "",
     noticedBy: [damagedTest, "zookeeper-5094"],
   },

@@ -2,13 +2,14 @@ import { statSync } from "node:fs";
 import { DiskError } from "../../../src/base/disk.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { joinPath } from "../../../src/storage/file_names.ts";
-import { removeOldFile } from "../../../src/storage/recovery/moved_files.ts";
-import { findPurgeable } from "../../../src/storage/snapshots/purge.ts";
+import { removingOldFile } from "../../../src/storage/recovery/moved_files.ts";
+import { findingPurgeable } from "../../../src/storage/snapshots/purge.ts";
 import { ExitCode, failure, wrongUsage } from "../../kit/errors.ts";
 import { writeOut } from "../../kit/output.ts";
 import { readTime } from "../../kit/text/times.ts";
 import { configPath } from "../installation.ts";
 import { configOf } from "../zk_server.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 export interface PurgeFlags {
   readonly keep: number;
@@ -48,10 +49,14 @@ export async function runPurge(
     return directory;
   });
   try {
-    for (const path of findPurgeable(nodeDisk, { logs, snapshots }, { keep, sinceMs, nowMs: Date.now() })) {
+    const paths = runNow(
+      nodeDisk,
+      findingPurgeable({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
+    );
+    for (const path of paths) {
       const time = times.format(statSync(path).mtimeMs).replaceAll("\u202f", " ");
       writeOut(`${dryRun ? "Would remove" : "Removing"} file: ${time}\t${path}\n`);
-      if (!dryRun) removeOldFile(nodeDisk, path);
+      if (!dryRun) runNow(nodeDisk, removingOldFile(path));
     }
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;

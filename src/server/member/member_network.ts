@@ -1,7 +1,7 @@
 import type { Network } from "../../base/network.ts";
 import type { EnsembleConfig } from "../../config/server_config.ts";
 import { PeerLogins } from "../../replication/peer_logins.ts";
-import type { ServerEnvironment } from "../environment.ts";
+import type { ServingEnvironment } from "../environment.ts";
 
 /** The network between the servers of an ensemble, with TLS and SASL logins if they are configured. */
 export class MemberNetwork {
@@ -12,7 +12,7 @@ export class MemberNetwork {
   readonly #hasTls: boolean;
 
   /** @throws {GssError} If Kerberos logins are configured, but their key cannot be read. */
-  constructor(world: ServerEnvironment, ensemble: EnsembleConfig, memberHosts: () => readonly string[]) {
+  constructor(world: ServingEnvironment, ensemble: EnsembleConfig, memberHosts: () => readonly string[]) {
     const network = this.withoutLogins = world.peerNetwork?.(memberHosts) ?? world.network;
     this.#hasTls = world.peerNetwork !== undefined;
     this.logins = ensemble.sasl && new PeerLogins({ ...world, network, log: world.logger }, {

@@ -18,8 +18,6 @@ const checkMs = 100;
  * files.
  */
 const repairMs = 3_600_000;
-/** Pause within a purge of many files, in ms. */
-const purgePauseMs = 10_000;
 
 interface ServerParts {
   readonly config: ServerConfig;
@@ -43,8 +41,10 @@ export function serverTasks({ config, clock, hub, tree, database }: ServerParts)
         if (hub.leads) reaper.tick(now, clock.wallMs());
       },
     },
+    { everyMs: checkMs, run: (nowMs) => database.survey.refresh(nowMs) },
     agingTask(hub.metrics),
   ];
+  database.survey.refresh(clock.monotonicMs());
   if (purge === undefined) return tasks;
   const { everyMs, run } = purgeTask(purge, { clock, hub, snapshots: database.snapshots });
   return [...tasks, { everyMs, run: (nowMs, lateMs) => database.isChanging || run(nowMs, lateMs) }];
@@ -59,13 +59,14 @@ export function purgeTask(
   },
 ): PeriodicTask {
   const startMs = clock.monotonicMs();
-  let dueMs = startMs + snapshots.planFirstPurge(purge);
+  let dueMs = Infinity;
+  snapshots.planFirstPurge(purge, (inMs) => dueMs = startMs + inMs);
   return {
     everyMs: checkMs,
     run(nowMs) {
       if (nowMs < dueMs || (hub.role === null && nowMs < startMs + repairMs)) return;
-      const hasMore = snapshots.purge(purge);
-      dueMs = nowMs + (hasMore ? purgePauseMs : purge.everyMs);
+      snapshots.purge(purge);
+      dueMs = nowMs + purge.everyMs;
     },
   };
 }

@@ -1,8 +1,8 @@
-import type { Disk, DiskFile } from "../../base/disk.ts";
+import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
-import { type DiskWork, namesIn } from "../disk_work.ts";
-import { listDated, logName } from "../file_names.ts";
+import { calling, type DiskWork, namesIn } from "../disk_work.ts";
+import { listingDated, logName } from "../file_names.ts";
 import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
 import { logEntryContentOffset, logEntryOverhead, logHeader } from "./txn_log_format.ts";
@@ -32,17 +32,17 @@ export function* truncatingLogs(
   afterZxid: Zxid,
   options: CutOptions = {},
 ): DiskWork<boolean> {
-  const { disk, dirs, logger } = files;
+  const { dirs, logger } = files;
   const { moved } = options;
-  const snapshots = listDated(disk, dirs.snapshots, "snapshot");
+  const snapshots = yield* listingDated(dirs.snapshots, "snapshot");
   if (!snapshots.some((snapshot) => snapshot.zxid <= afterZxid)) return false;
   const place = findCut(files, afterZxid, options);
   if (place?.isAfterTxn !== true && !snapshots.some((snapshot) => snapshot.zxid === afterZxid)) return false;
 
   for (const snapshot of snapshots) {
-    if (snapshot.zxid > afterZxid) yield* movingOrRemoving(disk, snapshot.path, moved);
+    if (snapshot.zxid > afterZxid) yield* movingOrRemoving(snapshot.path, moved);
   }
-  yield namesIn(disk, dirs.snapshots);
+  yield namesIn(dirs.snapshots);
   yield* cuttingAt(files, afterZxid, place, moved);
   logger.info("Txn log truncated, as the leader ordered", { lastZxid: `0x${zxidToHex(afterZxid)}` });
   return true;
@@ -89,24 +89,25 @@ function* cuttingAt(
 ): DiskWork {
   let cut = place;
   // The newest first, and each removal is made durable before the next. So a crash leaves no gap.
-  for (const log of listDated(disk, dirs.logs, "log").toReversed()) {
+  for (const log of (yield* listingDated(dirs.logs, "log")).toReversed()) {
     if (log.zxid <= afterZxid) break;
     if (log.path === cut?.path) cut = null;
-    yield* movingOrRemoving(disk, log.path, moved);
-    yield namesIn(disk, dirs.logs);
+    yield* movingOrRemoving(log.path, moved);
+    yield namesIn(dirs.logs);
   }
   if (cut === null) return;
-  using file = disk.open(cut.path, "write");
-  const end = endOfTxns(file, cut.bytes);
+  using file = yield* calling({ op: "open", path: cut.path, mode: "write" });
+  const end = endOfTxns(disk, cut);
   if (end > cut.bytes && moved !== undefined) {
     yield* moved.copyingPart(cut.path, cut.bytes, end, logHeader, logName(afterZxid + 1));
   }
-  file.truncate(cut.bytes);
-  yield file;
+  yield { op: "truncate", file, bytes: cut.bytes };
+  yield { op: "fsync", file };
 }
 
 /** @returns Where the last txn ends, whole or not; `from` if none follows. */
-function endOfTxns(file: DiskFile, from: number): number {
+function endOfTxns(disk: DiskReader, { path, bytes: from }: CutPlace): number {
+  using file = disk.open(path, "read");
   const size = file.size();
   const bytes = new Uint8Array(logEntryContentOffset);
   const view = new DataView(bytes.buffer);
@@ -117,7 +118,7 @@ function endOfTxns(file: DiskFile, from: number): number {
   return Math.min(at, size);
 }
 
-function* movingOrRemoving(disk: Disk, path: string, moved: MovedFiles | undefined): DiskWork {
-  if (moved === undefined) disk.remove(path);
+function* movingOrRemoving(path: string, moved: MovedFiles | undefined): DiskWork {
+  if (moved === undefined) yield { op: "remove", path };
   else yield* moved.moving(path);
 }

@@ -1,6 +1,6 @@
 import { copyWords, LastView, wordCopyMax } from "../../jute/byte_runs.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { adler32 } from "../adler32.ts";
+import { Adler32, adler32 } from "../adler32.ts";
 import {
   logEntryContentOffset,
   logEntryEnd,
@@ -8,20 +8,29 @@ import {
   tagBytes,
   writeTag,
 } from "./txn_log_format.ts";
+import { ChunkQueue } from "../chunk_queue.ts";
 
-const initialBytes = 64 * 1024;
-/** A buffer that is larger than this is replaced by a small one after use. */
-const keptBytesMax = 4 * 1024 * 1024;
+/** The bytes before and after a txn that does not fit into one chunk. */
+const frame = new Uint8Array(logEntryOverhead + tagBytes);
+const frameView = new DataView(frame.buffer);
+const sum = new Adler32();
+
+/** The txns of one write, in the format of the log. */
+export interface LogBatch {
+  readonly chunks: readonly Uint8Array[];
+  readonly bytes: number;
+  readonly txns: number;
+  readonly firstZxid: Zxid;
+  readonly lastZxid: Zxid;
+}
 
 /** Collects txns in the format of the log, so that one write stores them all. */
 export class LogEntryBuffer {
-  /** Number of bytes, and of txns, that wait to be written. */
-  length = 0;
+  /** Number of txns since the last {@link take}. */
   txns = 0;
-  firstZxid: Zxid = 0;
-  lastZxid: Zxid = -1;
-  #bytes = new Uint8Array(initialBytes);
-  #view = new DataView(this.#bytes.buffer);
+  #firstZxid: Zxid = 0;
+  #lastZxid: Zxid = -1;
+  readonly #queue = new ChunkQueue();
   readonly #source = new LastView();
   /** Entries from this one on get the tag of txn_log_format.ts. */
   readonly #firstTagged: number;
@@ -34,47 +43,65 @@ export class LogEntryBuffer {
     this.#firstTagged = tags === "all" ? 0 : tags === "none" ? Infinity : 1;
   }
 
-  /** The entries, until the next {@link append}. */
-  get bytes(): Uint8Array {
-    return this.#bytes.subarray(0, this.length);
+  /** Bytes in memory, including a batch that is not released yet. */
+  get length(): number {
+    return this.#queue.length + this.#queue.takenBytes;
   }
 
   /** Adds the txn `bytes[start, end)`, by copy, with its checksum. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
+    const queue = this.#queue;
     const txnBytes = end - start;
-    const isTagged = this.txns >= this.#firstTagged;
-    const length = isTagged ? txnBytes + tagBytes : txnBytes;
-    if (this.txns === 0) this.firstZxid = zxid;
-    this.lastZxid = zxid;
-    const at = this.length;
-    this.#reserve(at + length + logEntryOverhead);
-    const target = this.#bytes;
+    const tagLength = this.txns >= this.#firstTagged ? tagBytes : 0;
+    const length = txnBytes + tagLength;
+    const distance = this.#firstTagged === 0 ? -1 : queue.length;
+    if (this.txns++ === 0) this.#firstZxid = zxid;
+    this.#lastZxid = zxid;
+    const at = queue.reserve(length + logEntryOverhead);
+    if (at < 0) return this.#appendInPieces(bytes.subarray(start, end), tagLength, distance);
+    const { bytes: target, dataView: view } = queue.last;
     const content = at + logEntryContentOffset;
-    if (txnBytes <= wordCopyMax) copyWords(this.#source.of(bytes), start, txnBytes, this.#view, content);
+    if (txnBytes <= wordCopyMax) copyWords(this.#source.of(bytes), start, txnBytes, view, content);
     else target.set(bytes.subarray(start, end), content);
-    if (isTagged) writeTag(this.#view, content + txnBytes, this.#firstTagged === 0 ? -1 : at);
-    this.#view.setUint32(at, 0);
-    this.#view.setUint32(at + 4, adler32(target, content, content + length));
-    this.#view.setInt32(at + 8, length);
+    if (tagLength > 0) writeTag(view, content + txnBytes, distance);
+    writeEntryHeader(view, at, adler32(target, content, content + length), length);
     target[content + length] = logEntryEnd;
-    this.length = content + length + 1;
-    this.txns++;
   }
 
-  clear(): void {
-    this.length = 0;
+  #appendInPieces(txn: Uint8Array, tagLength: number, distance: number): void {
+    const tagEnd = logEntryContentOffset + tagLength;
+    if (tagLength > 0) writeTag(frameView, logEntryContentOffset, distance);
+    frame[tagEnd] = logEntryEnd;
+    sum.reset();
+    sum.update(txn, 0, txn.length);
+    sum.update(frame, logEntryContentOffset, tagEnd);
+    writeEntryHeader(frameView, 0, sum.value, txn.length + tagLength);
+    this.#queue.push(frame, 0, logEntryContentOffset);
+    this.#queue.push(txn);
+    this.#queue.push(frame, logEntryContentOffset, tagEnd + 1);
+  }
+
+  /** Empties the buffer. @returns Its txns, valid until {@link release}. */
+  take(): LogBatch {
+    const { txns } = this;
+    const bytes = this.#queue.length;
     this.txns = 0;
-    if (this.#bytes.length > keptBytesMax) this.#resize(initialBytes);
+    return { chunks: this.#queue.take(), bytes, txns, firstZxid: this.#firstZxid, lastZxid: this.#lastZxid };
   }
 
-  #reserve(bytes: number): void {
-    if (bytes > this.#bytes.length) this.#resize(Math.max(bytes, this.#bytes.length * 2));
+  release(): void {
+    this.#queue.release();
   }
 
-  #resize(bytes: number): void {
-    const resized = new Uint8Array(bytes);
-    resized.set(this.bytes);
-    this.#bytes = resized;
-    this.#view = new DataView(resized.buffer);
+  /** Drops the txns that were not taken. */
+  clear(): void {
+    this.txns = 0;
+    this.#queue.clear();
   }
+}
+
+function writeEntryHeader(view: DataView, at: number, checksum: number, length: number): void {
+  view.setUint32(at, 0);
+  view.setUint32(at + 4, checksum);
+  view.setInt32(at + 8, length);
 }

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from "../../base/disk.ts";
+import type { DiskReader, ReadableFile } from "../../base/disk.ts";
 import { limits } from "../../base/limits.ts";
 import type { Logger } from "../../base/log.ts";
 import { txnHeaderBytes } from "../../protocol/txn.ts";
@@ -27,7 +27,7 @@ export const logRemedy = "the txns from there on cannot be trusted";
 
 /** What a {@link LogFileReader} needs. */
 export interface LogFileReaderOptions {
-  readonly disk: Disk;
+  readonly disk: DiskReader;
   readonly logger: Logger;
   /**
    * Largest expected entry in bytes (`jute.maxbuffer` and its extra size). A longer one is read only if its
@@ -83,7 +83,7 @@ export class LogFileReader {
   readonly #entryBytesMax: number;
   readonly #readsBadChecksums: boolean;
   readonly #window = new FileWindow();
-  #file: DiskFile | null = null;
+  #file: ReadableFile | null = null;
   #isLast = false;
 
   constructor(options: LogFileReaderOptions) {

@@ -1,4 +1,4 @@
-import { type Disk, unlessDiskError } from "../../base/disk.ts";
+import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
 import { counterOf, epochOf, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { MissingTxnsError } from "../errors.ts";
 import { type DatedFile, listDated } from "../file_names.ts";
@@ -110,7 +110,7 @@ export function lacksTxns(before: Zxid, { zxid, zxidBefore }: LogFileReader): bo
  *   before.
  * @throws {DiskError}
  */
-export function logsFrom(disk: Disk, directory: string, zxid: Zxid): DatedFile[] {
+export function logsFrom(disk: DiskReader, directory: string, zxid: Zxid): DatedFile[] {
   const files = listDated(disk, directory, "log");
   return files.slice(Math.max(0, files.findLastIndex((file) => file.zxid < zxid)));
 }
@@ -119,7 +119,7 @@ export function logsFrom(disk: Disk, directory: string, zxid: Zxid): DatedFile[]
  * @returns Bytes of the logs with txns from `zxid` on, to compare them with a snapshot.
  * @throws {DiskError}
  */
-export function logBytesFrom(disk: Disk, directory: string, zxid: Zxid): number {
+export function logBytesFrom(disk: DiskReader, directory: string, zxid: Zxid): number {
   // One may be purged meanwhile.
   const sizeOf = ({ path }: DatedFile) => unlessDiskError(() => disk.sizeOf(path), "ENOENT") ?? 0;
   return logsFrom(disk, directory, zxid).reduce((bytes, log) => bytes + sizeOf(log), 0);

@@ -1,4 +1,4 @@
-import type { DiskFile } from "../../base/disk.ts";
+import type { ReadableFile } from "../../base/disk.ts";
 import { int32At } from "../../jute/int_at.ts";
 import { txnHeaderBytes, txnZxidOf } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -27,7 +27,7 @@ export interface EntriesBehind {
  * @param from Where the search begins. That may be within the bad entry, as its length can be wrong.
  */
 export function searchEntries(
-  file: DiskFile,
+  file: ReadableFile,
   bad: number,
   from: number,
   entryBytesMax: number,

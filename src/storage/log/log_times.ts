@@ -1,9 +1,14 @@
-import type { Disk } from "../../base/disk.ts";
-import { silentLogger } from "../../base/log.ts";
-import { txnTimeOf } from "../../protocol/txn.ts";
-import { CorruptLogError } from "../errors.ts";
+import type { DiskReader } from "../../base/disk.ts";
+import { txnHeaderBytes, txnTimeOf } from "../../protocol/txn.ts";
 import type { DatedFile } from "../file_names.ts";
-import { LogFileReader } from "./log_file_reader.ts";
+import { int32At } from "../../jute/int_at.ts";
+import { adler32 } from "../adler32.ts";
+import { readNow, type ReadWork } from "../disk_work.ts";
+import { readingBytes } from "../small_files.ts";
+import { logEntryContentOffset, logHeaderBytes } from "./txn_log_format.ts";
+
+/** A greater length is taken for damage. */
+const firstTxnBytesMax = 64 * 1024 * 1024;
 
 /**
  * Finds the log with the txns of a time, by binary search over the first txns of the files.
@@ -14,25 +19,27 @@ import { LogFileReader } from "./log_file_reader.ts";
  * @returns Index of the last log that begins at that time or before; -1 if all begin later.
  * @throws {DiskError}
  */
-export function logAt(disk: Disk, logs: readonly DatedFile[], timeMs: number): number {
-  using reader = new LogFileReader({ disk, logger: silentLogger });
+export function logAt(disk: DiskReader, logs: readonly DatedFile[], timeMs: number): number {
+  return readNow(disk, findingLogAt(logs, timeMs));
+}
+
+/** {@link logAt} as work. */
+export function* findingLogAt(logs: readonly DatedFile[], timeMs: number): ReadWork<number> {
   let low = -1;
   let high = logs.length;
   while (high - low > 1) {
     const middle = (low + high) >> 1;
-    if (beginsBy(reader, logs[middle].path, timeMs)) low = middle;
+    if ((yield* readingFirstTime(logs[middle].path)) <= timeMs) low = middle;
     else high = middle;
   }
   return low;
 }
 
-/** @returns True if the first txn of a log is not later than `timeMs`. False for an empty or damaged log. */
-function beginsBy(reader: LogFileReader, path: string, timeMs: number): boolean {
-  try {
-    reader.open(path, true);
-    return reader.next() && txnTimeOf(reader.bytes, reader.start) <= timeMs;
-  } catch (error) {
-    if (error instanceof CorruptLogError) return false;
-    throw error;
-  }
+/** @returns The time of a log's first txn; Infinity for an empty or damaged log. */
+function* readingFirstTime(path: string): ReadWork<number> {
+  const header = yield* readingBytes(path, logEntryContentOffset, logHeaderBytes);
+  const length = int32At(header, 8);
+  if (length < txnHeaderBytes || length > firstTxnBytesMax) return Infinity;
+  const txn = yield* readingBytes(path, length, logHeaderBytes + logEntryContentOffset);
+  return adler32(txn, 0, txn.length) === int32At(header, 4) >>> 0 ? txnTimeOf(txn, 0) : Infinity;
 }

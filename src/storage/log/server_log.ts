@@ -2,7 +2,7 @@ import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import { assert } from "../../base/assert.ts";
 import type { Clock } from "../../base/clock.ts";
 import { Deque } from "../../base/deque.ts";
-import { DiskError, diskErrorOf } from "../../base/disk.ts";
+import type { DiskError } from "../../base/disk.ts";
 import type { Random } from "../../base/random.ts";
 import type { Trace } from "../../base/trace.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
@@ -10,8 +10,7 @@ import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
 import { type CutOptions, cuttingLogs } from "./cut_logs.ts";
 import type { DataFiles } from "../data_dirs.ts";
-import { type DiskWork, runNow } from "../disk_work.ts";
-import { CorruptLogError } from "../errors.ts";
+import { DiskQueue, type DiskWork } from "../disk_work.ts";
 import { FsyncPacer } from "./fsync_pacer.ts";
 import { type LogEffects, LogWriter } from "./log_writer.ts";
 import { RecentFsyncs } from "./recent_fsyncs.ts";
@@ -34,7 +33,7 @@ export interface ServerLogUser extends Pick<LogEffects, "onDurable" | "onRefused
  * it.
  */
 export interface LogStep {
-  /** Begins the work, and does not block. @throws {DiskError} */
+  /** Begins the work, and does not block. */
   run?(done: (error: DiskError | null) => void): void;
   /**
    * Called later, unless the log is closed or fails first.
@@ -62,21 +61,24 @@ export class ServerLog implements LogEffects {
   readonly recentFsyncs = new RecentFsyncs();
   readonly #parts: ServerLogParts;
   readonly #user: ServerLogUser;
-  #writer: LogWriter;
-  #pacer: FsyncPacer;
+  readonly #writer: LogWriter;
+  readonly #pacer: FsyncPacer;
   /** A step that has not ended, and all that waits behind it. */
   #queue = new Deque<LogStep | LoggedEntry>();
   #queuedBytes = 0;
   #isStepRunning = false;
   #failure: DiskError | null = null;
+  /** For the work after a fatal error. */
+  readonly #cleanUp: DiskQueue;
   /** Why the log refused the latest txns; null if it took them. */
   #refusedBy: DiskError | null = null;
 
   constructor(parts: ServerLogParts, user: ServerLogUser) {
     this.#parts = parts;
     this.#user = user;
+    this.#cleanUp = new DiskQueue(parts.disk);
     this.#writer = this.#openWriter();
-    this.#pacer = this.#openPacer();
+    this.#pacer = new FsyncPacer(this.#writer, parts.metrics, parts.clock, parts.config.groupCommit);
   }
 
   /** True while an appended txn is neither durable nor refused, or a step has not ended. */
@@ -155,8 +157,7 @@ export class ServerLog implements LogEffects {
     };
     if (step.run === undefined) return done(null);
     this.#isStepRunning = true;
-    const error = diskErrorOf(() => step.run!(done));
-    if (error !== null) done(error);
+    step.run(done);
   }
 
   /** Gives up all that is queued. @param firstZxid The first txn that the writer has refused, if any. */
@@ -169,10 +170,7 @@ export class ServerLog implements LogEffects {
     this.#queuedBytes = 0;
     if (firstZxid < Infinity) {
       this.#parts.trace?.({ kind: "refuse", zxid: firstZxid });
-      this.lastZxid = Math.max(
-        this.durableZxid,
-        counterOf(firstZxid) > 1 ? firstZxid - 1 : this.#writer.lastWritten,
-      );
+      this.lastZxid = this.durableZxid;
       this.#refusedBy = error;
       this.#user.onRefused(firstZxid, error);
     }
@@ -202,19 +200,18 @@ export class ServerLog implements LogEffects {
   }
 
   /** Fsyncs what was appended, and closes the files. What waits for a step is dropped. */
-  close(): void {
+  *closing(): DiskWork {
     this.#queue = new Deque();
     this.#queuedBytes = 0;
     this.#isStepRunning = false;
-    this.#writer.close();
+    yield* this.#writer.closing();
+    yield* this.#cleanUp.draining();
   }
 
   /** Closes the files, so that other code may change them. The next txn begins a new one. */
   releaseFiles(): void {
     assert(!this.#hasWaitingTxns, "all txns are durable before the log is changed");
-    this.#writer.close();
-    this.#writer = this.#openWriter();
-    this.#pacer = this.#openPacer();
+    this.#writer.roll();
   }
 
   onDurable(lastZxid: Zxid): void {
@@ -236,31 +233,20 @@ export class ServerLog implements LogEffects {
     this.#user.onSnapshotWanted();
   }
 
-  onFatal(error: DiskError): void {
-    this.#failure = error;
-    // That closes the ports, as the cut blocks.
-    this.#user.onFatal(error);
-    this.#cutUncertain();
-  }
-
   /**
-   * Removes txns that a failed fsync may have left only in the system's memory. The next start could read
-   * them, and a successful fsync would not write them any more.
+   * Before the server stops, removes txns that a failed fsync may have left only in the system's memory. The
+   * next start could read them, and a successful fsync would not write them any more.
    */
-  #cutUncertain(): void {
-    try {
-      runNow(this.cutting(this.durableZxid));
-    } catch (error) {
-      if (!(error instanceof DiskError) && !(error instanceof CorruptLogError)) throw error;
-      this.#parts.logger.error("Txns that the failed disk may have lost could not be cut off the txn log", {
-        error: error.message,
-      });
-    }
-  }
-
-  #openPacer(): FsyncPacer {
-    const { metrics, clock, config } = this.#parts;
-    return new FsyncPacer(this.#writer, metrics, clock, config.groupCommit);
+  onFatal(failure: DiskError): void {
+    this.#failure = failure;
+    this.#cleanUp.add(this.cutting(this.durableZxid), (error) => {
+      if (error !== null) {
+        this.#parts.logger.error("Txns that the failed disk may have lost could not be cut off the txn log", {
+          error: error.message,
+        });
+      }
+      this.#user.onFatal(failure);
+    });
   }
 
   #openWriter(): LogWriter {

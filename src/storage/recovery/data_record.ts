@@ -1,25 +1,31 @@
 import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
-import { type DiskError, diskErrorOf } from "../../base/disk.ts";
+import type { DiskError } from "../../base/disk.ts";
 import { upTo, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
-import { type DiskQueue, type DiskWork, runNow } from "../disk_work.ts";
-import { joinPath } from "../file_names.ts";
-import { writingWhole } from "../small_files.ts";
+import { DiskQueue, type DiskWork, namesIn, runLater, trying } from "../disk_work.ts";
+import { joinPath, partialName } from "../file_names.ts";
+import { creating } from "../small_files.ts";
 import { StagedFile } from "../staged_file.ts";
-import { type EpochName, type Epochs, epochText, raiseEpochs, readEpoch, writeEpoch } from "./epoch_files.ts";
+import {
+  type EpochName,
+  type Epochs,
+  epochText,
+  raisingEpochs,
+  readingEpoch,
+  writingEpoch,
+} from "./epoch_files.ts";
 import {
   noHistory,
-  overwriteHistory,
+  overwritingHistory,
   type StoredHistory,
-  writeHistoryCopyLater,
   writingHistory,
   writingHistoryCopy,
 } from "./history_file.ts";
-import { readHeardOf, removeHeardOf, writingHeardOf } from "./heard_of.ts";
+import { readHeardOf, removingHeardOf, writingHeardOf } from "./heard_of.ts";
 import type { SmallFiles } from "./inspect.ts";
-import { removeLeftovers } from "./prepare.ts";
+import { removingLeftovers } from "./prepare.ts";
 import type { LogStep, ServerLogParts } from "../log/server_log.ts";
 import type { HistoryVerdict, Verdict } from "./verdict.ts";
 
@@ -47,13 +53,15 @@ export class DataRecord {
   heardOf: Zxid = 0;
   readonly #parts: ServerLogParts;
   readonly #committedZxid: () => Zxid;
-  readonly #epochFiles: Record<EpochName, StagedFile>;
+  readonly #epochFiles: Record<EpochName, StagedFile<string>>;
+  /** For the files of the history, and `.zoon.heard`. */
+  readonly #queue: DiskQueue;
   /** What `.zoon.epochs` has. */
   #written: StoredHistory = noHistory;
   /** The entries that its copy has; null if it has to be written. */
   #copied: History | null = noHistory.history;
-  /** What is being written to the copy in the background. */
-  #copying: StoredHistory | null = null;
+  /** What {@link repairing} has to do. */
+  #repair: "nothing" | "leftovers" | "history" = "nothing";
   /** `currentEpoch` says that this server has all txns up to this one. */
   #loggedZxid: Zxid = 0;
   /** Txns are being removed, as a leader lacks them. */
@@ -70,15 +78,13 @@ export class DataRecord {
   constructor(parts: ServerLogParts, committedZxid: () => Zxid) {
     this.#parts = parts;
     this.#committedZxid = committedZxid;
-    const fileOf = (name: EpochName) => new StagedFile(parts.disk, parts.dirs.snapshots, name);
+    this.#queue = new DiskQueue(parts.disk);
+    const fileOf = (name: EpochName) =>
+      new StagedFile<string>(parts.disk, joinPath(parts.dirs.snapshots, partialName(name)), creating);
     this.#epochFiles = { acceptedEpoch: fileOf("acceptedEpoch"), currentEpoch: fileOf("currentEpoch") };
   }
 
-  /**
-   * Begins with what the files have. Unless the data is damaged, it mends those of the history.
-   *
-   * @throws {DiskError}
-   */
+  /** Begins with what the files have. {@link repairing} must follow. */
   open(verdict: Verdict, { stored, problem, isLost, isCopied }: HistoryVerdict, small: SmallFiles): void {
     const { disk, dirs, logger } = this.#parts;
     const { state, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
@@ -87,8 +93,8 @@ export class DataRecord {
     this.stored = this.#written = stored;
     this.#copied = isCopied ? stored.history : null;
     this.#loggedZxid = small.current.loggedZxid;
-    if (!small.hasFiles) removeLeftovers(disk, dirs);
-    if (state === "empty") this.heardOf = readHeardOf(disk, dirs);
+    if (!small.hasFiles) this.#repair = "leftovers";
+    else if (state === "empty") this.heardOf = readHeardOf(disk, dirs);
     if (isLost) {
       logger.warn(
         "This server has lost the history of its data, so servers in an earlier epoch will not take that data",
@@ -96,24 +102,29 @@ export class DataRecord {
       );
     } else if (problem !== null) logger.warn("A file of the history is written anew", { reason: problem });
     // Without a copy, the next start could not tell Apache's data from data that has lost its history.
-    if (state !== "whole" || (isCopied && problem === null)) return;
-    this.#warnIfFails(
-      "The history of the data could not be written",
-      () => runNow(this.#writingDurably(stored)),
-    );
+    if (state === "whole" && (!isCopied || problem !== null)) this.#repair = "history";
+  }
+
+  /**
+   * Rewrites or removes the files that {@link open} could not use, unless the data is damaged.
+   * @throws {DiskError}
+   */
+  *repairing(): DiskWork {
+    const repair = this.#repair;
+    this.#repair = "nothing";
+    if (repair === "leftovers") yield* removingLeftovers(this.#parts.dirs);
+    if (repair !== "history") return;
+    const error = yield* trying(this.#rewriting(this.#writingDurably(this.#written)));
+    this.#warnOf(error, "The history of the data could not be written");
   }
 
   /** A client or a member has told this empty server of a txn. */
-  hearOf(zxid: Zxid, queue: DiskQueue): void {
-    const { disk, dirs, logger } = this.#parts;
+  hearOf(zxid: Zxid): void {
     this.heardOf = zxid;
-    queue.add(writingHeardOf(disk, dirs, zxid), (error) => {
-      if (error !== null) {
-        logger.warn("That the ensemble has data could not be noted", { error: error.message });
-      }
-      // This server has got the data meanwhile.
-      if (this.heardOf === 0) removeHeardOf(disk, dirs);
-    });
+    this.#queue.add(
+      writingHeardOf(this.#parts.dirs, zxid),
+      (error) => this.#warnOf(error, "That the ensemble has data could not be noted"),
+    );
   }
 
   /** The epochs as they are once all steps of {@link planEpoch} have succeeded. */
@@ -128,8 +139,13 @@ export class DataRecord {
    * @param loggedZxid The newest txn that the log will have by then.
    */
   expectEpoch(epoch: number, loggedZxid: Zxid): void {
-    if (epoch > this.epochs.acceptedEpoch) this.#epochFiles.acceptedEpoch.stage(epochText(epoch, 0));
+    if (epoch > this.plannedEpochs.acceptedEpoch) this.#epochFiles.acceptedEpoch.stage(epochText(epoch, 0));
     this.#epochFiles.currentEpoch.stage(epochText(epoch, loggedZxid));
+  }
+
+  /** Waits for the files of {@link expectEpoch}. */
+  *awaitingExpectedEpoch(): DiskWork {
+    for (const file of Object.values(this.#epochFiles)) yield* file.draining();
   }
 
   /**
@@ -143,7 +159,8 @@ export class DataRecord {
     return {
       run: (done) => {
         this.#assertOrder(name, epoch);
-        this.#epochFiles[name].replace(epochText(epoch, logged = loggedZxid()), done);
+        const work = this.#replacingEpoch(name, epochText(epoch, logged = loggedZxid()));
+        runLater(this.#parts.disk, work, (error) => done(error as DiskError | null));
       },
       onEnd: (error) => {
         this.#planned.shift();
@@ -153,8 +170,10 @@ export class DataRecord {
     };
   }
 
-  #dropStagedEpochs(): void {
-    for (const file of Object.values(this.#epochFiles)) file.drop();
+  *#replacingEpoch(name: EpochName, text: string): DiskWork {
+    const directory = this.#parts.dirs.snapshots;
+    yield* this.#epochFiles[name].renaming(joinPath(directory, name), text);
+    yield namesIn(directory);
   }
 
   #assertOrder(name: EpochName, epoch: number): void {
@@ -182,26 +201,35 @@ export class DataRecord {
    * @throws {DiskError}
    */
   *forgettingTxnsAfter(zxid: Zxid, history?: History): DiskWork {
-    const { disk, dirs } = this.#parts;
-    this.#isTruncating = this.#isRewriting = true;
-    try {
-      if (history !== undefined || this.stored.committed > zxid) {
-        yield* this.#writingDurably({ ...noHistory, history: history ?? this.stored.history });
-      } else if (this.#copied === null) {
-        // After a crash, a leader's snapshot without any file of the history would look like a lost history.
-        this.#copying = null;
-        yield* writingHistoryCopy(disk, dirs.snapshots, this.#forDisk);
-        this.#copied = this.stored.history;
-      }
-    } finally {
-      this.#isRewriting = false;
-    }
+    this.#isTruncating = true;
+    yield* this.#rewriting(this.#forgettingInHistory(zxid, history));
     // An epoch of another history says nothing about the new data.
     const currentEpoch = Math.min(this.epochs.currentEpoch, history?.length ? epochOf(zxid) : Infinity);
     if (this.#loggedZxid <= zxid && currentEpoch === this.epochs.currentEpoch) return;
-    yield* writingWhole(disk, joinPath(dirs.snapshots, "currentEpoch"), epochText(currentEpoch, 0));
+    yield* writingEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);
     this.#loggedZxid = 0;
     this.epochs = { ...this.epochs, currentEpoch };
+  }
+
+  *#forgettingInHistory(zxid: Zxid, history?: History): DiskWork {
+    if (history !== undefined || this.stored.committed > zxid) {
+      yield* this.#writingDurably({ ...noHistory, history: history ?? this.stored.history });
+      this.stored = this.#written;
+    } else if (this.#copied === null) {
+      // After a crash, a leader's snapshot without any file of the history would look like a lost history.
+      yield* this.#copying();
+    }
+  }
+
+  /** Does work on the files of the history, while nothing else writes them. */
+  *#rewriting(work: DiskWork): DiskWork {
+    this.#isRewriting = true;
+    try {
+      yield* this.#queue.draining();
+      yield* work;
+    } finally {
+      this.#isRewriting = false;
+    }
   }
 
   /**
@@ -209,29 +237,28 @@ export class DataRecord {
    * start notices if the end of the log is missing. A standalone server needs the epochs only if it joins an
    * ensemble later.
    */
-  noteEnd(lastZxid: Zxid): void {
+  *notingEnd(lastZxid: Zxid): DiskWork {
     if (lastZxid <= this.#loggedZxid || this.#isTruncating || !this.isAcceptedKnown) return;
-    const { disk, dirs } = this.#parts;
-    this.#warnIfFails("The end of the txn log could not be noted", () => {
-      const currentEpoch = Math.max(this.epochs.currentEpoch, epochOf(lastZxid));
-      raiseEpochs(disk, dirs.snapshots, {
-        currentEpoch,
-        acceptedEpoch: Math.max(this.epochs.acceptedEpoch, currentEpoch),
-      });
-      const { epoch } = readEpoch(disk, dirs.snapshots, "currentEpoch");
-      writeEpoch(disk, dirs.snapshots, "currentEpoch", epoch ?? currentEpoch, lastZxid);
-      this.#loggedZxid = lastZxid;
-    });
+    this.#warnOf(yield* trying(this.#writingEnd(lastZxid)), "The end of the txn log could not be noted");
   }
 
-  #warnIfFails(message: string, write: () => void): void {
-    const error = diskErrorOf(write);
+  *#writingEnd(lastZxid: Zxid): DiskWork {
+    const directory = this.#parts.dirs.snapshots;
+    const currentEpoch = Math.max(this.epochs.currentEpoch, epochOf(lastZxid));
+    const acceptedEpoch = Math.max(this.epochs.acceptedEpoch, currentEpoch);
+    yield* raisingEpochs(directory, { currentEpoch, acceptedEpoch });
+    const { epoch } = yield* readingEpoch(directory, "currentEpoch");
+    yield* writingEpoch(directory, "currentEpoch", epoch ?? currentEpoch, lastZxid);
+    this.#loggedZxid = lastZxid;
+  }
+
+  #warnOf(error: Error | null, message: string): void {
     if (error !== null) this.#parts.logger.warn(message, { error: error.message });
   }
 
   #forgetHeardOf(): void {
     this.heardOf = 0;
-    removeHeardOf(this.#parts.disk, this.#parts.dirs);
+    this.#queue.add(removingHeardOf(this.#parts.dirs));
   }
 
   /**
@@ -265,7 +292,9 @@ export class DataRecord {
 
   /** Clients are served from now on. The first of them does not wait for the file. */
   onServing(): void {
-    if (this.#planned.length === 0) this.#dropStagedEpochs();
+    if (this.#planned.length === 0) {
+      for (const file of Object.values(this.#epochFiles)) file.stage(null);
+    }
     this.#isPaused = true;
     this.#writeLater();
   }
@@ -273,7 +302,9 @@ export class DataRecord {
   /** Notes what is committed, now or soon, and without an fsync. Call it after each fsync of the log. */
   onProgress(): void {
     if (this.#isPaused) return;
-    this.#isPaused = this.#write(false);
+    this.noteCommitted();
+    this.#isPaused = this.stored !== this.#written;
+    if (this.#isPaused && !this.#mustWait) this.#queue.add(this.#updating());
     // The commit of this txn may come later.
     this.#writeLater();
   }
@@ -284,8 +315,13 @@ export class DataRecord {
       this.#isPaused = false;
       this.noteCommitted();
       if (this.stored !== this.#written && !this.#hasFailed) this.onProgress();
-      this.#copyLater();
     });
+  }
+
+  /** Brings both files of the history up to date. If that fails, the next txn tries again. */
+  *#updating(): DiskWork {
+    yield* this.#overwriting(false);
+    if (this.#copied !== this.#written.history) yield* this.#copying(this.#written);
   }
 
   /** Learns what is committed now. */
@@ -298,68 +334,50 @@ export class DataRecord {
     if (zxid > this.stored.committed) this.stored = { ...this.stored, committed: zxid };
   }
 
-  /** Writes nothing more. */
-  abandon(): void {
+  /** Writes nothing more, and waits for the calls in flight. */
+  *abandoning(): DiskWork {
     this.#timer?.cancel();
     this.#timer = null;
-    this.#copying = null;
-    this.#dropStagedEpochs();
+    for (const file of Object.values(this.#epochFiles)) yield* file.closing();
+    yield* this.#queue.draining();
   }
 
-  /** The server stops. */
-  close(): void {
-    this.abandon();
+  /** The server stops. Call it after {@link abandoning}. */
+  *notingStop(): DiskWork {
     const isAhead = this.#planned.splice(0).length > 0;
     if (isAhead || (this.stored.isStopped && this.stored === this.#written)) return;
-    this.#write(this.stored.committed <= this.#loggedZxid);
-    diskErrorOf(() =>
-      runNow(writingHistoryCopy(this.#parts.disk, this.#parts.dirs.snapshots, this.#forDisk))
-    );
+    yield* this.#overwriting(this.stored.committed <= this.#loggedZxid);
+    yield* trying(this.#copying());
   }
 
   /** @throws {DiskError} */
   *#writingDurably(stored: StoredHistory): DiskWork {
-    this.#copying = this.#copied = null;
-    yield* writingHistory(this.#parts.disk, this.#parts.dirs.snapshots, stored);
-    this.stored = this.#written = stored;
+    this.#copied = null;
+    yield* writingHistory(this.#parts.dirs.snapshots, stored);
+    this.#written = stored;
     this.#copied = stored.history;
   }
 
-  /** Writes new entries to the copy. If that fails, the next txn tries again. */
-  #copyLater(): void {
-    if (this.#copying !== null || this.#copied === this.stored.history || this.#mustWait) return;
-    const stored = this.#copying = this.#forDisk;
-    const isWanted = () => this.#copying === stored;
-    const done = (error: DiskError | null) => {
-      if (!isWanted()) return;
-      this.#copying = null;
-      if (error !== null) return;
-      this.#copied = stored.history;
-    };
-    const { disk, dirs } = this.#parts;
-    const error = diskErrorOf(() => writeHistoryCopyLater(disk, dirs.snapshots, stored, isWanted, done));
-    if (error !== null) done(error);
+  /** @throws {DiskError} */
+  *#copying(stored = this.stored): DiskWork {
+    yield* writingHistoryCopy(this.#parts.dirs.snapshots, this.#forDisk(stored));
+    this.#copied = stored.history;
   }
 
-  /** True while the history must not be written. */
+  *#overwriting(isStopped: boolean): DiskWork {
+    const stored = this.stored = { ...this.stored, isStopped };
+    const error = yield* trying(overwritingHistory(this.#parts.dirs.snapshots, this.#forDisk(stored)));
+    this.#hasFailed = error !== null;
+    if (error === null) this.#written = stored;
+  }
+
+  /** True while no write of the history may begin. */
   get #mustWait(): boolean {
-    return this.#planned.length > 0 || this.#isRewriting;
+    return this.#planned.length > 0 || this.#isRewriting || this.#queue.isBusy;
   }
 
   /** Without fsyncs a power cut may take committed txns, and that is no damage. */
-  get #forDisk(): StoredHistory {
-    return { ...this.stored, committed: this.#parts.config.storage.forceSync ? this.stored.committed : 0 };
-  }
-
-  /** @returns False if there was nothing new. */
-  #write(isStopped: boolean): boolean {
-    const { disk, dirs } = this.#parts;
-    if (this.#mustWait) return false;
-    this.noteCommitted();
-    if (this.stored === this.#written && (!isStopped || this.stored.isStopped)) return false;
-    this.stored = { ...this.stored, isStopped };
-    this.#hasFailed = diskErrorOf(() => overwriteHistory(disk, dirs.snapshots, this.#forDisk)) !== null;
-    if (!this.#hasFailed) this.#written = this.stored;
-    return true;
+  #forDisk(stored: StoredHistory): StoredHistory {
+    return this.#parts.config.storage.forceSync ? stored : { ...stored, committed: 0 };
   }
 }

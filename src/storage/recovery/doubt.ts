@@ -5,12 +5,12 @@
  * Its text is the newest txn that the server can have acknowledged, in hexadecimal, or `unknown`. The words
  * `epoch forgotten` may follow.
  */
-import type { Disk } from "../../base/disk.ts";
+import type { DiskReader } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { type DiskWork, namesIn } from "../disk_work.ts";
 import { doubtName, joinPath } from "../file_names.ts";
-import { readText, removeIfThere, writingWhole } from "../small_files.ts";
+import { readText, removingIfThere, writingWhole } from "../small_files.ts";
 
 export interface Doubt {
   /** Null if unknown. */
@@ -19,18 +19,18 @@ export interface Doubt {
 }
 
 /** @throws {DiskError} */
-export function* writingDoubt(disk: Disk, dirs: DataDirs, acknowledgedMax: Zxid | null): DiskWork {
+export function* writingDoubt(dirs: DataDirs, acknowledgedMax: Zxid | null): DiskWork {
   const text = acknowledgedMax === null ? "unknown" : zxidToHex(acknowledgedMax);
-  yield* writingWhole(disk, joinPath(dirs.snapshots, doubtName), text);
+  yield* writingWhole(joinPath(dirs.snapshots, doubtName), text);
 }
 
 /** @throws {DiskError} */
-export function* removingDoubt(disk: Disk, dirs: DataDirs): DiskWork {
-  if (removeIfThere(disk, joinPath(dirs.snapshots, doubtName))) yield namesIn(disk, dirs.snapshots);
+export function* removingDoubt(dirs: DataDirs): DiskWork {
+  if (yield* removingIfThere(joinPath(dirs.snapshots, doubtName))) yield namesIn(dirs.snapshots);
 }
 
 /** @returns Null if there is no such file. @throws {DiskError} */
-export function readDoubt(disk: Disk, dirs: DataDirs): Doubt | null {
+export function readDoubt(disk: DiskReader, dirs: DataDirs): Doubt | null {
   const text = readText(disk, joinPath(dirs.snapshots, doubtName));
   if (text === null) return null;
   const [, max = "unknown", forgotten] = /^([0-9a-f]{1,14}|unknown)( epoch forgotten)?$/.exec(text) ??

@@ -6,11 +6,13 @@
  *               It shows if the log is lost later
  *     sum=SUM   Adler32 of the lines before it
  */
-import { type Disk, unlessDiskError } from "../../base/disk.ts";
+import type { DiskReader } from "../../base/disk.ts";
 import { epochMax, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { adler32 } from "../adler32.ts";
 import { joinPath } from "../file_names.ts";
-import { readText, writeWhole } from "../small_files.ts";
+import { readingText, writingWhole } from "../small_files.ts";
+import { type DiskWork, readNow, type ReadWork } from "../disk_work.ts";
+import { isDamage } from "../errors.ts";
 
 /**
  * The accepted one comes first, and is written first: with that alone, a new server finds the right current
@@ -43,9 +45,21 @@ const shape = /^((\d{1,10})(?:\n([0-9a-f]{1,14}))?)(?:\nsum=(\w+))?$/;
 const damaged: EpochFile = { epoch: null, loggedZxid: 0, isDamaged: true };
 
 /** @throws {DiskError} Unless it shows damage. */
-export function readEpoch(disk: Disk, directory: string, name: EpochName): EpochFile {
-  const text = unlessDiskError(() => readText(disk, joinPath(directory, name)), "EIO");
-  if (text === undefined) return damaged;
+export function readEpoch(disk: DiskReader, directory: string, name: EpochName): EpochFile {
+  return readNow(disk, readingEpoch(directory, name));
+}
+
+/** {@link readEpoch} as work. */
+export function* readingEpoch(directory: string, name: EpochName): ReadWork<EpochFile> {
+  try {
+    return epochFileOf(name, yield* readingText(joinPath(directory, name)));
+  } catch (error) {
+    if (isDamage(error)) return damaged;
+    throw error;
+  }
+}
+
+function epochFileOf(name: EpochName, text: string | null): EpochFile {
   if (text === null) return { ...damaged, isDamaged: false };
   const [, lines, epoch, zxid, sum] = shape.exec(text.replaceAll("\r", "").trim()) ?? [];
   if (lines === undefined || (sum !== undefined && sum !== sumOf(lines))) return damaged;
@@ -60,14 +74,13 @@ export function readEpoch(disk: Disk, directory: string, name: EpochName): Epoch
  *
  * @throws {DiskError}
  */
-export function writeEpoch(
-  disk: Disk,
+export function writingEpoch(
   directory: string,
   name: EpochName,
   epoch: number,
   loggedZxid: Zxid = 0,
-): void {
-  writeWhole(disk, joinPath(directory, name), epochText(epoch, loggedZxid));
+): DiskWork {
+  return writingWhole(joinPath(directory, name), epochText(epoch, loggedZxid));
 }
 
 /** @returns The content of an epoch file. */
@@ -81,10 +94,10 @@ export function epochText(epoch: number, loggedZxid: Zxid): string {
  *
  * @throws {DiskError}
  */
-export function raiseEpochs(disk: Disk, directory: string, epochs: Epochs): void {
+export function* raisingEpochs(directory: string, epochs: Epochs): DiskWork {
   for (const name of epochNames) {
-    const { epoch, loggedZxid } = readEpoch(disk, directory, name);
-    if ((epoch ?? -1) < epochs[name]) writeEpoch(disk, directory, name, epochs[name], loggedZxid);
+    const { epoch, loggedZxid } = yield* readingEpoch(directory, name);
+    if ((epoch ?? -1) < epochs[name]) yield* writingEpoch(directory, name, epochs[name], loggedZxid);
   }
 }
 

@@ -2,15 +2,15 @@
  * The file `.zoon.heard` of an empty member: a txn that a client or another member has told it of, in
  * hexadecimal. With it the member knows that its ensemble is not new, also after a restart.
  */
-import { type Disk, unlessDiskError } from "../../base/disk.ts";
+import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import type { DiskWork } from "../disk_work.ts";
 import { heardOfName, joinPath } from "../file_names.ts";
-import { readText, removeQuietly, writingWhole } from "../small_files.ts";
+import { discarding, readText, writingWhole } from "../small_files.ts";
 
 /** @returns 0 if there is no such file. A damaged one still shows that there was some txn. */
-export function readHeardOf(disk: Disk, dirs: DataDirs): Zxid {
+export function readHeardOf(disk: DiskReader, dirs: DataDirs): Zxid {
   const text = unlessDiskError(() => readText(disk, joinPath(dirs.snapshots, heardOfName)));
   if (text === null) return 0;
   return /^[1-9a-f][0-9a-f]{0,13}$/.test(text ?? "")
@@ -19,10 +19,10 @@ export function readHeardOf(disk: Disk, dirs: DataDirs): Zxid {
 }
 
 /** @throws {DiskError} */
-export function writingHeardOf(disk: Disk, dirs: DataDirs, zxid: Zxid): DiskWork {
-  return writingWhole(disk, joinPath(dirs.snapshots, heardOfName), zxidToHex(zxid));
+export function writingHeardOf(dirs: DataDirs, zxid: Zxid): DiskWork {
+  return writingWhole(joinPath(dirs.snapshots, heardOfName), zxidToHex(zxid));
 }
 
-export function removeHeardOf(disk: Disk, dirs: DataDirs): void {
-  removeQuietly(disk, joinPath(dirs.snapshots, heardOfName));
+export function removingHeardOf(dirs: DataDirs): DiskWork {
+  return discarding(joinPath(dirs.snapshots, heardOfName));
 }

@@ -15,12 +15,12 @@
  * Version 1 has only `EPOCH PRINT` and the checksum, and its readers ignore the other words.
  */
 import { crc32 } from "../../base/crc32.ts";
-import { type Disk, type DiskError, unlessDiskError } from "../../base/disk.ts";
+import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
 import { decisionKinds, type History, type HistoryEntry } from "../../protocol/data_summary.ts";
 import { makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DiskWork } from "../disk_work.ts";
 import { historyCopyName, historyName, joinPath } from "../file_names.ts";
-import { overwrite, readText, writeWholeLater, writingWhole } from "../small_files.ts";
+import { overwriting, readText, writingWhole } from "../small_files.ts";
 
 export interface StoredHistory {
   readonly history: History;
@@ -38,7 +38,7 @@ export interface HistoryFile {
 }
 
 /** @returns `.zoon.epochs`, and its copy. */
-export function readHistoryFiles(disk: Disk, directory: string): [HistoryFile, HistoryFile] {
+export function readHistoryFiles(disk: DiskReader, directory: string): [HistoryFile, HistoryFile] {
   const read = (name: string): HistoryFile => {
     const path = joinPath(directory, name);
     const text = unlessDiskError(() => readText(disk, path));
@@ -75,30 +75,19 @@ function entryOf([epochText, fingerprintText, follows, kindText, from, begins]: 
 }
 
 /** Writes both files, durably. @throws {DiskError} */
-export function* writingHistory(disk: Disk, directory: string, stored: StoredHistory): DiskWork {
-  yield* writingHistoryCopy(disk, directory, stored);
-  yield* writingWhole(disk, joinPath(directory, historyName), textOf(stored));
+export function* writingHistory(directory: string, stored: StoredHistory): DiskWork {
+  yield* writingHistoryCopy(directory, stored);
+  yield* writingWhole(joinPath(directory, historyName), textOf(stored));
 }
 
 /** Writes the copy, durably. @throws {DiskError} */
-export function* writingHistoryCopy(disk: Disk, directory: string, stored: StoredHistory): DiskWork {
-  yield* writingWhole(disk, joinPath(directory, historyCopyName), textOf(stored));
-}
-
-/** See {@link writeWholeLater}. */
-export function writeHistoryCopyLater(
-  disk: Disk,
-  directory: string,
-  stored: StoredHistory,
-  isWanted: () => boolean,
-  done: (error: DiskError | null) => void,
-): void {
-  writeWholeLater(disk, joinPath(directory, historyCopyName), textOf(stored), isWanted, done);
+export function* writingHistoryCopy(directory: string, stored: StoredHistory): DiskWork {
+  yield* writingWhole(joinPath(directory, historyCopyName), textOf(stored));
 }
 
 /** Writes over `.zoon.epochs` without an fsync. @throws {DiskError} */
-export function overwriteHistory(disk: Disk, directory: string, stored: StoredHistory): void {
-  overwrite(disk, joinPath(directory, historyName), textOf(stored));
+export function overwritingHistory(directory: string, stored: StoredHistory): DiskWork {
+  return overwriting(joinPath(directory, historyName), textOf(stored));
 }
 
 function textOf({ history, committed, isStopped }: StoredHistory): string {

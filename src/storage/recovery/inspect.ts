@@ -2,7 +2,7 @@
  * Reads a data directory, and judges it by `verdict.ts`. It writes nothing, so it also works while a server
  * runs there.
  */
-import type { Disk } from "../../base/disk.ts";
+import type { DiskReader } from "../../base/disk.ts";
 import { silentLogger } from "../../base/log.ts";
 import { upTo } from "../../consensus/history.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
@@ -50,7 +50,7 @@ export interface SmallFiles extends HistoryFindings {
 }
 
 /** @throws {DiskError} */
-export function readSmallFiles(disk: Disk, dirs: DataDirs): SmallFiles {
+export function readSmallFiles(disk: DiskReader, dirs: DataDirs): SmallFiles {
   const current = readEpoch(disk, dirs.snapshots, "currentEpoch");
   const accepted = readEpoch(disk, dirs.snapshots, "acceptedEpoch");
   const histories = readHistoryFiles(disk, dirs.snapshots);
@@ -144,7 +144,7 @@ export function summaryOf(
 }
 
 /** @throws {DiskError} Unless it shows damage. */
-export function readLogEnd(disk: Disk, dirs: DataDirs, entryBytesMax?: number, hadZxid?: Zxid): LogEnd {
+export function readLogEnd(disk: DiskReader, dirs: DataDirs, entryBytesMax?: number, hadZxid?: Zxid): LogEnd {
   const logs = listDated(disk, dirs.logs, "log");
   // A log is named for its first txn. Counter 0 marks the beginning of an epoch, and is no txn.
   const names = [(logs.at(-1)?.zxid ?? 0) - 1, listDated(disk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0];

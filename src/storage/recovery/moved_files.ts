@@ -1,8 +1,9 @@
-import { type Disk, DiskError, diskErrorOf } from "../../base/disk.ts";
+import { DiskError } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { type DiskWork, namesIn } from "../disk_work.ts";
-import { joinPath, listDated, parentOf } from "../file_names.ts";
+import { calling, type DiskWork, namesIn, type ReadWork, trying } from "../disk_work.ts";
+import { joinPath, listingDated, nameOf, parentOf } from "../file_names.ts";
+import { discarding, renaming } from "../small_files.ts";
 
 /*
  * When new data replaces the files of a server, the old files are not deleted. They move to a directory
@@ -17,9 +18,11 @@ export type MoveReason = "before" | "replaced" | "kept";
 const replaced = /^version-2\.replaced-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)/;
 /** How long replaced files stay, in ms: a week. */
 const replacedKeptMs = 7 * 24 * 3600 * 1000;
+/** Ends the name of a directory of replaced files if the leader had all of their txns. */
+export const redundantEnding = "-redundant";
 /**
- * Older files are removed early if newer directories have this number of snapshots. Otherwise they could fill
- * the disk.
+ * Those are removed early if newer directories have this number of snapshots. Otherwise a member that often
+ * lags could fill its disk. All others may be the last copy of some txns.
  */
 const replacedSnapshotsMax = 3;
 const pieceBytes = 256 * 1024;
@@ -35,18 +38,16 @@ export function movedName(reason: MoveReason, wallMs: number): string {
  * there.
  */
 export class MovedFiles {
-  readonly #disk: Disk;
   readonly #name: string;
   /** New directories, by the directory from which the files come. */
   readonly #directories = new Map<string, string>();
   /**
-   * All new directories with files, including those that {@link #giveUp} removed from {@link #directories}.
+   * All new directories with files, including those that {@link #givingUp} removed from {@link #directories}.
    */
   readonly #used = new Set<string>();
 
   /** @param name Name of the new directory. If it exists, a number is added. */
-  constructor(disk: Disk, name: string) {
-    this.#disk = disk;
+  constructor(name: string) {
     this.#name = name;
   }
 
@@ -64,14 +65,13 @@ export class MovedFiles {
       yield* this.#movingTo(yield* this.#findingDirectoryFor(path), path);
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== "EXDEV") throw error;
-      this.#giveUp(parentOf(path));
+      yield* this.#givingUp(parentOf(path));
       yield* this.#movingTo(yield* this.#makingDirectory(parentOf(path), parentOf(path)), path);
     }
   }
 
   *#movingTo(directory: string, path: string): DiskWork {
-    this.#disk.rename(path, joinPath(directory, path.slice(parentOf(path).length + 1)));
-    yield namesIn(this.#disk, directory);
+    yield* renaming(path, joinPath(directory, nameOf(path)));
   }
 
   /**
@@ -81,39 +81,39 @@ export class MovedFiles {
    * @throws {DiskError} Then there is no new file.
    */
   *copyingPart(path: string, from: number, to: number, head: Readonly<Uint8Array>, name: string): DiskWork {
-    const disk = this.#disk;
     const target = joinPath(yield* this.#findingDirectoryFor(path), name);
-    if (disk.exists(target)) return;
+    if (yield* calling({ op: "exists", path: target })) return;
     try {
-      using source = disk.open(path, "read");
-      using copy = disk.open(target, "exclusive");
-      copy.writeAt(head as Uint8Array, 0);
+      using source = yield* calling({ op: "open", path, mode: "read" });
+      using file = yield* calling({ op: "open", path: target, mode: "exclusive" });
+      yield { op: "write", file, chunks: [head as Uint8Array], position: 0 };
       const piece = new Uint8Array(Math.min(pieceBytes, to - from));
       for (let at = from; at < to;) {
-        const count = source.readAt(piece.subarray(0, to - at), at);
-        copy.writeAt(piece.subarray(0, count), head.length + at - from);
+        const count = yield* calling({
+          op: "read",
+          file: source,
+          target: piece.subarray(0, to - at),
+          position: at,
+        });
+        yield { op: "write", file, chunks: [piece.subarray(0, count)], position: head.length + at - from };
         at += count;
       }
-      yield copy;
-      yield namesIn(disk, parentOf(target));
+      yield { op: "fsync", file };
+      yield namesIn(parentOf(target));
     } catch (error) {
       // The disk may be full, and the caller may try again often. The first error says more than a second
       // one.
-      diskErrorOf(() => {
-        if (disk.exists(target)) disk.remove(target);
-        this.#giveUp(parentOf(path));
-      });
+      yield* discarding(target);
+      yield* trying(this.#givingUp(parentOf(path)));
       throw error;
     }
   }
 
   /** Stops using the new directory for files of `from`, and removes it if it is empty. */
-  #giveUp(from: string): void {
+  *#givingUp(from: string): DiskWork {
     const directory = this.#directories.get(from)!;
     this.#directories.delete(from);
-    if (this.#disk.list(directory).length > 0) return;
-    this.#disk.removeDirectory(directory);
-    this.#used.delete(directory);
+    if (yield* removingIfEmpty(directory)) this.#used.delete(directory);
   }
 
   *#findingDirectoryFor(path: string): DiskWork<string> {
@@ -122,12 +122,13 @@ export class MovedFiles {
   }
 
   *#makingDirectory(from: string, parent: string): DiskWork<string> {
-    const disk = this.#disk;
     const first = joinPath(parent, this.#name);
     let directory = first;
-    for (let number = 2; disk.exists(directory); number++) directory = `${first}-${number}`;
-    disk.makeDirectory(directory);
-    yield namesIn(disk, parentOf(directory));
+    for (let number = 2; yield* calling({ op: "exists", path: directory }); number++) {
+      directory = `${first}-${number}`;
+    }
+    yield { op: "makeDirectory", path: directory };
+    yield namesIn(parentOf(directory));
     this.#directories.set(from, directory);
     this.#used.add(directory);
     return directory;
@@ -145,53 +146,56 @@ export class MovedFiles {
  *
  * @throws {DiskError}
  */
-export function* movingAllBut(zxid: Zxid | null, disk: Disk, dirs: DataDirs, moved: MovedFiles): DiskWork {
-  const others = listDated(disk, dirs.snapshots, "snapshot").filter((snapshot) => snapshot.zxid !== zxid);
+export function* movingAllBut(zxid: Zxid | null, dirs: DataDirs, moved: MovedFiles): DiskWork {
+  const others = (yield* listingDated(dirs.snapshots, "snapshot")).filter((snapshot) =>
+    snapshot.zxid !== zxid
+  );
   for (const snapshot of others.toReversed()) {
     if (zxid === null || snapshot.zxid > zxid) yield* moved.moving(snapshot.path);
   }
-  yield namesIn(disk, dirs.snapshots);
-  for (const log of listDated(disk, dirs.logs, "log").toReversed()) yield* moved.moving(log.path);
-  yield namesIn(disk, dirs.logs);
+  yield namesIn(dirs.snapshots);
+  for (const log of (yield* listingDated(dirs.logs, "log")).toReversed()) yield* moved.moving(log.path);
+  yield namesIn(dirs.logs);
   for (const snapshot of others) {
     if (zxid === null || snapshot.zxid > zxid) continue;
     // The first snapshot of a server that never had data is not worth keeping.
-    if (snapshot.zxid === 0 && moved.directories.length === 0) disk.remove(snapshot.path);
+    if (snapshot.zxid === 0 && moved.directories.length === 0) yield { op: "remove", path: snapshot.path };
     else yield* moved.moving(snapshot.path);
   }
-  yield namesIn(disk, dirs.snapshots);
+  yield namesIn(dirs.snapshots);
 }
 
 /**
- * @returns The directories of files that the data of a leader has replaced, by name, the newest first.
+ * @returns The directories of files that the data of a leader has replaced, the newest first.
  * @throws {DiskError}
  */
-export function findReplaced(disk: Disk, dirs: DataDirs): [name: string, directories: string[]][] {
-  const parents = [
-    ...new Set([dirs.snapshots, dirs.logs].flatMap((directory) => [parentOf(directory), directory])),
-  ];
-  const names = new Set(parents.flatMap((parent) => disk.list(parent)).filter((name) => replaced.test(name)));
-  return [...names].sort().toReversed().map((
-    name,
-  ) => [name, parents.map((parent) => joinPath(parent, name)).filter((path) => disk.exists(path))]);
+export function* findingReplaced(dirs: DataDirs): ReadWork<string[]> {
+  const found: string[] = [];
+  for (const path of new Set([dirs.snapshots, dirs.logs].flatMap((each) => [parentOf(each), each]))) {
+    const names = yield* calling({ op: "list", path });
+    found.push(...names.filter((name) => replaced.test(name)).map((name) => joinPath(path, name)));
+  }
+  return found.sort((one, other) => nameOf(one) < nameOf(other) ? 1 : -1);
 }
 
 /**
- * Finds old files that the data of a leader has replaced. They are old after a week, or if newer directories
- * have three snapshots. Files from after `sinceMs` stay longer than a week.
+ * Finds files that the data of a leader has replaced more than a week ago, and before `sinceMs`. See
+ * {@link replacedSnapshotsMax} for those that are old earlier.
  *
  * @returns Paths of the files.
  * @throws {DiskError} If a directory cannot be listed.
  */
-export function findOldReplaced(disk: Disk, dirs: DataDirs, nowMs: number, sinceMs = Infinity): string[] {
+export function* findingOldReplaced(dirs: DataDirs, nowMs: number, sinceMs = Infinity): ReadWork<string[]> {
   const old: string[] = [];
   let snapshots = 0;
-  for (const [name, directories] of findReplaced(disk, dirs)) {
-    const isOld = timeOf(name) < Math.min(nowMs - replacedKeptMs, sinceMs);
-    if (isOld || snapshots >= replacedSnapshotsMax) {
-      old.push(...directories.flatMap((path) => disk.list(path).map((file) => joinPath(path, file))));
+  // With a dataLogDir there are two directories of one name.
+  for (const [name, paths] of Map.groupBy(yield* findingReplaced(dirs), nameOf)) {
+    const isOld = timeOf(name) < Math.min(nowMs - replacedKeptMs, sinceMs) ||
+      (name.includes(redundantEnding) && snapshots >= replacedSnapshotsMax);
+    for (const path of paths) {
+      if (isOld) old.push(...(yield* calling({ op: "list", path })).map((file) => joinPath(path, file)));
+      snapshots += (yield* listingDated(path, "snapshot")).length;
     }
-    for (const directory of directories) snapshots += listDated(disk, directory, "snapshot").length;
   }
   return old;
 }
@@ -201,11 +205,16 @@ export function findOldReplaced(disk: Disk, dirs: DataDirs, nowMs: number, since
  *
  * @throws {DiskError}
  */
-export function removeOldFile(disk: Disk, path: string): void {
-  disk.remove(path);
-  const directory = parentOf(path);
-  const name = directory.slice(parentOf(directory).length + 1);
-  if (replaced.test(name) && disk.list(directory).length === 0) disk.removeDirectory(directory);
+export function* removingOldFile(path: string): DiskWork {
+  yield { op: "remove", path };
+  if (replaced.test(nameOf(parentOf(path)))) yield* removingIfEmpty(parentOf(path));
+}
+
+/** @returns True if the directory was removed. */
+function* removingIfEmpty(path: string): DiskWork<boolean> {
+  const isEmpty = (yield* calling({ op: "list", path })).length === 0;
+  if (isEmpty) yield { op: "removeDirectory", path };
+  return isEmpty;
 }
 
 function timeOf(name: string): number {

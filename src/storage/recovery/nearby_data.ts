@@ -1,4 +1,4 @@
-import { type Disk, unlessDiskError } from "../../base/disk.ts";
+import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
 import type { Logger } from "../../base/log.ts";
 import { type DataDirs, versionDirectory } from "../data_dirs.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -23,7 +23,7 @@ const traces = ["version-2/currentEpoch", "version-2/acceptedEpoch"];
  * @returns Directories with snapshots or logs. If there are none: traces of data in this server's own
  *   directory.
  */
-function findNearbyData(disk: Disk, dirs: DataDirs): string[] {
+function findNearbyData(disk: DiskReader, dirs: DataDirs): string[] {
   const dataDir = parentOf(dirs.snapshots);
   const parent = parentOf(dataDir);
   const places = [
@@ -59,7 +59,7 @@ interface Loaded {
  * @throws {DataDirectoryError} If a standalone server would serve an empty database, and
  *   {@link misplacedData} finds something.
  */
-export function checkNearbyData(disk: Disk, dirs: DataDirs, loaded: Loaded, logger: Logger): void {
+export function checkNearbyData(disk: DiskReader, dirs: DataDirs, loaded: Loaded, logger: Logger): void {
   const { snapshotZxid, lastZxid, isMember } = loaded;
   if (lastZxid === 0 && !isMember) {
     const problem = misplacedData(disk, dirs);
@@ -69,7 +69,7 @@ export function checkNearbyData(disk: Disk, dirs: DataDirs, loaded: Loaded, logg
   else if (!isMember && !hasKind(disk, dirs.logs, "log")) warnOfNearbyLogs(disk, dirs, logger);
 }
 
-function warnOfNearbyData(disk: Disk, dirs: DataDirs, logger: Logger): void {
+function warnOfNearbyData(disk: DiskReader, dirs: DataDirs, logger: Logger): void {
   const found = findNearbyData(disk, dirs);
   if (found.length === 0) return;
   logger.warn(
@@ -81,7 +81,7 @@ function warnOfNearbyData(disk: Disk, dirs: DataDirs, logger: Logger): void {
 /**
  * Warns if the txn log may be in a directory that a forgotten `dataLogDir` named: with logs and no snapshots.
  */
-function warnOfNearbyLogs(disk: Disk, dirs: DataDirs, logger: Logger): void {
+function warnOfNearbyLogs(disk: DiskReader, dirs: DataDirs, logger: Logger): void {
   const dataDir = parentOf(dirs.snapshots);
   const found = [dataDir, parentOf(dataDir)].flatMap((parent) => [
     parent,
@@ -103,7 +103,7 @@ function warnOfNearbyLogs(disk: Disk, dirs: DataDirs, logger: Logger): void {
  *
  * @returns What is wrong, with the command that moves them.
  */
-export function misplacedData(disk: Disk, dirs: DataDirs): string | undefined {
+export function misplacedData(disk: DiskReader, dirs: DataDirs): string | undefined {
   const moves = new Map<string, string[]>();
   const places = new Set<string>();
   for (const directory of new Set([parentOf(dirs.snapshots), parentOf(dirs.logs)])) {
@@ -125,23 +125,23 @@ export function misplacedData(disk: Disk, dirs: DataDirs): string | undefined {
   }. If not, move them away`;
 }
 
-function hasKind(disk: Disk, directory: string, kind: FileKind): boolean {
+function hasKind(disk: DiskReader, directory: string, kind: FileKind): boolean {
   return namesIn(disk, directory).some((name) => zxidOfName(name, kind) !== null);
 }
 
 /** @returns True if a server with these directories has more than an empty database. */
-export function hasTxns(disk: Disk, dirs: DataDirs): boolean {
+export function hasTxns(disk: DiskReader, dirs: DataDirs): boolean {
   return hasKind(disk, dirs.logs, "log") ||
     disk.exists(dirs.snapshots) && listDated(disk, dirs.snapshots, "snapshot").some(({ zxid }) => zxid > 0);
 }
 
 /** @returns True if a directory has snapshots or logs. */
-function hasData(disk: Disk, directory: string): boolean {
+function hasData(disk: DiskReader, directory: string): boolean {
   return disk.exists(directory) && (hasKind(disk, directory, "snapshot") || hasKind(disk, directory, "log"));
 }
 
 /** @returns Nothing if the directory cannot be read. */
-function namesIn(disk: Disk, directory: string): string[] {
+function namesIn(disk: DiskReader, directory: string): string[] {
   return unlessDiskError(() => disk.list(directory)) ?? [];
 }
 

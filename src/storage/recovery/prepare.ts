@@ -1,8 +1,8 @@
-import { type Disk, diskErrorOf } from "../../base/disk.ts";
+import { type Disk, diskErrorOf, type DiskReader } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
-import { type DiskWork, namesIn } from "../disk_work.ts";
-import { removeIfThere } from "../small_files.ts";
+import { calling, type DiskWork, namesIn, runNow } from "../disk_work.ts";
+import { removingIfThere } from "../small_files.ts";
 import {
   doubtName,
   heardOfName,
@@ -20,6 +20,7 @@ import { logsFrom } from "../log/log_reader.ts";
 
 /** What {@link prepareDataDirectory} needs. */
 export interface PrepareOptions extends DataFiles {
+  readonly disk: Disk;
   /** The server is a member of an ensemble. */
   readonly isMember: boolean;
 }
@@ -47,7 +48,7 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
   const { disk, dirs, isMember } = options;
   return isMember
     ? initializeFiles(dirs).some((path) => disk.exists(path))
-    : removeInitializeFiles(disk, dirs);
+    : runNow(disk, removingInitializeFiles(dirs));
 }
 
 /**
@@ -56,12 +57,12 @@ export function prepareDataDirectory(options: PrepareOptions): boolean {
  *
  * @throws {DiskError}
  */
-export function* fsyncingDataDirectory(disk: Disk, dirs: DataDirs, zxid: Zxid): DiskWork {
+export function* fsyncingDataDirectory(disk: DiskReader, dirs: DataDirs, zxid: Zxid): DiskWork {
   for (const log of logsFrom(disk, dirs.logs, zxid)) {
-    using file = disk.open(log.path, "write");
-    yield file;
+    using file = yield* calling({ op: "open", path: log.path, mode: "write" });
+    yield { op: "fsync", file };
   }
-  for (const directory of new Set([dirs.logs, dirs.snapshots])) yield namesIn(disk, directory);
+  for (const directory of new Set([dirs.logs, dirs.snapshots])) yield namesIn(directory);
 }
 
 /** Removes unfinished files that a crash left. They may be large, and nobody reads them. */
@@ -113,17 +114,18 @@ function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: 
  *
  * @throws {DiskError}
  */
-export function removeLeftovers(disk: Disk, dirs: DataDirs): void {
-  const paths = [doubtName, heardOfName, historyName, historyCopyName].map((name) =>
-    joinPath(dirs.snapshots, name)
-  ).filter((path) => disk.exists(path));
-  for (const path of paths) disk.remove(path);
-  if (paths.length > 0) disk.fsyncDirectory(dirs.snapshots);
+export function* removingLeftovers(dirs: DataDirs): DiskWork {
+  const own = [doubtName, heardOfName, historyName, historyCopyName];
+  const names = (yield* calling({ op: "list", path: dirs.snapshots })).filter((name) => own.includes(name));
+  for (const name of names) yield { op: "remove", path: joinPath(dirs.snapshots, name) };
+  if (names.length > 0) yield namesIn(dirs.snapshots);
 }
 
 /** Removes the files named `initialize`. @returns True if there was one. @throws {DiskError} */
-export function removeInitializeFiles(disk: Disk, dirs: DataDirs): boolean {
-  return initializeFiles(dirs).filter((path) => removeIfThere(disk, path)).length > 0;
+export function* removingInitializeFiles(dirs: DataDirs): DiskWork<boolean> {
+  let wasThere = false;
+  for (const path of initializeFiles(dirs)) if (yield* removingIfThere(path)) wasThere = true;
+  return wasThere;
 }
 
 /** In both data directories: Apache expects the file in dataLogDir, but its script creates it in dataDir. */

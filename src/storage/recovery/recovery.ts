@@ -8,8 +8,9 @@ import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { BadSnapshotError, CorruptLogError, MissingTxnsError, RecoveryError } from "../errors.ts";
 import { compressionOfName, listDated } from "../file_names.ts";
 import { LogReader } from "../log/log_reader.ts";
-import { isUnusable, loadSnapshot, looksWhole } from "../snapshots/snapshot_reader.ts";
+import { isUnusable, loadSnapshot, lookingWhole } from "../snapshots/snapshot_reader.ts";
 import { UnusableSnapshots } from "../snapshots/unusable_snapshots.ts";
+import { readNow } from "../disk_work.ts";
 
 /** What {@link recover} needs. */
 export interface RecoveryOptions extends DataFiles {
@@ -91,7 +92,7 @@ function loadNewestSnapshot(options: RecoveryOptions, unusable: UnusableSnapshot
   for (const snapshot of all.toReversed()) {
     let hasEnd = true;
     try {
-      hasEnd = looksWhole(disk, snapshot);
+      hasEnd = readNow(disk, lookingWhole(snapshot));
       if (!hasEnd) throw new BadSnapshotError("it lacks its end", true);
       if (tried++ === snapshotsTriedMax) break;
       const { digest, lastZxid } = loadSnapshot(disk, snapshot, tree, fieldBytesMax, options.choice);

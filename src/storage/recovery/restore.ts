@@ -2,14 +2,14 @@
  * The decisions of an operator: restore, repair, `recover-quorum` and promote all make new data from a tree.
  */
 import { assert } from "../../base/assert.ts";
-import type { Disk } from "../../base/disk.ts";
+import type { Disk, DiskReader } from "../../base/disk.ts";
 import { epochsAhead, upTo, withEntries } from "../../consensus/history.ts";
 import type { Decision, History, HistoryEntry } from "../../protocol/data_summary.ts";
 import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { beginAnew } from "../snapshots/backup.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { type DiskWork, namesIn, runNow } from "../disk_work.ts";
+import { calling, type DiskWork, namesIn, runNow } from "../disk_work.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
 import {
@@ -24,7 +24,7 @@ import {
 import { fingerprintOf, writingHistory } from "./history_file.ts";
 import { readLogEnd, readSmallFiles, witnessesOf } from "./inspect.ts";
 import { MovedFiles } from "./moved_files.ts";
-import { removeLeftovers } from "./prepare.ts";
+import { removingLeftovers } from "./prepare.ts";
 import { SnapshotWriter } from "../snapshots/snapshot_writer.ts";
 import { historyOf, newestNamed } from "./verdict.ts";
 
@@ -44,7 +44,7 @@ export interface OldData {
  *
  * @throws {DiskError}
  */
-export function findOldData(disk: Disk, given: DataDirs): OldData {
+export function findOldData(disk: DiskReader, given: DataDirs): OldData {
   const [snapshots, logs = snapshots] = [given.snapshots, given.logs].filter((directory) =>
     disk.exists(directory)
   );
@@ -126,29 +126,28 @@ export interface NewData {
  * @returns The directories with the old files.
  * @throws {DiskError}
  */
-export function* replacingData(disk: Disk, { dirs, tree, history, old, aside }: NewData): DiskWork<string[]> {
+export function* replacingData({ dirs, tree, history, old, aside }: NewData): DiskWork<string[]> {
   assert(history.at(-1)?.decision?.begins === tree.lastProcessedZxid, "new data begins with a decision");
   assert(epochOf(tree.lastProcessedZxid) > old.epoch, "new data is newer than all old files");
   const directory = dirs.snapshots;
-  disk.makeDirectory(directory);
-  yield namesIn(disk, parentOf(directory));
-  if (old.files.length === 0) removeLeftovers(disk, dirs);
+  yield { op: "makeDirectory", path: directory };
+  yield namesIn(parentOf(directory));
+  if (old.files.length === 0) yield* removingLeftovers(dirs);
   yield* SnapshotWriter.writingAtOnce({
-    disk,
     directory,
     tree,
     compression: "none",
     packer: null,
     withLastZxid: true,
   });
-  const moved = new MovedFiles(disk, aside);
+  const moved = new MovedFiles(aside);
   for (const path of old.files) yield* moved.moving(path);
-  if (disk.exists(dirs.logs)) yield namesIn(disk, dirs.logs);
-  yield* writingHistory(disk, directory, { history, committed: tree.lastProcessedZxid, isStopped: true });
+  if (yield* calling({ op: "exists", path: dirs.logs })) yield namesIn(dirs.logs);
+  yield* writingHistory(directory, { history, committed: tree.lastProcessedZxid, isStopped: true });
   return moved.directories;
 }
 
 /** {@link replacingData}, blocking. @throws {DiskError} */
 export function replaceData(disk: Disk, data: NewData): string[] {
-  return runNow(replacingData(disk, data));
+  return runNow(disk, replacingData(data));
 }

@@ -3,7 +3,7 @@
  * beside them. A backup is a snapshot file without that need. It is exact: it has all txns up to its zxid,
  * and nothing of later ones.
  */
-import type { Disk } from "../../base/disk.ts";
+import type { DiskReader } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { encodeTxnBody, encodeTxnHeader, type TxnBody } from "../../protocol/txn.ts";
@@ -11,9 +11,10 @@ import { makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { snapshotName } from "../file_names.ts";
 import { SnapshotCheck, type SnapshotSummary } from "./snapshot_check.ts";
-import { compressionOf, SnapshotInput } from "./snapshot_input.ts";
+import { readingCompression, SnapshotInput } from "./snapshot_input.ts";
 import { loadSnapshot } from "./snapshot_reader.ts";
 import { FileSource } from "../byte_source.ts";
+import { readNow } from "../disk_work.ts";
 
 /**
  * Checks a backup, or any other snapshot file, without making a tree of it.
@@ -21,19 +22,19 @@ import { FileSource } from "../byte_source.ts";
  * @param path May have any name: the compression is recognised by the first bytes.
  * @throws {BadSnapshotError} If it is no whole snapshot. @throws {DiskError}
  */
-export function checkBackup(disk: Disk, path: string): SnapshotSummary {
+export function checkBackup(disk: DiskReader, path: string): SnapshotSummary {
   using file = disk.open(path, "read");
-  return new SnapshotCheck(new SnapshotInput(new FileSource(file), compressionOf(file))).finish();
+  const compression = readNow(disk, readingCompression(path));
+  return new SnapshotCheck(new SnapshotInput(new FileSource(file), compression)).finish();
 }
 
 /**
  * Checks a backup, or any other snapshot file, and loads it into a tree.
  * @throws {BadSnapshotError | DiskError}
  */
-export function loadBackup(disk: Disk, path: string, tree: DataTree): SnapshotSummary {
+export function loadBackup(disk: DiskReader, path: string, tree: DataTree): SnapshotSummary {
   const summary = checkBackup(disk, path);
-  using file = disk.open(path, "read");
-  const name = snapshotName(summary.zxid, compressionOf(file));
+  const name = snapshotName(summary.zxid, readNow(disk, readingCompression(path)));
   loadSnapshot(disk, { name, path, zxid: summary.zxid }, tree);
   return summary;
 }

@@ -6,28 +6,29 @@
  * they stay for an hour, and the log names them. The file `.zoon.purge` in the data directory has the end of
  * that hour, so that restarts do not put it off.
  */
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { DiskError } from "../../base/disk.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
 import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { joinPath, parentOf } from "../file_names.ts";
-import { overwrite, readText } from "../small_files.ts";
-import { findPurgeable, type PurgeRules } from "./purge.ts";
+import { overwriting, readingText } from "../small_files.ts";
+import { findingPurgeable, type PurgeRules } from "./purge.ts";
+import type { DiskWork } from "../disk_work.ts";
 
 /** The start itself comes first. */
 const soonMs = 2_000;
 const graceMs = 3_600_000;
 
 /** @returns Time until the first purge, in ms. */
-export function planFirstPurge(
-  { disk, dirs, logger }: DataFiles,
+export function* planningFirstPurge(
+  { dirs, logger }: DataFiles,
   config: PurgeConfig,
   rules: PurgeRules,
-): number {
+): DiskWork<number> {
   if (config.isConfigured) return soonMs;
   try {
-    const files = findPurgeable(disk, dirs, rules);
+    const files = yield* findingPurgeable(dirs, rules);
     if (files.length === 0) return graceMs;
-    const inMs = Math.min(graceMs, endOfGrace(disk, dirs, rules.nowMs) - rules.nowMs);
+    const inMs = Math.min(graceMs, (yield* findingEndOfGrace(dirs, rules.nowMs)) - rules.nowMs);
     if (inMs <= soonMs) return soonMs;
     logger.warn(
       `Old snapshots and txn logs will be removed in ${
@@ -44,12 +45,12 @@ export function planFirstPurge(
 }
 
 /** @returns The time in the file, in ms since 1970. If it has none, one is written. */
-function endOfGrace(disk: Disk, dirs: DataDirs, nowMs: number): number {
+function* findingEndOfGrace(dirs: DataDirs, nowMs: number): DiskWork<number> {
   const path = joinPath(parentOf(dirs.snapshots), ".zoon.purge");
   // The format's version, and the time.
-  const [, stored] = /^1 (\d+)\n/.exec(readText(disk, path) ?? "") ?? [];
+  const [, stored] = /^1 (\d+)\n/.exec((yield* readingText(path)) ?? "") ?? [];
   if (stored !== undefined) return Number(stored);
   const endMs = Math.round(nowMs + graceMs);
-  overwrite(disk, path, `1 ${endMs}\n`);
+  yield* overwriting(path, `1 ${endMs}\n`);
   return endMs;
 }

@@ -1,10 +1,10 @@
-import type { Disk } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type DatedFile, listDated } from "../file_names.ts";
-import { logAt } from "../log/log_times.ts";
-import { findOldReplaced, removeOldFile } from "../recovery/moved_files.ts";
-import { listWhole } from "./snapshot_reader.ts";
+import { type DatedFile, listingDated } from "../file_names.ts";
+import { findingLogAt } from "../log/log_times.ts";
+import { findingOldReplaced, removingOldFile } from "../recovery/moved_files.ts";
+import { listingWhole } from "./snapshot_reader.ts";
 import type { DataDirs } from "../data_dirs.ts";
+import type { DiskWork, ReadWork } from "../disk_work.ts";
 
 /** Smallest number of snapshots to keep, since one may be damaged (PurgeTxnLog). */
 const keepMin = 3;
@@ -22,7 +22,7 @@ export interface PurgeRules {
 /**
  * Finds snapshots and logs that can be removed (PurgeTxnLog). The logs from the oldest kept snapshot on stay,
  * including the one in which its zxid lies.
- * Also finds old files that the data of a leader has replaced: see {@link findOldReplaced}.
+ * Also finds old files that the data of a leader has replaced: see {@link findingOldReplaced}.
  *
  * If there is no complete snapshot, nothing is found. Files with other names belong to the operator. (Apache
  * removes some of them.)
@@ -30,18 +30,19 @@ export interface PurgeRules {
  * @returns Their paths.
  * @throws {DiskError} If a directory cannot be listed, or a file not read.
  */
-export function findPurgeable(disk: Disk, dirs: DataDirs, { keep, sinceMs, nowMs }: PurgeRules): string[] {
-  return [...findUnneeded(disk, dirs, { keep, sinceMs }), ...findOldReplaced(disk, dirs, nowMs, sinceMs)];
+export function* findingPurgeable(dirs: DataDirs, rules: PurgeRules): ReadWork<string[]> {
+  const unneeded = yield* findingUnneeded(dirs, rules);
+  return [...unneeded, ...yield* findingOldReplaced(dirs, rules.nowMs, rules.sinceMs)];
 }
 
-function findUnneeded(disk: Disk, dirs: DataDirs, { keep, sinceMs }: Omit<PurgeRules, "nowMs">): string[] {
-  const snapshots = listDated(disk, dirs.snapshots, "snapshot");
-  const whole = listWhole(disk, dirs.snapshots);
+function* findingUnneeded(dirs: DataDirs, { keep, sinceMs }: PurgeRules): ReadWork<string[]> {
+  const snapshots = yield* listingDated(dirs.snapshots, "snapshot");
+  const whole = yield* listingWhole(dirs.snapshots);
   if (whole.length === 0) return [];
-  const logs = listDated(disk, dirs.logs, "log");
+  const logs = yield* listingDated(dirs.logs, "log");
   const oldestKept = Math.min(
     whole[Math.max(0, whole.length - Math.max(keep, keepMin))].zxid,
-    sinceMs === undefined ? Infinity : snapshotAt(disk, whole, logs, sinceMs),
+    sinceMs === undefined ? Infinity : yield* findingSnapshotAt(whole, logs, sinceMs),
   );
   const spanning = logs.findLast((log) => log.zxid <= oldestKept)?.zxid ?? -1;
   return [
@@ -53,25 +54,29 @@ function findUnneeded(disk: Disk, dirs: DataDirs, { keep, sinceMs }: Omit<PurgeR
 /**
  * @returns Zxid of the snapshot that is needed to show the tree at a time; the oldest one if all are later.
  */
-function snapshotAt(
-  disk: Disk,
+function* findingSnapshotAt(
   whole: readonly DatedFile[],
   logs: readonly DatedFile[],
   timeMs: number,
-): Zxid {
-  const log = logs[logAt(disk, logs, timeMs)];
+): ReadWork<Zxid> {
+  const log = logs[yield* findingLogAt(logs, timeMs)];
   return (log && whole.findLast((snapshot) => snapshot.zxid <= log.zxid) || whole[0]).zxid;
 }
 
 /**
- * Removes the files that {@link findPurgeable} finds. The server may be running, so unfinished files stay: it
- * may be writing them.
+ * Removes the files that {@link findingPurgeable} finds. The server may be running, so unfinished files stay:
+ * it may be writing them.
  *
- * @returns Paths that were removed, at most `filesMax`.
+ * @param isWanted Asked before each removal. False ends the purge.
+ * @returns Paths that were removed.
  * @throws {DiskError} If a directory cannot be listed or a file not removed.
  */
-export function purge(disk: Disk, dirs: DataDirs, rules: PurgeRules, filesMax = Infinity): string[] {
-  const paths = findPurgeable(disk, dirs, rules).slice(0, filesMax);
-  for (const path of paths) removeOldFile(disk, path);
-  return paths;
+export function* purging(dirs: DataDirs, rules: PurgeRules, isWanted = () => true): DiskWork<string[]> {
+  const removed: string[] = [];
+  for (const path of yield* findingPurgeable(dirs, rules)) {
+    if (!isWanted()) break;
+    yield* removingOldFile(path);
+    removed.push(path);
+  }
+  return removed;
 }

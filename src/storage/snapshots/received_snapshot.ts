@@ -1,15 +1,23 @@
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
-import { type DiskError, diskErrorOf } from "../../base/disk.ts";
+import type { AsyncDisk } from "../../base/disk.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { Adler32 } from "../adler32.ts";
-import type { DiskWork } from "../disk_work.ts";
+import { DiskQueue, type DiskWork, type StorageError, type WorkDone } from "../disk_work.ts";
 import { partsAfterTree, type SnapshotSource, writeEnd } from "./snapshot_bytes.ts";
 import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 import { snapshotHeader } from "./snapshot_format.ts";
+import type { MemoryBudget } from "../../base/memory_budget.ts";
 
 /** An fsync begins after this number of bytes, if none runs. So the last one is short. */
 const fsyncEveryBytes = 16 * 1024 * 1024;
+
+export interface ReceivedSnapshotOptions extends SnapshotSource, SnapshotTarget {
+  readonly disk: AsyncDisk;
+  readonly queue: DiskQueue;
+  /** If more bytes wait for the disk, the file is given up: see {@link ReceivedSnapshot.isDiscarded}. */
+  readonly budget: Pick<MemoryBudget, "logQueueBytesMax">;
+}
 
 /**
  * Writes the tree of a leader to a snapshot file while it arrives. To write it afterwards would take 10 s for
@@ -23,18 +31,22 @@ export class ReceivedSnapshot {
   readonly zxid: Zxid;
   /** Committed txns after {@link zxid}. */
   readonly txns: LoggedEntry[] = [];
-  readonly #source: SnapshotSource;
+  /** True if there will be no file. The tree must then be written after it has arrived. */
+  isDiscarded = false;
+  readonly #options: ReceivedSnapshotOptions;
   readonly #file: SnapshotFile;
   readonly #sum = new Adler32();
-  #unfsyncedBytes = 0;
-  #isFsyncing = false;
-  #error: DiskError | null = null;
+  /** Writes do not wait for these fsyncs. */
+  readonly #fsyncs: DiskQueue;
+  #fsyncedBytes = 0;
+  #isWriting = false;
+  #error: StorageError | null = null;
 
-  constructor(options: SnapshotSource & SnapshotTarget, zxid: Zxid) {
+  constructor(options: ReceivedSnapshotOptions, zxid: Zxid) {
     this.zxid = zxid;
-    this.#source = options;
+    this.#options = options;
     this.#file = new SnapshotFile(options, zxid);
-    this.#attempt(() => this.#file.open());
+    this.#fsyncs = new DiskQueue(options.disk);
     this.push(snapshotHeader as Uint8Array, 0, snapshotHeader.length);
   }
 
@@ -42,10 +54,13 @@ export class ReceivedSnapshot {
    * Writes the next bytes of the leader's tree, `bytes[start, end)`. {@link completing} throws the error.
    */
   push(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#file.waitingBytes > this.#options.budget.logQueueBytesMax) this.discard();
+    if (this.isDiscarded || this.#error !== null) return;
     this.#sum.update(bytes, start, end);
-    this.#attempt(() => this.#file.append(bytes.subarray(start, end)));
-    this.#unfsyncedBytes += end - start;
-    if (this.#unfsyncedBytes >= fsyncEveryBytes && !this.#isFsyncing) this.#fsync();
+    this.#file.collect(bytes.subarray(start, end));
+    if (this.#isWriting) return;
+    this.#isWriting = true;
+    this.#options.queue.add(this.#writing(), this.#noteError);
   }
 
   /**
@@ -62,9 +77,12 @@ export class ReceivedSnapshot {
    */
   *completing(): DiskWork {
     const end = new JuteWriter();
-    writeEnd(end, this.#sum, partsAfterTree(this.#source));
-    this.#attempt(() => this.#file.append(end.view()));
-    if (this.#error === null) yield this.#file;
+    writeEnd(end, this.#sum, partsAfterTree(this.#options));
+    yield* this.#options.queue.draining();
+    if (this.#error !== null) throw this.#error;
+    this.#file.collect(end.view());
+    yield* this.#file.flushing();
+    yield* this.#fsyncs.draining();
     if (this.#error !== null) throw this.#error;
   }
 
@@ -75,20 +93,22 @@ export class ReceivedSnapshot {
 
   /** Removes the unfinished file. */
   discard(): void {
-    this.#file.discard();
+    if (this.isDiscarded) return;
+    this.isDiscarded = true;
+    this.#options.queue.add(this.#file.discarding());
+    this.#options.queue.add(this.#fsyncs.draining());
   }
 
-  #fsync(): void {
-    this.#unfsyncedBytes = 0;
-    this.#isFsyncing = true;
-    this.#file.fsyncLater((error) => {
-      this.#isFsyncing = false;
-      this.#error ??= error;
-    });
+  *#writing(): DiskWork {
+    const file = this.#file;
+    while (file.waitingBytes > 0) {
+      yield* file.writing();
+      if (file.length < this.#fsyncedBytes + fsyncEveryBytes || this.#fsyncs.isBusy) continue;
+      this.#fsyncedBytes = file.length;
+      this.#fsyncs.add(file.fsyncing(), this.#noteError);
+    }
+    this.#isWriting = false;
   }
 
-  /** Does nothing after an error: the file is useless then. */
-  #attempt(call: () => void): void {
-    this.#error ??= diskErrorOf(call);
-  }
+  readonly #noteError: WorkDone = (error) => this.#error ??= error;
 }

@@ -1,9 +1,9 @@
-import { type Disk, type DiskError, type DiskFile } from "../../base/disk.ts";
-import { JuteWriter } from "../../jute/writer.ts";
+import type { FileHandle } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
-import { type DiskWork, namesIn } from "../disk_work.ts";
+import { calling, type DiskWork } from "../disk_work.ts";
 import { type Compression, joinPath, partialName, snapshotName } from "../file_names.ts";
-import { removeQuietly } from "../small_files.ts";
+import { discarding, renaming } from "../small_files.ts";
+import { ChunkQueue } from "../chunk_queue.ts";
 
 /** Compresses bytes piece by piece. Header and pieces together are a valid stream. */
 export interface SnapshotPacker {
@@ -15,7 +15,6 @@ export interface SnapshotPacker {
 
 /** Where a snapshot is written, and how. */
 export interface SnapshotTarget {
-  readonly disk: Disk;
   /** The version-2 directory of the snapshots. */
   readonly directory: string;
   readonly compression: Compression;
@@ -23,88 +22,73 @@ export interface SnapshotTarget {
   readonly packer: SnapshotPacker | null;
 }
 
-/** A snapshot file that is being written. It gets its name when it is complete and durable. */
+/**
+ * A snapshot file that is being written. It gets its name when it is complete and durable. Its work must run
+ * one piece at a time, and may throw a `DiskError`.
+ */
 export class SnapshotFile {
   /** Path of the finished file. */
   readonly path: string;
-  readonly #target: SnapshotTarget;
+  /** Bytes written so far. */
+  length = 0;
+  readonly #packer: SnapshotPacker | null;
   readonly #partialPath: string;
-  #file: DiskFile | null = null;
-  #position = 0;
-  #isDiscarded = false;
-  /** Bytes for the next {@link flushLater}, and those that the last one took. */
-  #collected = new JuteWriter();
-  #flushed = new JuteWriter();
+  readonly #collected = new ChunkQueue();
+  #file: FileHandle | null = null;
 
-  constructor(target: SnapshotTarget, zxid: Zxid) {
-    this.#target = target;
-    const name = snapshotName(zxid, target.compression);
-    this.path = joinPath(target.directory, name);
-    this.#partialPath = joinPath(target.directory, partialName(name));
+  constructor({ directory, compression, packer }: SnapshotTarget, zxid: Zxid) {
+    const name = snapshotName(zxid, compression);
+    this.path = joinPath(directory, name);
+    this.#partialPath = joinPath(directory, partialName(name));
+    this.#packer = packer;
+    if (packer !== null) this.#collected.push(packer.header);
   }
 
-  /** Must be called before all others. @throws {DiskError} */
-  open(): void {
-    this.#file = this.#target.disk.open(this.#partialPath, "create");
-    const header = this.#target.packer?.header;
-    if (header !== undefined) this.#file.writeAt(header, this.#advance(header));
+  /** Bytes in memory that are not written yet. */
+  get waitingBytes(): number {
+    return this.#collected.length + this.#collected.takenBytes;
   }
 
-  /** Writes the next bytes. @throws {DiskError} */
-  append(bytes: Uint8Array): void {
-    const packed = this.#pack(bytes);
-    this.#file!.writeAt(packed, this.#advance(packed));
-  }
-
-  /** Keeps the next bytes in memory, until {@link flushLater}. */
+  /** Keeps the next bytes in memory, until {@link writing}. */
   collect(bytes: Uint8Array): void {
-    this.#collected.raw(this.#pack(bytes));
+    this.#collected.push(this.#packer?.pack(bytes) ?? bytes);
   }
 
-  /** Writes what was collected and makes it durable, without blocking. One call at a time. */
-  flushLater(done: (error: DiskError | null) => void): void {
-    [this.#flushed, this.#collected] = [this.#collected, this.#flushed];
-    this.#collected.reset();
-    const bytes = this.#flushed.view();
-    this.#file!.writeLater(bytes, this.#advance(bytes), (error) => {
-      if (error !== null || this.#isDiscarded) done(error);
-      else this.fsyncLater(done);
-    });
+  /** Writes what was collected. */
+  *writing(): DiskWork {
+    const collected = this.#collected;
+    this.#file ??= yield* calling({ op: "open", path: this.#partialPath, mode: "create" });
+    if (collected.length === 0) return;
+    yield { op: "write", file: this.#file, chunks: collected.take(), position: this.length };
+    this.length += collected.takenBytes;
+    collected.release();
   }
 
-  /** Makes what was written durable. @throws {DiskError} */
-  fsync(): void {
-    this.#file!.fsync();
+  /** Makes what was written durable. It may run in parallel with {@link writing}. */
+  *fsyncing(): DiskWork {
+    yield { op: "fsync", file: this.#file! };
   }
 
-  /** The same without blocking. */
-  fsyncLater(done: (error: DiskError | null) => void): void {
-    this.#file!.fsyncLater(done);
+  /** Writes what was collected, and makes it durable. */
+  *flushing(): DiskWork {
+    yield* this.writing();
+    yield* this.fsyncing();
   }
 
-  /** Gives the file its name, durably. All of it must be durable. @throws {DiskError} */
+  /** Gives the file its name, durably. All of it must be durable. */
   *publishing(): DiskWork {
-    this.#file!.close();
-    this.#target.disk.rename(this.#partialPath, this.path);
-    yield namesIn(this.#target.disk, this.#target.directory);
+    yield { op: "close", file: this.#file! };
+    yield* renaming(this.#partialPath, this.path);
   }
 
-  /** Removes the unfinished file. */
-  discard(): void {
+  /** Frees the collected bytes at once. @returns The work that removes the unfinished file. */
+  discarding(): DiskWork {
+    this.#collected.clear();
+    return this.#removing();
+  }
+
+  *#removing(): DiskWork {
     this.#file?.close();
-    this.#isDiscarded = true;
-    removeQuietly(this.#target.disk, this.#partialPath);
-  }
-
-  #pack(bytes: Uint8Array): Uint8Array {
-    const { packer } = this.#target;
-    return packer === null ? bytes : packer.pack(bytes);
-  }
-
-  /** @returns Where the bytes go. */
-  #advance(bytes: Uint8Array): number {
-    const at = this.#position;
-    this.#position += bytes.length;
-    return at;
+    yield* discarding(this.#partialPath);
   }
 }

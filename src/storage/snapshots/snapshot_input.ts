@@ -1,4 +1,3 @@
-import type { DiskFile } from "../../base/disk.ts";
 import { digestVersion } from "../../protocol/txn.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ZxidDigest } from "../../tree/digest_audit.ts";
@@ -16,6 +15,9 @@ import {
   snapshotHeader,
 } from "./snapshot_format.ts";
 import { unsnappy } from "./unsnappy.ts";
+import { latin1 } from "../../base/text.ts";
+import type { ReadWork } from "../disk_work.ts";
+import { readingBytes } from "../small_files.ts";
 
 /** The parts of a snapshot after its znodes. Null for a part that an older version or a setting left out. */
 export interface SnapshotEnd {
@@ -110,12 +112,8 @@ export class SnapshotInput extends FileWindow {
 }
 
 /** @returns The compression that the first bytes of a file show. */
-export function compressionOf(file: DiskFile): Compression {
-  if (hasAt(file, 0, [0x1f, 0x8b])) return "gz";
-  return hasAt(file, 0, [0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0]) ? "snappy" : "none";
-}
-
-export function hasAt(file: DiskFile, position: number, expected: readonly number[]): boolean {
-  const bytes = new Uint8Array(expected.length);
-  return file.readAt(bytes, position) === bytes.length && expected.every((byte, at) => bytes[at] === byte);
+export function* readingCompression(path: string): ReadWork<Compression> {
+  const first = latin1(yield* readingBytes(path, 8));
+  if (first.startsWith("\x1f\x8b")) return "gz";
+  return first === "\x82SNAPPY\0" ? "snappy" : "none";
 }

@@ -2,22 +2,24 @@ import type { ServerMetrics } from "../../metrics/server_metrics.ts";
 import type { Clock } from "../../base/clock.ts";
 import { untrustedZxid } from "../../consensus/vote.ts";
 import type { PurgeConfig } from "../../config/server_config.ts";
-import { DiskError } from "../../base/disk.ts";
+import type { DiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataFiles } from "../data_dirs.ts";
-import type { DiskWork } from "../disk_work.ts";
+import { DiskQueue, type DiskWork, runLater } from "../disk_work.ts";
 import type { Compression } from "../file_names.ts";
-import { planFirstPurge } from "./first_purge.ts";
-import { purge, type PurgeRules } from "./purge.ts";
+import { planningFirstPurge } from "./first_purge.ts";
+import { type PurgeRules, purging } from "./purge.ts";
 import { SnapshotExport } from "./snapshot_export.ts";
-import { ReceivedSnapshot } from "./received_snapshot.ts";
-import type { SnapshotPacker, SnapshotTarget } from "./snapshot_file.ts";
+import { ReceivedSnapshot, type ReceivedSnapshotOptions } from "./received_snapshot.ts";
+import type { SnapshotPacker } from "./snapshot_file.ts";
 import { SnapshotWriter } from "./snapshot_writer.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
+import type { MemoryBudget } from "../../base/memory_budget.ts";
 
 /** What a {@link SnapshotKeeper} needs. */
 export interface SnapshotKeeperParts extends DataFiles {
   readonly tree: DataTree;
+  readonly budget: MemoryBudget;
   readonly clock: Clock;
   readonly metrics: ServerMetrics;
   readonly compression: Compression;
@@ -34,15 +36,11 @@ export interface LastSnapshot {
   readonly timeMs: number;
 }
 
-/**
- * A purge pauses after this number of files. Each takes a file descriptor until a thread has freed its
- * blocks, and a directory that was never purged may have more files than the process has descriptors.
- */
-const purgeFilesMax = 100;
-
 /** Takes snapshots, one at a time, while the server serves, and removes old files. */
 export class SnapshotKeeper {
-  readonly #parts: SnapshotKeeperParts & SnapshotTarget;
+  readonly #parts: SnapshotKeeperParts & ReceivedSnapshotOptions;
+  readonly #purges: DiskQueue;
+  #isPurgeWanted = false;
   /** Why the last snapshot could not be written; null if it was written. */
   error: DiskError | null = null;
   /** The newest complete snapshot since the start; undefined before the first. */
@@ -51,11 +49,13 @@ export class SnapshotKeeper {
   #export: SnapshotExport | null = null;
 
   constructor(parts: SnapshotKeeperParts) {
-    this.#parts = { ...parts, directory: parts.dirs.snapshots };
+    this.#parts = { ...parts, directory: parts.dirs.snapshots, queue: new DiskQueue(parts.disk) };
+    this.#purges = new DiskQueue(parts.disk);
   }
 
   /** Writes a snapshot without a pause: a new database needs one before its first txn. @throws {DiskError} */
   *takingAtOnce(): DiskWork {
+    yield* this.#parts.queue.draining();
     this.#onWritten(yield* SnapshotWriter.writingAtOnce(this.#parts));
   }
 
@@ -92,9 +92,9 @@ export class SnapshotKeeper {
 
   /**
    * Begins a snapshot, unless one is being written or there is no data to be trusted.
-   * @param onEnd Called with its path, or null if none was written.
+   * @param onEnd Called with its path and length, or null if none was written.
    */
-  take(onEnd: (path: string | null) => void = () => {}): void {
+  take(onEnd: (path: string | null, bytes?: number) => void = () => {}): void {
     const { logger, clock, metrics, tree } = this.#parts;
     if (tree.lastProcessedZxid === untrustedZxid) return onEnd(null);
     if (this.#writing !== null) {
@@ -119,8 +119,8 @@ export class SnapshotKeeper {
       metrics.snapshotTime.record(ms);
       this.#onWritten(zxid);
       logger.info("Snapshot written", { zxid: `0x${zxidToHex(zxid)}`, file, ms });
-      onEnd(file);
-    });
+      onEnd(file, writer.length);
+    }, this.#parts.queue);
     this.#writing = { writer, onEnd };
     writer.start();
   }
@@ -134,8 +134,9 @@ export class SnapshotKeeper {
     if (txnsReplayed >= snapCount / 2) this.take();
   }
 
-  /** Stops snapshots that are being written or sent. */
+  /** Stops snapshots that are being written or sent, and a purge. */
   stop(): void {
+    this.#isPurgeWanted = false;
     this.#export?.stop();
     const writing = this.#writing;
     this.#writing = null;
@@ -143,32 +144,38 @@ export class SnapshotKeeper {
     writing?.onEnd(null);
   }
 
+  /** Waits for the calls that are still in flight after {@link stop}. */
+  *draining(): DiskWork {
+    yield* this.#parts.queue.draining();
+    yield* this.#purges.draining();
+  }
+
   #onWritten(zxid: Zxid): void {
     this.last = { zxid, timeMs: this.#parts.clock.wallMs() };
   }
 
-  /** @returns Time until the first purge after the start, in ms. */
-  planFirstPurge(config: PurgeConfig): number {
-    return planFirstPurge(this.#parts, config, this.#rules(config));
+  /** @param done Gets the time until the first purge after the start, in ms. */
+  planFirstPurge(config: PurgeConfig, done: (inMs: number) => void): void {
+    const work = planningFirstPurge(this.#parts, config, this.#rules(config));
+    runLater(this.#parts.disk, work, (_error, inMs) => done(inMs!));
   }
 
-  /** Removes files that no kept snapshot needs. @returns True if there may be more, for another call. */
-  purge(config: PurgeConfig): boolean {
-    const { disk, dirs, logger } = this.#parts;
-    try {
-      const removed = purge(disk, dirs, this.#rules(config), purgeFilesMax);
-      if (removed.length > 0) {
-        logger.info("Old snapshots and txn logs removed", {
-          files: removed.length,
-          keptSnapshots: config.keepSnapshots,
-        });
+  /** Begins to remove files that no kept snapshot needs, unless the last purge is still running. */
+  purge(config: PurgeConfig): void {
+    if (this.#purges.isBusy) return;
+    this.#isPurgeWanted = true;
+    this.#purges.add(this.#purging(config), (error) => {
+      if (error !== null) {
+        this.#parts.logger.error("Old files could not be removed", { error: error.message });
       }
-      return removed.length === purgeFilesMax;
-    } catch (error) {
-      if (!(error instanceof DiskError)) throw error;
-      logger.error("Old files could not be removed", { error: error.message });
-      return false;
-    }
+    });
+  }
+
+  *#purging(config: PurgeConfig): DiskWork {
+    const { dirs, logger } = this.#parts;
+    const { length: files } = yield* purging(dirs, this.#rules(config), () => this.#isPurgeWanted);
+    if (files === 0) return;
+    logger.info("Old snapshots and txn logs removed", { files, keptSnapshots: config.keepSnapshots });
   }
 
   #rules({ keepSnapshots, keepMs }: PurgeConfig): PurgeRules {

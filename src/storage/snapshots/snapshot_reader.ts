@@ -1,11 +1,14 @@
-import { type Disk, DiskError } from "../../base/disk.ts";
+import { DiskError, type DiskReader } from "../../base/disk.ts";
 import { JuteError } from "../../jute/reader.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
 import { TreeSnapshotLoader, type ZnodeChoice } from "../../tree/tree_snapshot.ts";
 import { FileSource } from "../byte_source.ts";
 import { BadSnapshotError } from "../errors.ts";
-import { compressionOfName, type DatedFile, listDated } from "../file_names.ts";
-import { compressionOf, hasAt, slash, type SnapshotEnd, SnapshotInput } from "./snapshot_input.ts";
+import { compressionOfName, type DatedFile, listingDated } from "../file_names.ts";
+import { readingCompression, type SnapshotEnd, SnapshotInput } from "./snapshot_input.ts";
+import { latin1 } from "../../base/text.ts";
+import { readNow, type ReadWork } from "../disk_work.ts";
+import { readingBytes } from "../small_files.ts";
 
 const windowBytes = 512 * 1024;
 
@@ -17,7 +20,7 @@ const windowBytes = 512 * 1024;
  * @throws {BadSnapshotError} If the file is cut short or damaged. The tree then has a part of it.
  */
 export function loadSnapshot(
-  disk: Disk,
+  disk: DiskReader,
   snapshot: DatedFile,
   tree: DataTree,
   fieldBytesMax?: number,
@@ -55,15 +58,21 @@ export function loadSnapshot(
  *   not.
  * @throws {DiskError}
  */
-export function listWhole(disk: Disk, directory: string): DatedFile[] {
-  return listDated(disk, directory, "snapshot").filter((snapshot) => {
+export function listWhole(disk: DiskReader, directory: string): DatedFile[] {
+  return readNow(disk, listingWhole(directory));
+}
+
+/** {@link listWhole} as work. */
+export function* listingWhole(directory: string): ReadWork<DatedFile[]> {
+  const whole: DatedFile[] = [];
+  for (const snapshot of yield* listingDated(directory, "snapshot")) {
     try {
-      return looksWhole(disk, snapshot);
+      if (yield* lookingWhole(snapshot)) whole.push(snapshot);
     } catch (error) {
-      if (isUnusable(error)) return false;
-      throw error;
+      if (!isUnusable(error)) throw error;
     }
-  });
+  }
+  return whole;
 }
 
 /** True for the error of a snapshot that is damaged, or that the disk cannot read. */
@@ -75,10 +84,8 @@ export function isUnusable(error: unknown): error is BadSnapshotError | DiskErro
  * Quick check: true if a file has the last bytes of a snapshot, or the first of a compressed one
  * (SnapStream.isValidSnapshot).
  */
-export function looksWhole(disk: Disk, snapshot: DatedFile): boolean {
-  using file = disk.open(snapshot.path, "read");
-  const compression = compressionOfName(snapshot.name);
-  if (compression !== "none") return compressionOf(file) === compression;
-  const size = file.size();
-  return size >= 10 && hasAt(file, size - 5, [0, 0, 0, 1, slash]);
+export function* lookingWhole({ name, path }: DatedFile): ReadWork<boolean> {
+  const compression = compressionOfName(name);
+  if (compression !== "none") return (yield* readingCompression(path)) === compression;
+  return latin1(yield* readingBytes(path, 10, -10)).slice(5) === "\0\0\0\x01/";
 }

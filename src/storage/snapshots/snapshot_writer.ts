@@ -1,12 +1,13 @@
-import { type DiskError, diskErrorOf } from "../../base/disk.ts";
+import type { AsyncDisk, DiskError } from "../../base/disk.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
-import { type DiskWork, runLater, runNow } from "../disk_work.ts";
+import { DiskQueue, type DiskWork } from "../disk_work.ts";
 import { partsAfterTree, SnapshotBytes, type SnapshotSource } from "./snapshot_bytes.ts";
 import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 
 /** What a {@link SnapshotWriter} needs. */
 export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
+  readonly disk: AsyncDisk;
   /** Runs `work` when the txn log has had its turn. Default: at once. */
   giveWay?(work: () => void): void;
   /** Calls `done` when the log has all txns of the tree, durably. Default: at once. */
@@ -28,6 +29,7 @@ export class SnapshotWriter {
   readonly zxid: Zxid;
   readonly #source: SnapshotBytes;
   readonly #file: SnapshotFile;
+  readonly #queue: DiskQueue;
   readonly #giveWay: (work: () => void) => void;
   readonly #whenLogged: (done: (error: DiskError | null) => void) => void;
   readonly #onEnd: (error: DiskError | null) => void;
@@ -35,9 +37,17 @@ export class SnapshotWriter {
   #isFlushing = false;
   #ended = false;
 
-  /** @param onEnd Called once: with null if the snapshot is durable, or with the error. */
-  constructor(options: SnapshotWriterOptions, onEnd: (error: DiskError | null) => void) {
+  /**
+   * @param onEnd Called once: with null if the snapshot is durable, or with the error.
+   * @param queue Shared with earlier snapshots. An aborted one may still be removing a file of the same name.
+   */
+  constructor(
+    options: SnapshotWriterOptions,
+    onEnd: (error: DiskError | null) => void,
+    queue = new DiskQueue(options.disk),
+  ) {
     this.#onEnd = onEnd;
+    this.#queue = queue;
     this.#giveWay = options.giveWay ?? ((work) => work());
     this.#whenLogged = options.whenLogged ?? ((done) => done(null));
     this.#source = sourceOf(options);
@@ -50,8 +60,13 @@ export class SnapshotWriter {
     return this.#file.path;
   }
 
+  /** Bytes written so far. */
+  get length(): number {
+    return this.#file.length;
+  }
+
   start(): void {
-    this.#goOn(diskErrorOf(() => this.#file.open()), this.#makeChunk);
+    this.#run(this.#file.writing(), this.#makeChunk);
   }
 
   /** Stops and removes the unfinished file. `onEnd` is not called. */
@@ -59,26 +74,23 @@ export class SnapshotWriter {
     if (this.#ended) return;
     this.#ended = true;
     this.#source.close();
-    this.#file.discard();
+    this.#queue.add(this.#file.discarding());
   }
 
-  /** {@link writingAtOnce}, blocking. @throws {DiskError} */
-  static writeNow(options: SnapshotWriterOptions): Zxid {
-    return runNow(SnapshotWriter.writingAtOnce(options));
-  }
-
-  /** Writes a whole snapshot without a pause: for a server without clients. @throws {DiskError} */
-  static *writingAtOnce(options: SnapshotWriterOptions): DiskWork<Zxid> {
+  /** Writes a whole snapshot of a tree that does not change meanwhile. @throws {DiskError} */
+  static *writingAtOnce(options: SnapshotSource & SnapshotTarget): DiskWork<Zxid> {
     const source = sourceOf(options);
     const file = new SnapshotFile(options, source.zxid);
     try {
-      file.open();
-      while (!source.isDone) file.append(source.next());
-      yield file;
+      while (!source.isDone) {
+        file.collect(source.next());
+        if (file.waitingBytes >= batchBytes) yield* file.writing();
+      }
+      yield* file.flushing();
       yield* file.publishing();
     } catch (error) {
       source.close();
-      file.discard();
+      yield* file.discarding();
       throw error;
     }
     return source.zxid;
@@ -100,7 +112,7 @@ export class SnapshotWriter {
   #flush(): void {
     this.#batchedBytes = 0;
     this.#isFlushing = true;
-    this.#file.flushLater((error) => this.#goOn(error, this.#onFlushed));
+    this.#run(this.#file.flushing(), this.#onFlushed);
     if (!this.#source.isDone) this.#giveWay(this.#makeChunk);
   }
 
@@ -112,12 +124,15 @@ export class SnapshotWriter {
   };
 
   readonly #publish = (): void => {
-    runLater(this.#file.publishing(), (error) =>
-      this.#goOn(error as DiskError | null, () => {
-        this.#ended = true;
-        this.#onEnd(null);
-      }));
+    this.#run(this.#file.publishing(), () => {
+      this.#ended = true;
+      this.#onEnd(null);
+    });
   };
+
+  #run(work: DiskWork, step: () => void): void {
+    this.#queue.add(work, (error) => this.#goOn(error as DiskError | null, step));
+  }
 
   /** Takes the next step, unless the last one failed or the snapshot was aborted meanwhile. */
   #goOn(error: DiskError | null, step: () => void): void {
@@ -128,6 +143,6 @@ export class SnapshotWriter {
   }
 }
 
-function sourceOf(options: SnapshotWriterOptions): SnapshotBytes {
+function sourceOf(options: SnapshotSource): SnapshotBytes {
   return new SnapshotBytes(new TreeSnapshotCursor(options.tree), () => partsAfterTree(options));
 }

@@ -1,7 +1,7 @@
-import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { imageOf, readImage } from "../operator/machines.ts";
 import type { Scenario } from "./scenario.ts";
 import { event, Stage } from "./stage.ts";
+import { writeSnapshotNow } from "../../kit/log_files.ts";
 
 /** A leader cannot know which snapshots a learner has. So such an order breaks no rule of the protocol. */
 export const truncationWithoutASnapshot: Scenario = {
@@ -18,7 +18,7 @@ export const truncationWithoutASnapshot: Scenario = {
     old.kill();
     // Apache writes such a snapshot at its start, with txns that are not committed.
     const [{ disk }, { tree }, directory] = [old, readImage(imageOf(old)), "/data/version-2"];
-    SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+    writeSnapshotNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
     disk.lose(`${directory}/snapshot.0`);
     stage.until("the others to elect", () => others.includes(ensemble.leader()!));
 

@@ -1,8 +1,9 @@
 import { afterAll, describe, expect, test } from "bun:test";
-import { mkdtempSync, readdirSync, readlinkSync, rmSync } from "node:fs";
+import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { codeOf, testDisk } from "../../kit/disk_suite.ts";
+import { LogThread, type WriteFailure } from "../../../src/io/log_thread.ts";
 
 const made: string[] = [];
 
@@ -30,7 +31,9 @@ describe("the machine's disk", () => {
     const bytes = new Uint8Array(3_000_000).map((_, at) => at * 7);
     const file = nodeDisk.open(`${directory}/a`, "create");
     file.writeAt(bytes, 0);
-    await new Promise<void>((resolve) => file.writeLater(bytes, bytes.length, () => resolve()));
+    await new Promise<void>((resolve) =>
+      nodeDisk.start({ op: "write", file, chunks: [bytes], position: bytes.length }, () => resolve())
+    );
     const read = new Uint8Array(bytes.length);
     for (const position of [0, bytes.length]) {
       expect(file.readAt(read, position)).toBe(bytes.length);
@@ -40,28 +43,20 @@ describe("the machine's disk", () => {
   });
 
   test.skipIf(process.platform !== "linux")(
-    "removed files are gone at once, and given back to the file system afterwards",
+    "the log's thread writes, and tells a failed write from a failed fsync",
     async () => {
-      const directory = freshDirectory();
-      const open = () =>
-        readdirSync("/proc/self/fd").filter((fd) => {
-          try {
-            return readlinkSync(`/proc/self/fd/${fd}`).startsWith(directory);
-          } catch {
-            return false;
-          }
-        }).length;
-      for (const name of ["a", "b", "c"]) {
-        const file = nodeDisk.open(`${directory}/${name}`, "create");
-        file.writeAt(new Uint8Array(100_000), 0);
-        file.close();
-      }
-      for (const name of ["a", "b", "c"]) nodeDisk.remove(`${directory}/${name}`);
-      expect(nodeDisk.list(directory)).toEqual([]);
-      expect(open()).toBeGreaterThan(0);
-      while (open() > 0) await new Promise((resolve) => setImmediate(resolve));
-      expect(codeOf(() => nodeDisk.remove(`${directory}/a`))).toBe("ENOENT");
-      expect(open()).toBe(0);
+      const thread = new LogThread();
+      const write = async (path: string) => {
+        const descriptor = openSync(path, "w");
+        const { promise, resolve } = Promise.withResolvers<WriteFailure>();
+        const chunks = [Uint8Array.of(1, 2), Uint8Array.of(3)];
+        while (!thread.writeAndFsync(descriptor, chunks, 1, resolve)) await Bun.sleep(0);
+        return await promise.finally(() => closeSync(descriptor));
+      };
+      const path = `${freshDirectory()}/a`;
+      expect([await write(path), ...readFileSync(path)]).toEqual([null, 0, 1, 2, 3]);
+      expect(await write("/dev/full")).toEqual({ code: "ENOSPC", isWritten: false });
+      expect(await write("/dev/null")).toEqual({ code: "EINVAL", isWritten: true });
     },
   );
 
@@ -78,7 +73,7 @@ describe("the machine's disk", () => {
             return false;
           }
         });
-      const ended = new Promise<void>((resolve) => file.fsyncLater(() => resolve()));
+      const ended = new Promise<void>((resolve) => nodeDisk.start({ op: "fsync", file }, () => resolve()));
       file.close();
       expect(isOpen()).toBe(true);
       await ended;

@@ -14,8 +14,8 @@ test("asynchronous fsyncs are held while the event loop runs, and end when the d
   using file = disk.open(join(directory, "a"), "create");
   delay.set(3_600_000);
   const both = Promise.all([
-    new Promise((done) => file.fsyncLater(done)),
-    new Promise((done) => disk.fsyncDirectoryLater(directory, done)),
+    new Promise((done) => disk.start({ op: "fsync", file }, done)),
+    new Promise((done) => disk.start({ op: "fsyncDirectory", path: directory }, done)),
   ].map((fsync) => fsync.finally(() => ended++)));
   let ended = 0;
   await Bun.sleep(50);

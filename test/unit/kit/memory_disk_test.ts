@@ -6,8 +6,14 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const bytes = (value: string) => new TextEncoder().encode(value);
 
-testDisk("the disk in memory", () => {
+function deferringDisk(): MemoryDisk {
   const disk = new MemoryDisk();
+  disk.defers = "all";
+  return disk;
+}
+
+testDisk("the disk in memory", () => {
+  const disk = deferringDisk();
   disk.makeDirectory("/d");
   return {
     disk,
@@ -39,7 +45,7 @@ const contentOfA = (disk: MemoryDisk) => disk.exists("/a") ? text(disk.bytesOf("
 describe("a crash", () => {
   test("keeps what was synced, and any beginning of what was written behind it", () => {
     const left = leftovers(() => {
-      const disk = new MemoryDisk();
+      const disk = deferringDisk();
       disk.put("/a", bytes("12"));
       const file = disk.open("/a", "write");
       file.writeAt(bytes("34"), 2);
@@ -54,7 +60,7 @@ describe("a crash", () => {
   test("may keep later sectors and lose earlier ones", () => {
     const left = leftovers(
       () => {
-        const disk = new MemoryDisk();
+        const disk = deferringDisk();
         disk.put("/a", new Uint8Array(1024));
         disk.open("/a", "write").writeAt(new Uint8Array(1024).fill(0x31), 0);
         return disk;
@@ -67,7 +73,7 @@ describe("a crash", () => {
 
   test("may lose a file, a new name or a removal that no directory sync covers, though the file is synced", () => {
     const made = () => {
-      const disk = new MemoryDisk();
+      const disk = deferringDisk();
       const file = disk.open("/a", "create");
       file.writeAt(bytes("x"), 0);
       file.fsync();
@@ -89,7 +95,7 @@ describe("a crash", () => {
     };
     expect(leftovers(removed, contentOfA)).toEqual(["(gone)", "x"]);
     const madeDirectory = () => {
-      const disk = new MemoryDisk();
+      const disk = deferringDisk();
       disk.makeDirectory("/d");
       return disk;
     };
@@ -98,7 +104,7 @@ describe("a crash", () => {
 
   test("loses nothing that was synced with its directory", () => {
     const left = leftovers(() => {
-      const disk = new MemoryDisk();
+      const disk = deferringDisk();
       const file = disk.open("/a", "create");
       file.writeAt(bytes("x"), 0);
       file.fsync();
@@ -110,20 +116,20 @@ describe("a crash", () => {
 
   test("interrupts pending calls: a write may have happened, a sync covers nothing", () => {
     const left = leftovers(() => {
-      const disk = new MemoryDisk();
+      const disk = deferringDisk();
       disk.put("/a", bytes(""));
       const file = disk.open("/a", "write");
-      file.writeLater(bytes("x"), 0, () => {});
+      disk.start({ op: "write", file, chunks: [bytes("x")], position: 0 }, () => {});
       disk.runLater();
-      file.writeLater(bytes("y"), 1, () => {});
-      file.fsyncLater(() => {});
+      disk.start({ op: "write", file, chunks: [bytes("y")], position: 1 }, () => {});
+      disk.start({ op: "fsync", file }, () => {});
       return disk;
     }, contentOfA);
     expect(left).toEqual(["", "x", "xy"]);
   });
 
   test("makes files that were open useless", () => {
-    const disk = new MemoryDisk();
+    const disk = deferringDisk();
     const file = disk.open("/a", "create");
     disk.crash(seededRandom(1));
     expect(() => file.size()).toThrow("after a crash");
@@ -134,11 +140,11 @@ describe("a crash", () => {
 describe("trouble", () => {
   test("a sync covers only what was written when it was asked for", () => {
     const left = leftovers(() => {
-      const disk = new MemoryDisk();
+      const disk = deferringDisk();
       disk.put("/a", bytes(""));
       const file = disk.open("/a", "write");
       file.writeAt(bytes("x"), 0);
-      file.fsyncLater(() => {});
+      disk.start({ op: "fsync", file }, () => {});
       file.writeAt(bytes("y"), 1);
       disk.runLater();
       return disk;
@@ -164,7 +170,7 @@ describe("trouble", () => {
   });
 
   test("the call that is told to fail does, and only that one", () => {
-    const disk = new MemoryDisk();
+    const disk = deferringDisk();
     disk.fault = ({ index }) => index === 1 ? "EIO" : null;
     const file = disk.open("/a", "create");
     expect(codeOf(() => file.writeAt(bytes("abc"), 0))).toBe("EIO");
@@ -173,13 +179,13 @@ describe("trouble", () => {
     expect(disk.calls).toBe(4);
     disk.fault = ({ operation }) => operation === "fsync" ? "EIO" : null;
     let told: string | undefined;
-    file.fsyncLater((error) => told = error?.code);
+    disk.start({ op: "fsync", file }, (error) => told = error?.code);
     disk.settle();
     expect(told).toBe("EIO");
   });
 
   test("room runs out by the block, holes take none, and cutting or removing gives it back", () => {
-    const disk = new MemoryDisk();
+    const disk = deferringDisk();
     disk.capacityBytes = 3 * 4096;
     const file = disk.open("/a", "create");
     file.writeAt(bytes("x"), 1_000_000);
@@ -194,7 +200,7 @@ describe("trouble", () => {
   });
 
   test("nothing below a read-only directory can be changed", () => {
-    const disk = new MemoryDisk();
+    const disk = deferringDisk();
     disk.put("/d/a", bytes("x"));
     disk.readOnly.add("/d");
     expect(codeOf(() => disk.open("/d/b", "create"))).toBe("EROFS");
@@ -205,9 +211,10 @@ describe("trouble", () => {
   });
 
   test("bytes that change while they are being written are noticed", () => {
-    const disk = new MemoryDisk();
+    const disk = deferringDisk();
     const source = bytes("abc");
-    disk.open("/a", "create").writeLater(source, 0, () => {});
+    const file = disk.open("/a", "create");
+    disk.start({ op: "write", file, chunks: [source], position: 0 }, () => {});
     source[1] = 0;
     expect(() => disk.settle()).toThrow("changed while");
   });

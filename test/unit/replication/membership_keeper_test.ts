@@ -64,7 +64,7 @@ function keeperOn(disk: MemoryDisk, onRefused = () => {}): MembershipKeeper {
     disk,
     logger,
     onRefused,
-    write: (work, _holdsLog, done) => done(diskErrorOf(() => runNow(work))),
+    write: (work, _holdsLog, done) => done(diskErrorOf(() => runNow(disk, work))),
   });
 }
 

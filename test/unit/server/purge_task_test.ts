@@ -3,11 +3,14 @@ import { purgeTask } from "../../../src/server/periodic/server_tasks.ts";
 import type { Role } from "../../../src/serving/role.ts";
 
 /** @returns The minutes of three hours at which a server purges, if it serves from this minute on. */
-function purgesOf(servesFrom: number, parts = 1): number[] {
+function purgesOf(servesFrom: number): number[] {
   const hub = { role: null as Role | null };
   const minutes: number[] = [];
   let minute = 0;
-  const snapshots = { planFirstPurge: () => 2000, purge: () => minutes.push(minute) < parts };
+  const snapshots = {
+    planFirstPurge: (_: unknown, done: (inMs: number) => void) => done(2000),
+    purge: () => minutes.push(minute),
+  };
   const chore = purgeTask({ keepSnapshots: 3, everyMs: 3_600_000 }, {
     clock: { monotonicMs: () => 0 },
     hub,
@@ -25,8 +28,4 @@ test("the first purge waits until the server serves, but no longer than an hour"
     60,
     120,
   ]]);
-});
-
-test("a purge of many files goes on after a short pause", () => {
-  expect(purgesOf(0, 3)).toEqual([1, 2, 3, 63, 123]);
 });

@@ -10,7 +10,7 @@ import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.t
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { Applier, create, dump, makeTree, setData } from "../../kit/txns.ts";
-import { dirs, entryFor, logFile, recoverFrom } from "../../kit/log_files.ts";
+import { dirs, entryFor, logFile, recoverFrom, writeSnapshotNow } from "../../kit/log_files.ts";
 
 function snapshotOptions(disk: MemoryDisk, tree: DataTree, compression: Compression = "none") {
   const packer = packerFor(compression);
@@ -50,7 +50,7 @@ test("what a server recovers is exact, though it had no txn since its snapshot",
   const { tree } = filledTree();
   const disk = new MemoryDisk();
   disk.makeDirectory(dirs.snapshots);
-  SnapshotWriter.writeNow(snapshotOptions(disk, tree));
+  writeSnapshotNow(snapshotOptions(disk, tree));
   const recovered = recoverFrom(disk);
   expect(certify(recovered.tree)).toBe(true);
   expect(backedUp(recovered.tree)).toMatchObject({ zxid: 4, isExact: true });

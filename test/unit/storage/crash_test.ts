@@ -18,7 +18,7 @@ import { type Acl, encodeAcl, openAcl, Perms } from "../../../src/protocol/acl.t
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import type { LogEffects, LogWriter } from "../../../src/storage/log/log_writer.ts";
-import { purge } from "../../../src/storage/snapshots/purge.ts";
+import { purging } from "../../../src/storage/snapshots/purge.ts";
 import type { SnapshotPacker } from "../../../src/storage/snapshots/snapshot_file.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -26,7 +26,8 @@ import { noZnode } from "../../../src/tree/znode_store.ts";
 import { type CrashLoss, MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree, ownerRules, pick } from "../../kit/txns.ts";
 import { entryOf } from "../pipeline/pipeline_bench.ts";
-import { dirs, openLog, recoverFrom, rollPolicy } from "../../kit/log_files.ts";
+import { dirs, openLog, recoverFrom, rollPolicy, writeSnapshotNow } from "../../kit/log_files.ts";
+import { DiskQueue, runNow } from "../../../src/storage/disk_work.ts";
 
 /** More of them by `CRASH_SEEDS=1000`. */
 const seeds = Array.from({ length: Number(process.env.CRASH_SEEDS ?? 12) }, (_, index) => index + 1);
@@ -83,6 +84,7 @@ class Life implements LogEffects {
   readonly #random: Random;
   readonly #preparation: Preparation;
   readonly #log: LogWriter;
+  readonly #snapshotQueue: DiskQueue;
   #outstanding: Zxid[] = [];
   #isRecovering = false;
   #snapshot: SnapshotWriter | null = null;
@@ -90,13 +92,14 @@ class Life implements LogEffects {
   /** @param history Every txn that is, or may be, in the log. */
   constructor(disk: MemoryDisk, random: Random, history: Map<Zxid, Uint8Array>) {
     this.#disk = disk;
+    this.#snapshotQueue = new DiskQueue(disk);
     this.#random = random;
     this.#history = history;
     const { tree, lastZxid, snapshotZxid } = recoverFrom(disk);
     this.tree = tree;
     this.acknowledged = lastZxid;
     for (const zxid of [...history.keys()]) if (zxid > lastZxid) history.delete(zxid);
-    if (snapshotZxid === null) SnapshotWriter.writeNow(this.#snapshotOptions());
+    if (snapshotZxid === null) writeSnapshotNow(this.#snapshotOptions());
     const settings = {
       ownerRules,
       enforceQuota: false,
@@ -122,15 +125,17 @@ class Life implements LogEffects {
       for (let left = randomBelow(this.#random, 5); left >= 0; left--) this.#write();
       this.#log.flush();
     } else if (choice < 16) {
-      if (this.#disk.laterCount > 0) this.#disk.runLater(randomBelow(this.#random, this.#disk.laterCount));
+      for (let left = this.#disk.defers === "all" ? 8 : 1; left > 0 && this.#disk.laterCount > 0; left--) {
+        this.#disk.runLater(randomBelow(this.#random, this.#disk.laterCount));
+      }
     } else if (choice === 16) {
       this.onSnapshotWanted();
     } else if (choice === 17) {
-      this.#tolerate(() => purge(this.#disk, dirs, { keep: 3, nowMs: 0 }));
+      this.#tolerate(() => runNow(this.#disk, purging(dirs, { keep: 3, nowMs: 0 })));
     } else if (choice === 18) {
       const full = randomBelow(this.#random, 3) === 0;
       this.#disk.capacityBytes = full ? this.#disk.usedBytes + randomBelow(this.#random, 40_000) : Infinity;
-    } else {
+    } else if (!this.#log.busy) {
       this.#log.roll();
     }
   }
@@ -160,7 +165,7 @@ class Life implements LogEffects {
     this.#snapshot = new SnapshotWriter({ ...options, giveWay: options.disk.giveWay }, (error) => {
       this.#snapshot = null;
       expect(error?.code ?? "ENOSPC").toBe("ENOSPC");
-    });
+    }, this.#snapshotQueue);
     this.#snapshot.start();
   }
 
@@ -302,6 +307,7 @@ function live(seed: number, loss: CrashLoss): void {
   disk.makeDirectory(dirs.logs);
   disk.fsyncDirectory("/data");
   disk.fsyncDirectory("/");
+  if (seed % 2 === 0) disk.defers = "all";
   const history = new Map<Zxid, Uint8Array>();
   let acknowledged = 0;
   for (let count = 0; count < livesPerSeed; count++) {

@@ -22,7 +22,7 @@ describe("truncating the log after a zxid", () => {
     "log.7": logFile([7, 8], 500),
   };
   const cut = (disk: MemoryDisk, afterZxid: number) =>
-    runNow(truncatingLogs({ disk, dirs, logger: silentLogger }, afterZxid));
+    runNow(disk, truncatingLogs({ disk, dirs, logger: silentLogger }, afterZxid));
 
   for (let zxid = 2; zxid <= 8; zxid++) {
     test(`leaves every txn up to ${zxid} and nothing newer, in logs and snapshots`, () => {

@@ -9,13 +9,12 @@ import { epochText } from "../../../src/storage/recovery/epoch_files.ts";
 import { fingerprintOf } from "../../../src/storage/recovery/history_file.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { RecoveryError } from "../../../src/storage/errors.ts";
-import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { create, entryOf, makeTree } from "../../kit/txns.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
-import { logTxns, openDatabase, saveEpoch, truncate } from "../../kit/databases.ts";
-import { dirs, join, pathFor, record, recoverFrom } from "../../kit/log_files.ts";
+import { closeDatabase, logTxns, openDatabase, saveEpoch, truncate } from "../../kit/databases.ts";
+import { dirs, join, pathFor, record, recoverFrom, writeSnapshotNow } from "../../kit/log_files.ts";
 
 const epochs = [[1, 2, 3], [1, 2, 3, 4]].map((counters, at) =>
   counters.map((counter) => makeZxid(at + 1, counter))
@@ -28,7 +27,7 @@ function memberDisk(isDigested = true): MemoryDisk {
   disk.makeDirectory(dirs.snapshots);
   const tree = makeTree();
   const directory = dirs.snapshots;
-  SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+  writeSnapshotNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
   for (const zxids of epochs) {
     const entries = zxids.map((zxid) => {
       const bare = entryOf(create(pathFor(zxid)), { zxid });
@@ -98,7 +97,7 @@ describe("damaged epoch files", () => {
     for (const _ of ["first start", "second start"]) {
       const { database } = openDatabase(disk);
       expect(database.summary).toMatchObject({ state: "whole", zxid: last, isAcceptedKnown: false });
-      database.close();
+      closeDatabase({ disk, database });
     }
     saveEpoch(openDatabase(disk), "currentEpoch", 2);
     expect(openDatabase(disk).database.summary.isAcceptedKnown).toBe(true);
@@ -116,13 +115,13 @@ describe("damaged epoch files", () => {
 
 test("a start that finds a log missing writes nothing, so the log can be put back", () => {
   const disk = diskWith();
-  openDatabase(disk).database.close();
+  closeDatabase(openDatabase(disk));
   const [path, whole] = [logPath(epochs[1][0]), disk.files()];
   disk.remove(path);
   const before = disk.files();
   const { database } = openDatabase(disk);
   expect(database.summary).toMatchObject({ state: "damaged", zxid: epochs[0][2], hadAtLeast: last });
-  database.close();
+  closeDatabase({ disk, database });
   expect(disk.files()).toEqual(before);
   disk.put(path, whole.get(path)!);
   expect(problemOf(disk)).toBeUndefined();
@@ -136,7 +135,7 @@ test("txns that a leader has removed are not missed", () => {
   saveEpoch(open, "acceptedEpoch", 3);
   saveEpoch(open, "currentEpoch", 3);
   expect(truncate(open, epochs[0][1])).toBe(true);
-  database.close();
+  closeDatabase({ disk, database });
   expect(openDatabase(disk).database.summary).toMatchObject({
     state: "whole",
     currentEpoch: 3,
@@ -202,7 +201,7 @@ describe("a server that has served a new txn", () => {
     ["an earlier release has left no copy of the history", { currentEpoch: "x", epochHistory: null }],
   ])("misses it after an orderly stop, if %s", (_what, changes) => {
     const { disk, database } = served([]);
-    database.close();
+    closeDatabase({ disk, database });
     disk.remove(logPath(next));
     change(disk, changes);
     expect(() => problemOf(disk, [])).toThrow("txn logs are missing");
@@ -210,7 +209,7 @@ describe("a server that has served a new txn", () => {
 
   test("takes older files that somebody copies over those of its orderly stop", () => {
     const { disk, database } = served();
-    database.close();
+    closeDatabase({ disk, database });
     disk.remove(logPath(next));
     for (const [path, bytes] of diskWith().files()) disk.put(path, bytes);
     expect(openDatabase(disk).database.summary).toMatchObject({ state: "whole", zxid: last, committed: 0 });
@@ -269,7 +268,7 @@ test("Apache's data has no history and has lost none, also at its second start",
   const disk = diskWith();
   const { tree } = recoverFrom(disk, { isMember: true });
   const directory = dirs.snapshots;
-  SnapshotWriter.writeNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
+  writeSnapshotNow({ disk, directory, tree, compression: "none", packer: null, withLastZxid: true });
   for (const _ of ["first start", "second start"]) {
     expect(openDatabase(disk).database.summary.history).toEqual([]);
   }

@@ -11,18 +11,26 @@ import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
 import { movedName } from "../../../src/storage/recovery/moved_files.ts";
 import { loadPast } from "../../../cli/server_files/look_back/past.ts";
-import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { TreeSnapshotCursor, TreeSnapshotLoader } from "../../../src/tree/tree_snapshot.ts";
 import { planSync } from "../../../src/consensus/sync_plan.ts";
 import { stillClock } from "../../kit/manual_clock.ts";
 import { type CrashLoss, MemoryDisk } from "../../kit/memory_disk.ts";
-import { dirs, join, namesIn, record, RecordedLogger, recoverFrom } from "../../kit/log_files.ts";
+import {
+  dirs,
+  join,
+  namesIn,
+  record,
+  RecordedLogger,
+  recoverFrom,
+  writeSnapshotNow,
+} from "../../kit/log_files.ts";
 import { makeTree } from "../../kit/txns.ts";
 import { packetsIn, show, showPacket, txn, zxid, zxids } from "../../kit/zab.ts";
 import {
   appendDurably,
+  closeDatabase,
   emptyDisk,
   fill,
   finish,
@@ -39,7 +47,7 @@ import { isQuickRun } from "../../kit/quick_run.ts";
 
 /** A snapshot file of a tree with these txns. */
 function putSnapshot(disk: MemoryDisk, zxids: readonly Zxid[]): void {
-  SnapshotWriter.writeNow({
+  writeSnapshotNow({
     disk,
     directory: dirs.snapshots,
     tree: treeOf(zxids),
@@ -145,7 +153,7 @@ describe("a database", () => {
     expect(namesIn(disk)).toEqual(["acceptedEpoch", "currentEpoch", "snapshot.0"]);
     logTxns(first, zxids(["1.1-1.3"]));
     expect(first.user.take()).toEqual(["durable 1.3"]);
-    first.database.close();
+    closeDatabase(first);
     disk.loseUnsynced();
     const { tree, database } = openDatabase(disk);
     expect(stateOf(tree)).toBe(stateOf(first.tree));
@@ -251,7 +259,7 @@ describe("a file that is no part of the data", () => {
     const { disk, database, user } = openDatabase(emptyDisk());
     disk.fault = fault;
     database.writeOtherFiles(
-      writingWhole(disk, "/data/next", "text"),
+      writingWhole("/data/next", "text"),
       holdsLog,
       (error) => user.lines.push(`written ${error === null}`),
     );
@@ -525,8 +533,8 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     database.beginReceiving();
     const received = database.receiveTree(common.at(-1)!)!;
     database.snapshots.purge({ keepSnapshots: 3, everyMs: 1 });
-    runNow(received.completing());
-    runNow(received.publishing());
+    runNow(disk, received.completing());
+    runNow(disk, received.publishing());
     expect(namesIn(disk)).toContain(`snapshot.${received.zxid.toString(16)}`);
   });
 
@@ -758,7 +766,7 @@ describe("the log on disk, for a learner", () => {
     const disk = emptyDisk();
     const large = openDatabase(disk);
     logTxns(large, zxids(["1.1-1.3000"]));
-    large.database.close();
+    closeDatabase(large);
     expect(read(openDatabase(disk), "1.1")).toBeNull();
     expect(read(openDatabase(disk, ["snapshotSizeFactor=0"]), "1.1")).toHaveLength(3000);
     expect(read(openDatabase(disk, ["snapshotSizeFactor=-1"]), "1.1")).toBeNull();

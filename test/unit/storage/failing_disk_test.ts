@@ -3,7 +3,7 @@
  */
 import { describe, expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
-import { purge } from "../../../src/storage/snapshots/purge.ts";
+import { purging } from "../../../src/storage/snapshots/purge.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
@@ -18,7 +18,9 @@ import {
   RecordedEffects,
   recoverFrom,
   rollPolicy,
+  writeSnapshotNow,
 } from "../../kit/log_files.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 /** A server's storage in small: it logs, applies what is durable, takes snapshots, purges. */
 class Storage {
@@ -36,7 +38,7 @@ class Storage {
     this.#applied = recovered.lastZxid;
     this.#next = recovered.lastZxid + 1;
     this.effects.durable = recovered.lastZxid;
-    if (recovered.snapshotZxid === null) SnapshotWriter.writeNow(this.#snapshotOptions());
+    if (recovered.snapshotZxid === null) writeSnapshotNow(this.#snapshotOptions());
     this.#log = openLog(disk, this.effects, { preallocBytes: 8192, fsyncEnd, rollPolicy: rollPolicy(10) });
   }
 
@@ -121,13 +123,13 @@ describe("whichever disk call fails, once or from then on,", () => {
             storage.write(1 + round % 3, 40 * round);
             appended = Math.max(appended, storage.lastAppended);
             if (round === 3) storage.snapshot();
-            if (round === 5) storage.roll();
             disk.settle();
             storage.catchUp();
             acknowledged = storage.effects.durable;
             if (storage.effects.fatal !== null) break;
+            if (round === 5) storage.roll();
           }
-          if (storage.effects.fatal === null) purge(disk, dirs, { keep: 3, nowMs: 0 });
+          if (storage.effects.fatal === null) runNow(disk, purging(dirs, { keep: 3, nowMs: 0 }));
         } catch (error) {
           expect(error).toMatchObject({ name: "DiskError", code });
         }

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "bun:test";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 import { FsyncPacer } from "../../../src/storage/log/fsync_pacer.ts";
-import { dirs, entryFor, openLog, RecordedEffects } from "../../kit/log_files.ts";
+import { dirs, entryFor, openLog, readZxids, RecordedEffects } from "../../kit/log_files.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 
@@ -13,7 +13,8 @@ function bench(config = { flushDelayMs: 0, batchTxnsMax: 1000 }) {
   const effects = new RecordedEffects();
   effects.onDurable = () => pacer.onDurable();
   // Only the fsyncs of txns take time here, not those of a new file and its name.
-  disk.fsyncDirectoryLater = (_path, done) => done(null);
+  const start = disk.start.bind(disk);
+  disk.start = (call, done) => call.op === "fsyncDirectory" ? done(null) : start(call, done);
   const endFileFsync = () => !disk.exists(`${dirs.logs}/log.1`) && disk.laterCount > 0 && disk.runLater();
   const log = openLog(disk, effects, { fsyncEnd: "later" });
   const clock = new ManualClock();
@@ -29,12 +30,12 @@ function bench(config = { flushDelayMs: 0, batchTxnsMax: 1000 }) {
     clock.endTurn();
     pacer.onTurnEnd();
     endFileFsync();
-    return log.counters.txns;
+    return readZxids(disk).length;
   };
   /** @returns Number of txns written so far. */
   const endFsync = () => {
     disk.runLater();
-    return log.counters.txns;
+    return readZxids(disk).length;
   };
   return { log, clock, metrics, turn, endFsync };
 }

@@ -7,7 +7,7 @@ function fsyncing() {
   const disk = new MemoryDisk();
   disk.makeDirectory("/data");
   const timer = new FsyncTimer(disk);
-  timer.disk.open("/data/log", "create").fsyncLater(() => {});
+  timer.disk.start({ op: "fsync", file: disk.open("/data/log", "create") }, () => {});
   return { disk, timer };
 }
 
@@ -27,8 +27,8 @@ test("only a quick fsync of a file in the same directory ends that", () => {
   timer.onTime(2000);
   disk.settle();
   disk.makeDirectory("/other");
-  timer.disk.open("/other/snapshot", "create").fsyncLater(() => {});
-  timer.disk.fsyncDirectoryLater("/data", () => {});
+  timer.disk.start({ op: "fsync", file: disk.open("/other/snapshot", "create") }, () => {});
+  timer.disk.start({ op: "fsyncDirectory", path: "/data" }, () => {});
   disk.settle();
   expect(timer.slow?.directory).toBe("/data");
 });
@@ -40,5 +40,20 @@ test("a probe finds out whether an idle disk has recovered, and leaves no file",
     timer.onTime(ms);
     disk.settle();
     expect([timer.slow !== undefined, disk.list("/data")]).toEqual([isSlow, ["log"]]);
+  }
+});
+
+test("any call can be slow, and only those of the txn log make the log slow", () => {
+  for (
+    const [name, isLog] of [["log.1", true], [".log.next", true], [".snapshot.1.partial", false]] as const
+  ) {
+    const disk = new MemoryDisk();
+    disk.defers = "all";
+    const timer = new FsyncTimer(disk);
+    timer.disk.start({ op: "open", path: `/${name}`, mode: "create" }, () => {});
+    timer.onTime(1000);
+    expect([timer.isStalled, timer.slow?.ms, timer.slowLog !== undefined]).toEqual([true, 1000, isLog]);
+    disk.settle();
+    expect([timer.isStalled, timer.slow?.ms, timer.slowLog !== undefined]).toEqual([false, 1000, isLog]);
   }
 });

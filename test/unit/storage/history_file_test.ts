@@ -3,12 +3,13 @@ import { crc32 } from "node:zlib";
 import {
   fingerprintOf,
   noHistory,
-  overwriteHistory,
+  overwritingHistory,
   readHistoryFiles,
   type StoredHistory,
 } from "../../../src/storage/recovery/history_file.ts";
 import { dataOf, zxidOf } from "../../kit/histories.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 const path = "/v2/.zoon.epochs";
 const stored: StoredHistory = {
@@ -35,7 +36,7 @@ function diskWith(text: string): MemoryDisk {
 
 test("a history is read as it was written, also over a longer one", () => {
   const disk = diskWith("x".repeat(999));
-  overwriteHistory(disk, "/v2", stored);
+  runNow(disk, overwritingHistory("/v2", stored));
   expect(readHistory(disk, "/v2")).toEqual(stored);
 });
 
@@ -55,7 +56,7 @@ test("a reader of version 1 finds its checksum and its fingerprints, and the len
   const disk = diskWith("");
   const lengths = new Set<number>();
   for (let counter = 16; counter < 60; counter++) {
-    overwriteHistory(disk, "/v2", { ...stored, committed: zxidOf(`1002.${counter}`) });
+    runNow(disk, overwritingHistory("/v2", { ...stored, committed: zxidOf(`1002.${counter}`) }));
     const lines = new TextDecoder().decode(disk.bytesOf(path)).split("\n");
     expect(lines.pop()).toBe(String(crc32(lines.join("\n"))));
     expect([lines[0], lines[2]].map((line) => line.split(" ", 2).map(Number))).toEqual([[0, 0], [2, 97]]);
@@ -67,7 +68,7 @@ test("a reader of version 1 finds its checksum and its fingerprints, and the len
 test("a file that is damaged or cannot be read counts as damaged", () => {
   const disk = diskWith("1 97\n12345");
   expect(readHistory(disk, "/v2")).toBe("damaged");
-  overwriteHistory(disk, "/v2", stored);
+  runNow(disk, overwritingHistory("/v2", stored));
   disk.fault = () => "EIO";
   expect(readHistory(disk, "/v2")).toBe("damaged");
 });

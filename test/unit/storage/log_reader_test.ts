@@ -13,6 +13,7 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryOf } from "../../kit/txns.ts";
 import {
   append,
+  closeLog,
   dirs,
   entryFor,
   join,
@@ -246,7 +247,7 @@ describe("txns that were written together", () => {
       for (const zxid of zxids) append(log, zxid);
       log.flush();
     }
-    log.close();
+    closeLog(log, disk);
     const bytes = disk.bytesOf(`${dirs.logs}/log.1`);
     const starts = [16];
     while (new DataView(bytes.buffer).getInt32(starts.at(-1)! + 8) > 0) {
@@ -368,7 +369,7 @@ describe("zxids", () => {
     const written = diskWith({});
     const log = openLog(written, new RecordedEffects(), { durableZxid: () => 3 });
     append(log, next);
-    log.close();
+    closeLog(log, written);
     const named = { "log.300000001": written.bytesOf(`${dirs.logs}/log.300000001`) };
     expect(readZxids(diskWith({ "log.1": logFile([1, 2, 3]), ...named }))).toEqual([1, 2, 3, next]);
     for (const rest of [logFile([1, 2]), logFile([1, 2], 500), logFile([1, 2, 3]).slice(0, -9)]) {

@@ -12,6 +12,7 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryOf } from "../../kit/txns.ts";
 import {
   append,
+  closeLog,
   dirs,
   entryFor,
   logFile,
@@ -166,9 +167,9 @@ describe("a file that is made ahead", () => {
     const log = openLog(disk, effects, { fsyncEnd: "later", rollPolicy: rollPolicy(8), ...options });
     let zxid = 1;
     while (!namesIn(disk).includes(".log.next")) {
-      disk.settle();
       append(log, zxid++);
       log.flush();
+      while (log.busy) disk.runLater();
       if (zxid > 9) expect.unreachable("half full by now");
     }
     return { disk, effects, log, nextZxid: zxid };
@@ -178,9 +179,9 @@ describe("a file that is made ahead", () => {
     const { disk, effects, log, nextZxid: halfFullZxid } = halfFull();
     let nextZxid = halfFullZxid;
     while (!effects.lines.includes("snapshot wanted")) {
-      disk.settle();
       append(log, nextZxid++);
       log.flush();
+      disk.settle();
     }
     disk.settle();
     effects.take();
@@ -190,12 +191,11 @@ describe("a file that is made ahead", () => {
     log.flush();
     const name = `/log.${nextZxid}`;
     expect(calls).toEqual([
-      "size /.log.next",
       "rename /.log.next",
       `open ${name}`,
-      `write ${name}`, // The txn,
-      `write ${name}`, // and zeros behind it.
       "fsyncDirectory ",
+      `write ${name}`, // Zeros,
+      `write ${name}`, // and the txn.
       `fsync ${name}`,
     ]);
     expect(disk.laterCount).toBe(2);
@@ -212,13 +212,13 @@ describe("a file that is made ahead", () => {
     disk.settle();
     log.roll();
     append(log, nextZxid);
-    log.close();
+    closeLog(log, disk);
     expect(effects.durable).toBe(nextZxid);
     disk.loseUnsynced();
     expect(readZxids(disk).at(-1)).toBe(nextZxid);
   });
 
-  test("is replaced by a new one if it is needed before it is ready", () => {
+  test("is waited for if it is needed before it is ready", () => {
     const { disk, effects, log, nextZxid } = halfFull();
     log.roll();
     append(log, nextZxid);
@@ -251,7 +251,7 @@ describe("a file that is made ahead", () => {
     for (const isSynced of [true, false]) {
       const { disk, log } = halfFull();
       if (isSynced) disk.settle();
-      log.close();
+      closeLog(log, disk);
       disk.settle();
       expect(namesIn(disk)).not.toContain(".log.next");
       expect(disk.openFiles).toBe(0);
@@ -260,21 +260,21 @@ describe("a file that is made ahead", () => {
 });
 
 describe("a roll", () => {
-  test("begins a file named after the next txn, and fsyncs the old file first", () => {
+  test("begins a file named after the next txn", () => {
     const { disk, effects } = setUp();
     const log = openLog(disk, effects, { fsyncEnd: "later" });
     append(log, 1);
     append(log, 2);
-    log.roll();
     log.flush();
-    disk.runLater();
+    disk.settle();
+    log.roll();
     append(log, 3);
     log.flush();
     disk.settle();
     expect(effects.durable).toBe(3);
     expect(namesIn(disk)).toEqual(["log.1", "log.3"]);
     expect(readZxids(disk)).toEqual([1, 2, 3]);
-    log.close();
+    closeLog(log, disk);
     expect(disk.openFiles).toBe(0);
   });
 
@@ -486,8 +486,7 @@ describe("an error that leaves the content of the file unknown", () => {
       const { calls } = disk;
       append(log, 3);
       log.flush();
-      log.roll();
-      log.close();
+      closeLog(log, disk);
       expect(disk.calls).toBe(calls);
       expect(effects.take()).toEqual([]);
     });
@@ -512,20 +511,19 @@ describe("closing", () => {
     append(log, 1);
     log.flush();
     append(log, 2);
-    log.close();
+    closeLog(log, disk);
     expect(effects.take()).toEqual(["durable 1", "durable 2"]);
     disk.crash({ uint32: () => 0 });
     expect(readZxids(disk)).toEqual([1, 2]);
   });
 
-  test("fsyncs everything, but calls nothing durable if another fsync is in flight, which might still fail", () => {
+  test("waits for the fsync in flight, and writes what waited for it", () => {
     const { disk, effects } = setUp();
     const log = openLog(disk, effects, { fsyncEnd: "later" });
     beginFsync(log, disk, 1);
     append(log, 2);
-    log.close();
-    disk.settle();
-    expect(effects.take()).toEqual([]);
+    closeLog(log, disk);
+    expect(effects.take()).toEqual(["durable 1", "durable 2"]);
     expect(disk.openFiles).toBe(0);
     disk.crash({ uint32: () => 0 });
     expect(readZxids(disk)).toEqual([1, 2]);
@@ -564,4 +562,17 @@ test("an entry is copied when it is appended", () => {
   entry.fill(0);
   log.flush();
   expect(readZxids(disk)).toEqual([1]);
+});
+
+test("entries stay whole wherever a chunk of the buffer ends in them", () => {
+  const overhead = logFile([1]).length - 16 - 5;
+  for (let gap = -30; gap < overhead + 30; gap++) {
+    const { disk, effects } = setUp();
+    const log = openLog(disk, effects, { preallocBytes: 0 });
+    [128 * 1024 - overhead - gap, 5, gap === 0 ? 900_000 : 5].forEach((bytes, at) =>
+      append(log, at + 1, bytes)
+    );
+    log.flush();
+    expect([readZxids(disk), log.bufferedBytes]).toEqual([[1, 2, 3], 0]);
+  }
 });

@@ -13,10 +13,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import {
-  findOldReplaced,
+  findingOldReplaced,
   MovedFiles,
   movedName,
-  removeOldFile,
+  removingOldFile,
 } from "../../../src/storage/recovery/moved_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
 
@@ -35,15 +35,15 @@ test.skipIf(statSync(scratch).dev === statSync(elsewhere).dev)(
     symlinkSync(join(elsewhere, "version-2"), version2);
     for (const name of ["log.1", "snapshot.0"]) writeFileSync(join(version2, name), "x");
     const name = movedName("replaced", 0);
-    const moved = new MovedFiles(nodeDisk, name);
-    runNow(moved.moving(join(version2, "log.1")));
-    runNow(moved.moving(join(version2, "snapshot.0")));
+    const moved = new MovedFiles(name);
+    runNow(nodeDisk, moved.moving(join(version2, "log.1")));
+    runNow(nodeDisk, moved.moving(join(version2, "snapshot.0")));
     expect(moved.directories).toEqual([join(version2, name)]);
     expect(readdirSync(scratch)).toEqual(["version-2"]);
     expect(readdirSync(join(version2, name)).sort()).toEqual(["log.1", "snapshot.0"]);
 
-    const old = findOldReplaced(nodeDisk, { snapshots: version2, logs: version2 }, Date.now());
-    for (const path of old) removeOldFile(nodeDisk, path);
+    const old = runNow(nodeDisk, findingOldReplaced({ snapshots: version2, logs: version2 }, Date.now()));
+    for (const path of old) runNow(nodeDisk, removingOldFile(path));
     expect(readdirSync(version2)).toEqual([]);
   },
 );

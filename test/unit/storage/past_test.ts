@@ -1,11 +1,10 @@
 /** The tree as it was: from the right snapshot, and no txn too many. */
 import { expect, test } from "bun:test";
 import { loadPast, reachOf, zxidAt } from "../../../cli/server_files/look_back/past.ts";
-import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/txns.ts";
-import { dirs, entryFor, logFile, pathFor } from "../../kit/log_files.ts";
+import { dirs, entryFor, logFile, pathFor, writeSnapshotNow } from "../../kit/log_files.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
@@ -24,7 +23,7 @@ function putSnapshot(disk: MemoryDisk, begun: number, complete = begun): void {
     packer: null,
     withLastZxid: true,
   } as const;
-  SnapshotWriter.writeNow(options);
+  writeSnapshotNow(options);
   if (begun === complete) return;
   disk.rename(
     `${dirs.snapshots}/snapshot.${complete.toString(16)}`,

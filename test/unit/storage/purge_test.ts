@@ -5,13 +5,14 @@
  */
 import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
-import { planFirstPurge } from "../../../src/storage/snapshots/first_purge.ts";
+import { planningFirstPurge } from "../../../src/storage/snapshots/first_purge.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
-import { findPurgeable, purge } from "../../../src/storage/snapshots/purge.ts";
-import { movedName } from "../../../src/storage/recovery/moved_files.ts";
+import { findingPurgeable, purging } from "../../../src/storage/snapshots/purge.ts";
+import { movedName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
 import { prepareDataDirectory } from "../../../src/storage/recovery/prepare.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, namesIn } from "../../kit/log_files.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 const whole = Uint8Array.of(...new Uint8Array(20), 0, 0, 0, 1, 0x2f);
 const cut = new Uint8Array(20);
@@ -30,7 +31,9 @@ function diskWith(...names: string[]): MemoryDisk {
 
 function removedFrom(disk: MemoryDisk, keep = 3): string[] {
   const before = namesIn(disk);
-  const removed = purge(disk, dirs, { keep, nowMs: 0 }).map((path) => path.slice(dirs.logs.length + 1))
+  const removed = runNow(disk, purging(dirs, { keep, nowMs: 0 })).map((path) =>
+    path.slice(dirs.logs.length + 1)
+  )
     .sort();
   expect(before.filter((name) => !namesIn(disk).includes(name))).toEqual(removed);
   return removed;
@@ -92,7 +95,7 @@ describe("purging", () => {
       disk.put(`${dirs.logs}/log.${zxid.toString(16)}`, logFile([zxid, zxid + 1]));
     }
     const oldestSince = (seconds: number) =>
-      findPurgeable(disk, dirs, { keep: 3, sinceMs: seconds * 1000, nowMs: 0 }).length / 2;
+      runNow(disk, findingPurgeable(dirs, { keep: 3, sinceMs: seconds * 1000, nowMs: 0 })).length / 2;
     // Snapshots 40, 50 and 60 stay anyway.
     expect([0x10, 0x11, 0x20, 0x21, 0x25, 0x31, 0x61, 0x99].map(oldestSince)).toEqual([
       0,
@@ -129,7 +132,7 @@ describe("purging", () => {
     for (const zxid of [1, 2, 3, 4]) disk.put(`/data/version-2/snapshot.${zxid}`, whole);
     for (const zxid of [1, 2, 3]) disk.put(`/logs/version-2/log.${zxid}`, whole);
     disk.put("/data/version-2/log.1", cut);
-    expect(purge(disk, split, { keep: 3, nowMs: 0 }).sort()).toEqual([
+    expect(runNow(disk, purging(split, { keep: 3, nowMs: 0 })).sort()).toEqual([
       "/data/version-2/snapshot.1",
       "/logs/version-2/log.1",
     ]);
@@ -144,7 +147,7 @@ describe("purging", () => {
       disk.fault = ({ index }) => index >= failing ? "EIO" : null;
       let failed = false;
       try {
-        purge(disk, dirs, { keep: 3, nowMs: 0 });
+        runNow(disk, purging(dirs, { keep: 3, nowMs: 0 }));
       } catch {
         failed = true;
       }
@@ -163,15 +166,15 @@ describe("files that a leader's data replaced", () => {
   const nowMs = Date.UTC(2026, 11, 21);
 
   /** @param ages In days, of directories with one snapshot and one log each. */
-  function left(ages: readonly number[], rules: { sinceMs?: number } = {}): number[] {
+  function left(ages: readonly number[], rules: { sinceMs?: number } = {}, ending = ""): number[] {
     const disk = diskWith("snapshot.1");
-    const names = new Map(ages.map((age) => [movedName("replaced", nowMs - age * day), age]));
+    const names = new Map(ages.map((age) => [movedName("replaced", nowMs - age * day) + ending, age]));
     for (const name of names.keys()) {
       disk.put(`/data/${name}/snapshot.5`, whole);
       disk.put(`/data/${name}/log.6`, logFile([6]));
     }
     disk.put(`/data/${movedName("before", 0)}/snapshot.5`, whole);
-    purge(disk, dirs, { keep: 3, nowMs, ...rules });
+    runNow(disk, purging(dirs, { keep: 3, nowMs, ...rules }));
     expect(disk.exists(`/data/${movedName("before", 0)}/snapshot.5`)).toBe(true);
     return disk.list("/data").flatMap((name) => names.get(name) ?? []);
   }
@@ -182,8 +185,9 @@ describe("files that a leader's data replaced", () => {
     expect(left([6, 8], { sinceMs: nowMs - day })).toEqual([6]);
   });
 
-  test("are removed sooner if newer ones have three snapshots", () => {
-    expect(left([1, 2, 3, 4, 5])).toEqual([1, 2, 3]);
+  test("are removed sooner if newer ones have three snapshots, unless they may be the last copy", () => {
+    expect(left([1, 2, 3, 4, 5], {}, redundantEnding)).toEqual([1, 2, 3]);
+    expect(left([1, 2, 3, 4, 5])).toEqual([1, 2, 3, 4, 5]);
   });
 });
 
@@ -192,10 +196,13 @@ describe("the first purge after a start", () => {
   const old = () => diskWith("snapshot.1", "snapshot.2", "snapshot.3", "snapshot.4");
   const minutesAt = (disk: MemoryDisk, minute: number, isConfigured?: true) =>
     Math.floor(
-      planFirstPurge({ disk, dirs, logger: silentLogger }, { ...config, isConfigured }, {
-        keep: 3,
-        nowMs: minute * 60_000,
-      }) /
+      runNow(
+        disk,
+        planningFirstPurge({ disk, dirs, logger: silentLogger }, { ...config, isConfigured }, {
+          keep: 3,
+          nowMs: minute * 60_000,
+        }),
+      ) /
         60_000,
     );
 

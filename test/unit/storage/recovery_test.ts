@@ -10,11 +10,10 @@ import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { CorruptLogError, RecoveryError } from "../../../src/storage/errors.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";
 import { orphansOf } from "../../../src/storage/recovery/recovery.ts";
-import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { openDatabase } from "../../kit/databases.ts";
+import { closeDatabase, openDatabase } from "../../kit/databases.ts";
 import { create, entryOf, makeTree, utf8 } from "../../kit/txns.ts";
 import {
   dirs,
@@ -26,6 +25,7 @@ import {
   record,
   RecordedLogger,
   recoverFrom,
+  writeSnapshotNow,
 } from "../../kit/log_files.ts";
 
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
@@ -43,7 +43,7 @@ function diskWith(
       const entry = entryFor(at);
       tree.apply(entry, 0, entry.length, null, null);
     }
-    SnapshotWriter.writeNow({
+    writeSnapshotNow({
       disk,
       directory: dirs.snapshots,
       tree,
@@ -260,7 +260,7 @@ describe("an unusable snapshot without a log that leads up to it", () => {
       if (zxid !== undefined) tree.lastProcessedZxid = zxid;
       const directory = dirs.snapshots;
       const { disk } = this;
-      SnapshotWriter.writeNow({
+      writeSnapshotNow({
         disk,
         directory,
         tree,
@@ -404,7 +404,7 @@ describe("an empty directory", () => {
       const { database } = openDatabase(disk, ["db.autocreate=false"]);
       expect(database.tree.lastProcessedZxid).toBe(-1);
       expect(namesIn(disk)).toEqual(["acceptedEpoch", "currentEpoch"]);
-      database.close();
+      closeDatabase({ disk, database });
     }
   });
 

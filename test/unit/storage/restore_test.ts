@@ -13,9 +13,8 @@ import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
-import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { Applier, create, makeTree } from "../../kit/txns.ts";
-import { logFile } from "../../kit/log_files.ts";
+import { logFile, writeSnapshotNow } from "../../kit/log_files.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "zoon-restore-"));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
@@ -45,7 +44,7 @@ function oldServer(name: string): DataDirs {
     logs: join(scratch, name, "log", "version-2"),
   };
   for (const directory of [dirs.snapshots, dirs.logs]) mkdirSync(directory, { recursive: true });
-  SnapshotWriter.writeNow({
+  writeSnapshotNow({
     disk: nodeDisk,
     directory: dirs.snapshots,
     tree: makeTree(),

@@ -12,12 +12,13 @@ import type { DiskError } from "../../../src/base/disk.ts";
 import { adler32 } from "../../../src/storage/adler32.ts";
 import { BadSnapshotError } from "../../../src/storage/errors.ts";
 import { type Compression, snapshotName } from "../../../src/storage/file_names.ts";
-import { loadSnapshot, looksWhole } from "../../../src/storage/snapshots/snapshot_reader.ts";
+import { loadSnapshot, lookingWhole } from "../../../src/storage/snapshots/snapshot_reader.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dump, makeTree } from "../../kit/txns.ts";
-import { dirs, entryFor, join, namesIn } from "../../kit/log_files.ts";
+import { dirs, entryFor, join, namesIn, writeSnapshotNow } from "../../kit/log_files.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
@@ -58,7 +59,7 @@ function loadBytes(bytes: Uint8Array, name = "snapshot.3", zxid = 3): DataTree {
 /** The plain bytes of a snapshot of `tree`. */
 function bytesOf(tree: DataTree, withLastZxid = true): Uint8Array {
   const disk = newDisk();
-  const zxid = SnapshotWriter.writeNow(options(disk, tree, "none", withLastZxid));
+  const zxid = writeSnapshotNow(options(disk, tree, "none", withLastZxid));
   return disk.bytesOf(`${dirs.snapshots}/${snapshotName(zxid)}`);
 }
 
@@ -103,20 +104,20 @@ describe("a snapshot", () => {
     test(`packed with ${compression} gives its tree back`, () => {
       const disk = newDisk();
       const tree = treeOf(700, 700);
-      const zxid = SnapshotWriter.writeNow(options(disk, tree, compression));
+      const zxid = writeSnapshotNow(options(disk, tree, compression));
       const name = snapshotName(700, compression);
       expect(zxid).toBe(700);
       expect(namesIn(disk)).toEqual([name]);
       const loaded = load(disk, name, zxid);
       expect(dump(loaded)).toBe(dump(tree));
       expect(loaded.digestMismatches).toBe(0);
-      expect(looksWhole(disk, { name, path: `${dirs.snapshots}/${name}`, zxid })).toBe(true);
+      expect(runNow(disk, lookingWhole({ name, path: `${dirs.snapshots}/${name}`, zxid }))).toBe(true);
     });
 
     test(`packed with ${compression} and damaged in any byte is refused or gives the same tree`, () => {
       const disk = newDisk();
       const tree = treeOf(3);
-      SnapshotWriter.writeNow(options(disk, tree, compression));
+      writeSnapshotNow(options(disk, tree, compression));
       const name = snapshotName(3, compression);
       const bytes = disk.bytesOf(`${dirs.snapshots}/${name}`);
       let refused = 0;
@@ -137,7 +138,7 @@ describe("a snapshot", () => {
 
   test("is whole under its name after a power cut", () => {
     const disk = newDisk();
-    const zxid = SnapshotWriter.writeNow(options(disk, treeOf(3)));
+    const zxid = writeSnapshotNow(options(disk, treeOf(3)));
     disk.loseUnsynced();
     expect(dump(load(disk, snapshotName(zxid), zxid))).toBe(dump(treeOf(3)));
   });
@@ -219,7 +220,7 @@ describe("a snapshot", () => {
 
   test("packed with gzip is what every gzip reader makes of it", () => {
     const disk = newDisk();
-    SnapshotWriter.writeNow(options(disk, treeOf(500, 900), "gz"));
+    writeSnapshotNow(options(disk, treeOf(500, 900), "gz"));
     const unpacked = gunzipSync(disk.bytesOf(`${dirs.snapshots}/${snapshotName(500, "gz")}`));
     expect(hex(unpacked)).toBe(hex(bytesOf(treeOf(500, 900))));
   });
@@ -232,7 +233,7 @@ test.each<Compression>(["none", "gz", "snappy"])(
     const entry = entryFor(1, 5_000_000);
     tree.apply(entry, 0, entry.length, null, null);
     const disk = newDisk();
-    SnapshotWriter.writeNow(options(disk, tree, compression));
+    writeSnapshotNow(options(disk, tree, compression));
     load(disk, snapshotName(1, compression), 1);
   },
 );
@@ -286,7 +287,7 @@ describe("writing while the tree changes", () => {
     // A batch ends with the chunk that makes it a mebibyte.
     const batches = Math.floor(disk.sizeOf(writer.path) / (1.125 * 2 ** 20));
     expect(batches).toBeGreaterThan(1);
-    expect(operations.join(" ")).toMatch(new RegExp(`^(write fsync ?){${batches},}$`));
+    expect(operations.join(" ")).toMatch(new RegExp(`^((write )+fsync ?){${batches},}$`));
   });
 
   test("shows no file before it is complete and durable", () => {
@@ -372,7 +373,7 @@ describe("writing while the tree changes", () => {
   test("again at the same zxid puts the new file in the old one's place", () => {
     const disk = newDisk();
     disk.put(`${dirs.snapshots}/snapshot.3`, new Uint8Array(77));
-    SnapshotWriter.writeNow(options(disk, treeOf(3)));
+    writeSnapshotNow(options(disk, treeOf(3)));
     expect(namesIn(disk)).toEqual(["snapshot.3"]);
     load(disk, "snapshot.3", 3);
   });
@@ -382,7 +383,7 @@ describe("the quick check of a snapshot file", () => {
   const whole = (name: string, bytes: Uint8Array) => {
     const disk = newDisk();
     disk.put(`${dirs.snapshots}/${name}`, bytes);
-    return looksWhole(disk, { name, path: `${dirs.snapshots}/${name}`, zxid: 1 });
+    return runNow(disk, lookingWhole({ name, path: `${dirs.snapshots}/${name}`, zxid: 1 }));
   };
 
   test("accepts the end of a plain file, and the start of a compressed one", () => {

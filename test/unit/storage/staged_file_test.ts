@@ -1,25 +1,32 @@
 import { expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
-import { readText, writeWhole } from "../../../src/storage/small_files.ts";
+import { creating, readText, writingWhole } from "../../../src/storage/small_files.ts";
 import { StagedFile } from "../../../src/storage/staged_file.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
+import { type DiskWork, namesIn, runLater, runNow, type WorkDone } from "../../../src/storage/disk_work.ts";
+import { finish } from "../../kit/databases.ts";
 
 /** /data/epoch has the text "old". */
 function setUp() {
   const disk = new MemoryDisk();
   disk.makeDirectory("/data");
   disk.fsyncDirectory("/");
-  writeWhole(disk, "/data/epoch", "old");
-  const file = new StagedFile(disk, "/data", "epoch");
+  runNow(disk, writingWhole("/data/epoch", "old"));
+  const file = new StagedFile<string>(disk, "/data/.epoch.partial", creating);
+  function* replacing(text: string): DiskWork {
+    yield* file.renaming("/data/epoch", text);
+    yield namesIn("/data");
+  }
+  const begin = (text: string, done: WorkDone) => runLater(disk, replacing(text), done);
   /** @returns The number of fsyncs that it has waited for. */
   const replace = (text: string) => {
     let [fsyncs, isDone] = [0, false];
-    file.replace(text, (error) => isDone = error === null);
+    begin(text, (error) => isDone = error === null);
     for (; !isDone; fsyncs++) disk.runLater();
     expect(readText(disk, "/data/epoch")).toBe(text);
     return fsyncs;
   };
-  return { disk, file, replace };
+  return { disk, file, begin, replace };
 }
 
 test("a text that was staged in time takes one fsync, and any other two", () => {
@@ -41,27 +48,27 @@ test("a staged file that somebody has removed is written again", () => {
 });
 
 test("a later guess does not disturb a replacement that has begun", () => {
-  const { disk, file } = setUp();
-  file.replace("first", () => {});
+  const { disk, file, begin } = setUp();
+  begin("first", () => {});
   file.stage("second");
   disk.settle();
   expect(readText(disk, "/data/epoch")).toBe("first");
 });
 
 test("a guess on a full disk leaves no file, and the replacement reports the error", () => {
-  const { disk, file } = setUp();
+  const { disk, file, begin } = setUp();
   disk.capacityBytes = 0;
   file.stage("new");
   expect(disk.list("/data")).toEqual(["epoch"]);
-  expect(() => file.replace("new", () => {})).toThrow("/data/.epoch.partial");
+  expect(() => finish(disk, (done) => begin("new", done))).toThrow("/data/.epoch.partial");
 });
 
 test("after a power cut the file has the old text or the new one, and the new one once it is reported", () => {
   for (let seed = 1; seed <= 60; seed++) {
-    const { disk, file } = setUp();
+    const { disk, file, begin } = setUp();
     let isDone = false;
     file.stage("the wrong guess");
-    file.replace("new", () => isDone = true);
+    begin("new", () => isDone = true);
     for (let fsyncs = seed % 4; fsyncs > 0; fsyncs--) disk.runLater();
     const allowed = isDone ? ["new"] : ["old", "new"];
     disk.crash(seededRandom(seed), "sectors");

@@ -46,6 +46,6 @@ test("a worker's database keeps epochs in memory, knows when it needs a snapshot
   expect(database.openHistory()).toBeNull();
   database.log.onTurnEnd();
   database.log.flush();
-  database.close();
+  database.close(() => {});
   expect(disk.calls).toBe(0);
 });

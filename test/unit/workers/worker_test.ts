@@ -150,8 +150,7 @@ describe("the main process", () => {
   test("disconnects the clients of all workers when it stops", async () => {
     const group = await Group.start(1);
     const client = await group.session(1);
-    await group.main.stop();
-    await group.settle();
+    await Promise.all([group.main.stop(), group.settle()]);
     expect(client.closed).toBe(true);
     expect(await group.isOpen(1)).toBe(false);
   });

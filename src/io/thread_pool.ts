@@ -1,0 +1,28 @@
+/**
+ * The runtime runs file calls, name lookups and the writes of log lines in one pool, which has a thread for
+ * each core. On two cores, two calls that hang would stop all others.
+ *
+ * So a server makes the pool larger than the number of calls that it can have in flight: 16 lookups, one
+ * write of log lines, and one call for each of a dozen queues of file work. A thread starts only when it is
+ * needed.
+ */
+import { libraries } from "./libc.ts";
+
+const threads = 40;
+
+/**
+ * Must be called before the pool is first used. The runtime then reads the size from the C library's
+ * environment, which `process.env` does not change.
+ */
+export function enlargeThreadPool(): void {
+  if (Number(process.env.UV_THREADPOOL_SIZE) >= threads) return;
+  const { dlopen } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
+  for (const library of libraries) {
+    try {
+      const { setenv } = dlopen(library, { setenv: { args: ["ptr", "ptr", "i32"] } }).symbols;
+      return setenv(Buffer.from("UV_THREADPOOL_SIZE\0"), Buffer.from(`${threads}\0`), 1);
+    } catch {
+      // This system has the next one. Windows has none, and keeps its pool.
+    }
+  }
+}
