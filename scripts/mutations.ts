@@ -1,7 +1,7 @@
 #!/usr/bin/env bun
 /** Puts small, wrong changes into a copy of the sources, one at a time, and shows which test notices each. */
 import { execFileSync, spawn } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { mutations } from "../test/mutations/all_mutations.ts";
 import { drawMutants } from "../test/mutations/mechanical.ts";
 import { mutated, type Mutation } from "../test/mutations/mutation.ts";
+import { scenarios } from "../test/simulation/scenarios/all_scenarios.ts";
 import type { SeedReport } from "../test/simulation/seed_run.ts";
 import { root } from "./suites.ts";
 
@@ -89,10 +90,21 @@ async function main(): Promise<number> {
 function problemOf(mutation: Mutation): string | null {
   try {
     mutated(readFileSync(join(root, mutation.file), "utf8"), mutation);
-    return null;
+    const missing = mutation.noticedBy.find((name) => !exists(name));
+    return missing === undefined ? null : `"${mutation.bug}" names a test that does not exist: ${missing}`;
   } catch (error) {
     return (error as Error).message;
   }
+}
+
+/** A test that does not exist would fail, and so seem to notice every change. */
+function exists(test: string): boolean {
+  if (!test.startsWith("test/")) {
+    return ["seeds", "bad days", ...scenarios.map(({ name }) => name)].includes(test);
+  }
+  const [file, title] = test.split("#");
+  const path = join(root, file);
+  return existsSync(path) && (title === undefined || new RegExp(title).test(readFileSync(path, "utf8")));
 }
 
 /** @returns A directory with all sources, and with the packages of this one. */

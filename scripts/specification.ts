@@ -18,8 +18,10 @@ const help = `Usage: npm run test:specification [-- FLAGS]
 
 Runs ensembles in the simulator, with kills, power cuts and partitions, and replays what their servers did in the
 TLA+ specification of ZooKeeper that Apache publishes. Each step must be one that the specification allows.
+A run that reaches something that the specification cannot express is replayed up to there. It can fail, but it does not
+count as passed: the next seed takes its place. If that happens more than K + 5 times, the command fails.
 
-  --seeds K     number of runs (default: 20)
+  --seeds K     number of complete runs (default: 20)
   --seed N      seed of the first one (default: random, and printed)
   --voters N    3 or 5 (default: 3 and 5 in alternate runs)
   --events      print the events of a refused run up to the refused one
@@ -83,6 +85,8 @@ interface Run {
   readonly seed: number;
   readonly voters: number;
   readonly events: readonly SpecifiedEvent[];
+  /** Number of later events. If there are any, the specification cannot express the whole run. */
+  readonly leftOut: number;
 }
 
 process.exit(main());
@@ -97,26 +101,43 @@ function main(): number {
     return 1;
   }
   console.log(`seeds from ${first}`);
-  let failed = 0;
-  let events = 0;
+  const all: Run[] = [];
+  let complete = 0;
+  for (let seed = first; complete < count && all.length - complete <= count + 5; seed++) {
+    all.push(simulated(seed, sizes[seed % sizes.length]));
+    if (isComplete(all.at(-1)!)) complete++;
+  }
+  let passed = 0, failed = count - complete, events = 0;
   for (const voters of sizes) {
-    const seeds = Array.from({ length: count }, (_, index) => first + index).filter((seed) =>
-      sizes[seed % sizes.length] === voters
-    );
-    for (let at = 0; at < seeds.length; at += batchRuns) {
-      const runs = seeds.slice(at, at + batchRuns).map((seed) => simulated(seed, voters));
+    const waiting = all.filter((run) => run.voters === voters);
+    while (waiting.length > 0) {
+      const runs = waiting.splice(0, batchRuns);
       const done = replay(runs.map((run) => run.events), voters, tools);
       for (const [index, run] of runs.entries()) {
         events += done[index];
-        if (done[index] === run.events.length) continue;
-        failed++;
-        tellRefused(run, done[index]);
+        if (done[index] < run.events.length) {
+          failed++;
+          tellRefused(run, done[index]);
+        } else if (isComplete(run)) passed++;
+        else {console.log(
+            `seed ${run.seed} does not count: ${done[index]} of ${
+              done[index] + run.leftOut
+            } events were replayed`,
+          );}
       }
     }
   }
+  if (complete < count) {
+    console.log(`FAIL only ${complete} of ${all.length} runs can be replayed to their end`);
+  }
   console.log(`${events} events`);
-  console.log(`${count - failed} passed, ${failed} failed`);
+  console.log(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
+}
+
+/** A run without a commit shows that the recording of events is broken. */
+function isComplete({ events, leftOut }: Run): boolean {
+  return leftOut === 0 && events.some(({ is }) => is === "committed");
 }
 
 function simulated(seed: number, voters: number): Run {
@@ -128,7 +149,7 @@ function simulated(seed: number, voters: number): Run {
       ensemble.listeners.push(recorder);
     },
   });
-  return { seed, voters, events: recorder!.events };
+  return { seed, voters, events: recorder!.events, leftOut: recorder!.leftOut };
 }
 
 function changesFor(seed: number, voters: number): ParameterChanges {

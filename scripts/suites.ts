@@ -15,6 +15,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
+import { allowedSkips } from "./allowed_skips.ts";
 
 export const root: string = resolve(import.meta.dir, "..");
 
@@ -197,10 +198,14 @@ async function runBunTest(files: string[], options: BunTestOptions, print: Print
   try {
     const flags = ["test", "--reporter=junit", `--reporter-outfile=${report}`];
     if (options.testTimeoutMs !== undefined) flags.push(`--timeout=${options.testTimeoutMs}`);
+    let output = "";
     const { code, timedOut } = await runCommand(process.execPath, [...flags, ...files.map((f) => `./${f}`)], {
       timeoutMs,
       env: options.env,
-      print,
+      print(text) {
+        output += text;
+        print(text);
+      },
     });
     const tally = existsSync(report) ? tallyOfJunit(readFileSync(report, "utf8")) : undefined;
     const where = files.length === 1 ? files[0] : `${files.length} files`;
@@ -209,10 +214,34 @@ async function runBunTest(files: string[], options: BunTestOptions, print: Print
     if (tally === undefined) return { passed: 0, failed: 1, skipped: 0 };
     // An error outside of any test fails the run without failing a test.
     if (code !== 0 && tally.failed === 0) tally.failed = 1;
-    return tally;
+    return checksSkips ? withSkipsChecked(tally, output, print) : tally;
   } finally {
     rmSync(scratch, { recursive: true, force: true });
   }
+}
+
+/** True in `.ci/run`. A quick run skips tests on purpose, so the common variable `CI` does not decide. */
+const checksSkips = process.env.ZOON_CHECK_SKIPS === "1";
+
+/**
+ * Counts each skipped test as failed, unless {@linkcode allowedSkips} has it. A run without tests fails, too.
+ *
+ * @param output Of `bun test`.
+ */
+export function withSkipsChecked(tally: Tally, output: string, print: Print): Tally {
+  let skipped = 0;
+  for (const title of new Set(output.match(/(?<=^\((?:skip|todo)\) ).*/gm))) {
+    const allowed = allowedSkips.find((each) => each.title.test(title));
+    if (allowed !== undefined) skipped++;
+    print(
+      allowed === undefined
+        ? `error: it was skipped. Give CI what it needs, or list it in scripts/allowed_skips.ts\n(fail) ${title}\n`
+        : `Skipped, because ${allowed.reason}: ${title}\n`,
+    );
+  }
+  const isEmpty = tally.passed + tally.failed + tally.skipped === 0;
+  if (isEmpty) print("No test ran\n");
+  return { ...tally, skipped, failed: isEmpty ? 1 : tally.failed + Math.max(0, tally.skipped - skipped) };
 }
 
 /**
@@ -266,7 +295,7 @@ export function scriptSuite(name: string, file: string, args: string[], timeoutM
       if (timedOut) print(`${name} did not end within ${timeoutMs / 1000} s\n`);
       const tally = tallyOfText(output) ?? { passed: 0, failed: 1, skipped: 0 };
       if (code !== 0 && tally.failed === 0) tally.failed = 1;
-      return tally;
+      return checksSkips ? withSkipsChecked(tally, output, print) : tally;
     },
   };
 }

@@ -71,3 +71,26 @@ jobs:
           node-version: 24
       - run: npm run sim -- --seconds 3000
       - run: node scripts/bootstrap.mjs scripts/bad_days.ts --seed "$(date +%s)" --seeds 2000
+
+  long:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - npm run test:interop -- --long
+          - node scripts/bootstrap.mjs scripts/mutations.ts --jobs 2
+    runs-on: ubuntu-24.04
+    container:
+      image: node:24-bookworm
+      options: --privileged --init
+    timeout-minutes: 180
+    env:
+      ZOON_CHECK_SKIPS: "1"
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: bash .ci/install
+      - run: ${{ matrix.command }}

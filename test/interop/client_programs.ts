@@ -77,19 +77,15 @@ export function javaProgram(mainClass: string, classpath: string): Program {
   return { command: "java", args: [utf8, "-cp", [classes, classpath].join(delimiter), mainClass] };
 }
 
-/**
- * Builds test/interop/go.
- * @returns Undefined if that fails: neither Go nor its module proxy is asked of a machine.
- */
-export function goProgram(): Program | undefined {
+/** Builds test/interop/go. @throws {Error} If Go is missing, or the build fails. */
+export function goProgram(): Program {
   const scratch = mkdtempSync(join(tmpdir(), "zoon-go-"));
   process.once("exit", () => rmSync(scratch, { recursive: true, force: true }));
   const command = join(scratch, "go-client");
   const cwd = join(import.meta.dir, "go");
   const build = spawnSync("go", ["build", "-o", command, "."], { cwd, encoding: "utf8", timeout: 240_000 });
   if (build.status === 0) return { command, args: [] };
-  console.warn(`The Go client cannot be built here: ${build.error?.message ?? build.stderr}`);
-  return undefined;
+  throw new Error(`The Go client cannot be built: ${build.error?.message ?? build.stderr}`);
 }
 
 /** A main class of Apache's own, without its log. */

@@ -36,9 +36,7 @@ async function hold(program: Program, address: string, path: string): Promise<()
 
 for (const fault of target === "zoon" ? faults : []) {
   test(`Curator's LeaderLatch, kazoo and the Go client notice nothing when the leader ${fault}`, async () => {
-    const programs = [javaProgram("LatchHolder", ensureCurator59()), goProgram()].filter((one) =>
-      one !== undefined
-    );
+    const programs = [javaProgram("LatchHolder", ensureCurator59()), goProgram()];
     await using ensemble = await createEnsemble(alike("zoon"));
     ensemble.configure({ silentLeaderMs: fault === "is frozen" ? undefined : "0" });
     const leader = await ensemble.start();

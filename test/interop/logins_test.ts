@@ -137,7 +137,6 @@ describe("at Zoon", () => {
 
   test("the Go client, which has no SASL", async () => {
     const program = goProgram();
-    if (program === undefined) return;
     const args = [zoon.passwords, store("ca.pem"), store("client.pem")];
     const { plain, tls, certificate } = idsOf;
     expectIds(await runProgram(program, args), { plain, tls, certificate });

@@ -55,6 +55,8 @@ const steps: ReadonlyMap<string, string> = new Map([
  */
 export class SpecifiedEvents implements EnsembleListener {
   readonly events: SpecifiedEvent[] = [];
+  /** Number of events after that end. They are not replayed. */
+  leftOut = 0;
   readonly #voters: number;
   readonly #nowMs: () => number;
   readonly #phases = new Map<number, Phase>();
@@ -137,7 +139,8 @@ export class SpecifiedEvents implements EnsembleListener {
     const end = steps.get(is);
     if (end !== undefined) this.#pending.set(server, end);
     else if (this.#pending.get(server) === is) this.#pending.delete(server);
-    if (!this.#isOver) this.events.push({ is, server, peer, zxid, atMs: this.#nowMs() });
+    if (this.#isOver) this.leftOut++;
+    else this.events.push({ is, server, peer, zxid, atMs: this.#nowMs() });
   }
 
   #onElected(server: number, leader: number): void {

@@ -12,6 +12,7 @@ import {
   type Suite,
   tallyOfJunit,
   tallyOfText,
+  withSkipsChecked,
 } from "../../../scripts/suites.ts";
 import { zoonVersion } from "../../../src/admin/version.ts";
 
@@ -142,6 +143,24 @@ describe("a file that fails", () => {
   test("is not run again by default", async () => {
     expect(await suite(false).run(() => {})).toEqual({ passed: 0, failed: 2, skipped: 0 });
   });
+});
+
+test("in CI a skipped test fails unless it is on the list, and so does a run without tests", async () => {
+  const directory = `.cache/skips-${process.pid}`;
+  await Bun.write(
+    join(root, directory, "skips_test.ts"),
+    `import { describe, test } from "bun:test";
+    test.skip("a copy of Apache 3.8", () => {});
+    describe.skip("without mount", () => test("a full disk", () => {}));
+    test.todo("later");`,
+  );
+  let output = "";
+  const print = (text: string) => output += text;
+  await bunTestSuite("skips", directory).run(print);
+  rmSync(join(root, directory), { recursive: true });
+  expect(withSkipsChecked(tallyOfText(output)!, output, print)).toEqual({ passed: 0, failed: 2, skipped: 1 });
+  expect(failuresIn(output)).toContain("(fail) without mount > a full disk\nerror: it was skipped");
+  expect(withSkipsChecked({ passed: 0, failed: 0, skipped: 0 }, "", print).failed).toBe(1);
 });
 
 test("the summary has the last lines of a program that fails", () => {

@@ -1,0 +1,55 @@
+/** Today's build and an earlier release open each other's data, and can share an ensemble. */
+import { readdirSync } from "node:fs";
+import { expect, test } from "bun:test";
+import { buildRelease } from "../../scripts/build_release.ts";
+import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
+import { zoonBinary } from "./apache_server.ts";
+import { checkReplies } from "./check_replies.ts";
+import { StockLoad } from "./stock_load.ts";
+
+/** Zoon 0.3.0. */
+const release = "e136514e";
+
+test(
+  `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
+  async () => {
+    const earlier = buildRelease(release, console.log);
+    const deaths: string[] = [];
+    await using ensemble = await createEnsemble(alike("zoon"), {
+      binary: earlier,
+      // Each build must read the other's snapshots, and not only its logs.
+      cfg: { snapCount: "100" },
+      onDeath: (what) => deaths.push(what),
+    });
+    await ensemble.start();
+    using load = await StockLoad.start(ensemble.connectString);
+    await load.progress(200);
+    const versionOf = async (member: Member) => (await member.word("srvr")).split("\n")[0];
+    try {
+      for (const binary of [zoonBinary, earlier]) {
+        // The leader comes last, so each build leads followers of the other.
+        const leader = await ensemble.settled();
+        for (const member of [...ensemble.members.filter((each) => each !== leader), leader]) {
+          const before = await versionOf(member);
+          await member.stop();
+          member.binary = binary;
+          member.start();
+          await member.serves();
+          await load.progress(100);
+          expect(await versionOf(member)).not.toBe(before);
+          // A member that cannot read its files moves them aside and copies the leader's data.
+          const files = readdirSync(member.dataDir, { recursive: true, encoding: "utf8" });
+          expect(files.filter((name) => name.includes("damaged"))).toEqual([]);
+          expect(member.log()).not.toMatch(/damaged/i);
+        }
+        expect(await checkReplies(ensemble, load)).toEqual([]);
+      }
+      expect((await load.finish()).filter(({ kind }) => kind === "violation")).toEqual([]);
+      expect(deaths).toEqual([]);
+    } catch (error) {
+      console.error(await ensemble.describe());
+      throw error;
+    }
+  },
+  600_000,
+);
