@@ -2,11 +2,9 @@
 /**
  * `npm run bench:released`: compares this build with a release, to show whether a feature costs speed.
  */
-import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
 import { whole } from "../cli/kit/flags.ts";
-import { root } from "../scripts/suites.ts";
+import { buildRelease } from "../scripts/build_release.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
 import { largeTreeRows, memoryRows } from "./large_tree.ts";
@@ -36,7 +34,9 @@ const options = benchCommand("bench:released", about, ["starts", "loads", "large
   .option("--kills <n>", "leaders that are killed on each side", whole(1, 1000), 8).parse().opts();
 
 await runBench("bench:released", options, async (rig) => {
-  const release = existsSync(options.release) ? options.release : buildRelease(rig, options.release);
+  const release = existsSync(options.release)
+    ? options.release
+    : buildRelease(options.release, (line) => rig.say(line));
   const binaries = [rig.binary, rig.copyOf(release)];
   const rows = rig.wants("starts") ? await startRows(rig, binaries) : [];
   const cpuUs = Object.keys(loads).map((name) => ({
@@ -79,28 +79,4 @@ async function startRows(rig: Rig, binaries: readonly string[]): Promise<Row[]> 
   }
   const values = await alternate(binaries, count, (binary) => readyMs(rig, binary, "server --client-port 0"));
   return [...rows, { measure: "server to ready, ms", values }];
-}
-
-/**
- * Builds the executable of a commit with that commit's own dependencies and build script, and keeps it in
- * .cache.
- */
-function buildRelease(rig: Rig, commit: string): string {
-  const run = (cwd: string, command: string, ...words: string[]) =>
-    execFileSync(command, words, { cwd, encoding: "utf8" });
-  const hash = run(root, "git", "rev-parse", "--verify", "--short=12", `${commit}^{commit}`).trim();
-  const file = join(root, ".cache", "released", `zoon-${hash}`);
-  if (existsSync(file)) return file;
-  rig.say(`building ${commit}`);
-  const sources = `${file}.${process.pid}`;
-  mkdirSync(sources, { recursive: true });
-  try {
-    run(root, "git", "archive", "--output", join(sources, "sources.tar"), hash);
-    run(sources, "tar", "-xf", "sources.tar");
-    run(sources, "node", "scripts/bootstrap.mjs", "scripts/build.ts");
-    renameSync(join(sources, "dist", "zoon"), file);
-  } finally {
-    rmSync(sources, { recursive: true, force: true });
-  }
-  return file;
 }

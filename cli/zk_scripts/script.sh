@@ -10,6 +10,16 @@ elif command -v bash >/dev/null; then
 fi
 set +eu
 
+# Succeeds if a file can be sourced. Another shell than bash would skip a line that needs bash, and go on
+# without its flags.
+zoon_can_source() {
+  [ -r "$1" ] || return
+  if [ -z "${BASH_VERSION-}" ] && grep -Eq '^[^#]*(\+=|\[\[ | == |BASH_|source |declare )' "$1"; then
+    echo "$zoon_script: $1 needs bash. Install bash, or rewrite the file for sh" >&2
+    exit 2
+  fi
+}
+
 # Finds the installation. A link to this script counts as one if it has its own conf directory.
 zoon_self=${BASH_SOURCE:-$0}
 while :; do
@@ -57,23 +67,23 @@ if ! { [ -f "$zoon_env" ] && grep -q '^[^#]*java\.env' "$zoon_env"; }; then
   done
   : "${ZOOCFGDIR:=$ZOOKEEPER_PREFIX/conf}"
 
-  if [ -r "$ZOOCFGDIR/zookeeper-env.sh" ]; then . "$ZOOCFGDIR/zookeeper-env.sh"; fi
+  if zoon_can_source "$ZOOCFGDIR/zookeeper-env.sh"; then . "$ZOOCFGDIR/zookeeper-env.sh"; fi
   case ${ZOOCFG-} in */*) ;; *) ZOOCFG=$ZOOCFGDIR/${ZOOCFG:-zoo.cfg} ;; esac
-  if [ -r "$ZOOCFGDIR/java.env" ]; then . "$ZOOCFGDIR/java.env"; fi
+  if zoon_can_source "$ZOOCFGDIR/java.env"; then . "$ZOOCFGDIR/java.env"; fi
 fi
 if [ -e "$zoon_env" ]; then
   # zkEnv.sh exits unless it finds a command named java.
   java() { command java "$@"; }
-  [ -r "$zoon_env" ] || { echo "$zoon_script: cannot read $zoon_env" >&2 && exit 2; }
+  zoon_can_source "$zoon_env" || { echo "$zoon_script: cannot read $zoon_env" >&2 && exit 2; }
   . "$zoon_env"
 fi
 set +eu
 
 # The files of Debian's package add flags. They do not choose the zoo.cfg.
 zoon_dir=$ZOOCFGDIR zoon_file=$ZOOCFG zoon_flags="$SERVER_JVMFLAGS $JVMFLAGS" JAVA_OPTS=
-if [ -r "$zoon_dir/environment" ]; then . "$zoon_dir/environment"; fi
+if zoon_can_source "$zoon_dir/environment"; then . "$zoon_dir/environment"; fi
 for zoon_debian in /etc/zookeeper /etc/zookeeper/*; do
-  if [ "$zoon_dir" -ef "$zoon_debian" ] && [ -r /etc/default/zookeeper ]; then
+  if [ "$zoon_dir" -ef "$zoon_debian" ] && zoon_can_source /etc/default/zookeeper; then
     . /etc/default/zookeeper
     break
   fi

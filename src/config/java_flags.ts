@@ -62,7 +62,8 @@ export function readJavaFlags(
   flags.readFiles(main, false);
   for (const name of kafkaVariables) flags.readVariable(name, state !== undefined);
   if (file !== undefined && state !== "sourced") {
-    flags.reportZkEnv(`${environment.ZOOBINDIR ?? `${directoryOf(file)}../bin`}/zkEnv.sh`);
+    const bin = environment.ZOOBINDIR ?? `${directoryOf(file)}../bin`;
+    if (files.isDirectory?.(bin)) flags.reportZkEnv(`${bin}/zkEnv.sh`);
   }
   return flags;
 }

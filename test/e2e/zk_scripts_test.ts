@@ -140,6 +140,13 @@ test("the files are sourced by bash and in Apache's order, however the script is
   for (const words of ["--config other print-cmd", "print-cmd --config=other"]) {
     expect(sh(`zkServer.sh ${words}`).stdout).toContain(" JVMFLAGS=other,third ");
   }
+  if (sh("echo $BASH_VERSION").stdout === "\n") {
+    sh('mkdir nobash && ln -s "$(command -v grep)" nobash');
+    expect(sh("PATH=nobash bin/zkServer.sh --config other print-cmd").stdout).toContain(
+      " JVMFLAGS=other,third ",
+    );
+    expect(sh("PATH=nobash bin/zkServer.sh print-cmd").stderr).toContain("java.env needs bash");
+  }
   // Earlier releases made links.
   rmSync(join(home, "bin/zkServer.sh"));
   symlinkSync(binary, join(home, "bin/zkServer.sh"));
@@ -199,4 +206,7 @@ test("upgrade-check runs nothing, and objects to security settings that Apache m
   expect(existsSync(join(home, "ran"))).toBe(false);
   write("conf/zoo.cfg", "dataDir=data\nclientPort=2181\nzookeeper.skipACL=yes\n");
   expect(sh('"$ZOON" upgrade-check conf')).toMatchObject(objection("conf/zoo.cfg:3: zookeeper.skipACL=yes"));
+  write("conf/zookeeper-env.sh", "ZOOCFG=prod.cfg");
+  write("conf/prod.cfg", "tickTime=x");
+  expect(sh('"$ZOON" upgrade-check conf')).toMatchObject(objection("conf/prod.cfg:1"));
 });

@@ -1,5 +1,4 @@
 /** Today's build and an earlier release open each other's data, and can share an ensemble. */
-import { readdirSync } from "node:fs";
 import { expect, test } from "bun:test";
 import { buildRelease } from "../../scripts/build_release.ts";
 import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
@@ -37,10 +36,10 @@ test(
           await member.serves();
           await load.progress(100);
           expect(await versionOf(member)).not.toBe(before);
-          // A member that cannot read its files moves them aside and copies the leader's data.
-          const files = readdirSync(member.dataDir, { recursive: true, encoding: "utf8" });
-          expect(files.filter((name) => name.includes("damaged"))).toEqual([]);
-          expect(member.log()).not.toMatch(/damaged/i);
+          // A member that cannot read its files serves all the same, from older files or the leader's data.
+          expect(member.log()).not.toMatch(
+            /damaged|cannot be (?:trusted|used)|lost the history|forgotten an epoch/,
+          );
         }
         expect(await checkReplies(ensemble, load)).toEqual([]);
       }

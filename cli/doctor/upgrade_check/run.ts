@@ -1,9 +1,11 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { readEnvFiles } from "../../../src/config/env_files.ts";
 import { isAboutSecurity } from "../../../src/config/keys.ts";
 import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
-import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { textOf } from "../../../src/config/shell_script.ts";
+import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { misplacedDataOf } from "../data_checks.ts";
 import { checkConfig } from "../file_checks.ts";
@@ -43,8 +45,24 @@ async function planForServers(hosts: string, timeoutMs: number): Promise<Upgrade
   return planUpgrade(await Promise.all(addresses.map((each) => examineServer(each, timeoutMs, words))));
 }
 
+const logging = { logLevel: "info", logFormat: "text" } as const;
+
+/** @returns The file that zkServer.sh would use. `ZOOCFG` in zookeeper-env.sh may name it. */
+function zooCfgIn(directory: string): string {
+  const usual = join(directory, "zoo.cfg");
+  try {
+    const { apache } = readEnvFiles(usual, {}, configSources(usual, logging)).main;
+    const name = textOf(apache.valueOf("ZOOCFG") ?? []) || "zoo.cfg";
+    return name.includes("/") ? name : join(directory, name);
+  } catch (error) {
+    // The check of the configuration reports it.
+    if (error instanceof ConfigError) return usual;
+    throw error;
+  }
+}
+
 function planForFiles(path: string): UpgradePlan {
-  const zooCfg = statSync(path).isDirectory() ? join(path, "zoo.cfg") : path;
+  const zooCfg = statSync(path).isDirectory() ? zooCfgIn(path) : path;
   const isDataDir = !existsSync(zooCfg) && existsSync(join(path, "version-2"));
   if (!existsSync(zooCfg) && !isDataDir) {
     throw wrongUsage(`${path} has neither a zoo.cfg nor data (version-2)`);
@@ -53,7 +71,6 @@ function planForFiles(path: string): UpgradePlan {
   const obstacles: Finding[] = findings.filter(({ severity }) => severity === "error");
   const changes = findings.filter(({ severity }) => severity === "warning").map(({ seen }) => seen);
   if (obstacles.length > 0) return { obstacles, order: [], changes };
-  const logging = { logLevel: "info", logFormat: "text" } as const;
   const { config, notices } = loadServerConfig(
     isDataDir ? configSources(undefined, { ...logging, dataDir: path }) : configSources(zooCfg, logging),
   );

@@ -209,7 +209,7 @@ describe("the flags in a script", () => {
     const files = {
       "../bin/zkEnv.sh": '# -Dzookeeper.skipACL=yes\nJVMFLAGS="-Dzookeeper.enforce.auth.enabled=true"',
     };
-    expect(refusal({ cfg, files })).toStartWith(
+    expect(refusal({ cfg, files, directories: ["../bin"] })).toStartWith(
       "../bin/zkEnv.sh:2: zookeeper.enforce.auth.enabled=true may be",
     );
   });
