@@ -69,7 +69,10 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
     stopped: outcome.isStopped,
     problem: problemOf(outcome, all),
   };
-  const idle = facts.filter((_, at) => all.done > 0 && figures.servers[at].count === 0);
+  // With fewer connections than servers, the last servers get none.
+  const idle = facts.filter(({ problem }, at) =>
+    all.done > 0 && figures.servers[at].count === 0 && (problem || at < outcome.load.connections)
+  );
   const remarks = [
     ...figures.problem === null ? [] : [`The run is not complete: ${figures.problem}.`],
     ...serviceRemarks(outcome, all),
