@@ -16,7 +16,7 @@ import { type EpochName, raisingEpochs } from "./recovery/epoch_files.ts";
 import { CorruptLogError, isDamage, NoDatabaseError, RecoveryError } from "./errors.ts";
 import { fingerprintOf } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summaryOf } from "./recovery/inspect.ts";
-import type { Compression } from "./file_names.ts";
+import { type Compression, listingDated } from "./file_names.ts";
 import { openHistory } from "./log/log_history.ts";
 import { MovedFiles, movedName, movingAllBut, redundantEnding } from "./recovery/moved_files.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
@@ -30,6 +30,7 @@ import type { Verdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
+import { settlingPendingLogs, writingPendingLog } from "./recovery/pending_log.ts";
 
 /** The server of a {@link Database}, which is told what becomes of its txns. */
 export type DatabaseUser =
@@ -259,6 +260,7 @@ export class Database {
     const { config, disk, dirs, trace } = this.#parts;
     yield* this.#record.repairing();
     if (recovered === noData) return;
+    yield* settlingPendingLogs(dirs);
     if (config.storage.forceSync) {
       yield* fsyncingDataDirectory(disk, dirs, recovered.snapshotZxid ?? 0);
       trace?.({ kind: "durable", zxid: recovered.lastZxid });
@@ -524,56 +526,74 @@ export class Database {
    * Replaces everything on disk by the tree, which came from a leader, durably. The old files are moved, not
    * deleted: if the ensemble has lost data, they may be the last copy. A crash leaves the new state or the
    * old one, perhaps without txns that the leader lacks. It leaves a doubt (doubt.ts) instead if the old
-   * state does not lead to the new one, or if txns followed the leader's tree.
+   * state does not lead to the new one: it is damaged, or a decision replaces it.
    */
   replaceByTree(leader: LeaderData, done: WorkDone): void {
-    const { tree, log } = this;
-    assert(tree.lastProcessedZxid >= 0, "the tree has come from a leader");
-    const end = this.#beginChange(done);
-    if (this.#received?.isDiscarded) this.#received = null;
-    const txns = this.#received?.txns ?? [];
+    assert(this.tree.lastProcessedZxid >= 0, "the tree has come from a leader");
+    this.#addStep(this.#replacing(leader), this.#beginChange(done));
+  }
+
+  *#replacing(leader: LeaderData): DiskWork {
+    const { dirs, tree: { lastProcessedZxid: zxid } } = this.#parts;
     const { data, replaces } = leader;
     const lost = data !== undefined && (replaces || this.#isDeclaredNew) ? givenUp(this.summary, data) : null;
     const moved = this.#moveReplaced(this.#isRedundant(leader));
-    this.#addStep(this.#replacingSnapshots(leader, moved), (error) => {
-      if (error !== null) return end(error);
-      for (const entry of txns) {
-        log.append(entry.bytes, entry.start, entry.end, entry.zxid);
-        this.remember(entry);
-      }
-      this.#addStep(this.#endingReplacement(moved, lost), end);
-    });
-  }
-
-  /** Leaves the snapshot of the leader's tree as the only data. */
-  *#replacingSnapshots({ data, replaces }: LeaderData, moved: MovedFiles): DiskWork {
-    const { dirs, tree: { lastProcessedZxid: zxid } } = this.#parts;
-    const received = this.#received;
-    // If this fails, nothing has changed.
-    if (received !== null) yield* received.completing();
-    this.#received = null;
-    this.#releaseFiles();
-    yield* this.snapshots.draining();
     const damage = this.#damage;
     const isDoubted = damage !== null || replaces;
+    // If this fails, nothing has changed.
+    const received = yield* this.#completingReceived(isDoubted);
+    if (received === null) this.#stopSnapshots();
+    this.snapshots.stop();
+    this.log.releaseFiles();
+    yield* this.snapshots.draining();
     if (isDoubted) yield* writingDoubt(dirs, !replaces && damage!.isExact ? damage!.had : null);
+    yield* settlingPendingLogs(dirs);
     const history = data === undefined ? [] : replaces ? data.history : undefined;
     yield* this.#record.forgettingTxnsAfter(zxid, history);
-    const writingSnapshot = received ? this.snapshots.publishing(received) : this.snapshots.takingAtOnce();
-    if (!isDoubted && !received?.txns.length && (yield* this.#cuttingForTree(moved))) {
-      yield* writingSnapshot;
-      yield* movingAllBut(zxid, dirs, moved);
+    const { zxid: snapshotZxid, txns } = received ?? { zxid, txns: [] };
+    if (!isDoubted && (yield* this.#cuttingForTree(snapshotZxid, moved))) {
+      yield* this.#publishing(received);
+      yield* movingAllBut(snapshotZxid, dirs, moved);
     } else {
       if (!isDoubted) yield* writingDoubt(dirs, this.#lastZxid);
       yield* movingAllBut(null, dirs, moved);
-      yield* writingSnapshot;
+      yield* this.#publishing(received);
     }
-    const snapshotZxid = received?.zxid ?? zxid;
     this.committedLog.clear(snapshotZxid);
     this.log.continueAfter(snapshotZxid);
+    for (const entry of txns) {
+      this.log.adopt(entry);
+      this.remember(entry);
+    }
+    yield* this.#endingReplacement(moved, lost);
   }
 
-  /** The txns that followed the leader's tree are durable, too. */
+  /**
+   * @param movesOldFirst The old files will be out of the way when the snapshot gets its name.
+   * @returns The snapshot that was written while the tree arrived; null if the tree must be written again.
+   */
+  *#completingReceived(movesOldFirst: boolean): DiskWork<ReceivedSnapshot | null> {
+    const received = this.#received;
+    if (received === null || received.isDiscarded) return null;
+    if (received.txns.length > 0 && !movesOldFirst) {
+      // A pending log needs a snapshot that is newer than all old data.
+      const snapshots = yield* listingDated(this.#parts.dirs.snapshots, "snapshot");
+      if (Math.max(this.#lastZxid, snapshots.at(-1)?.zxid ?? 0) >= received.zxid) return null;
+    }
+    yield* received.completing();
+    return received;
+  }
+
+  /** Makes the leader's tree the data that a start loads. */
+  *#publishing(received: ReceivedSnapshot | null): DiskWork {
+    const { dirs } = this.#parts;
+    if (received === null) return yield* this.snapshots.takingAtOnce();
+    if (received.txns.length > 0) yield* writingPendingLog(dirs, received.zxid, received.txns);
+    yield* this.snapshots.publishing(received);
+    this.#received = null;
+    yield* settlingPendingLogs(dirs);
+  }
+
   *#endingReplacement(moved: MovedFiles, lost: ReturnType<typeof givenUp>): DiskWork {
     const { dirs, tree: { lastProcessedZxid: zxid }, logger, trace } = this.#parts;
     yield* removingDoubt(dirs);
@@ -594,9 +614,9 @@ export class Database {
    * Removes txns that the leader's tree lacks, as replay would apply them to it.
    * @returns False if the log is damaged.
    */
-  *#cuttingForTree(moved: MovedFiles): DiskWork<boolean> {
+  *#cuttingForTree(zxid: Zxid, moved: MovedFiles): DiskWork<boolean> {
     try {
-      yield* this.log.cutting(this.#parts.tree.lastProcessedZxid, { moved });
+      yield* this.log.cutting(zxid, { moved });
       this.#tellOfOldTxns(moved);
       return true;
     } catch (error) {

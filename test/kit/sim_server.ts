@@ -90,6 +90,8 @@ export class SimServer {
   store: ZnodeStore | null = null;
   /** Why it cannot start any more; null if it can. */
   refusal: Error | null = null;
+  /** While this is true, {@link start} does nothing. */
+  isKeptOff = false;
   /** Number of disk calls until a power cut in the middle of one; negative for never. */
   callsUntilPowerCut = -1;
   /** Called before each disk call that can fail; returns an error to make it fail. */
@@ -123,7 +125,7 @@ export class SimServer {
 
   /** Switches the machine on if it is off, and starts the server. */
   start(): void {
-    if (this.process !== null) return;
+    if (this.process !== null || this.isKeptOff) return;
     const { network, events } = this.#parts;
     network.powerOn(this.host);
     // Workers of the earlier main process would keep the port.

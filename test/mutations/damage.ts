@@ -79,8 +79,15 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a crash while a leader's data arrives leaves files that look whole",
     file: database,
-    from: "      if (!isDoubted) yield* writingDoubt(dirs, this.#lastZxid);\n",
-    to: "",
+    from: "if (isDoubted) yield* writingDoubt(",
+    to: "if (replaces) yield* writingDoubt(",
+    noticedBy: [databaseTest],
+  },
+  {
+    bug: "a crash between a leader's snapshot and the log after it counts as damage",
+    file: "src/storage/log/log_reader.ts",
+    from: "options.pendingLog ?? []",
+    to: "[]",
     noticedBy: [`${databaseTest}#with txns that follow the tree`],
   },
   {
@@ -103,13 +110,6 @@ export const damage: readonly Mutation[] = [
     from: "  return before < zxidBefore && zxidBefore < zxid;\n",
     to: "  return zxidBefore < 0;\n",
     noticedBy: ["test/unit/storage/log_reader_test.ts", "lost-end-of-an-epoch"],
-  },
-  {
-    bug: "a server misses its own txns that a leader's snapshot replaced",
-    file: database,
-    from: "    this.log.continueAfter(snapshotZxid);\n",
-    to: "",
-    noticedBy: [databaseTest],
   },
   {
     bug: "a server without data follows its leader only when that has given up",

@@ -64,8 +64,8 @@ export class Faults {
     for (const kind of faultKinds) if (this.#parameters.faults[kind] > 0) this.#plan(kind);
   }
 
-  /** Ends every fault: links work, processes run, disks obey, servers are started. */
-  heal(): void {
+  /** Ends every fault: links work, processes run, disks obey. It starts no server. */
+  end(): void {
     this.#isOver = true;
     this.#crashesInSync.clear();
     this.#formerLeader = null;
@@ -79,11 +79,16 @@ export class Faults {
       server.callsUntilPowerCut = -1;
       server.disk.capacityBytes = Infinity;
       server.diskTimes.slowChance = 0;
-      server.diskTimes.slowed = undefined;
+      server.diskTimes.slowed = server.diskTimes.hung = undefined;
       server.process?.resume();
       for (const worker of server.workers) worker.process?.resume();
     }
     for (const process of clientProcesses) process.resume();
+  }
+
+  /** Ends every fault, and starts all servers. */
+  heal(): void {
+    this.end();
     this.#ensemble.startAll();
   }
 
@@ -191,7 +196,7 @@ export class Faults {
    * epoch and data.
    */
   #crashInCall(server: SimServer): void {
-    const calls = this.#chance.whole(0, 60);
+    const calls = this.#chance.whole(0, 160);
     if (calls % 2 === 0) server.callsUntilPowerCut = calls;
     else this.#crashesInSync.set(server, (calls - 1) / 2);
   }
@@ -404,7 +409,9 @@ export class Faults {
   #slowDisk(server: SimServer): void {
     const { nowMs, scheduler, servers } = this.#ensemble;
     const forMs = this.#chance.between(0, slowDiskMsMax);
-    server.diskTimes.slowed = { byMs: this.#chance.pick([100, Infinity]), untilMs: nowMs + forMs };
+    const [how, untilMs] = [this.#chance.pick([100, Infinity, "changes", "all"] as const), nowMs + forMs];
+    if (typeof how === "number") server.diskTimes.slowed = { byMs: how, untilMs };
+    else server.diskTimes.hung = { calls: how, untilMs };
     const withoutPower = this.#chance.pick([[], [server], servers]);
     scheduler.after(this.#chance.between(0, forMs), () => {
       if (!this.#isOver) { for (const each of withoutPower) this.#cutPower(each); }

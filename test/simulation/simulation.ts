@@ -3,7 +3,7 @@ import { votersOf } from "../../src/quorum/membership.ts";
 import type { SimServer } from "../kit/sim_server.ts";
 import { Faults } from "./faults.ts";
 import { imageOf, readImage } from "./operator/machines.ts";
-import { drawParameters, type ParameterChanges, type Parameters } from "./parameters.ts";
+import { drawParameters, type FaultKind, type ParameterChanges, type Parameters } from "./parameters.ts";
 import { SimEnsemble, type Violation } from "./sim_ensemble.ts";
 import { TraceWriter } from "./trace_writer.ts";
 
@@ -51,11 +51,42 @@ const firstLeaderMs = 30_000;
  * client. At the end all servers must have the same data.
  */
 export function simulate(seed: number, options: SimulationOptions = {}): Outcome {
-  return runEnsemble(drawParameters(seed, options.changes), options, ({ ensemble, faults }) => {
+  return runEnsemble(drawParameters(seed, options.changes), options, ({ ensemble, faults, note }) => {
     faults.begin();
     ensemble.run(ensemble.parameters.chaosMs);
+    demandAnyQuorum({ ensemble, faults, note });
     return faults.counts;
   });
+}
+
+/**
+ * A crash is not damage. So in a run with crashes, all power fails once more, and a random quorum must serve
+ * before the other servers start.
+ */
+function demandAnyQuorum({ ensemble, faults, note }: Run): void {
+  const has = (...kinds: FaultKind[]) => kinds.some((kind) => faults.counts.has(kind));
+  if (!has("kill", "powerCut", "blackout", "crashInCall", "slowDisk") || ensemble.violations.length > 0) {
+    return;
+  }
+  // Then a quorum may lack data, or may not know that it is one.
+  if (has("damageDisk", "failSync", "failRead", "reconfig")) return;
+  // A server that never had data cannot tell that its disk was not replaced.
+  const quorum = new Set(ensemble.servers.filter(({ currentEpoch }) => currentEpoch > 0).map(({ id }) => id));
+  if (!ensemble.isQuorum(quorum)) return;
+  for (const id of ensemble.chance.shuffled([...quorum])) {
+    quorum.delete(id);
+    if (!ensemble.isQuorum(quorum)) quorum.add(id);
+  }
+  note(`all power fails, and comes back for ${[...quorum]}`);
+  faults.end();
+  for (const server of ensemble.servers) {
+    server.isKeptOff = !quorum.has(server.id);
+    server.cutPower("order");
+  }
+  ensemble.startAll();
+  const serves = ensemble.run(progressMs, () => quorum.values().every((id) => ensemble.server(id).isServing));
+  if (!serves) ensemble.report("Progress", `after a power cut the quorum ${[...quorum]} does not serve`);
+  for (const server of ensemble.servers) server.isKeptOff = false;
 }
 
 /** An ensemble that has committed its first txn. */

@@ -12,6 +12,8 @@ export interface LogReaderOptions extends LogFileReaderOptions {
   readonly fromZxid: Zxid;
   /** The first txn must have `fromZxid`, or begin a new epoch. Otherwise txns are missing. Default: false. */
   readonly gapless?: boolean;
+  /** Is read after the logs of the directory: see pending_log.ts. */
+  readonly pendingLog?: DatedFile;
 }
 
 /**
@@ -36,7 +38,9 @@ export class LogReader extends LogFileReader {
     super(options);
     this.#options = options;
     this.#follows = options.gapless === true ? options.fromZxid - 1 : -1;
-    this.#files = logsFrom(options.disk, options.directory, options.fromZxid);
+    this.#files = logsFrom(options.disk, options.directory, options.fromZxid).concat(
+      options.pendingLog ?? [],
+    );
   }
 
   /**

@@ -114,12 +114,22 @@ export class ServerLog implements LogEffects {
 
   /** Adds the txn `bytes[start, end)`, by copy. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void {
-    this.#parts.trace?.({ kind: "log", zxid });
-    if (counterOf(zxid) === 1) this.#user.onFirstTxn(zxid, bytes, start);
-    this.lastZxid = zxid;
+    this.#noteTxn(bytes, start, zxid);
     if (this.#queue.length === 0) return this.#pacer.append(bytes, start, end, zxid);
     this.#queue.push({ zxid, bytes: bytes.slice(start, end), start: 0, end: end - start });
     this.#queuedBytes += end - start;
+  }
+
+  #noteTxn(bytes: Uint8Array, start: number, zxid: Zxid): void {
+    this.#parts.trace?.({ kind: "log", zxid });
+    if (counterOf(zxid) === 1) this.#user.onFirstTxn(zxid, bytes, start);
+    this.lastZxid = zxid;
+  }
+
+  /** Other code has made the next txn durable. */
+  adopt({ bytes, start, zxid }: LoggedEntry): void {
+    this.#noteTxn(bytes, start, zxid);
+    this.durableZxid = zxid;
   }
 
   /** Adds a step behind all that was appended. */

@@ -107,10 +107,8 @@ export function inspect(
       damage instanceof CorruptLogError && damage.remedy === logRemedy ? damage.what : damage.message
     ),
     loadedZxid,
-    // A snapshot is written while the tree changes, and the log has each txn before the tree does.
-    witnesses: snapshot === null
-      ? witnesses
-      : [...witnesses, { path: snapshot.path, zxid: snapshot.endZxid }],
+    witnesses,
+    snapshotEnd: snapshot === null ? undefined : { path: snapshot.path, zxid: snapshot.endZxid },
     doubt,
     epochFiles: options.isMember ? small : null,
     logEnd: () => readLogEnd(disk, dirs, fieldBytesMax, hadZxid),

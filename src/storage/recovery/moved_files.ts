@@ -136,11 +136,11 @@ export class MovedFiles {
 }
 
 /**
- * Moves all logs and snapshots but the snapshot of `zxid`, which a leader sent; all if it is null. After a
- * crash at any point the server starts with that snapshot, so the order matters:
+ * Moves all logs and snapshots but a leader's snapshot of `zxid` and the log after it; all if it is null.
+ * After a crash at any point the server starts with that snapshot, so the order matters:
  *
  * 1. Newer snapshots, which a start would prefer.
- * 2. All logs.
+ * 2. The old logs.
  * 3. Older snapshots. If the new one were damaged, a start would load them, and without their logs they would
  * lack txns.
  *
@@ -154,7 +154,9 @@ export function* movingAllBut(zxid: Zxid | null, dirs: DataDirs, moved: MovedFil
     if (zxid === null || snapshot.zxid > zxid) yield* moved.moving(snapshot.path);
   }
   yield namesIn(dirs.snapshots);
-  for (const log of (yield* listingDated(dirs.logs, "log")).toReversed()) yield* moved.moving(log.path);
+  for (const log of (yield* listingDated(dirs.logs, "log")).toReversed()) {
+    if (zxid === null || log.zxid <= zxid) yield* moved.moving(log.path);
+  }
   yield namesIn(dirs.logs);
   for (const snapshot of others) {
     if (zxid === null || snapshot.zxid > zxid) continue;

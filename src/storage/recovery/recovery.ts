@@ -11,6 +11,7 @@ import { LogReader } from "../log/log_reader.ts";
 import { isUnusable, loadSnapshot, lookingWhole } from "../snapshots/snapshot_reader.ts";
 import { UnusableSnapshots } from "../snapshots/unusable_snapshots.ts";
 import { readNow } from "../disk_work.ts";
+import { findingPendingLog } from "./pending_log.ts";
 
 /** What {@link recover} needs. */
 export interface RecoveryOptions extends DataFiles {
@@ -178,6 +179,7 @@ function replay(options: RecoveryOptions, hasSnapshot: boolean, unusable: Unusab
     fromZxid: tree.lastProcessedZxid + 1,
     // The first log after a snapshot may be missing. (Apache does not notice that.)
     gapless: hasSnapshot,
+    pendingLog: readNow(disk, findingPendingLog(dirs)),
     logger,
     entryBytesMax: fieldBytesMax,
     hadZxid: options.hadZxid,

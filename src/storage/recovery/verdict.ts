@@ -10,6 +10,7 @@
  * | no txn, no epoch of a leader, and no sign of one       | empty                                       |
  * | none                                                   | whole                                       |
  * | damage; the log's end is readable, no witness is newer | damaged; had exactly that txn               |
+ * | `.zoon.doubt` names a txn, and no small file is newer  | damaged; had exactly that txn               |
  * | other damage, or a witness that is newer than the data | damaged; had at least what witnesses name   |
  * | beside these: `acceptedEpoch` cannot be told           | the accepted epoch is unknown               |
  *
@@ -42,7 +43,10 @@ export interface Findings {
   readonly damages: readonly string[];
   /** The newest txn that was loaded. */
   readonly loadedZxid: Zxid;
+  /** The small files. */
   readonly witnesses: readonly Witness[];
+  /** The end of the loaded snapshot. The log has each txn before the snapshot does. */
+  readonly snapshotEnd?: Witness;
   readonly doubt: Doubt | null;
   /** Null for a standalone server, which needs no epochs. */
   readonly epochFiles: { readonly current: EpochFile; readonly accepted: EpochFile } | null;
@@ -76,7 +80,7 @@ export interface Verdict extends Epochs {
 }
 
 export function verdictOf(findings: Findings): Verdict {
-  const { loadedZxid, doubt } = findings;
+  const { loadedZxid, doubt, witnesses, snapshotEnd } = findings;
   const { isCurrentKnown, ...epochs } = epochsOf(findings, loadedZxid);
   const problems = problemsOf(findings, isCurrentKnown ? null : epochs.epochsText);
   if (problems.length === 0) {
@@ -84,9 +88,14 @@ export function verdictOf(findings: Findings): Verdict {
     return { state, problems, zxid: loadedZxid, had: loadedZxid, isExact: true, ...epochs };
   }
   const end = findings.logEnd();
-  const zxid = Math.max(loadedZxid, end.zxid);
   const ending = doubt === null ? (end.isReadable ? end.zxid : null) : doubt.acknowledgedMax;
-  const had = Math.max(zxid, newestNamed(end, doubt, findings.witnesses));
+  // Newer snapshots and logs are the leader's, and were not acknowledged. A newer small file shows that the
+  // marker is out of date.
+  const isMarkerExact = doubt !== null && ending !== null && witnesses.every(({ zxid }) => zxid <= ending);
+  const had = isMarkerExact
+    ? ending
+    : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, newestNamed(end, doubt, witnesses));
+  const zxid = Math.min(had, Math.max(loadedZxid, end.zxid));
   const { isCurrentKnown: isKnown, ...lastEpochs } = epochsOf(findings, had);
   assert(epochOf(had) <= lastEpochs.currentEpoch, "a server has begun the epoch of each txn that it had");
   // It may have followed a leader of a later epoch, and lost those txns.
@@ -192,7 +201,9 @@ function problemsOf(findings: Findings, epochProblem: string | null): string[] {
     ];
   }
   if (damages.length > 0) return [...damages];
-  const [witness] = findings.witnesses.toSorted((one, other) => other.zxid - one.zxid);
+  const [witness] = findings.witnesses.concat(findings.snapshotEnd ?? []).sort((one, other) =>
+    other.zxid - one.zxid
+  );
   if (witness !== undefined && witness.zxid > loadedZxid) {
     return [
       `This server had txns up to 0x${zxidToHex(witness.zxid)}, but the data in ${dirs.logs} ends at 0x${

@@ -9,7 +9,7 @@ import { seededRandom } from "../../../src/base/random.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { Zxid } from "../../../src/protocol/zxid.ts";
 import { LogReader } from "../../../src/storage/log/log_reader.ts";
-import { movedName } from "../../../src/storage/recovery/moved_files.ts";
+import { movedName, redundantEnding } from "../../../src/storage/recovery/moved_files.ts";
 import { loadPast } from "../../../cli/server_files/look_back/past.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
@@ -480,43 +480,66 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
   });
 
   test("keeps the txns that follow the tree in the log, and in memory for learners", () => {
+    const sent = [...own, zxid("2.5")];
     const later = zxids(["3.1-3.4"]);
-    const states = statesOf([...common, ...later]);
+    const states = statesOf([...sent, ...later]);
     const { disk, open } = ownDisk(7)();
-    replace(open, common, later);
+    replace(open, sent, later);
     expect([stateOf(open.tree), recovered(disk)]).toEqual([states.at(-1)!, states.at(-1)!]);
     expect(namesIn(disk)).toEqual([
       "acceptedEpoch",
       "currentEpoch",
       `log.${later[0].toString(16)}`,
-      `snapshot.${common.at(-1)!.toString(16)}`,
+      `snapshot.${sent.at(-1)!.toString(16)}`,
     ]);
-    expect([open.database.committedLog.length, open.database.committedLog.base]).toEqual([4, common.at(-1)!]);
+    expect([open.database.committedLog.length, open.database.committedLog.base]).toEqual([4, sent.at(-1)!]);
     logTxns(open, zxids(["3.5"]));
-    expect(recovered(disk)).toBe(statesOf([...common, ...later, ...zxids(["3.5"])]).at(-1)!);
+    expect(recovered(disk)).toBe(statesOf([...sent, ...later, ...zxids(["3.5"])]).at(-1)!);
   });
 
   test(
-    "with txns that follow the tree is complete, or leaves the old state or a doubt, whichever disk call is the last",
+    "with txns that follow the tree leaves the old state or the new, whichever disk call is the last",
     () => {
-      const later = zxids(["3.1-3.4"]);
-      const newState = statesOf([...common, ...later]).at(-1)!;
-      // Only the log has this txn: it came after the start, so no other file names it.
-      const newest = zxid("2.5"), oldState = statesOf([...own, newest]).at(-1)!;
-      const copy = ownDisk(2);
-      const make = () => {
-        const made = copy();
-        logTxns(made.open, [newest]);
-        return made;
-      };
-      crashAtEachCall(make, (open) => replace(open, common, later), (disk, isDone) => {
-        const { database, tree } = openDatabase(disk);
-        if (database.damage !== null && !isDone) expect(database.damage.had).toBeGreaterThanOrEqual(newest);
-        else expect(isDone ? [newState] : [newState, oldState]).toContain(stateOf(tree));
-      });
+      // The leader's snapshot is newer than the old data, or older.
+      for (const [txns, later] of [[leaders[3], zxids(["3.3-3.6"])], [common, zxids(["3.1-3.4"])]]) {
+        const newState = statesOf([...txns, ...later]).at(-1)!;
+        crashAtEachCall(ownDisk(2), (open) => replace(open, txns, later), (disk, isDone) => {
+          const readByTools = recovered(disk);
+          expect(isDone ? [newState] : [newState, ownStates.at(-1)!]).toContain(readByTools);
+          expect(stateOf(openDatabase(disk).tree)).toBe(readByTools);
+          expect(namesIn(disk).filter((name) => name.startsWith("."))).toEqual([]);
+        });
+      }
     },
     60_000,
   );
+
+  test("writes the tree afterwards if the disk cannot keep up with it", () => {
+    const { disk, open: { database, tree } } = ownDisk(2)();
+    disk.defers = "all";
+    database.beginReceiving();
+    const received = database.receiveTree(leaders[3].at(-1)!)!;
+    const bytes = new Uint8Array(1024 * 1024);
+    for (let count = 0; count < 200; count++) received.push(bytes, 0, bytes.length);
+    expect(received.isDiscarded).toBe(true);
+    tree.clear();
+    fill(tree, leaders[3]);
+    finish(disk, (done) => database.replaceByTree({ data: undefined, replaces: false }, done));
+    expect(recovered(disk)).toBe(statesOf(leaders[3]).at(-1)!);
+  });
+
+  test("marks the old files as redundant only if the leader's history has all of their txns", () => {
+    for (const [follows, ending] of [["2.4", redundantEnding], ["2.3", ""]]) {
+      const { disk, open: { database, tree } } = ownDisk(2)();
+      const history = [...database.summary.history, { epoch: 3, fingerprint: 1, follows: zxid(follows) }];
+      fill(tree, zxids(["3.1"]));
+      finish(
+        disk,
+        (done) => database.replaceByTree({ data: { history, zxid: zxid("3.1") }, replaces: false }, done),
+      );
+      expect(disk.list("/data")).toEqual(["version-2", movedDirectory + ending]);
+    }
+  });
 
   test("stops a snapshot of the old tree", () => {
     const { disk, open: { database } } = ownDisk(7)();

@@ -39,6 +39,9 @@ witness=4.6 standalone                         | damaged 4.5, had at least 4.6, 
 loaded=0 end=0 unreadable nothing              | damaged 0.0, had at least 0.0, epochs 4 4
 
 doubt=4.9                                      | damaged 4.5, had exactly 4.9, epochs 4 4
+doubt=4.2                                      | damaged 4.2, had exactly 4.2, epochs 4 4
+doubt=4.2 loaded=5.3 end=5.3 accepted=5        | damaged 4.2, had exactly 4.2, epochs 4 5
+doubt=4.2 witness=4.3                          | damaged 4.5, had at least 4.5, epochs 4 4
 doubt=unknown                                  | damaged 4.5, had at least 4.5, epochs 4 4
 doubt=4.5 forgotten                            | damaged 4.5, had exactly 4.5, epochs 4 4, accepted unknown`;
 

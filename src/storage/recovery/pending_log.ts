@@ -1,0 +1,80 @@
+/**
+ * The log of the txns that follow a leader's snapshot, until it has its name.
+ *
+ * Problem: the snapshot is fuzzy, so it is useless without these txns. The txns do not fit the old data. Two
+ * files cannot get their names at once, and a crash must leave the old data or the new.
+ *
+ * Idea: the log first gets a hidden name, `.log.<first txn>.after.<snapshot>`. It counts as soon as that
+ * snapshot is the newest one. So the rename of the snapshot alone decides.
+ */
+import type { LoggedEntry } from "../../consensus/committed_log.ts";
+import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { DataDirs } from "../data_dirs.ts";
+import { calling, type DiskWork, namesIn, type ReadWork } from "../disk_work.ts";
+import { type DatedFile, joinPath, listingDated, logName, partialName } from "../file_names.ts";
+import { LogEntryBuffer } from "../log/log_entry_buffer.ts";
+import { creatingLog, LogFile } from "../log/log_file.ts";
+import { discarding, renaming } from "../small_files.ts";
+
+const pendingName = /^\.log\.([0-9a-f]+)\.after\.([0-9a-f]+)$/;
+const batchBytes = 1024 * 1024;
+
+/** Writes the txns that follow a snapshot, durably. There must be some. @throws {DiskError} */
+export function* writingPendingLog(
+  dirs: DataDirs,
+  snapshotZxid: Zxid,
+  txns: readonly LoggedEntry[],
+): DiskWork {
+  const partial = joinPath(dirs.logs, partialName("log"));
+  const name = `.${logName(txns[0].zxid)}.after.${zxidToHex(snapshotZxid)}`;
+  try {
+    yield* writingLog(partial, snapshotZxid, txns);
+    yield* renaming(partial, joinPath(dirs.logs, name));
+  } catch (error) {
+    yield* discarding(partial);
+    throw error;
+  }
+}
+
+function* writingLog(path: string, zxidBefore: Zxid, txns: readonly LoggedEntry[]): DiskWork {
+  yield* creatingLog(path, 0, false);
+  using file = yield* calling({ op: "open", path, mode: "write" });
+  const [log, buffer] = [new LogFile(file, 0), new LogEntryBuffer()];
+  for (const txn of txns) {
+    buffer.append(txn.bytes, txn.start, txn.end, txn.zxid);
+    if (buffer.length < batchBytes && txn !== txns.at(-1)) continue;
+    yield* log.appending(buffer.take(), zxidBefore, false);
+    buffer.release();
+  }
+  yield { op: "fsync", file };
+  yield { op: "close", file };
+}
+
+/** @returns The pending log that counts, if there is one. @throws {DiskError} */
+export function* findingPendingLog(dirs: DataDirs): ReadWork<DatedFile | undefined> {
+  return (yield* listingPending(dirs)).find(({ counts }) => counts);
+}
+
+/** Gives the pending log that counts its name, and removes all others, durably. @throws {DiskError} */
+export function* settlingPendingLogs(dirs: DataDirs): DiskWork {
+  for (const { path, zxid, counts } of yield* listingPending(dirs)) {
+    // The process that renamed the snapshot may have been killed before that was durable.
+    yield namesIn(dirs.snapshots);
+    yield counts ? { op: "rename", path, to: joinPath(dirs.logs, logName(zxid)) } : { op: "remove", path };
+    yield namesIn(dirs.logs);
+  }
+}
+
+function* listingPending(dirs: DataDirs): ReadWork<(DatedFile & { counts: boolean })[]> {
+  const found = [];
+  for (const name of yield* calling({ op: "list", path: dirs.logs })) {
+    const [zxid, after] = pendingName.exec(name)?.slice(1).map((hex) => Number.parseInt(hex, 16)) ?? [];
+    if (zxid === undefined) continue;
+    const snapshots = yield* listingDated(dirs.snapshots, "snapshot");
+    // Apache and earlier releases ignore the file, and may have written logs since.
+    const logs = yield* listingDated(dirs.logs, "log");
+    const counts = snapshots.at(-1)?.zxid === after && logs.every((log) => log.zxid <= after);
+    found.push({ name, path: joinPath(dirs.logs, name), zxid, counts });
+  }
+  return found;
+}

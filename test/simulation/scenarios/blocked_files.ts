@@ -1,0 +1,94 @@
+/** File calls other than fsyncs block, too. Times are those of Apache's sample zoo.cfg. */
+import type { DiskTimes } from "../../kit/sim_disk.ts";
+import type { SimServer } from "../../kit/sim_server.ts";
+import { startProbes } from "../liveness/probe.ts";
+import type { Scenario } from "./scenario.ts";
+import { Stage } from "./stage.ts";
+import { usualTimes } from "./unnoticed_elections.ts";
+
+interface Case extends Omit<NonNullable<DiskTimes["hung"]>, "untilMs"> {
+  readonly name: string;
+  readonly summary: string;
+  readonly forMs: number;
+  readonly mayWritesWait?: boolean;
+  servers(stage: Stage): readonly SimServer[];
+}
+
+const follower = ({ others }: Stage) => [others[0]];
+const leader = ({ leader }: Stage) => [leader];
+const all = ({ ensemble }: Stage) => ensemble.servers;
+
+const cases: readonly Case[] = [
+  {
+    name: "frozen-follower-volume",
+    summary: "A follower's volume is frozen. No client notices",
+    servers: follower,
+    calls: "changes",
+    forMs: 8000,
+  },
+  {
+    name: "frozen-leader-volume",
+    summary: "The leader's volume is frozen. No client notices",
+    servers: leader,
+    calls: "changes",
+    forMs: 8000,
+  },
+  {
+    name: "frozen-data-directories",
+    summary: "Each dataDir is frozen, and no dataLogDir. No client notices",
+    servers: all,
+    calls: "changes",
+    below: "/data",
+    forMs: 3000,
+  },
+  {
+    name: "frozen-volumes",
+    summary: "All volumes are frozen. Reads go on",
+    servers: all,
+    calls: "changes",
+    forMs: 3000,
+    mayWritesWait: true,
+  },
+  {
+    name: "hung-device",
+    summary: "Even reads of a follower's disk hang. No client notices",
+    servers: follower,
+    calls: "all",
+    forMs: 30_000,
+  },
+];
+
+/** Snapshots, purges and status commands go on all the time. */
+export const blockedFiles: readonly Scenario[] = cases.map((each) => ({
+  name: each.name,
+  summary: each.summary,
+  run(trace) {
+    const stage = new Stage({
+      ...usualTimes,
+      trace,
+      snapCount: 20,
+      purgeEveryMs: 1000,
+      tune: (_id, config) => ({ ...config, storage: { ...config.storage, dataLogDir: "/logs" } }),
+    });
+    const { ensemble } = stage.start().pass(2000);
+    const probes = startProbes(ensemble, ensemble.servers.map((server) => [server])) ??
+      stage.fail("the clients are not served");
+    const untilMs = ensemble.nowMs + each.forMs;
+    for (const server of each.servers(stage)) server.diskTimes.hung = { ...each, untilMs };
+    while (ensemble.nowMs < untilMs + 2000) {
+      for (const server of ensemble.servers) {
+        for (const word of ["mntr", "dirs"]) ensemble.sendWord(server, word);
+      }
+      stage.pass(1000);
+    }
+    for (const probe of probes) {
+      const { name, does, waits, disconnects } = probe;
+      const waitMs = Math.round(Math.max(...waits.map(({ fromMs, toMs }) => toMs - fromMs)));
+      const mayWait = does === "write" && each.mayWritesWait === true;
+      stage.expect(waitMs <= 500 || mayWait, `${name} has waited ${waitMs} ms for a ${does}`);
+      stage.expect(disconnects === 0, `${name} was disconnected`);
+      probe.end();
+    }
+    stage.settle();
+  },
+}));
