@@ -14,8 +14,6 @@ export const limits = {
   fieldBytesExtra: 0xfffff,
   /** Elements of a decoded vector. More do not fit in a frame, and are refused before memory is allocated. */
   vectorCountMax: 0x200000,
-  /** Bytes of a reply to a read. A longer one is replaced by MARSHALLINGERROR. Clients accept far less. */
-  replyBytesMax: 64 * 1024 * 1024,
   /**
    * Bytes of a multiRead from ClickHouse, which may exceed `jute.maxbuffer`. A longer one gets BADARGUMENTS.
    */

@@ -14,6 +14,11 @@ const reserveFraction = 1 / 32;
 /** Memory that a tree takes beyond what it counts, as a fraction of that. Empty znodes are the worst case. */
 const wasteFraction = 1 / 2;
 
+const connectionBytes = 2048;
+const sessionBytes = 256;
+/** A server also knows the sessions of the other servers, and those that wait to expire. */
+const sessionsPerConnection = 8;
+
 /** @returns Bytes by which the tree may exceed `maxTreeBytes`: see `TreeLimit`. */
 export function reserveBytesOf(treeBytesMax: number): number {
   return Math.max(Math.floor(treeBytesMax * reserveFraction), mebibyte);
@@ -26,15 +31,15 @@ export function memoryShares(memoryBytes: number) {
   // A queue bridges a delay, so it needs to grow less than the data: it doubles with four times the memory.
   const queue = (mebibytes: number) => Math.floor(mebibytes * mebibyte * Math.min(Math.sqrt(scale), 16));
   const others = {
-    runtime: 48 * mebibyte,
+    runtime: 40 * mebibyte,
     garbage: queue(32),
-    sessions: proportional(8),
+    sessions: proportional(12),
     watches: proportional(16),
     requests: queue(8),
     replies: queue(16),
-    longReads: Math.min(proportional(8), 1024 * mebibyte),
+    longReads: queue(4),
     writes: queue(8),
-    logQueue: queue(8),
+    logQueue: queue(16),
     linkQueue: queue(16),
     committedLog: queue(2),
   };
@@ -46,6 +51,7 @@ export function memoryShares(memoryBytes: number) {
 }
 
 export type MemoryBudget = Readonly<ReturnType<typeof memoryBudget>>;
+export type ClientUse = keyof MemoryBudget["clientUses"];
 
 /** The part of a server's configuration that changes its budget. */
 interface BudgetConfig {
@@ -63,14 +69,30 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
   // A raised `jute.maxbuffer` overrides the budget: a queue that cannot hold a few requests would not work.
   const fewFrames = Math.min(4 * (config?.limits.frameBytesMax ?? limits.frameBytesMax), 256 * mebibyte);
   const queue = (bytes: number) => Math.max(bytes, fewFrames);
+  const clientsMax = Math.floor(shares.sessions / (connectionBytes + sessionsPerConnection * sessionBytes));
   return {
     memoryBytes,
     /** `maxTreeBytes`; Infinity for no limit. Above it, the leader refuses writes that make the tree grow. */
     treeBytesMax,
-    /** Requests and replies of ClickHouse's long multiReads. A read that needs more gets BADARGUMENTS. */
-    longReadsBytesMax: shares.longReads,
-    /** Replies and watch events that clients have not read. Above it, the client with the most is closed. */
-    repliesBytesMax: queue(shares.replies),
+    /** What clients hold outside of the tree, and how far each use may borrow: see `ClientMemory`. */
+    clientUses: {
+      requests: { share: queue(shares.requests), bytesMax: 1024 * mebibyte },
+      replies: { share: queue(shares.replies), bytesMax: 256 * mebibyte },
+      longReads: { share: shares.longReads, bytesMax: 1024 * mebibyte },
+      watches: { share: shares.watches, bytesMax: Infinity },
+    },
+    /** @returns Bytes for these uses together, while the tree has this size. */
+    clientBytesMax: (treeBytes: number) =>
+      shares.requests + shares.replies + shares.longReads + shares.watches +
+      Math.max(shares.tree - treeBytes, 0),
+    /** One reply to a read. A longer one is replaced by MARSHALLINGERROR. Most clients accept far less. */
+    replyBytesMax: Math.min(queue(shares.replies), 64 * mebibyte),
+    /** Connections to this process. Further ones are refused. */
+    connectionsMax: clientsMax,
+    /** Sessions of the whole ensemble. Further ones are refused. */
+    sessionsMax: sessionsPerConnection * clientsMax,
+    /** With less free memory than this, the process collects its garbage. */
+    garbageBytesMax: shares.garbage,
     /**
      * Writes of this server's clients that are not committed yet. Above it, large writes wait. The leader has
      * those of all servers, in several copies.

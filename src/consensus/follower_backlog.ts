@@ -6,6 +6,8 @@ import type { Zxid } from "../protocol/zxid.ts";
 const sampleBytes = 16 * 1024;
 /** The bytes that a silent follower may lack double within this time, ms. */
 export const doublingMs = 100;
+/** A server without progress for this time has stopped: writes no longer wait for its queues, ms. */
+export const stoppedMs = 500;
 
 /**
  * The bytes of proposals that one follower has not acked, and whether bulk writes have to wait for it.
@@ -29,6 +31,10 @@ export class FollowerBacklog {
   /** `excused <= window.inFlight`. */
   #excused = 0;
   #excusedMs = -Infinity;
+
+  get unackedBytes(): number {
+    return this.#window.inFlight;
+  }
 
   onProposal(zxid: Zxid, bytes: number, nowMs: number): void {
     this.#window.onSent(bytes, nowMs);

@@ -1,10 +1,13 @@
 import { timeouts } from "../base/timeouts.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerId } from "../quorum/quorum.ts";
-import { FollowerBacklog } from "./follower_backlog.ts";
+import { FollowerBacklog, stoppedMs } from "./follower_backlog.ts";
 
 /** Number of a learner's connection, given by the host. */
 export type LinkId = number;
+
+/** Replaces `stoppedMs` while a learner is synchronized: it sends nothing while it fsyncs a snapshot. */
+const stoppedInSyncMs = 2000;
 
 /** How far a learner has come, as its leader knows it (LearnerHandler). */
 export class LearnerProgress {
@@ -34,6 +37,8 @@ export class LearnerProgress {
     | "broadcast" = "hello";
   /** It is sent a snapshot, not just the txns that it lacks. */
   isSentSnapshot = false;
+  /** About how much of its snapshot has been sent; 1 without one. */
+  snapshotFraction = 1;
   /** True for a member, by the committed or the last seen configuration. */
   isMember = false;
   /** Newest zxid in its log when it connected. */
@@ -57,6 +62,8 @@ export class LearnerProgress {
   #newest: Zxid = 0;
   /** When it last made progress, or began to owe an ack. */
   #progressMs = 0;
+  /** The same, without any time that it is excused. */
+  #activeMs = -Infinity;
   /** One proposal at a time is timed until its ack; 0 for none. */
   #timed: Zxid = 0;
   #timedSinceMs = 0;
@@ -82,7 +89,7 @@ export class LearnerProgress {
     if (this.#timed === 0) [this.#timed, this.#timedSinceMs] = [zxid, nowMs];
     if (this.#awaited !== 0) return;
     this.#awaited = zxid;
-    this.#progressMs = nowMs;
+    this.#progressMs = this.#activeMs = nowMs;
   }
 
   /** It acked everything up to `zxid`. */
@@ -104,12 +111,22 @@ export class LearnerProgress {
 
   /** A part of a large packet has arrived, here or there: the next ack is late because the link is slow. */
   onProgress(nowMs: number): void {
-    this.#progressMs = nowMs;
+    this.#progressMs = this.#activeMs = nowMs;
   }
 
-  /** True if bulk writes have to wait for it. They wait for members only. */
-  isBacklogFull(nowMs: number): boolean {
-    return this.isMember && this.#backlog.isFull(nowMs, this.ackLagMs(nowMs));
+  /**
+   * True if bulk writes have to wait for it. They wait for members only, and not for one that has stopped.
+   *
+   * What it has not acked waits on its link or for its disk, and it must synchronize again if either queue
+   * overflows. So writes wait when half is full. During a snapshot that half is granted in step with the
+   * transfer, so that no write waits for all of it.
+   */
+  isBacklogFull(nowMs: number, linkBytes: number, queueBytesMax: number): boolean {
+    if (!this.isMember) return false;
+    const isQueueLong =
+      Math.max(linkBytes, this.#backlog.unackedBytes) > queueBytesMax * (1 + 3 * this.snapshotFraction) / 8;
+    const isActive = nowMs - this.#activeMs < (this.phase === "broadcast" ? stoppedMs : stoppedInSyncMs);
+    return (isQueueLong && isActive) || this.#backlog.isFull(nowMs, this.ackLagMs(nowMs));
   }
 
   onPingSent(): void {

@@ -7,7 +7,7 @@ import { ZnodeStore } from "../tree/znode_store.ts";
 import { BunNetwork } from "./network/bun_network.ts";
 import { nodeDisk } from "./node_disk.ts";
 import { packerFor } from "./packers.ts";
-import { bufferCollector } from "./process/buffer_garbage.ts";
+import { limitGarbage } from "./process/garbage.ts";
 import { memoryLimit } from "./process/memory_limit.ts";
 import { processIdentity } from "./process/process_identity.ts";
 import { kerberosAcceptor } from "./gssapi.ts";
@@ -47,7 +47,7 @@ export function machine(
     logger,
     process: processStatus,
     memoryBytes: memoryLimit(config.memoryBytesMax),
-    collectBuffers: bufferCollector(),
+    limitGarbage,
     lockHolder: processIdentity,
     makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),
     packerFor,

@@ -85,6 +85,11 @@ export class FrameSplitter {
     return this.#held.length;
   }
 
+  /** Size of the buffer that holds them. */
+  get bufferBytes(): number {
+    return this.#held.bytes.length;
+  }
+
   /**
    * Takes the next bytes, and gives the handler each frame that they complete. A handler must not call it.
    */
@@ -99,6 +104,12 @@ export class FrameSplitter {
     }
     this.#held.add(chunk, 0);
     if (!this.#stopped) this.#splitHeld(handler);
+  }
+
+  /** Ignores all further input, and frees the buffer as soon as no handler reads it. */
+  close(): void {
+    this.#broken = true;
+    if (!this.#splitting) this.#held.useUpTo(this.#held.end);
   }
 
   /** Pauses until {@link resume}. A handler pauses by its return value instead. */

@@ -52,7 +52,7 @@ export interface QuorumLinkOwner {
  */
 export interface TreeSending {
   /** The network took the last piece, and the next one was written. */
-  onPiece(): void;
+  onPiece(bytes: number): void;
   /** The last piece was written. Packets that waited follow it. */
   onSent(): void;
 }
@@ -335,7 +335,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
     out.reset();
     const done = pieces.writeSome(out);
     this.#unsentBytes = this.socket.write(out.view());
-    sending.onPiece();
+    sending.onPiece(out.length);
     if (done) {
       this.#transfer = null;
       behind.drain((part) => {

@@ -4,6 +4,7 @@ import type { Clock } from "../base/clock.ts";
 import type { Disk } from "../base/disk.ts";
 import type { Hasher } from "../base/hash.ts";
 import type { Logger } from "../base/log.ts";
+import type { MemoryBudget } from "../base/memory_budget.ts";
 import type { CertificateTimes, Network } from "../base/network.ts";
 import type { Random } from "../base/random.ts";
 import type { Trace } from "../base/trace.ts";
@@ -75,8 +76,8 @@ export interface ServerEnvironment {
   readonly process: ProcessStatus;
   /** Bytes of memory for each process of this server; absent if that is not known. */
   readonly memoryBytes?: number;
-  /** Frees dead buffers earlier than the runtime would. It takes the bytes of the tree's pages. */
-  readonly collectBuffers?: (treeBytes: number) => void;
+  /** Makes the runtime free its garbage before the memory runs out. */
+  readonly limitGarbage?: (budget: MemoryBudget) => void;
   readonly lockHolder: LockHolder;
   /** A leader collects writes into batches if at least this number of them is in flight. Default: 8. */
   readonly batchWritesFrom?: number;

@@ -55,7 +55,6 @@ export interface ServerCoreOptions {
 }
 
 const digestCheckMs = 1000;
-const bufferCheckMs = 100;
 
 /**
  * Creates and connects the parts that every server has: the tree, its database, the hub of the clients and
@@ -101,6 +100,7 @@ export class ServerCore {
     };
     this.tree = this.makeTree();
     const budget = this.budget = memoryBudget(world.memoryBytes, config);
+    world.limitGarbage?.(budget);
     this.treeSize = new TreeSize(this.tree, budget.treeBytesMax, logger);
     this.access = new Access(authProviders(config, world, this.metrics), config.auth.skipAcl);
     const sessionIdShare = options.sessionIdShare ?? world.workers?.sessionIds;
@@ -240,11 +240,7 @@ export class ServerCore {
     const checkDigest = () => {
       if (this.findsDigestMismatch()) this.#options.onDigestMismatch?.();
     };
-    const collectBuffers = () => {
-      const { tree, treeSize, world } = this;
-      if (tree.bytes > treeSize.bytesMax / 2) world.collectBuffers?.(tree.store.totalBytes);
-    };
-    return [{ everyMs: digestCheckMs, run: checkDigest }, { everyMs: bufferCheckMs, run: collectBuffers }];
+    return [{ everyMs: digestCheckMs, run: checkDigest }];
   }
 
   /** @returns True if the tree's digest has differed from that of a txn since the last call. */

@@ -2,6 +2,7 @@ import { LimitedLog } from "../base/limited_log.ts";
 import type { Socket } from "../base/network.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
+import type { ClosingUse } from "./client_memory.ts";
 import { foreignProtocol } from "./foreign_protocol.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
 import type { ConnectionTable } from "./connection_table.ts";
@@ -11,11 +12,17 @@ import { isLoopback } from "../base/host.ts";
 export interface RefusedClient {
   readonly socket: Socket;
   readonly sessionId: SessionId;
-  /** Bytes of replies that it has not taken. */
-  readonly unsentBytes: number;
   /** Disconnects it at once. */
   drop(): void;
 }
+
+const outOfMemoryTexts: Readonly<Record<ClosingUse, string>> = {
+  requests:
+    "Client disconnected: waiting requests use all their memory, and it has the most. Send fewer large requests at once, or give the server more memory",
+  replies: "Client disconnected: it does not read its replies",
+  watches:
+    "Client disconnected: watches use all their memory, and it has the most. Make it watch fewer paths, or give the server more memory",
+};
 
 /** Refuses connections and requests that are over a limit or malformed, and logs why. */
 export class Admission {
@@ -152,12 +159,25 @@ export class Admission {
     this.#warn("Client failed to authenticate", client, { reason });
   }
 
-  /** The client does not read its replies, and they use too much memory. */
-  onTooSlow(client: RefusedClient): void {
-    this.#warn("Client disconnected: it does not read its replies", client, {
-      unsentBytes: client.unsentBytes,
+  /** Disconnects the client that holds the most memory of a use that is over its bound. */
+  onOutOfMemory(client: RefusedClient, use: ClosingUse, bytes: number, bytesMax: number): void {
+    this.#warn(outOfMemoryTexts[use], client, {
+      [use === "replies" ? "unsentBytes" : "bytes"]: bytes,
+      bytesMax,
     });
     client.drop();
+  }
+
+  /** @param sessions The number of open sessions. @returns False if there is no memory for another. */
+  admitsSession(client: RefusedClient, sessions: number): boolean {
+    if (sessions < this.#parts.budget.sessionsMax) return true;
+    this.#parts.metrics.connectionsRejected.add(1);
+    this.#warn(
+      "New session refused: sessions use all their memory. Stop the client that leaks sessions, or give the servers more memory",
+      client,
+      { sessions },
+    );
+    return false;
   }
 
   onLargeReplyRefused(client: RefusedClient): void {

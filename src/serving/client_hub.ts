@@ -18,6 +18,7 @@ import { Admission } from "./admission.ts";
 import { Alarm } from "./alarm.ts";
 import { AuditLog } from "./audit_log.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
+import { ClientMemory } from "./client_memory.ts";
 import type { ClientRequest } from "./client_request.ts";
 import { ClientSessions, needsGlobalSession } from "./client_sessions.ts";
 import { Connection } from "./connection.ts";
@@ -27,7 +28,6 @@ import { EventFrames } from "./event_frames.ts";
 import { EventLoopTurn } from "./event_loop_turn.ts";
 import { FlowControl } from "./flow_control.ts";
 import { HeldConnections, type HoldOrReason } from "./held_connections.ts";
-import { LongReadMemory } from "./long_read.ts";
 import { OutBuffers } from "./out_buffers.ts";
 import type { HubWorkers, Role } from "./role.ts";
 import { SessionLeases } from "./session_leases.ts";
@@ -80,7 +80,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly audit: AuditLog | null;
   readonly outBuffers: OutBuffers;
   readonly eventFrames: EventFrames = new EventFrames();
-  readonly longReadMemory: LongReadMemory;
+  readonly memory: ClientMemory = new ClientMemory<Connection>(this);
   readonly frameReader: JuteReader = new JuteReader();
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
@@ -106,8 +106,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.metrics = parts.metrics;
     const { clock, config, budget } = parts;
     this.budget = budget;
-    this.outBuffers = new OutBuffers(budget.repliesBytesMax / 16);
-    this.longReadMemory = new LongReadMemory(budget.longReadsBytesMax);
+    this.outBuffers = new OutBuffers(budget.clientUses.replies.share / 16);
     this.frameBytesMax = config.limits.frameBytesMax;
     this.fieldBytesMax = config.limits.fieldBytesMax;
     this.apacheFieldBytesMax = config.limits.apacheFieldBytesMax;
@@ -122,13 +121,13 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       membership: () => this.tree.configData(),
     });
     this.turn = new EventLoopTurn(clock, () => this.#onTurnEnd());
-    this.connections = new ConnectionTable(config.limits);
+    this.connections = new ConnectionTable(config.limits, budget.connectionsMax);
     this.admission = new Admission(parts, this.connections);
     this.clients = new ClientSessions(parts, this.turn);
     this.held = new HeldConnections(parts, this.clients);
     this.leases = new SessionLeases(parts, this);
     this.audit = config.audit ? new AuditLog(parts.logger, parts.access) : null;
-    this.flow = new FlowControl(parts, (connection) => this.admission.onTooSlow(connection as Connection));
+    this.flow = new FlowControl(parts, this.memory);
     this.words = new WordAnswers(this, clock);
     this.#watchSweep = new Alarm(clock, sweepPauseMs, () => {
       this.watches.sweep(sweptAtOnce);
@@ -274,6 +273,10 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       });
       return connection.close();
     }
+    const sessions = this.tree.sessions.size + this.clients.local.size;
+    if (request.sessionId === 0n && !this.admission.admitsSession(connection, sessions)) {
+      return connection.close();
+    }
     this.clients.open(connection, request, role);
   }
 
@@ -353,6 +356,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.turn.send();
     this.#serveQueue();
     this.flow.endTurn();
+    this.memory.enforce();
   }
 
   #serveQueue(): void {

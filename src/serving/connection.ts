@@ -81,6 +81,7 @@ export class Connection
   authIds: readonly AuthId[];
   /** Monotonic ms of the TCP connection. */
   readonly openedMs: number;
+  requestBytes = 0;
   unsentBytes = 0;
   isClickHouse = false;
   /** True while nothing is read or sent, because the server has no leader: see `HeldConnections`. */
@@ -209,6 +210,7 @@ export class Connection
       if (this.#longRequest !== null) this.session!.heardMs = this.host.turn.nowMs;
       this.#splitter.push(bytes, this);
     }
+    this.#countRequestBytes();
   }
 
   onDrain(): void {
@@ -238,7 +240,7 @@ export class Connection
   /** ZooKeeper's clients are disconnected for such a frame, as by Apache's servers. */
   onLongFrame(length: number): LongRequest | null {
     if (!this.isClickHouse || !this.mayBeServed || this.#phase !== "connected") return null;
-    return this.#longRequest = new LongRequest(length, this.host.longReadMemory, (request) => {
+    return this.#longRequest = new LongRequest(length, this.host.memory, (request) => {
       this.#dropLongRequest();
       if (this.#phase !== "connected" || this.requests.isOver || this.session!.closing) return false;
       this.host.metrics.packetsReceived.add(1);
@@ -392,6 +394,8 @@ export class Connection
     if (this.#phase !== "connected") return;
     if (!this.access.allows(this.tree.acls.get(aclKey), Perms.read, this.authIds)) return;
     this.#sendEvent(type, path, zxid);
+    // One txn may fire a million events.
+    if (this.#output.isLarge) this.flush();
   }
 
   tell(type: EventType, path: string): void {
@@ -400,8 +404,9 @@ export class Connection
 
   #sendEvent(type: EventType, path: string, zxid: Zxid): void {
     this.#output.watchEvent(this.host.eventFrames.of(type, path, zxid));
-    if (this.#output.length + this.unsentBytes > limits.outboundBytesMax) {
-      this.host.admission.onTooSlow(this);
+    const bytes = this.#output.length + this.unsentBytes;
+    if (bytes > limits.outboundBytesMax) {
+      this.host.admission.onOutOfMemory(this, "replies", bytes, limits.outboundBytesMax);
     }
   }
 
@@ -424,6 +429,7 @@ export class Connection
       if (unsentBytes !== this.unsentBytes) this.#setUnsent(unsentBytes);
     }
     this.#output.clear();
+    if (this.requestBytes > 0) this.#countRequestBytes();
     if (this.#phase === "closed") return;
     if (this.#phase === "ending") this.socket.end();
     else if (this.unsentBytes > 0 && this.host.flow.isSlow(this.unsentBytes)) this.#pause();
@@ -441,9 +447,21 @@ export class Connection
   }
 
   #setUnsent(bytes: number): void {
-    const before = this.unsentBytes;
+    const growth = bytes - this.unsentBytes;
     this.unsentBytes = bytes;
-    this.host.flow.onUnsent(this, before);
+    this.host.memory.replies += growth;
+    if (growth > 0) this.host.memory.enforce();
+  }
+
+  #countRequestBytes(): void {
+    const bytes = this.#phase === "closed"
+      ? 0
+      : this.#splitter.bufferBytes + (this.#bulkWrite?.length ?? 0) + this.requests.heldBytes;
+    const growth = bytes - this.requestBytes;
+    if (growth === 0) return;
+    this.requestBytes = bytes;
+    this.host.memory.requests += growth;
+    if (growth > 0) this.host.memory.enforce();
   }
 
   /** Sends the remaining output and ends the connection. */
@@ -472,8 +490,10 @@ export class Connection
     this.#phase = "closed";
     this.isHeld = false;
     this.requests.clear();
+    this.#splitter.close();
     this.#bulkWrite = null;
     this.#dropLongRequest();
+    this.#countRequestBytes();
     if (this.unsentBytes > 0) this.#setUnsent(0);
     // A caller may still be writing, so the buffer is returned at the end of the event-loop turn.
     if (this.#output.hasBuffer) this.#output.queue();

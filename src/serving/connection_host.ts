@@ -1,4 +1,5 @@
 import type { Access } from "../auth/access.ts";
+import type { MemoryBudget } from "../base/memory_budget.ts";
 import type { ChunkIntake } from "../jute/frame.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
@@ -10,11 +11,11 @@ import type { DataTree } from "../tree/data_tree.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
 import type { Admission } from "./admission.ts";
 import type { AuditLog } from "./audit_log.ts";
+import type { ClientMemory } from "./client_memory.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { EventFrames } from "./event_frames.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { FlowControl } from "./flow_control.ts";
-import type { LongReadMemory } from "./long_read.ts";
 import type { OutBuffers } from "./out_buffers.ts";
 import type { SessionLeases } from "./session_leases.ts";
 import type { WordAnswers } from "./word_answers.ts";
@@ -35,7 +36,8 @@ export interface ConnectionHost<Connection> {
   readonly words: WordAnswers;
   readonly outBuffers: OutBuffers;
   readonly eventFrames: EventFrames;
-  readonly longReadMemory: LongReadMemory;
+  readonly budget: MemoryBudget;
+  readonly memory: ClientMemory;
   /** Largest frame from a client, in bytes (`jute.maxbuffer`). */
   readonly frameBytesMax: number;
   /** Reads the present frame. */

@@ -8,9 +8,6 @@ import type { EventLoopTurn, Flushable } from "./event_loop_turn.ts";
 import type { OutBuffers } from "./out_buffers.ts";
 import type { TimeSlice } from "./time_slice.ts";
 
-/** Output of this size is sent at once, before the end of the event-loop turn. */
-const largeBytes = 256 * 1024;
-
 /** Of a reply: length, xid, zxid, error. */
 const replyHeaderBytes = 20;
 
@@ -57,7 +54,7 @@ export class ConnectionOutput {
   }
 
   get isLarge(): boolean {
-    return this.length >= largeBytes;
+    return this.#buffers.isLarge(this.length);
   }
 
   get hasBuffer(): boolean {

@@ -19,6 +19,9 @@ import type { ConnectionHost } from "./connection_host.ts";
 import type { ConnectionOutput } from "./connection_output.ts";
 import { LongRead, longReadFromBytes, type LongRequest } from "./long_read.ts";
 
+/** Memory of an id, without its text. */
+const authIdBytes = 128;
+
 /** What {@link ConnectionRequests} uses of its connection. */
 export interface RequestingConnection extends ReadContext, LoginConnection {
   authIds: readonly AuthId[];
@@ -43,6 +46,8 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
 export class ConnectionRequests<Connection extends RequestingConnection> {
   /** A request has come that ends the connection: later ones are ignored. */
   isOver = false;
+  /** Bytes of the reads that wait for an earlier write, and of the ids that the client has added. */
+  heldBytes = 0;
   readonly #connection: Connection;
   readonly #host: ConnectionHost<Connection>;
   readonly #out: ConnectionOutput;
@@ -147,7 +152,9 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (code === OpCode.multiRead && body !== null) return this.#onLongRead(xid, body);
     this.#connection.onTooLarge(
       code === OpCode.multiRead
-        ? `a read of ${length} bytes; one may have ${limits.longReadBytesMax}, and all together ${this.#host.longReadMemory.bytesMax}`
+        ? `a read of ${length} bytes; one may have ${limits.longReadBytesMax}, and all together ${
+          this.#host.memory.bytesMaxOf("longReads")
+        }`
         : `it has ${length} bytes, and jute.maxbuffer is ${this.#host.frameBytesMax}`,
     );
     // ClickHouse looks for the error of a multi in its results.
@@ -168,7 +175,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     // The client knows of a watch only from the reply that sets it. And nothing may come between two
     // portions.
     out.holdEvents();
-    if (!read.isComplete) read.answerPortion(connection);
+    if (!read.isComplete) read.answerPortion(connection, this.#host.budget.replyBytesMax);
     if (!read.isComplete) return;
     if (request.isAwaited) {
       request.isAwaited = false;
@@ -189,7 +196,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   #onLongRead(xid: number, body: Uint8Array): void {
     const request = this.#requestOf(multiRead, xid, null);
     request.isAwaited = true;
-    this.#long = { request, read: new LongRead(body, this.#host.longReadMemory) };
+    this.#long = { request, read: new LongRead(body, this.#host.memory) };
     this.#wait(request);
   }
 
@@ -326,7 +333,12 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (code === OpCode.ping) return this.#answer(Xid.ping, code, ErrorCode.ok);
     if (code !== OpCode.auth && code !== OpCode.sasl) return this.#answer(xid, code, ErrorCode.unimplemented);
     const login = this.#login ??= new ClientLogin(this.#connection);
-    if (code === OpCode.auth) return this.#answer(xid, code, login.onAuth(this.#reader));
+    if (code === OpCode.auth) {
+      const before = this.#connection.authIds.length;
+      const error = login.onAuth(this.#reader);
+      if (this.#connection.authIds.length > before) this.heldBytes += authIdBytes + 2 * this.#requestBytes;
+      return this.#answer(xid, code, error);
+    }
     const answer = login.onSasl(this.#reader);
     if (answer === null) return this.#connection.end();
     this.#answer(xid, code, answer.error, answer.token);
@@ -363,6 +375,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   #wait(request: ClientRequest): void {
     this.#pending ??= new Deque<ClientRequest>(4);
     this.#pending.push(request);
+    this.heldBytes += request.body?.length ?? 0;
     if (request.op?.kind === "read") this.#pendingReads++;
     const { flow, admission } = this.#host;
     flow.onPending(1);
@@ -377,6 +390,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
       this.#long = null;
     }
     if (request.op?.kind === "read") this.#pendingReads--;
+    this.heldBytes -= request.body?.length ?? 0;
     this.#host.flow.onPending(-1);
     this.#host.admission.onPendingBytes(request.bytes, -1);
   }
@@ -417,7 +431,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
       latencyMs = output.endReply(output.beginReply(xid, zxid, error), op.code, xid, zxid, receivedMs);
     } else {
       const at = output.beginReply(xid, zxid, ErrorCode.ok);
-      out.bytesMax = at + limits.replyBytesMax;
+      out.bytesMax = at + this.#host.budget.replyBytesMax;
       let error = this.#execute(op, out);
       out.bytesMax = Infinity;
       if (out.length - at > limits.apacheReplyBytesMax && error === ErrorCode.ok) {
@@ -433,7 +447,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   /** @returns An error to send instead. Not MARSHALLINGERROR, which makes ClickHouse end its session. */
   #onNoReply(): ErrorCode {
     this.#connection.onTooLarge(
-      `its reply would exceed ${limits.replyBytesMax} bytes, or it cannot be decoded`,
+      `its reply would exceed ${this.#host.budget.replyBytesMax} bytes, or it cannot be decoded`,
     );
     return ErrorCode.badArguments;
   }

@@ -4,10 +4,13 @@ import type { Socket } from "../base/network.ts";
 /** The open client connections and their limits (`maxClientCnxns`, `maxCnxns`). */
 export class ConnectionTable<Connection extends { readonly socket: Socket }> {
   readonly #limits: ClientLimitsConfig;
+  readonly #countMax: number;
   readonly #connections = new Set<Connection>();
   readonly #byAddress = new Map<string, number>();
 
-  constructor(limits: ClientLimitsConfig) {
+  /** @param countMax Connections that fit into the memory. */
+  constructor(limits: ClientLimitsConfig, countMax: number) {
+    this.#countMax = countMax;
     this.#limits = limits;
   }
 
@@ -27,6 +30,9 @@ export class ConnectionTable<Connection extends { readonly socket: Socket }> {
     }
     if (connectionsPerAddressMax > 0 && (this.#byAddress.get(address) ?? 0) >= connectionsPerAddressMax) {
       return `its address has ${connectionsPerAddressMax} connections already (maxClientCnxns)`;
+    }
+    if (this.#connections.size >= this.#countMax) {
+      return `there are ${this.#countMax} connections already; for more, give the server more memory`;
     }
     return null;
   }

@@ -1,14 +1,13 @@
 import { limits } from "../base/limits.ts";
 import { BulkWrites } from "./bulk_writes.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
+import type { ClientMemory } from "./client_memory.ts";
 
 /** Longest time for which one client is served before the next has its turn, ms. */
 const sliceMs = 10;
 
 /** What flow control needs of a connection. */
 export interface FlowControlled {
-  /** Bytes of replies that the client has not read. */
-  readonly unsentBytes: number;
   /** Reads and answers requests again, unless the connection itself has a reason not to. */
   continueReading(): void;
 }
@@ -30,7 +29,7 @@ export class FlowControl {
   readonly #parts: ClientHubParts;
   /** Requests without a reply in the whole server (`globalOutstandingLimit`). */
   readonly #pendingMax: number;
-  readonly #onOutOfMemory: (connection: FlowControlled) => void;
+  readonly #memory: ClientMemory;
   /** Longest waiting first. */
   readonly #queue = new Set<FlowControlled>();
   /** True if a queued connection has reached no limit and only waits for its next time slice. */
@@ -40,28 +39,17 @@ export class FlowControl {
   #pendingBefore = 0;
   /** Pending requests that each connection may have while the queue is served. */
   #share = Infinity;
-  readonly #slowReaders = new Set<FlowControlled>();
-  #unsentBytes = 0;
 
-  /**
-   * @param onOutOfMemory Called when unread replies use too much memory. Gets the connection with the most,
-   *   and must close it.
-   */
-  constructor(parts: ClientHubParts, onOutOfMemory: (connection: FlowControlled) => void) {
+  constructor(parts: ClientHubParts, memory: ClientMemory) {
     this.#parts = parts;
     this.bulk = new BulkWrites(parts.budget.writeWindowBytesMax);
     this.#pendingMax = parts.config.limits.outstandingRequestsMax;
-    this.#onOutOfMemory = onOutOfMemory;
+    this.#memory = memory;
   }
 
   /** Requests of all clients that have no reply yet. */
   get pendingCount(): number {
     return this.#pendingCount;
-  }
-
-  /** Bytes of replies that clients have not read. */
-  get unsentBytes(): number {
-    return this.#unsentBytes;
   }
 
   endTurn(): void {
@@ -107,19 +95,7 @@ export class FlowControl {
    */
   isSlow(unsentBytes: number): boolean {
     return unsentBytes > limits.outboundBytesPause ||
-      (unsentBytes > 0 && this.#unsentBytes > this.#parts.budget.repliesBytesMax / 4);
-  }
-
-  /** A connection's {@link FlowControlled.unsentBytes} has changed. `before` is the old value. */
-  onUnsent(connection: FlowControlled, before: number): void {
-    const { unsentBytes } = connection;
-    this.#unsentBytes += unsentBytes - before;
-    if (unsentBytes === 0) this.#slowReaders.delete(connection);
-    else this.#slowReaders.add(connection);
-    if (unsentBytes <= before || this.#unsentBytes <= this.#parts.budget.repliesBytesMax) return;
-    let slowest = connection;
-    for (const one of this.#slowReaders) if (one.unsentBytes > slowest.unsentBytes) slowest = one;
-    this.#onOutOfMemory(slowest);
+      (unsentBytes > 0 && this.#memory.replies > this.#parts.budget.clientUses.replies.share / 4);
   }
 
   /** The connection is not read and waits for its turn. */

@@ -20,9 +20,10 @@ import { JuteWriter } from "../jute/writer.ts";
 import type { ReadContext } from "../pipeline/op.ts";
 import { answerPart } from "../pipeline/ops/multi_read.ts";
 import { OpCode } from "../protocol/op_code.ts";
+import type { ClientMemory } from "./client_memory.ts";
 
 /**
- * A multiRead of this many bytes can have a reply over `limits.replyBytesMax`. Smaller ones are answered at
+ * A multiRead of this many bytes can have a reply over `replyBytesMax`. Smaller ones are answered at
  * once.
  */
 export const longReadFromBytes = 1024;
@@ -32,21 +33,11 @@ const portionParts = 2048;
 /** Of a request: xid and operation. */
 const headerBytes = 8;
 
-/** The memory that the long reads of all clients hold. */
-export class LongReadMemory {
-  readonly bytesMax: number;
-  bytes = 0;
-
-  constructor(bytesMax: number) {
-    this.bytesMax = bytesMax;
-  }
-
-  /** @returns False if there is no room. Nothing is taken then. */
-  take(bytes: number): boolean {
-    if (this.bytes + bytes > this.bytesMax) return false;
-    this.bytes += bytes;
-    return true;
-  }
+/** @returns False if long reads have no room for these bytes. Nothing is taken then. */
+function take(memory: ClientMemory, bytes: number): boolean {
+  if (memory.longReads + bytes > memory.bytesMaxOf("longReads")) return false;
+  memory.longReads += bytes;
+  return true;
 }
 
 /**
@@ -55,13 +46,13 @@ export class LongReadMemory {
  */
 export class LongRequest implements LongFrame {
   readonly length: number;
-  readonly #memory: LongReadMemory;
+  readonly #memory: ClientMemory;
   readonly #onEnd: (request: LongRequest) => boolean;
   #bytes = new Uint8Array(headerBytes);
   #received = 0;
 
   /** @param onEnd Takes the request. Returns false to pause the connection. */
-  constructor(length: number, memory: LongReadMemory, onEnd: (request: LongRequest) => boolean) {
+  constructor(length: number, memory: ClientMemory, onEnd: (request: LongRequest) => boolean) {
     this.length = length;
     this.#memory = memory;
     this.#onEnd = onEnd;
@@ -97,13 +88,13 @@ export class LongRequest implements LongFrame {
 
   /** Gives its memory back. To be called once. */
   release(): void {
-    if (this.body !== null) this.#memory.bytes -= this.length;
+    if (this.body !== null) this.#memory.longReads -= this.length;
   }
 
   #onHeader(): void {
     const isWanted = (this.code === OpCode.multiRead || this.code === OpCode.multi) &&
       this.length <= limits.longReadBytesMax;
-    if (!isWanted || !this.#memory.take(this.length)) return;
+    if (!isWanted || !take(this.#memory, this.length)) return;
     const whole = new Uint8Array(this.length);
     whole.set(this.#bytes);
     this.#bytes = whole;
@@ -118,23 +109,23 @@ export class LongRead {
   isComplete = false;
   /** Why there is no reply. */
   problem: string | null = null;
-  readonly #memory: LongReadMemory;
+  readonly #memory: ClientMemory;
   readonly #reader = new JuteReader();
   /** Portions that have not been sent, oldest first. */
   #portions: Uint8Array[] = [];
   #heldBytes = 0;
 
   /** @param body Of the request. It must not change. */
-  constructor(body: Uint8Array, memory: LongReadMemory) {
+  constructor(body: Uint8Array, memory: ClientMemory) {
     this.#memory = memory;
     this.#reader.reset(body);
     this.#hold(body.length);
   }
 
   /** Answers the next portion of the parts. */
-  answerPortion(context: ReadContext): void {
+  answerPortion(context: ReadContext, bytesMax: number): void {
     const reply = new JuteWriter(4096);
-    reply.bytesMax = limits.replyBytesMax;
+    reply.bytesMax = bytesMax;
     try {
       for (let parts = 0; !this.isComplete && parts < portionParts && reply.length < portionBytes; parts++) {
         this.isComplete = !answerPart(context, this.#reader, reply);
@@ -159,14 +150,14 @@ export class LongRead {
 
   /** Gives its memory back. */
   release(): void {
-    this.#memory.bytes -= this.#heldBytes;
+    this.#memory.longReads -= this.#heldBytes;
     this.#heldBytes = 0;
     this.#portions = [];
   }
 
   #hold(bytes: number): void {
-    if (this.#memory.take(bytes)) this.#heldBytes += bytes;
-    else this.#fail(`large reads may use ${this.#memory.bytesMax} bytes together`);
+    if (take(this.#memory, bytes)) this.#heldBytes += bytes;
+    else this.#fail(`large reads may use ${this.#memory.bytesMaxOf("longReads")} bytes together`);
   }
 
   #fail(problem: string): void {

@@ -7,6 +7,8 @@ const bytesAtFirst = 512;
 const bytesKept = 64 * 1024;
 /** Memory of a buffer beside its bytes. */
 const bytesBeside = 256;
+const largeBytesMin = 4096;
+const largeBytesMax = 256 * 1024;
 
 /**
  * Buffers for output. A connection has one only from its first reply in an event-loop turn until that is
@@ -16,6 +18,7 @@ export class OutBuffers {
   readonly #free: JuteWriter[] = [];
   readonly #bytesMax: number;
   #bytes = 0;
+  #inUse = 0;
 
   /** @param bytesMax Memory of unused buffers; enough for a busy event-loop turn. */
   constructor(bytesMax: number) {
@@ -27,8 +30,17 @@ export class OutBuffers {
     return this.#bytes;
   }
 
+  /**
+   * @returns True if output of this length is sent at once, before the end of the event-loop turn. The more
+   *   connections have output, the less each may collect.
+   */
+  isLarge(length: number): boolean {
+    return length >= largeBytesMin && (length >= largeBytesMax || length * this.#inUse >= this.#bytesMax);
+  }
+
   /** @returns An empty buffer, for use until {@link give}. */
   take(): JuteWriter {
+    this.#inUse++;
     const buffer = this.#free.pop();
     if (buffer === undefined) return new JuteWriter(bytesAtFirst, chunks);
     this.#bytes -= buffer.bytes.length + bytesBeside;
@@ -37,6 +49,7 @@ export class OutBuffers {
 
   /** Returns a buffer. */
   give(buffer: JuteWriter): void {
+    this.#inUse--;
     buffer.reset(bytesKept);
     const bytes = buffer.bytes.length + bytesBeside;
     if (this.#bytes + bytes > this.#bytesMax) return;

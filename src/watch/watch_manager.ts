@@ -14,6 +14,7 @@ export type { Watcher, WatcherPaths };
  * Cost with Bun 1.4.5 and paths of 26 characters. Memory: 180 to 215 bytes per watch if a connection has 10
  * or more, 245 for its only one. To fire 10,000 watches on one znode takes 0.8 ms.
  */
+const watchBytes = 200;
 
 /** Watches that reads set: on the znode (getData, exists) or on its list of children (getChildren). */
 export type WatchKind = "data" | "child";
@@ -51,6 +52,8 @@ const manyEvents = 4096;
 export class WatchManager {
   /** Number of events sent since the start. */
   eventCount = 0;
+  /** About the memory that the watches of all connected watchers take. */
+  bytes = 0;
   /** Is told of the events in steps, also in the middle of a txn: one txn may fire a million watches. */
   onManyEvents: ((count: number) => void) | undefined = undefined;
   readonly #metrics: ServerMetrics;
@@ -148,6 +151,7 @@ export class WatchManager {
     if (paths === null) return;
     watcher.watches = null;
     paths.isRemoved = true;
+    this.bytes -= paths.bytes;
     this.#watchers.delete(paths);
     if (paths.dataPaths > 0) this.#dataWatchers--;
     this.#dataWatches -= paths.dataPaths;
@@ -318,8 +322,10 @@ export class WatchManager {
     const before = paths.at(path);
     const after = before | modes;
     if (after === before) return;
+    // So a client that reconnects cannot add watches faster than its old ones are removed.
+    if (this.needsSweep) this.sweep(2);
     if (paths.size === 0) this.#watchers.add(paths);
-    paths.put(path, after);
+    this.#put(paths, path, before, after);
     if ((before & inData) === 0 && (after & inData) !== 0) {
       link(this.#data, path, paths);
       this.#dataWatches++;
@@ -336,10 +342,17 @@ export class WatchManager {
     }
   }
 
+  #put(paths: WatcherPaths, path: string, before: number, after: number): void {
+    const growth = bytesOf(path, after) - bytesOf(path, before);
+    paths.put(path, after);
+    paths.bytes += growth;
+    this.bytes += growth;
+  }
+
   /** Removes modes of a watcher at a path, and counts them out. The caller updates the tables. */
   #removeModes(paths: WatcherPaths, path: string, before: number, lost: number): void {
     const after = before & ~lost;
-    paths.put(path, after);
+    this.#put(paths, path, before, after);
     if (paths.size === 0) this.#watchers.delete(paths);
     if ((before & inData) !== 0 && (after & inData) === 0) {
       this.#dataWatches--;
@@ -362,6 +375,12 @@ export class WatchManager {
       count(this.#recursiveLengths, lengthAbove(path), -1);
     }
   }
+}
+
+/** @returns Memory for the watches of one watcher at a path. Each table may have its own copy of the path. */
+function bytesOf(path: string, modes: number): number {
+  const tables = Math.sign(modes & inData) + Math.sign(modes & inChild) + Math.sign(modes & dataRecursive);
+  return tables * (watchBytes + 2 * path.length);
 }
 
 /** @returns The modes that a type of checkWatches and removeWatches means (DataTree.removeWatch). */

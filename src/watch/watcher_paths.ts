@@ -26,6 +26,8 @@ export class WatcherPaths {
   /** Number of its paths in the data table and in the child table. */
   dataPaths = 0;
   childPaths = 0;
+  /** About the memory that its watches take. */
+  bytes = 0;
   /** Number of the last change that was reported to it: one change sends it one event at most. */
   lastChange = 0;
   /** True once it is disconnected. The manager's tables may still contain it for a while, without effect. */

@@ -1,6 +1,7 @@
 import { Deque } from "../../base/deque.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import { ByteQueue } from "../../jute/byte_queue.ts";
+import { countInput } from "../process/garbage.ts";
 import { normalAddress } from "./address.ts";
 
 /** Receives the events of one of Bun's sockets. */
@@ -132,6 +133,7 @@ export class BunSocket implements Socket, RawEvents {
 
   /** Bun has read bytes. */
   onRawData(bytes: Uint8Array): void {
+    countInput(bytes.length);
     if (!this.#ending) this.#events!.onData(bytes);
   }
 

@@ -1,5 +1,5 @@
 import type { Timer } from "../../base/clock.ts";
-import { doublingMs } from "../../consensus/follower_backlog.ts";
+import { stoppedMs } from "../../consensus/follower_backlog.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import type { Preparation } from "../../pipeline/preparation.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
@@ -8,6 +8,9 @@ import type { LearnerLink } from "./learner_link.ts";
 import type { LearnerRequests } from "./learner_requests.ts";
 import type { Proposal } from "../proposal.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
+
+/** A full backlog is checked again after this time, ms. */
+const recheckMs = 20;
 
 /**
  * Sends a leader's txns to its learners. A follower gets the proposal, then COMMIT. An observer has no part
@@ -26,6 +29,9 @@ export class LearnerBroadcast implements Broadcast {
   #isBacklogFull = false;
   /** Runs while the backlog is full, as a follower that has stopped causes no event. */
   #timer: Timer | null = null;
+  /** The newest txn on the own disk, and when that disk last made progress or had a short queue. */
+  #durableZxid = -1;
+  #diskActiveMs = 0;
 
   constructor(parts: LeaderPeerParts, requests: LearnerRequests) {
     this.#parts = parts;
@@ -63,10 +69,14 @@ export class LearnerBroadcast implements Broadcast {
 
   checkBacklog(): void {
     const { host, clock } = this.#parts;
-    let isFull = false;
-    for (const { progress } of this.#receivers) if (progress.isBacklogFull(host.turn.nowMs)) isFull = true;
+    let isFull = this.#isOwnDiskBehind();
+    for (const { link, progress } of this.#receivers) {
+      if (progress.isBacklogFull(host.turn.nowMs, link.waitingBytes, host.budget.linkQueueBytesMax)) {
+        isFull = true;
+      }
+    }
     if (isFull) {
-      this.#timer ??= clock.setTimer(doublingMs, () => {
+      this.#timer ??= clock.setTimer(recheckMs, () => {
         this.#timer = null;
         host.turn.begin();
         this.checkBacklog();
@@ -81,6 +91,15 @@ export class LearnerBroadcast implements Broadcast {
     for (const learner of this.#receivers) {
       if (learner.has(LearnerFeature.backlog)) learner.link.send(PacketType.backlog, isFull ? 1 : 0, null);
     }
+  }
+
+  /** The followers commit without the leader's disk, but the leader must step down if its queue overflows. */
+  #isOwnDiskBehind(): boolean {
+    const { database: { log }, host: { budget, turn } } = this.#parts;
+    const isQueueLong = log.waitingBytes > budget.logQueueBytesMax / 2;
+    if (!isQueueLong || log.durableZxid !== this.#durableZxid) this.#diskActiveMs = turn.nowMs;
+    this.#durableZxid = log.durableZxid;
+    return isQueueLong && turn.nowMs - this.#diskActiveMs < stoppedMs;
   }
 
   onCommitted(proposal: Proposal): void {

@@ -39,6 +39,7 @@ export function sendMissingHistory(
   };
   const plan = planSync(state, txns, host.budget.diffBytesMax);
   const isSnapshot = plan.how === "SNAP";
+  progress.onProgress(host.turn.nowMs);
   progress.isSentSnapshot = isSnapshot;
   // Apache counts TRUNC among the diffs.
   (isSnapshot ? metrics.snapshotsSent : metrics.diffsSent).add(1);
@@ -48,16 +49,22 @@ export function sendMissingHistory(
   let sentUpTo = plan.queuedUpTo;
   if (isSnapshot) {
     const cursor = new TreeSnapshotCursor(database.tree);
+    const { store } = database.tree;
+    const snapshotBytes = () => store.approximateBytes + store.size * znodeBytes;
+    progress.snapshotFraction = 0;
     sentUpTo = cursor.zxid;
     role?.onLearnerResynced(progress.serverId, sentUpTo);
     link.send(PacketType.snap, sentUpTo, null);
     // A snapshot shows some txns that are applied while it is sent. All of them must arrive before NEWLEADER,
     // or the learner would serve a state that never was. So NEWLEADER is sent when the snapshot has been.
     link.sendTree(cursor, {
-      onPiece: onProgress,
+      onPiece(bytes) {
+        progress.snapshotFraction = Math.min(progress.snapshotFraction + bytes / snapshotBytes(), 1);
+        progress.onProgress(host.turn.nowMs);
+        onProgress();
+      },
       onSent() {
-        const { approximateBytes, size } = database.tree.store;
-        progress.forgive(Math.floor((approximateBytes + size * znodeBytes) / writtenBytesPerMs));
+        progress.forgive(Math.floor(snapshotBytes() / writtenBytesPerMs));
         sendNewLeader();
       },
     });

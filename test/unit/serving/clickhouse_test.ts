@@ -428,7 +428,7 @@ describe("large requests of ClickHouse", () => {
       bench.settle();
       const [read, exists] = client.take();
       expect(resultsIn(read.body)).toEqual(new Array(5000).fill(3));
-      expect([exists.xid, bench.hub.longReadMemory.bytes]).toEqual([OpCode.exists, 0]);
+      expect([exists.xid, bench.hub.memory.longReads]).toEqual([OpCode.exists, 0]);
     }
   });
 
@@ -440,7 +440,7 @@ describe("large requests of ClickHouse", () => {
     client.request(7, OpCode.multiRead, reads(100, "/a", true));
     client.request(8, OpCode.exists, readBody("/a"));
     bench.settle();
-    expect(bench.hub.longReadMemory.bytes).toBeGreaterThan(2_000_000);
+    expect(bench.hub.memory.longReads).toBeGreaterThan(2_000_000);
     expect(ask(bench, other, OpCode.setData, setDataBody("/a", "y")).error).toBe(0);
     client.unsentBytes = 0;
     client.events.onDrain();
@@ -464,12 +464,12 @@ describe("large requests of ClickHouse", () => {
 
   test("a client that disconnects, or finds no room, leaves no memory taken", () => {
     const { bench, client } = withZnode(100_000, ["jute.maxbuffer=200000"]);
-    const memory = bench.hub.longReadMemory;
-    memory.bytes = memory.bytesMax - 2_000_000;
+    const { memory } = bench.hub;
+    memory.longReads = memory.bytesMaxOf("longReads") - 2_000_000;
     expect(ask(bench, client, OpCode.multiRead, reads(100, "/a")).error).toBe(ErrorCode.badArguments);
     client.sendRaw(Uint8Array.of(0, 9, 0, 0, 0, 0, 0, 1, 0, 0, 0, OpCode.multiRead, 0));
     client.end();
-    expect(memory.bytes).toBe(memory.bytesMax - 2_000_000);
+    expect(memory.longReads).toBe(memory.bytesMaxOf("longReads") - 2_000_000);
   });
 
   test("a write of /keeper/max_request_size succeeds; a larger one gets an error, and the session goes on", () => {

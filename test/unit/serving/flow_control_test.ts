@@ -158,7 +158,7 @@ describe("a reply", () => {
   test("that is too long is refused with MARSHALLINGERROR, and the connection goes on", () => {
     const bench = benchWithSlowReads(0);
     const client = bench.session();
-    const count = Math.ceil(limits.replyBytesMax / 100_000) + 1;
+    const count = Math.ceil(bench.hub.budget.replyBytesMax / 100_000) + 1;
     client.request(1, OpCode.multiRead, (body) => {
       for (let part = 0; part < count; part++) {
         body.int(OpCode.getData);
@@ -191,17 +191,17 @@ describe("clients that do not take their replies", () => {
     };
     const small = holding(1000);
     expect(small.isPaused).toBe(false);
-    const most = holding(bench.hub.budget.repliesBytesMax / 4);
+    const most = holding(bench.hub.budget.clientUses.replies.share / 4);
     small.request(2, OpCode.exists, readBody("/"));
     bench.settle();
     expect(small.isPaused).toBe(true);
-    const others = Array.from({ length: 7 }, () => holding(bench.hub.budget.repliesBytesMax / 8));
+    const others = Array.from({ length: 7 }, () => holding(bench.hub.budget.clientUses.replies.share / 8));
     expect([most, ...others].map((client) => client.destroyed)).toEqual([true, ...others.map(() => false)]);
-    expect(bench.hub.flow.unsentBytes).toBeLessThanOrEqual(bench.hub.budget.repliesBytesMax);
+    expect(bench.hub.memory.replies).toBeLessThanOrEqual(bench.hub.budget.clientUses.replies.share);
     for (const client of others) client.events.onClose(null);
     small.unsentBytes = 0;
     small.events.onDrain();
     expect(small.isPaused).toBe(false);
-    expect(bench.hub.flow.unsentBytes).toBe(0);
+    expect(bench.hub.memory.replies).toBe(0);
   });
 });

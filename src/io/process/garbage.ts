@@ -1,0 +1,46 @@
+/**
+ * The runtime lets garbage grow in proportion to the heap, and the tree's pages count as heap. So garbage
+ * could double the memory of a server with a full tree. Near the limit, we collect it ourselves.
+ */
+import type { MemoryBudget } from "../../base/memory_budget.ts";
+import { chunks } from "../../jute/chunk_pool.ts";
+
+/** A process grows by at most this many bytes in a ms. So a server with much free memory rarely checks. */
+const growthPerMs = 2 ** 20;
+const growthPerInputByte = 8;
+
+let timer: ReturnType<typeof setTimeout> | undefined;
+/** Resident memory above which garbage is collected, and by how much it must grow between two collections. */
+let fromBytes = Infinity;
+let stepBytes = 0;
+/** The least resident memory since the last collection. */
+let leastBytes = 0;
+/** Input after which the memory is checked again. */
+let inputBytesLeft = Infinity;
+
+/** From now on, keeps the garbage and the unused buffers of this process within their share. */
+export function limitGarbage({ memoryBytes, garbageBytesMax }: MemoryBudget): void {
+  fromBytes = memoryBytes - garbageBytesMax;
+  stepBytes = garbageBytesMax / 4;
+  chunks.freeBytesMax = Math.min(stepBytes, 16 * 2 ** 20);
+  check();
+}
+
+/** A socket has read bytes. One event-loop turn may read more than the memory, before any timer runs. */
+export function countInput(bytes: number): void {
+  if ((inputBytesLeft -= bytes) < 0) check();
+}
+
+function check(): void {
+  const bytes = process.memoryUsage.rss();
+  leastBytes = Math.min(leastBytes, bytes);
+  let roomBytes = Math.max(fromBytes, leastBytes + stepBytes) - bytes;
+  if (roomBytes < 0) {
+    Bun.gc(true);
+    leastBytes = process.memoryUsage.rss();
+  }
+  roomBytes = Math.max(roomBytes, stepBytes);
+  inputBytesLeft = roomBytes / growthPerInputByte;
+  clearTimeout(timer);
+  timer = setTimeout(check, roomBytes / growthPerMs).unref();
+}
