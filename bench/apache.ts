@@ -104,7 +104,7 @@ async function measureLoads(rig: Rig, shape: typeof shapes.one, slowFsync: SlowF
     await start(rig, "apache", { voters, heapMb, version: apacheVersion })
   );
   rig.say(`${title}: warming up`);
-  await warmUp(rig, zoon, warmUpLoad, { secondsMin: 4, stepSeconds: 1 });
+  await warmUp(rig, zoon, warmUpLoad, { secondsMin: warmUpSeconds / 4, stepSeconds: 1 });
   await warmUp(rig, apache, warmUpLoad, { secondsMin: warmUpSeconds, stepSeconds: warmUpSeconds / 10 });
   const measured: Measured[] = [];
   for (const [name, flags] of Object.entries(loads)) {
