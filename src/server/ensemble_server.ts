@@ -7,9 +7,9 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
 import { adminPartsOf } from "./admin_parts.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
-import { MemberPhases } from "./member/member_phases.ts";
-import { MirrorPhases } from "./member/mirror_phases.ts";
-import type { Phases } from "./member/phases.ts";
+import { MemberPhases } from "./member/member.ts";
+import { MirrorPhases } from "./member/mirror.ts";
+import type { Phases } from "./member/replica.ts";
 import { ServerCore } from "./server_core.ts";
 
 /** Top byte of the ids of read-only sessions on a mirror. Members usually have higher ones. */

@@ -2,7 +2,7 @@ import type { Mutation } from "./mutation.ts";
 
 const eligibility = "src/consensus/eligibility.ts";
 const database = "src/storage/database.ts";
-const mirror = "src/server/member/mirror_phases.ts";
+const mirror = "src/server/member/mirror.ts";
 const eligibilityTest = "test/unit/consensus/eligibility_test.ts";
 const damagedTest = "test/unit/storage/damaged_data_test.ts";
 const databaseTest = "test/unit/storage/database_test.ts";
@@ -191,7 +191,7 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a server with a wrong tree asks for a snapshot only once",
-    file: "src/server/member/member_phases.ts",
+    file: "src/server/member/member.ts",
     from: '    const isObserver = state === "OBSERVING";\n',
     to: '    const isObserver = state === "OBSERVING";\n    this.wantsSnapshot = false;\n',
     noticedBy: ["wrong-tree-asks-again"],

@@ -91,7 +91,7 @@ export const elections: readonly Mutation[] = [
   },
   {
     bug: "a leader holds its clients although its disk has refused txns that followers have",
-    file: "src/server/member/member_phases.ts",
+    file: "src/server/member/member.ts",
     from: 'isDiskLost ? { reason: "the disk does not take writes" } : peer.hold',
     to: "peer.hold",
     noticedBy: ["leader-with-a-full-disk"],
@@ -140,7 +140,7 @@ export const elections: readonly Mutation[] = [
   },
   {
     bug: "a leader keeps its promise while it ends a large session",
-    file: "src/server/member/member_phases.ts",
+    file: "src/server/member/member.ts",
     from: "this.participation?.peer.sendHeartbeat();",
     to: "return;",
     noticedBy: ["large-session-ends"],

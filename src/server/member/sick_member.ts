@@ -12,7 +12,7 @@
 import type { IneligibleReason } from "../../consensus/election_input.ts";
 import { LeaderPeer } from "../../replication/leader/leader_peer.ts";
 import type { FollowerPeer } from "../../replication/learner/follower_peer.ts";
-import type { Participation } from "./phases.ts";
+import type { Participation } from "./replica.ts";
 import type { ServerCore } from "../server_core.ts";
 
 const joinTimeoutMsMin = 1000;

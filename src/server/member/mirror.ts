@@ -8,7 +8,7 @@ import type { ServerId } from "../../quorum/quorum.ts";
 import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MirrorRole } from "../../replication/learner/mirror_role.ts";
-import { type Participation, Phases } from "./phases.ts";
+import { type Participation, Phases } from "./replica.ts";
 
 /** Ticks for reaching a voter, and for its answer that it leads. */
 const connectLimitTicks = 1;

@@ -1,7 +1,7 @@
 /** How long a server waits between the end of a role and the next election. */
 import { expect, test } from "bun:test";
 import { seededRandom } from "../../../src/base/random.ts";
-import { ElectionBackoff } from "../../../src/replication/election/election_backoff.ts";
+import { ElectionBackoff } from "../../../src/server/member/election_backoff.ts";
 
 /**
  * @returns The delay after each of several roles in a row, which serve for these times in ms; null for not at
