@@ -13,6 +13,10 @@ export const timeouts = {
   health: {
     /** Interval at which a server checks its own health. */
     checkMs: 100,
+    /** A timer that is this late shows a pause. */
+    pauseMs: 10,
+    /** After a pause this long, all session timeouts restart. */
+    longPauseMs: 1000,
     /** A disk is sick if one call takes this long. */
     slowDiskMs: 1000,
     /** The disks of a quorum are slow if a commit takes this long. */
@@ -69,6 +73,10 @@ export const timeouts = {
   },
 
   join: {
+    /** How long a member waits for its own disk, before it lets the others go on without it. */
+    ownDiskMs: 200,
+    /** How long a learner waits for a winner that runs Zoon. `initLimit` holds as well. */
+    answer: { firstMs: 1000, maxMs: Infinity },
     /** How long a server keeps the connection of a learner before it knows that it leads. */
     earlyLearnerMs: 1000,
     /** The first dials of the leader follow each other after 1, 2, 3 and 4 times this. */
@@ -87,6 +95,18 @@ export const timeouts = {
   },
 
   handOver: {
+    /** Limit for each of the two probes of a successor. Clients are served meanwhile. */
+    probeMs: 1000,
+    /** Limit for each of the two steps in which writes wait for the successor. */
+    stepMs: 750,
+    /** The wait for the other learners to disconnect. Those that miss it ask for the new leader. */
+    othersMs: 50,
+    /** The wait of a stopping leader for its last commits. */
+    stopMs: 200,
+    /** A preferred server must have followed for this long. */
+    preferred: { firstMs: 5000, maxMs: 300_000 },
+    /** A hand-over to a preferred server has failed if the leadership returns within this time. */
+    successMs: 60_000,
     /** A successor's acks may take this much longer than those of the quickest follower. */
     lagMs: 400,
     /** How long a slow ack counts against a follower. */
@@ -124,14 +144,35 @@ export const timeouts = {
   readOnlyAfterMs: 2000,
 };
 
-const { silentLeaderMs, holdClientsMs, health, election, report } = timeouts;
+const { silentLeaderMs, holdClientsMs, health, election, join, handOver, report } = timeouts;
 
 function assertOrder(reason: string, ...durations: number[]): void {
   assert(durations.every((ms, at) => at === 0 || durations[at - 1] <= ms), reason);
 }
 
 assertOrder("short work does not cost a heartbeat timeout", 2 * health.shortWorkMs, silentLeaderMs);
-assertOrder("clients are held through a failover", silentLeaderMs + election.finalizeMs, holdClientsMs);
+assertOrder(
+  "clients are held through a failover, even if the first winner is unreachable",
+  silentLeaderMs + join.answer.firstMs + 2 * election.finalizeMs,
+  holdClientsMs,
+);
+assertOrder("a winner keeps its learners for as long as they wait", join.answer.firstMs, join.earlyLearnerMs);
+assertOrder(
+  "a voter abstains for its disk only when nobody waits for it any more",
+  election.finalizeMs,
+  join.ownDiskMs,
+);
+assertOrder(
+  "a learner joins without its disk before that counts as sick",
+  2 * (join.ownDiskMs + health.checkMs),
+  health.slowDiskMs,
+);
+assertOrder(
+  "a successor that keeps up has time for each step",
+  handOver.lagMs,
+  handOver.stepMs,
+  handOver.probeMs,
+);
 assertOrder(
   "a server knows that all disks are slow before it blames its own, and says so before its leader does",
   health.slowCommitMs + 2 * health.checkMs,

@@ -63,7 +63,7 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
   const id = membership.self;
   const election: Advice = { cause: "election", about: [], next: wait };
   if (input.state !== "LOOKING") return election;
-  // A server that stands still keeps its connection.
+  // A server that is paused keeps its connection.
   const present = new Map(
     [...input.heard].filter(([, { isLinked, atMs }]) => isLinked && atMs >= input.idleSinceMs),
   );

@@ -32,7 +32,7 @@ export function ballotsOf({ membership, heard }: ElectionInput, votes: Votes): B
       voters.includes(server) && (vote.state === "LOOKING" || (vote.state !== "OBSERVING" && isNew(vote)))
     ),
   );
-  // An observer's vote hides its data. So does a vote for a server that is no candidate any more.
+  // An observer's vote hides its data. So does a vote for a server that is not a candidate any more.
   const tellsOfData = (vote: Notification | undefined) => {
     if (vote === undefined) return false;
     if (abstains(vote) || isForEmptyServer(vote)) return true;

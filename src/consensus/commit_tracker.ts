@@ -82,7 +82,7 @@ export class CommitTracker {
   }
 
   /**
-   * Server `from` was synchronized anew and has nothing after `zxid` any more: it cut off what was not
+   * Server `from` was synchronized again and has nothing after `zxid` any more: it cut off what was not
    * committed, and will get it again. Its old acks must not count, or a txn could be committed that only this
    * server has.
    */

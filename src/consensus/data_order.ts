@@ -19,7 +19,7 @@ export function rankOf({ currentEpoch, zxid }: DataSummary): Rank {
 }
 
 /**
- * True if `other` has all txns of `one`, and committed ones beyond them. Then `one` gives way, whatever its
+ * True if `other` has all txns of `one`, and committed ones beyond them. Then `one` forfeits, whatever its
  * rank.
  */
 export function hasMoreThan(other: DataSummary, one: DataSummary): boolean {
@@ -36,9 +36,9 @@ export function bestOf<Data extends DataSummary>(all: readonly Data[]): Data | u
   );
   const rivals = sorted.filter((one) => qualityOf(one) === qualityOf(sorted[0]));
   // The history of damaged or repaired data names txns that it no longer has.
-  const givesWay = (one: Data) =>
+  const forfeits = (one: Data) =>
     rivals.some((other) => other.state === "whole" && !isRepaired(other) && hasMoreThan(other, one));
-  return rivals.find((one) => !givesWay(one)) ?? sorted[0];
+  return rivals.find((one) => !forfeits(one)) ?? sorted[0];
 }
 
 /** Data with txns comes first, and then whole data: damage may have taken any part of the tree. */

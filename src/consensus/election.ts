@@ -58,7 +58,7 @@ export class Election {
    * - A voter follows a leader if it completes that leader's quorum itself.
    */
   #neededFromMs = Infinity;
-  /** This server is no candidate and backs nobody yet, so its vote does not count. */
+  /** This server is not a candidate and votes for nobody yet, so its vote does not count. */
   #abstains = false;
   #hasVouched = true;
   /** Its own data at the last result. */
@@ -66,7 +66,9 @@ export class Election {
   /** Set if the leader moved on within the round that elected it: {@link look} then continues that round. */
   #unfinishedWith: InitialVote | undefined;
   #proposal: Vote = { leader: nobody, zxid: longMin, electionEpoch: 0, peerEpoch: longMin };
-  /** Votes of this round. A server that is no candidate has no round of its own, and keeps those of all. */
+  /**
+   * Votes of this round. A server that is not a candidate has no round of its own, and keeps those of all.
+   */
   #received: Votes = new Map();
   /** Votes of servers that have a leader, from any round, since this server started to look. */
   #settled: Votes = new Map();
@@ -115,7 +117,7 @@ export class Election {
     return this.#hasVouched;
   }
 
-  /** False if this server was no candidate when it elected its leader. */
+  /** False if this server was not a candidate when it elected its leader. */
   get wasCandidate(): boolean {
     return this.#decidedWith !== undefined || (this.#elected?.vote.electionEpoch ?? -1) < 0;
   }
@@ -152,13 +154,14 @@ export class Election {
 
   /** This server is a candidate after all, in the same round. The votes of the others must be given again. */
   becomeCandidate(nowMs: number): void {
-    assert(this.#initial?.isCandidate === false, "a server stands while it looks, and once");
+    assert(this.#initial?.isCandidate === false, "a server becomes a candidate while it looks, and once");
     this.#initial = { ...this.#initial, isCandidate: true };
     this.#startVoting(this.#ownVote(), nowMs);
   }
 
   /**
-   * This server is no candidate, and votes for another one. Within a round it never returns to a worse vote.
+   * This server is not a candidate, and votes for another one. Within a round it never returns to a worse
+   * vote.
    */
   voteFor(vote: Vote, nowMs: number): void {
     assert(this.#initial?.isCandidate === false, "a candidate chooses its vote by itself");
@@ -356,12 +359,12 @@ export class Election {
     if (!this.#initial!.isCandidate) return this.#evaluate(nowMs);
     if (this.#proposal.leader === from) {
       if (leader !== from) {
-        // The candidate backs a server that this one refuses. One of Apache's does so again in each round.
+        // The candidate votes for a server that this one refuses. One of Apache's does so in each round.
         if (nowMs < this.#withdrewAtMs + this.#times.notificationMsMin) return this.#evaluate(nowMs);
         this.#withdrewAtMs = nowMs;
       }
-      // This server votes for one that is no candidate any more. Votes are final within a round, so it begins
-      // the next one.
+      // This server votes for one that is not a candidate any more. Votes are final within a round, so it
+      // begins the next one.
       if (isLaterRound(electionEpoch, this.#round)) this.#round = electionEpoch;
       return this.#beginRound(nowMs);
     }

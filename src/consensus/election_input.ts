@@ -10,12 +10,11 @@ import { abstains } from "./vote.ts";
 
 /** Why a server cannot lead now. */
 export type IneligibleReason =
-  | "sick disk"
-  /** Its disk lacks txns of its tree, so it has nothing to vote with. */
-  | "log behind"
-  /** Its process has stood still a moment ago. */
-  | "paused"
-  /** It has won an election, and nobody could follow it. */
+  /** Its disk is slow, or its process was paused a moment ago. */
+  | "sick"
+  /** Its disk has not finished its work, so it has nothing to vote with. */
+  | "disk busy"
+  /** No quorum could reach it when it last led. */
   | "unreachable"
   /** Its tree differs from that of its last leader, whose snapshot has not arrived yet. */
   | "wrong tree";
@@ -109,7 +108,7 @@ export class ReceivedVotes {
   }
 
   /**
-   * The newest epoch that a member without a leader has accepted. One that stays out counts for another
+   * The newest epoch that a member without a leader has accepted. A diverged one counts for another
    * history.
    */
   get newestAcceptedEpoch(): number {

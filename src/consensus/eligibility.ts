@@ -1,19 +1,19 @@
 /**
- * The vote on one page: is this server a candidate, whom may it back, and what should an operator do?
+ * A member's eligibility: is it a candidate, whom may it vote for, and what should an operator do?
  *
  * ZAB elects the first server in the order of data (data_order.ts). That is safe while each voter has all
  * that it has acknowledged, and all share one history (history.ts). Otherwise a server keeps these rules:
  *
- * 1. It backs no server that lacks a txn which it has, and which it knows or hears to be committed.
+ * 1. It does not vote for a server that lacks one of its txns, if it knows that this txn was committed.
  * 2. At its start it waits up to 1 s to hear all voters; without limit if it has lost its accepted epoch.
- * 3. If empty or damaged, it is no candidate. It backs the best one if (a) that has all that it may have
- *    acked, (b) no quorum can have acked more, or (c) all are there and none is known to have had more.
- * 4. An empty quorum begins anew when all voters are there, or after 5 s if none has heard of earlier data.
- * 5. It gives way to a voter that has all of its txns, and either more commits or fewer voters against it.
- * 6. It stays out if it and a present or recent leader each lack a committed txn of the other.
+ * 3. If empty or damaged, it is not a candidate. It votes for the best one if (a) that has all that it may
+ *    have acked, (b) no quorum can have acked more, or (c) all are there and none is known to have had more.
+ * 4. An empty quorum bootstraps when all voters are there, or after 5 s if none has seen earlier data.
+ * 5. It forfeits to a voter that has all of its txns, and either more commits or fewer voters against it.
+ * 6. It has diverged if it and a present or recent leader each lack a committed txn of the other.
  * 7. If an ensemble that no longer lists it has gone on, it counts no vote for older data, not even its own.
- * 8. If sick, it backs only a candidate with all of its txns. It is a candidate only if the others cannot
- *    elect one without it, or have not within 5 s. While its log is behind its tree, it does not vote at all.
+ * 8. If ineligible, it votes only for a candidate with all of its txns. It is the last resort if the others
+ *    cannot elect a leader, or have not within 5 s. While its disk is busy, it does not vote at all.
  *
  * A txn that an operator's decision covers counts as given up. With a file named `initialize`, a server waits
  * for absent voters only at its start, and gives up the txns that it cannot read.
@@ -69,14 +69,14 @@ export const noProgress: Progress = { candidacy: "candidate", waitsSinceMs: Infi
 export interface Eligibility extends Progress {
   /** What this server votes with, and whether it is a candidate. */
   readonly own: OwnVote;
-  /** The current votes of the others, as the election may count them. A candidate may back each of them. */
+  /** The current votes of the others, as the election may count them. A candidate may adopt each of them. */
   readonly votes: Votes;
-  /** If it is no candidate: the one vote that it may back now, or null. */
+  /** If it is not a candidate: the one vote that it may cast now, or null. */
   readonly votesFor: Vote | null;
   /** When a wait ends, so that the answer changes without news; Infinity for never. */
   readonly dueMs: number;
   advice(): Advice;
-  /** If it is empty: the newest txn that it has heard of, which it must remember and tell others. Else 0. */
+  /** If it is empty: the highest zxid of any other server, which it must remember and tell others. Else 0. */
   readonly highestZxidSeen: Zxid;
 }
 
@@ -125,11 +125,11 @@ function assertInvariants(
     !own.isCandidate || data.state === "whole" || own.sender?.isNew === true,
     "a candidate is whole or new",
   );
-  assert(own.isCandidate || abstains(own), "others can tell that a server is no candidate");
+  assert(own.isCandidate || abstains(own), "others can tell that a server is not a candidate");
   assert(votesFor === null || !own.isCandidate, "a candidate follows the order of data");
   assert(
     votesFor === null || (votesFor.leader !== self && votesFor.zxid >= 0),
-    "it backs another server, with data",
+    "it votes for another server, with data",
   );
   assert(
     votesFor === null || candidacy !== "ineligible" || compare(votesFor, rankOf(data)) >= 0,
@@ -139,11 +139,11 @@ function assertInvariants(
   assert(
     votesFor === null ||
       !lacksCommitted(historyOf(input.heard.get(votesFor.leader)?.vote, votesFor.zxid), demand),
-    "it backs no server that lacks a committed txn",
+    "it votes for no server that lacks a committed txn",
   );
   assert(
-    votesFor === null || input.ineligibleReason !== "log behind",
-    "it backs nobody while its log is behind",
+    votesFor === null || input.ineligibleReason !== "disk busy",
+    "it votes for nobody while its disk is busy",
   );
   const leaders = [...votes.values()].filter(({ state, zxid }) => state === "LEADING" && zxid >= 0);
   assert(
@@ -216,7 +216,7 @@ function afterWaiting(
   const { data, ineligibleReason, membership, nowMs } = input;
   const unchanged = { candidacy, waitsSinceMs: last.waitsSinceMs, candidateAtMs: Infinity };
   const isEmpty = candidacy === "lacks data" && data.state === "empty";
-  if ((!isEmpty && candidacy !== "ineligible") || ineligibleReason === "log behind") return unchanged;
+  if ((!isEmpty && candidacy !== "ineligible") || ineligibleReason === "disk busy") return unchanged;
   const next: Candidacy = ineligibleReason === null ? "bootstraps" : "last resort";
   if (last.candidacy === next && !waitsForData(input, ballots)) return { ...unchanged, candidacy: next };
 
@@ -224,6 +224,11 @@ function afterWaiting(
     ? areAllNew(input, ballots)
     : hasQuorum(membership, [membership.self, ...votes.keys()]);
   if (!couldWin) return unchanged;
+  // Apache's followers try a blocked port for a whole initLimit. Only then can the others elect a leader.
+  const isFollowed = votes.values().some(({ state, leader }) =>
+    state === "FOLLOWING" && leader === membership.self
+  );
+  if (ineligibleReason === "unreachable" && isFollowed) return { ...unchanged, waitsSinceMs: Infinity };
   const waitsSinceMs = Math.min(last.waitsSinceMs, nowMs);
   const readyMs = isEmpty ? bootstrapsAtMs(input, ballots, waitsSinceMs) : 0;
   const candidateAtMs = Math.max(readyMs, waitsSinceMs) + ineligibleForMs(input, votes, ballots);
@@ -272,16 +277,12 @@ function bootstrapsAtMs(input: ElectionInput, ballots: Ballots, waitsSinceMs: nu
 function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots): number {
   const { data, ineligibleReason, membership } = input;
   if (ineligibleReason === null) return 0;
-  // Empty servers are candidates beside each other.
+  // Empty servers are candidates among themselves.
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
   if (hasQuorum(membership, able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;
   if (best !== null && compare(best, rankOf(data)) >= 0) return timeouts.election.ineligibleMs;
-  // A standstill may not happen again, so it is not worth an outage.
-  if (ineligibleReason === "paused") return 0;
-  const isAnyUnheard = otherVoters(membership).some((voter) => !votes.has(voter));
-  // A leader with a slow disk is better than one that nobody can reach.
-  return (isAnyUnheard ? timeouts.election.graceMs : 0) +
-    (ineligibleReason === "unreachable" ? timeouts.election.graceMs : 0);
+  // A sick leader is better than an outage, and better than one that nobody can reach.
+  return ineligibleReason === "sick" ? 0 : timeouts.election.graceMs;
 }
 
 function ownVoteOf(
@@ -323,7 +324,7 @@ export function demandOf(data: DataSummary, candidacy: Candidacy): DataSummary {
   return withholdsData(candidacy) ? allCommitted(data) : data;
 }
 
-// Whom may it back?
+// Whom may it vote for?
 
 /** A refused vote for a candidate becomes an abstention. One for a leader is left out. */
 function acceptedVotes(input: ElectionInput, candidacy: Candidacy): Votes {
@@ -363,8 +364,10 @@ function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification)
     // A candidate behind this server loses anyway.
     if (compare(vote, rankOf(data)) < 0) return false;
     // If this server has what another voter knows was committed, it must not give that up either.
-    const backers = dataOfVoters(input).map(({ data }) => data).filter((each) => !lacksCommitted(data, each));
-    return [data, ...backers].some((each) => lacksCommitted(candidate, each));
+    const contained = dataOfVoters(input).map(({ data }) => data).filter((each) =>
+      !lacksCommitted(data, each)
+    );
+    return [data, ...contained].some((each) => lacksCommitted(candidate, each));
   }
   // A server without usable data must not choose between two histories. So it refuses a candidate that
   // another voter refuses, unless that voter abstains or has agreed.
@@ -375,7 +378,7 @@ function refuses(input: ElectionInput, candidacy: Candidacy, vote: Notification)
     .some((each) => lacksCommitted(candidate, each));
 }
 
-/** Rules 3 and 8. @returns The vote that a server which is no candidate may cast, and from when on. */
+/** Rules 3 and 8. @returns The vote that a server which is not a candidate may cast, and from when on. */
 function choiceOf(
   input: ElectionInput,
   candidacy: Candidacy,
@@ -384,14 +387,10 @@ function choiceOf(
 ): { vote: Vote; fromMs: number } | null {
   const { data, membership } = input;
   const { best } = ballots;
-  if (best === null || input.ineligibleReason === "log behind" || areAllNew(input, ballots)) return null;
+  if (best === null || input.ineligibleReason === "disk busy" || areAllNew(input, ballots)) return null;
   // A leader gives up if a follower that has voted for it turns out to have more.
   if (candidacy === "ineligible") {
-    // A leader waits for the disks of those who have elected it, so the others get time to elect one alone.
-    const fromMs = input.ineligibleReason === "sick disk"
-      ? ballots.certainFromMs + timeouts.election.graceMs
-      : 0;
-    return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs } : null;
+    return compare(best, rankOf(data)) >= 0 ? { vote: best, fromMs: 0 } : null;
   }
   const had = hadOf({ ...own, data });
   // Rule 3a.

@@ -1,77 +1,74 @@
 /**
  * Lets servers give up a peer that has fallen silent long before `syncLimit`.
  *
- * Problem: with a fixed short limit, a leader that is merely busy is deposed. If the work comes with the
+ * Problem: with a fixed short timeout, a leader that is merely busy is deposed. If the work comes with the
  * leadership, as the end of a session with 100,000 ephemerals does, so is each of its successors.
  *
- * Idea: each server says itself how long it will be silent at most. A leader and its learners send each other
- * a BEAT five times within that limit, and each BEAT carries the promise.
+ * Idea: each server sets the timeout that others apply to it. A leader and its learners send each other five
+ * heartbeats (packet BEAT) within that timeout, and each heartbeat carries it.
  *
- * - Before work that is known to be long, a server withdraws its promise. Then `syncLimit` holds until its
- *   next BEAT.
- * - After other long work it promises less for a while. Only CPU time counts as work: a process that was
- *   frozen is as quick as before.
+ * - Before work that is known to be long, a server suspends its timeout. Then `syncLimit` holds until its
+ *   next heartbeat.
+ * - After other long work it asks for a longer timeout for a while. Only CPU time counts as work: a process
+ *   that was frozen is as quick as before.
  */
 import { timeouts } from "../base/timeouts.ts";
 
-const beatsPerLimit = 5;
+const heartbeatsPerTimeout = 5;
 /** What each of these costs on a busy machine, ms. */
 export const workMsOf = { ephemeral: 0.04, watchEvent: 0.002 } as const;
-/** A server promises this multiple of its longest work, for this many ms after it. */
+/** The timeout is at least this multiple of the longest recent work. */
 const workFactor = 3;
 
-/** A BEAT with this limit promises nothing. */
+/** In a heartbeat: only `syncLimit` holds. */
 export const noTimeout = 0;
 
 export class Heartbeat {
-  /** When to call {@link beat}, monotonic ms. */
+  /** When the next heartbeat is due, monotonic ms. */
   dueMs: number;
-  readonly #limitMs: number;
-  /** The process's CPU time at the last beat, ms. */
-  #cpuMs: number;
+  readonly #timeoutMsMin: number;
   #workMs = 0;
   #workUntilMs = 0;
   #announcedMs = 0;
   #wasServing = false;
 
-  /** @param limitMs `silentLeaderMs`; 0 for no beats. */
-  constructor(limitMs: number, nowMs: number, cpuMs: number) {
-    this.#limitMs = limitMs;
-    this.#cpuMs = cpuMs;
-    this.dueMs = limitMs === 0 ? Infinity : nowMs + limitMs / beatsPerLimit;
+  /** @param silentLeaderMs 0 for no heartbeats. */
+  constructor(silentLeaderMs: number, nowMs: number) {
+    this.#timeoutMsMin = silentLeaderMs;
+    this.dueMs = silentLeaderMs === 0 ? Infinity : nowMs + silentLeaderMs / heartbeatsPerTimeout;
   }
 
-  /** The longest silence that this server promises now, ms. */
-  get heartbeatTimeoutMs(): number {
+  get timeoutMs(): number {
     if (this.#announcedMs >= timeouts.health.shortWorkMs) return noTimeout;
-    return Math.ceil(Math.max(this.#limitMs, workFactor * this.#workMs));
+    return Math.ceil(Math.max(this.#timeoutMsMin, workFactor * this.#workMs));
+  }
+
+  /** The process was too busy to send anything for `workMs`. */
+  onBusy(workMs: number, nowMs: number): void {
+    if (workMs <= this.#workMs || !this.#wasServing || this.timeoutMs === noTimeout) return;
+    this.#workMs = workMs;
+    this.#workUntilMs = nowMs + timeouts.health.workRememberedMs;
   }
 
   /**
+   * A heartbeat is sent now.
+   *
    * @param isServing False during an election or a synchronization. That work says nothing about a leader's.
    */
-  beat(nowMs: number, cpuMs: number, isServing: boolean): void {
-    const everyMs = this.#limitMs / beatsPerLimit;
-    const workMs = Math.min(nowMs - this.dueMs, cpuMs - this.#cpuMs - everyMs);
-    const wasPromised = this.#wasServing && this.heartbeatTimeoutMs !== noTimeout;
+  onDue(nowMs: number, isServing: boolean): void {
     if (nowMs >= this.#workUntilMs) this.#workMs = 0;
-    if (workMs > this.#workMs && wasPromised) {
-      this.#workMs = workMs;
-      this.#workUntilMs = nowMs + timeouts.health.workRememberedMs;
-    }
-    this.#cpuMs = cpuMs;
     this.#announcedMs = 0;
     this.#wasServing = isServing;
-    this.dueMs = nowMs + everyMs;
+    this.dueMs = nowMs + this.#timeoutMsMin / heartbeatsPerTimeout;
   }
 
   /**
    * Work of about this time follows, or is being done.
-   * @returns True if the promise has to be withdrawn now.
+   * @returns True if that suspends the timeout, so that a heartbeat must be sent now.
    */
   announce(workMs: number): boolean {
-    const before = this.#announcedMs;
+    const before = this.timeoutMs;
     this.#announcedMs += workMs;
-    return before < timeouts.health.shortWorkMs && this.#announcedMs >= timeouts.health.shortWorkMs;
+    return before !== this.timeoutMs;
   }
 }

@@ -187,8 +187,8 @@ export class LeaderProtocol {
   /**
    * A follower may have accepted a later epoch, from a leader that never served. Then it may not follow this
    * one, and another election gives this leader a later epoch. (Apache's leader leaves the follower out.) But
-   * a follower that could win the election stays out here, too: an ensemble that lost its data must not lose
-   * what it has written since.
+   * a follower that could win the election is left out here, too: an ensemble that lost its data must not
+   * lose what it has written since.
    */
   #mustStepDownFor(learner: LearnerProgress, info: LearnerIntroduction, nowMs: number): boolean {
     if (!this.#votes(learner) || info.acceptedEpoch <= this.epoch) return false;
@@ -274,7 +274,7 @@ export class LeaderProtocol {
   }
 
   /**
-   * This process, its disk or its machine stood still for `ms`. What learners sent meanwhile waits in the
+   * This process was paused for `ms`. What learners sent meanwhile waits in the
    * sockets, so that time does not count as their silence.
    */
   onPause(ms: number): void {
@@ -286,8 +286,8 @@ export class LeaderProtocol {
    * Ends what took too long, sends pings, and checks that a quorum still follows.
    *
    * @param ownZxid The newest proposal that is on this server's own disk, or committed. A follower is not
-   *   late with its ack of a newer one. Nor does the time count in which this zxid stands still: servers may
-   *   share a disk, and one stall stops them all. Apache's leader disconnects its followers then.
+   *   late with its ack of a newer one. Nor does the time count in which this zxid stays the same: servers
+   *   may share a disk, and one stall stops them all. Apache's leader disconnects its followers then.
    */
   onTimer(nowMs: number, ownZxid: Zxid): void {
     if (this.#isOver) return;
@@ -335,7 +335,7 @@ export class LeaderProtocol {
     for (const learner of this.#learners.all()) {
       if (learner.phase !== "broadcast" && learner.phase !== "synced") continue;
       learner.excuseBehind(ownZxid, nowMs, unchangedMs);
-      if (learner.phase === "broadcast" && learner.ackLagMs(nowMs) > this.#syncMs) {
+      if (this.#isTooLate(learner, nowMs)) {
         this.#drop(learner, `it did not ack a proposal for ${this.#syncMs} ms`);
       } else {
         this.#ping(learner);
@@ -343,10 +343,17 @@ export class LeaderProtocol {
     }
   }
 
+  /** A follower that says that it is sick may lag for as long as a quorum commits without it. */
+  #isTooLate(learner: LearnerProgress, nowMs: number): boolean {
+    const isInTime = (one: LearnerProgress) => one.ackLagMs(nowMs) <= this.#syncMs;
+    if (learner.phase !== "broadcast" || isInTime(learner)) return false;
+    return !learner.isSick || !this.#isQuorum(idsOf(this.#followers.filter(isInTime)));
+  }
+
   /**
-   * Steps down unless a quorum still follows. Called each tick, and with each beat.
+   * Steps down unless a quorum still follows. Called each tick, and with each heartbeat.
    *
-   * A follower counts for twice the silence that it has promised, so that the leader is not the first to give
+   * A follower counts for twice its heartbeat timeout, so that the leader is not the first to give
    * up. No session depends on this timer: see serving/session_leases.ts.
    */
   checkQuorum(nowMs: number): void {

@@ -16,6 +16,8 @@ export class LearnerProgress {
   serverId: ServerId = -1;
   /** It sent OBSERVERINFO: it gets committed txns and never acks them. */
   isObserver = false;
+  /** It has sent SICK. Such a follower bounds its own queue, and applies txns without its disk. */
+  isSick = false;
   phase:
     /** The leader waits for its first packet. */
     | "hello"
@@ -45,7 +47,7 @@ export class LearnerProgress {
   zxid: Zxid = 0;
   /** When its last packet arrived, monotonic ms. */
   heardMs: number;
-  /** The longest silence that its last BEAT promised, ms; Infinity for none. */
+  /** From its last heartbeat; Infinity for none. */
   heartbeatTimeoutMs = Infinity;
   /** Until when it counts for the leader's quorum, monotonic ms (Leader.lead, tickOfNextAckDeadline). */
   deadlineMs: number;

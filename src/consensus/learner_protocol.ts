@@ -169,11 +169,6 @@ export class LearnerProtocol {
     return this.#options.wantsSnapshot || this.#replaces;
   }
 
-  /** True once the leader has begun to send its history. It does so when a quorum has accepted its epoch. */
-  get getsHistory(): boolean {
-    return this.#phase !== "info" && this.#phase !== "sync";
-  }
-
   get isUpToDate(): boolean {
     return this.#phase === "broadcast";
   }
@@ -315,7 +310,7 @@ export class LearnerProtocol {
   #truncate(zxid: Zxid): void {
     this.#effects.truncate(zxid, (isCut) => {
       if (!isCut) {
-        const reason = `it ordered to cut the log back to 0x${zxidToHex(zxid)}, which is not on this disk`;
+        const reason = `it ordered to truncate the log to 0x${zxidToHex(zxid)}, which is not on this disk`;
         return this.#leave(reason, "needs snapshot");
       }
       this.#lastProposed = zxid;

@@ -44,8 +44,8 @@ export const nobody: ServerId = longMin;
 export const untrustedZxid = -1;
 
 /**
- * True if the sender is no candidate and backs nobody yet. One that may be new votes for itself all the same,
- * because Apache's servers ignore zxid -1, and could not elect it.
+ * True if the sender is not a candidate and votes for nobody yet. One that may be new votes for itself all
+ * the same, because Apache's servers ignore zxid -1, and could not elect it.
  */
 export function abstains(vote: Pick<Notification, "zxid" | "peerEpoch" | "sender">): boolean {
   const { zxid, peerEpoch, sender } = vote;

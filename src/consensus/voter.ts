@@ -96,6 +96,12 @@ export class Voter {
     return this.#received.heard.get(server)?.vote.data !== undefined;
   }
 
+  /** True if that server says that it leads this epoch. It does so only once a quorum follows it. */
+  isEstablished(leader: ServerId, epoch: number): boolean {
+    const vote = this.#received.heard.get(leader)?.vote;
+    return vote?.state === "LEADING" && vote.peerEpoch === epoch;
+  }
+
   /** When to call {@link onTimer}; Infinity for never. */
   get deadlineMs(): number {
     return Math.min(this.#election.deadlineMs, this.#dueMs);
@@ -207,12 +213,12 @@ export class Voter {
   #follow(eligibility: Eligibility, nowMs: number): void {
     const [{ candidacy, own }, last] = [eligibility, this.#own!];
     // Apache's servers have counted the vote of a new server already, so it stays in its round.
-    const stands = candidacy === "bootstraps" && !last.isCandidate;
-    if (own.zxid !== last.zxid || (candidacy !== this.candidacy && !stands)) {
+    const bootstraps = candidacy === "bootstraps" && !last.isCandidate;
+    if (own.zxid !== last.zxid || (candidacy !== this.candidacy && !bootstraps)) {
       return this.#beginWith(eligibility, nowMs);
     }
     this.#take(eligibility);
-    if (!stands) return;
+    if (!bootstraps) return;
     this.#counted.clear();
     this.#election.becomeCandidate(nowMs);
   }

@@ -7,9 +7,9 @@ import type { DataDirs } from "../storage/data_dirs.ts";
 import type { Recovered } from "../storage/database.ts";
 import { adminPartsOf } from "./admin_parts.ts";
 import type { RunningServer, ServerEnvironment } from "./environment.ts";
-import { MemberPhases } from "./member/member.ts";
-import { MirrorPhases } from "./member/mirror.ts";
-import type { Phases } from "./member/replica.ts";
+import { Member } from "./member/member.ts";
+import { Mirror } from "./member/mirror.ts";
+import type { Replica } from "./member/replica.ts";
 import { ServerCore } from "./server_core.ts";
 
 /** Top byte of the ids of read-only sessions on a mirror. Members usually have higher ones. */
@@ -18,8 +18,8 @@ const mirrorIdsMax = 2 ** 31;
 
 /**
  * The start and the end of a member of an ensemble (QuorumPeer), or of a mirror: a server that is no member,
- * and keeps a live copy of the data (`zoon mirror`). What they do in between is in {@link MemberPhases} and
- * {@link MirrorPhases}.
+ * and keeps a live copy of the data (`zoon mirror`). What they do in between is in {@link Member} and
+ * {@link Mirror}.
  */
 export class EnsembleServer implements RunningServer {
   readonly #serving = Promise.withResolvers<ServerMode>();
@@ -28,7 +28,7 @@ export class EnsembleServer implements RunningServer {
   readonly failed = this.#failed.promise;
   readonly admin: AdminServiceParts;
   readonly #core: ServerCore;
-  readonly #phases: Phases;
+  readonly #replica: Replica;
   readonly #names: MemberNames | undefined;
   readonly #recovered: Recovered;
   #stopped: Promise<void> | null = null;
@@ -45,23 +45,24 @@ export class EnsembleServer implements RunningServer {
       dirs,
       serverId: isMirror ? mirrorSessionByte : config.serverId!,
       databaseUser: {
-        onDurable: (zxid) => this.#phases.onDurable(zxid),
-        onRefused: (zxid, error) => this.#phases.onRefused(zxid, error),
-        onStepEnd: () => this.#phases.onLogProgress(),
+        onDurable: (zxid) => this.#replica.onDurable(zxid),
+        onRefused: (zxid, error) => this.#replica.onRefused(zxid, error),
+        onStepEnd: () => this.#replica.onLogProgress(),
         onFatal,
       },
-      ensembleStatus: () => ({ ...this.#phases.status, failedLookups: this.#names?.failed }),
-      onDigestMismatch: () => this.#phases.replaceData(),
+      ensembleStatus: () => ({ ...this.#replica.status, failedLookups: this.#names?.failed }),
+      onTurnEnd: () => this.#replica.onTurnEnd(),
+      onDigestMismatch: () => this.#replica.replaceData(),
       onFatal,
     });
     this.admin = adminPartsOf(core);
     // No member has a negative id, and two mirrors hardly ever have the same.
     const self = isMirror ? -1 - randomBelow(world.random, mirrorIdsMax) : config.serverId!;
     const parts = { self, core, ensemble, onServing: this.#serving.resolve, onFatal };
-    this.#phases = isMirror ? new MirrorPhases(parts) : new MemberPhases(parts);
+    this.#replica = isMirror ? new Mirror(parts) : new Member(parts);
     const { names } = world.network;
-    this.#names = names && new MemberNames(names, () => this.#phases.members.hosts, world);
-    this.#recovered = this.#phases.load();
+    this.#names = names && new MemberNames(names, () => this.#replica.members.hosts, world);
+    this.#recovered = this.#replica.load();
   }
 
   get address(): string | undefined {
@@ -75,17 +76,17 @@ export class EnsembleServer implements RunningServer {
   /** Opens the ports and looks for a leader. @throws {ListenError} */
   async listen(): Promise<void> {
     this.#names?.start();
-    await this.#phases.ports?.listen();
+    await this.#replica.ports?.listen();
     await this.#core.ports.listen(this.#core.config.client);
-    this.#core.startPeriodicTasks(this.#recovered);
-    this.#phases.look();
+    this.#core.startPeriodicTasks(this.#recovered, this.#replica.periodicTasks);
+    this.#replica.start();
   }
 
   stop(): Promise<void> {
     this.#names?.stop();
     return this.#stopped ??= new Promise((resolve) =>
-      this.#phases.finishWrites(() => {
-        this.#phases.stop("the server stops");
+      this.#replica.finishWrites(() => {
+        this.#replica.stop("the server stops");
         this.#core.closePorts();
         const end = this.#endStop = () => {
           if (this.#endStop === null) return;
@@ -99,7 +100,7 @@ export class EnsembleServer implements RunningServer {
 
   #onFatal(error: Error): void {
     this.#core.closePorts();
-    this.#phases.stop("the server fails");
+    this.#replica.stop("the server fails");
     this.#failed.resolve(error);
     if (this.#endStop !== null) this.#core.world.clock.endOfTurn(this.#endStop);
   }

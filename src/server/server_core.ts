@@ -21,6 +21,7 @@ import { WatchManager } from "../watch/watch_manager.ts";
 import { Database, type DatabaseParts, type DatabaseUser, type Recovered } from "../storage/database.ts";
 import { authProviders } from "./auth_providers.ts";
 import { ClientPorts } from "./client_ports.ts";
+import { PauseDetector } from "./periodic/pause_detector.ts";
 import { serverTasks } from "./periodic/server_tasks.ts";
 import { Sickness } from "./periodic/sickness.ts";
 import { readStatus } from "./status.ts";
@@ -50,6 +51,8 @@ export interface ServerCoreOptions {
   ensembleStatus?(): EnsembleStatus;
   /** The tree's digest differs from that of a txn. Called after each check that finds a new difference. */
   onDigestMismatch?(): void;
+  /** All input of this event-loop turn is handled. */
+  onTurnEnd?(): void;
   /** The process cannot go on. */
   onFatal(error: Error): void;
 }
@@ -74,6 +77,7 @@ export class ServerCore {
   readonly database: Database;
   readonly hub: ClientHub;
   readonly sickness: Sickness;
+  readonly pauses: PauseDetector;
   readonly requestNumbers: RequestNumbers;
   readonly ports: ClientPorts;
   /** Monotonic ms. */
@@ -117,7 +121,10 @@ export class ServerCore {
       metrics: this.metrics,
       trace,
       isNetworkFull: () => world.network.isFull === true,
-      flushLog: () => this.database.log.onTurnEnd(),
+      flushLog: () => {
+        this.database.log.onTurnEnd();
+        options.onTurnEnd?.();
+      },
       onFatal: options.onFatal,
     });
     this.hub.batchWritesFrom = world.batchWritesFrom ?? batchedWritesMin;
@@ -145,6 +152,11 @@ export class ServerCore {
     );
     const silentLeaderMs = config.ensemble?.silentLeaderMs ?? 0;
     this.sickness = new Sickness({ world, fsyncs, database: this.database, silentLeaderMs });
+    this.pauses = new PauseDetector(clock, () => world.process.cpuSeconds() * 1000);
+    this.pauses.onPause((pause) => {
+      hub.onPause(pause.ms);
+      this.sickness.onPause(pause);
+    });
     hub.words.status = () => readStatus(this, options.ensembleStatus?.());
     const resetConnectionStats = () => {
       for (const connection of hub.connections.all()) connection.stats.reset();
@@ -223,15 +235,16 @@ export class ServerCore {
   }
 
   /** Starts what is to be done at intervals. */
-  startPeriodicTasks(recovered: Recovered): void {
+  startPeriodicTasks(recovered: Recovered, ownTasks: readonly PeriodicTask[] = []): void {
     const { config: { storage }, world: { clock }, database, hub, tree } = this;
     const tasks = serverTasks({ config: this.config, clock, hub, tree, database });
     database.snapshots.takeAfterReplay(recovered.txnsReplayed, storage.snapshotEveryTxns);
-    this.#periodicTasks = new PeriodicTasks(clock, [
+    this.#periodicTasks = new PeriodicTasks(this.pauses, [
       ...tasks,
       ...this.sickness.tasks(),
       this.treeSize,
       ...this.commonTasks(),
+      ...ownTasks,
     ]);
   }
 

@@ -2,6 +2,7 @@ import type { Access } from "../auth/access.ts";
 import type { DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
 import { ignoringEvents, type Socket, type SocketEvents } from "../base/network.ts";
+import { timeouts } from "../base/timeouts.ts";
 import { ChunkIntake } from "../jute/frame.ts";
 import { JuteReader } from "../jute/reader.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
@@ -34,9 +35,6 @@ import { SessionLeases } from "./session_leases.ts";
 import { PendingHandshakes } from "./pending_handshakes.ts";
 import { WordAnswers } from "./word_answers.ts";
 import { WriteBodies } from "./write_bodies.ts";
-
-/** If `tick` is late by this many ms, the process did not run: it was stopped, or the machine slept. */
-const standstillMs = 1000;
 
 /**
  * Clients wait for the end of an election for at most this part of a tick: 200 ms with the usual `tickTime`.
@@ -198,23 +196,23 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     return connection;
   }
 
-  /**
-   * Ends expired sessions, and connections without a session. To be called about once a tick.
-   *
-   * @param lateMs How late the call is. After a standstill of the process no session expires: what clients
-   *   sent meanwhile waits in the sockets. (Apache ends them.)
-   */
-  tick(lateMs = 0): void {
+  /** No session expires because of a pause: what clients sent waits in the sockets. (Apache ends them.) */
+  onPause(ms: number): void {
+    this.workers?.onPause(ms);
+    if (ms <= timeouts.health.longPauseMs) return;
+    this.#parts.logger.warn("The process did not run for some time; no session expires because of that", {
+      ms: Math.round(ms),
+    });
+    this.turn.readClock();
+    this.clients.touchAll();
+  }
+
+  /** Ends expired sessions, and connections without a session. To be called about once a tick. */
+  tick(): void {
     this.turn.begin();
-    const { config: { limits: { sessionlessConnectionMs } }, logger } = this.#parts;
-    if (lateMs > standstillMs) {
-      logger.warn("The process did not run for some time; no session expires because of that", {
-        ms: Math.round(lateMs),
-      });
-      this.clients.touchAll();
-    }
+    const { sessionlessConnectionMs } = this.#parts.config.limits;
     this.#role?.tick?.();
-    this.workers?.tick(lateMs);
+    this.workers?.tick();
     if (this.#role !== null) this.clients.expireLocalSessions();
     for (const connection of this.connections.all()) {
       if (!connection.isSessionless) continue;

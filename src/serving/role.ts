@@ -36,8 +36,9 @@ export interface HubWorkers {
   setConfig(config: ConfigZnode): void;
   /** See `ClientHub.onBacklog`. */
   onBacklog(isFull: boolean): void;
-  /** @param lateMs For how long the process did not run, ms. */
-  tick(lateMs: number): void;
+  /** This process did not run for `ms`. */
+  onPause(ms: number): void;
+  tick(): void;
   close(): void;
 }
 

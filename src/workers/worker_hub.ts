@@ -128,17 +128,16 @@ export class WorkerHub implements ServerWorkers {
     for (const { link } of this.#serving) link.send(PacketType.backlog, isFull ? 1 : 0, null);
   }
 
-  /**
-   * Asks workers which sessions are active, and replaces workers that do not answer.
-   *
-   * @param lateMs For how long this process did not run, ms.
-   */
-  tick(lateMs: number): void {
+  /** While this process did not run, nobody could be heard. */
+  onPause(ms: number): void {
+    for (const worker of this.#workers) worker.heardMs += ms;
+  }
+
+  /** Asks workers which sessions are active, and replaces workers that do not answer. */
+  tick(): void {
     const { hub: { turn: { nowMs } }, tree, tickMs, door, logger } = this.#parts;
     const limitMs = Math.max(silentMsMin, silentTicksMax * tickMs);
     for (const worker of [...this.#workers]) {
-      // While this process did not run, nobody could be heard.
-      worker.heardMs += lateMs;
       if (worker.phase === "hello" || worker.phase === "waiting") continue;
       if (nowMs - worker.heardMs > limitMs) {
         logger.error("A worker does not answer and is replaced", { worker: worker.index, silentMs: limitMs });

@@ -84,8 +84,9 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     this.#database = database;
     this.#core.hub.words.relay = this;
     const everyMs = Math.min(roundMsMax, config.tickMs);
-    this.#periodicTasks = new PeriodicTasks(world.clock, [
-      { everyMs, run: (nowMs, lateMs) => this.#onRound(nowMs, lateMs) },
+    this.#core.pauses.onPause(({ ms }) => this.#main?.onPause(ms));
+    this.#periodicTasks = new PeriodicTasks(this.#core.pauses, [
+      { everyMs, run: (nowMs) => this.#onRound(nowMs) },
       ...this.#core.commonTasks(),
       agingTask(this.#core.metrics),
     ]);
@@ -178,12 +179,10 @@ export class WorkerServer implements FollowerPeerHost, FollowerMembership, WordR
     return false;
   }
 
-  #onRound(nowMs: number, lateMs: number): void {
+  #onRound(nowMs: number): void {
     const main = this.#main;
-    this.#core.hub.tick(lateMs);
-    if (main === null) return;
-    if (lateMs > roundMsMax) main.onPause(lateMs);
-    if (main.deadlineMs <= nowMs) main.onTimer(nowMs);
+    this.#core.hub.tick();
+    if (main !== null && main.deadlineMs <= nowMs) main.onTimer(nowMs);
   }
 
   #leave(reason: string): void {

@@ -35,9 +35,9 @@ export const damage: readonly Mutation[] = [
     noticedBy: [eligibilityTest],
   },
   {
-    bug: "a server backs a candidate without txns that another voter knows were committed",
+    bug: "a server votes for a candidate without txns that another voter knows were committed",
     file: eligibility,
-    from: "[data, ...backers].some(",
+    from: "[data, ...contained].some(",
     to: "[data].some(",
     noticedBy: [eligibilityTest],
   },
@@ -212,9 +212,9 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a server with a wrong tree is a candidate",
-    file: "src/server/member/member_election.ts",
-    from: '"log behind" || !this.#host.wantsSnapshot',
-    to: '"log behind" || this.#host !== null',
+    file: "src/server/member/member_facts.ts",
+    from: "member.wantsSnapshot",
+    to: "false",
     noticedBy: ["wrong-tree-stands-back"],
   },
   {

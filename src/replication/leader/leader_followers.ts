@@ -1,14 +1,18 @@
 import { timeouts } from "../../base/timeouts.ts";
 import { noTimeout } from "../../consensus/heartbeat.ts";
 import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { LeaderRole } from "./leader_role.ts";
 import type { LearnerLink } from "./learner_link.ts";
 import type { LeaderPeerParts } from "./leader_peer_parts.ts";
 
-/** A follower that could lead. */
-export interface Successor {
+/** A voter that is up to date. */
+export interface Follower {
   readonly id: ServerId;
+  /** It keeps up, and enough servers understand a hand-over. */
+  readonly canTakeOver: boolean;
+  readonly ackedZxid: Zxid;
   /** Its `preferredLeaders` names itself. */
   readonly isPreferred: boolean;
   readonly isSick: boolean;
@@ -24,75 +28,65 @@ export interface LeaderFollowersParts extends Pick<LeaderPeerParts, "self" | "ho
   quorums(): readonly Quorum[];
 }
 
-/**
- * What an established leader does with learners that know more than Apache's protocol: beats and hand-overs.
- */
+/** An established leader's use of Zoon's extensions of the protocol: heartbeats and hand-overs. */
 export class LeaderFollowers {
   readonly #parts: LeaderFollowersParts;
+  #resume: (() => void) | null = null;
 
   constructor(parts: LeaderFollowersParts) {
     this.#parts = parts;
   }
 
-  /** Sends a BEAT at once. @returns True if it has promised something. */
+  /** Sends a heartbeat at once. @returns True if it has a timeout. */
   sendHeartbeat(heartbeatTimeoutMs: number): boolean {
     // To give this leader up early is of no use if those who would do so must wait for another follower.
-    const beating = this.#voters(LearnerFeature.beats);
-    const promises = this.#isQuorum(beating) || this.#voters(null).length === beating.length;
+    const quick = this.#voters(LearnerFeature.beats);
+    const hasTimeout = this.#isQuorum(quick) || this.#voters(null).length === quick.length;
     for (const learner of this.#parts.learners()) {
       if (learner.has(LearnerFeature.beats)) {
-        learner.link.sendNow(PacketType.beat, promises ? heartbeatTimeoutMs : noTimeout);
+        learner.link.sendNow(PacketType.beat, hasTimeout ? heartbeatTimeoutMs : noTimeout);
       }
     }
-    return promises && heartbeatTimeoutMs !== noTimeout;
+    return hasTimeout && heartbeatTimeoutMs !== noTimeout;
   }
 
-  /** Followers to which the leadership can be handed over now, the best one first. */
-  get successors(): Successor[] {
+  get all(): Follower[] {
     const { self, role, quorums, mayLead, host: { turn } } = this.#parts;
     const voters = this.#voters(LearnerFeature.handsOver).filter(({ progress }) =>
       turn.nowMs - progress.heardMs <= progress.heartbeatTimeoutMs
     );
-    if (quorums().length > 1 || !this.#isQuorum(voters, self)) return [];
+    const isPossible = quorums().length === 1 && this.#isQuorum(voters, self);
     const quickestMs = Math.min(...voters.map(({ progress }) => progress.ackMs(turn.nowMs)));
-    return voters.filter(({ progress }) => progress.ackMs(turn.nowMs) <= quickestMs + timeouts.handOver.lagMs)
-      .map((
-        learner,
-      ) => ({
-        id: learner.progress.serverId,
+    return this.#voters(null).map((learner) => {
+      const { serverId: id, isSick, heardMs } = learner.progress;
+      const keepsUp = learner.progress.ackMs(turn.nowMs) <= quickestMs + timeouts.handOver.lagMs;
+      return {
+        id,
+        canTakeOver: isPossible && voters.includes(learner) && keepsUp && mayLead(id),
+        ackedZxid: role.ackedBy(id),
         isPreferred: learner.has(LearnerFeature.isPreferred),
-        isSick: learner.isSick,
+        isSick,
         sinceMs: learner.upToDateMs,
-        heardMs: learner.progress.heardMs,
-      })).filter(({ id }) => mayLead(id)).sort((one, other) =>
-        Number(one.isSick) - Number(other.isSick) || Number(other.isPreferred) - Number(one.isPreferred) ||
-        role.ackedBy(other.id) - role.ackedBy(one.id)
-      );
+        heardMs,
+      };
+    });
   }
 
   /** For how long followers have owed an ack, in ms, if that is long and they do not say why themselves. */
   lateAcks(nowMs: number): Map<ServerId, number> {
-    const lags = this.#voters(null).filter(({ isSick }) => !isSick)
+    const lags = this.#voters(null).filter(({ progress }) => !progress.isSick)
       .map(({ progress }) => [progress.serverId, progress.ackLagMs(nowMs)] as const);
     return new Map(lags.filter(([, ms]) => ms >= timeouts.health.lateAckMs));
   }
 
-  /** True if the followers that are not sick are a quorum without this leader. */
-  get canDoWithoutLeader(): boolean {
-    return this.#isQuorum(this.#voters(null).filter(({ isSick }) => !isSick));
-  }
-
-  /** Proposes a txn that changes nothing. @returns Says whether that follower has acked it since. */
-  proposeNothing(follower: ServerId): () => boolean {
-    const { role } = this.#parts;
-    role.proposeNothing();
-    const zxid = role.lastProposed;
-    return () => role.ackedBy(follower) >= zxid;
-  }
-
   /** See {@link LeaderRole.pause}. */
-  pause(): () => void {
-    return this.#parts.role.pause();
+  pauseWrites(): void {
+    this.#resume ??= this.#parts.role.pause();
+  }
+
+  resumeWrites(): void {
+    this.#resume?.();
+    this.#resume = null;
   }
 
   /** True if all proposals that were sent are applied, and that follower has them. */
@@ -103,13 +97,19 @@ export class LeaderFollowers {
     return [...role.unapplied()].length === 0 && (follower === null || this.#voters(null).some(hasAll));
   }
 
-  /** Tells one learner, or all, which server leads next. @returns Says whether they have left since. */
-  nameSuccessor(id: ServerId, to: ServerId | "all"): () => boolean {
-    const told = [...this.#parts.learners()].filter((learner) =>
-      learner.has(LearnerFeature.handsOver) && (to === "all" || to === learner.progress.serverId)
-    );
-    for (const { link } of told) link.send(PacketType.handOver, id, null);
-    return () => told.every(({ link }) => link.isClosed);
+  /** Tells one learner, or all, which server leads next. They then disconnect. */
+  nameLeader(leader: ServerId, to: ServerId | "all"): void {
+    for (const { link, progress } of this.#takingHandOvers) {
+      if (to === "all" || to === progress.serverId) link.send(PacketType.handOver, leader, null);
+    }
+  }
+
+  get haveLeft(): boolean {
+    return this.#takingHandOvers.length === 0;
+  }
+
+  get #takingHandOvers(): LearnerLink[] {
+    return [...this.#parts.learners()].filter((learner) => learner.has(LearnerFeature.handsOver));
   }
 
   /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */

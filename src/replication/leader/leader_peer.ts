@@ -39,6 +39,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   readonly requests: LearnerRequests;
   /** Null until a quorum follows. */
   role: LeaderRole | null = null;
+  followers: LeaderFollowers | null = null;
   hasEnded = false;
   readonly #parts: LeaderPeerParts;
   readonly #protocol: LeaderProtocol;
@@ -51,13 +52,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   /** Newest zxid in the log when this leadership began. */
   readonly #lastZxid: Zxid;
   readonly #beganMs: number;
-  #followers: LeaderFollowers | null = null;
   /**
    * Servers whose last connection ended before they had this leader's data. They may try every second, so
    * later ones are not logged.
    */
   readonly #refused = new Set<ServerId>();
-  /** Without another BEAT, followers may leave from then on, monotonic ms. */
+  /** Without another heartbeat, followers may leave from then on, monotonic ms. */
   #heartbeatExpiresMs = Infinity;
   #nextLink = 1;
   #quorums: readonly Quorum[];
@@ -100,6 +100,12 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   /** See {@link LeaderProtocol.wasReached}. */
   get wasReached(): boolean {
     return this.#protocol.wasReached;
+  }
+
+  /** True if no quorum was heard for most of `syncLimit`. */
+  get hasQuorumTimedOut(): boolean {
+    const { tickMs, syncLimitTicks, host: { turn: { nowMs } } } = this.#parts;
+    return nowMs - this.#protocol.quorumHeardMs(nowMs) > tickMs * syncLimitTicks / 2;
   }
 
   /** For `mntr`. */
@@ -163,16 +169,16 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return false;
   }
 
-  /** Sends a BEAT at once. */
+  /** Sends a heartbeat at once. */
   sendHeartbeat(): void {
     if (this.hasEnded) return;
     const { peer: { heartbeatTimeoutMs = noTimeout }, clock } = this.#parts;
-    // Read first, since the process may stand still while it sends.
+    // Read first, since the process may be paused while it sends.
     const nowMs = clock.monotonicMs();
     for (const learner of this.#learners.values()) this.#sendEarlyHeartbeat(learner);
     this.pauseAfterStandstill();
-    const isPromised = this.#followers?.sendHeartbeat(heartbeatTimeoutMs) === true;
-    this.#heartbeatExpiresMs = isPromised ? nowMs + heartbeatTimeoutMs : Infinity;
+    const hasTimeout = this.followers?.sendHeartbeat(heartbeatTimeoutMs) === true;
+    this.#heartbeatExpiresMs = hasTimeout ? nowMs + heartbeatTimeoutMs : Infinity;
   }
 
   /** A learner that waits for this leader need not wait for initLimit if it freezes. */
@@ -195,16 +201,6 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   /** See {@link LeaderProtocol.checkQuorum}. */
   checkQuorum(nowMs: number): void {
     if (!this.hasEnded) this.#protocol.checkQuorum(nowMs);
-  }
-
-  /** Null before a quorum follows, and once the leadership has ended. */
-  get followers(): LeaderFollowers | null {
-    return this.hasEnded ? null : this.#followers;
-  }
-
-  /** @returns The newest zxid that a server has acked; -1 for a server without a vote. */
-  ackedBy(server: ServerId): Zxid {
-    return this.role?.ackedBy(server) ?? -1;
   }
 
   /** A membership was proposed or committed. */
@@ -328,7 +324,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
       log: database.log,
       learners: this,
     });
-    this.#followers = new LeaderFollowers({
+    this.followers = new LeaderFollowers({
       ...this.#parts,
       role: this.role,
       learners: () => this.#learners.values(),

@@ -13,7 +13,7 @@ export interface LeaderPeerHost {
   onLeadershipEnded(reason: string): void;
   /** The disk did not take an epoch or a txn. */
   onDiskFailed(): void;
-  /** What this server's beats promise. */
+  /** What this server's heartbeats carry. */
   readonly heartbeatTimeoutMs?: number;
   /** Work of about this time, ms, follows in this event-loop turn. */
   announceWork?(ms: number): void;

@@ -44,8 +44,6 @@ export class LearnerLink implements QuorumLinkOwner {
   syncedUpTo: Zxid = -1;
   /** When it was sent UPTODATE, monotonic ms. */
   upToDateMs = Infinity;
-  /** It has said so by SICK. */
-  isSick = false;
   /**
    * The newest ack of the packets at hand; -1 for none. One ack stands for all before it, so only this one
    * counts.
@@ -151,7 +149,7 @@ export class LearnerLink implements QuorumLinkOwner {
         progress.heartbeatTimeoutMs = packet.zxid > 0 ? packet.zxid : Infinity;
         return;
       case PacketType.sick:
-        this.isSick = packet.zxid === 1;
+        progress.isSick = packet.zxid === 1;
         return;
       case PacketType.handOver:
         return this.#parts.peer.onLeadershipAsked?.(progress.serverId);

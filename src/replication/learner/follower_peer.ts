@@ -39,7 +39,7 @@ export interface FollowerPeerHost {
   onUpToDate(role: LearnerRole, epoch: number): void;
   /** This server has left its leader. It cleans up at the end of the event-loop turn. */
   onFollowingEnded(reason: string, cause?: LeaveCause): void;
-  /** What this server's beats promise. */
+  /** What this server's heartbeats carry. */
   readonly heartbeatTimeoutMs?: number;
   /** The leader has been silent for too long. {@link onFollowingEnded} follows. */
   onLeaderSilent?(leader: ServerId): void;
@@ -83,19 +83,22 @@ export interface FollowerPeerParts extends LeaderConnectorParts {
   readonly membership: FollowerMembership;
 }
 
+interface WaitingStep {
+  run(): void;
+  readonly sinceMs: number;
+}
+
 /**
  * A follower or observer and its leader: connects, takes over the leader's state, and then passes packets to
  * its {@link LearnerRole}. The rules of the quorum protocol are in {@link LearnerProtocol}.
  */
 export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
-  /** True once the leader has ordered TRUNC or SNAP. Then this server needs its disk in any role. */
-  replacesData = false;
   readonly #parts: FollowerPeerParts;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
   /** For txns that come during synchronization. Held clients may wait for them. */
   readonly #delivery: TxnDelivery;
-  /** What the leader's last BEAT promised, ms; null before the first. */
+  /** From the leader's last heartbeat; null before the first. */
   #heartbeatTimeoutMs: number | null = null;
   #hasSentHeartbeat = false;
   #isToldSick = false;
@@ -112,6 +115,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   #acceptedMs = 0;
   /** Newest zxid in the log when this server began to serve. */
   #zxidBefore: Zxid = 0;
+  /** Steps of the synchronization that wait for the disk, oldest first. */
+  readonly #afterFsync = new Set<WaitingStep>();
+  #waitsForDisk = true;
   #hasEnded = false;
 
   constructor(parts: FollowerPeerParts) {
@@ -141,9 +147,10 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     return this.#link;
   }
 
-  /** See {@link LearnerProtocol.getsHistory}. */
-  get getsHistory(): boolean {
-    return this.#protocol.getsHistory;
+  /** For how long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  get ackWaitMs(): number {
+    const [oldest] = this.#afterFsync;
+    return oldest === undefined ? 0 : this.#parts.clock.monotonicMs() - oldest.sinceMs;
   }
 
   get isUpToDate(): boolean {
@@ -180,6 +187,15 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#connector.start();
   }
 
+  /**
+   * Acks the epoch and NEWLEADER without waiting for the disk. The leader must have its quorum already: then
+   * it counts neither ack. Acks of proposals still wait, and the log writes those after the epoch.
+   */
+  joinWithoutDisk(): void {
+    this.#waitsForDisk = false;
+    for (const step of this.#afterFsync) this.#runStep(step);
+  }
+
   /** Leaves a leader that has been silent for too long. */
   onTimer(nowMs: number): void {
     if (this.#parts.database.isChanging) this.#heardMs = nowMs;
@@ -193,7 +209,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#heardMs = Math.min(this.#heardMs + ms, this.#parts.clock.monotonicMs());
   }
 
-  /** Sends a BEAT at once, if the leader sends some. */
+  /** Sends a heartbeat at once, if the leader sends some. */
   sendHeartbeat(): void {
     if (this.#heartbeatTimeoutMs === null || this.#hasEnded || !this.isUpToDate) return;
     this.#hasSentHeartbeat = true;
@@ -291,18 +307,19 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
     const { clock, leader, trace } = this.#parts;
-    const data = new Uint8Array(4);
-    new DataView(data.buffer).setInt32(0, currentEpoch);
     this.#beforeAck(() => {
+      // -1 marks an ack that must not count.
+      const epoch = this.#waitsForDisk ? currentEpoch : -1;
+      const data = new Uint8Array(4);
+      new DataView(data.buffer).setInt32(0, epoch);
       this.#acceptedMs = clock.monotonicMs();
-      trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch: currentEpoch });
+      trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch });
       this.#link!.send(PacketType.ackEpoch, zxid, data);
     });
   }
 
   truncate(zxid: Zxid, then: (isCut: boolean) => void): void {
     const { host, database, membership } = this.#parts;
-    this.replacesData = true;
     host.held.closeAll("the leader has this server cut its log back");
     this.#awaitDisk<boolean>((done) => database.truncate(zxid, this.#protocol.leader.data, done), (isCut) => {
       if (isCut) membership.onTreeLoaded();
@@ -474,20 +491,27 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   /**
-   * Runs `step` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that
+   * Calls `run` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that
    * need not wait. Apache's go by the server's id, and may take it for a voter.
    */
-  #beforeAck(step: () => void): void {
-    const { isObserver, database: { log } } = this.#parts;
-    if (!log.isBusy || (isObserver && this.#link!.leaderInfo !== null)) return step();
+  #beforeAck(run: () => void): void {
+    const { isObserver, database: { log }, clock } = this.#parts;
+    const counts = this.#waitsForDisk && !(isObserver && this.#link!.leaderInfo !== null);
+    if (!log.isBusy || !counts) return run();
+    const step = { run, sinceMs: clock.monotonicMs() };
+    this.#afterFsync.add(step);
     log.add({
       onEnd: (error) => {
         this.#onWritten(error);
-        if (this.#hasEnded) return;
-        this.#hear();
-        step();
+        this.#runStep(step);
       },
     });
+  }
+
+  #runStep(step: WaitingStep): void {
+    if (!this.#afterFsync.delete(step) || this.#hasEnded) return;
+    this.#hear();
+    step.run();
   }
 
   #onWritten(error: DiskError | null): void {
@@ -495,7 +519,6 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   }
 
   #beginReceiving(): void {
-    this.replacesData = true;
     this.#parts.host.held.closeAll("this server takes all data from the leader");
     this.#parts.database.beginReceiving();
   }
@@ -518,7 +541,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     const { tickMs, initLimitTicks, syncLimitTicks, joinTimeoutMs = Infinity } = this.#parts;
     const limitMs = tickMs * (this.#protocol.isSynced ? syncLimitTicks : initLimitTicks);
     if (this.isUpToDate) return Math.min(limitMs, this.#heartbeatTimeoutMs || Infinity);
-    // Only a leader that beats early has sent a BEAT before its LEADERINFO.
+    // Only leaders from release 0.3 on send a heartbeat before LEADERINFO.
     const isFirstPacketDue = this.#link !== null && this.epoch === 0 && this.#heartbeatTimeoutMs === null;
     const heartbeatTimeoutMs = isFirstPacketDue ? 0 : this.#heartbeatTimeoutMs || Infinity;
     return Math.min(limitMs, Math.max(heartbeatTimeoutMs, joinTimeoutMs));

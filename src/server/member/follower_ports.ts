@@ -1,5 +1,5 @@
 /**
- * A leader tries the quorum ports of its followers. Nobody else uses such a port, so a firewall in front of
+ * A leader probes the quorum ports of its followers. Nobody else uses such a port, so a firewall in front of
  * it would show only at the next election. It also shows why an earlier leader has lost its followers.
  *
  * The result is only reported. It changes no vote, as the fault may be on the leader's side.
@@ -7,13 +7,12 @@
 import { sicknessRemedy } from "../../admin/sickness_text.ts";
 import type { Clock } from "../../base/clock.ts";
 import type { Logger } from "../../base/log.ts";
-import { hostAndPort } from "../../base/host.ts";
 import type { Network } from "../../base/network.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
-import type { Successor } from "../../replication/leader/leader_followers.ts";
-import { firstOpen } from "./port_probes.ts";
+import type { Follower } from "../../replication/leader/leader_followers.ts";
+import { firstOpen, quorumAddresses, quorumAddressText } from "./port_probes.ts";
 
 export interface FollowerPortsParts {
   readonly clock: Pick<Clock, "monotonicMs">;
@@ -21,13 +20,13 @@ export interface FollowerPortsParts {
   readonly logger: Logger;
   find(server: ServerId): EnsembleMember | undefined;
   /** The followers that could lead; none unless this server leads. */
-  followers(): readonly Pick<Successor, "id" | "sinceMs" | "heardMs">[];
+  followers(): readonly Pick<Follower, "id" | "sinceMs" | "heardMs">[];
 }
 
 interface Port {
   /** Tells one connection of the follower from the next. */
   readonly sinceMs: number;
-  /** Infinity during a trial. */
+  /** Infinity during a probe. */
   dueMs: number;
   /** Its addresses, if they took no connection. */
   blocked?: string;
@@ -52,24 +51,21 @@ export class FollowerPorts {
     );
   }
 
-  /** Begins the trials that are due. */
+  /** Begins the probes that are due. */
   check(nowMs: number): void {
     for (const { id, sinceMs } of this.#parts.followers()) {
       let port = this.#ports.get(id);
       if (port?.sinceMs !== sinceMs) this.#ports.set(id, port = { sinceMs, dueMs: nowMs });
-      if (port.dueMs <= nowMs) void this.#try(id, port, nowMs);
+      if (port.dueMs <= nowMs) void this.#probe(id, port, nowMs);
     }
   }
 
-  async #try(server: ServerId, port: Port, beganMs: number): Promise<void> {
+  async #probe(server: ServerId, port: Port, beganMs: number): Promise<void> {
     const { clock, network, logger, find, followers } = this.#parts;
     port.dueMs = Infinity;
-    const addresses = (find(server)?.addresses ?? []).map(({ host, quorumPort }) => ({
-      host,
-      port: quorumPort,
-    }));
-    // One lost packet, or a standstill of this process, is no firewall.
-    const attempt = () => firstOpen(network, addresses, timeouts.report.followerDialMs);
+    const member = find(server);
+    // One lost packet, or a pause of this process, is no firewall.
+    const attempt = () => firstOpen(network, quorumAddresses(member), timeouts.report.followerDialMs);
     const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);
     // A follower that was silent during the last attempt may be cut off altogether.
@@ -78,7 +74,7 @@ export class FollowerPorts {
       clock.monotonicMs() - heardMs < timeouts.report.followerDialMs
     );
     if (isOpen ? port.blocked === undefined : port.blocked !== undefined || !isHeard) return;
-    const address = addresses.map(({ host, port }) => hostAndPort(host, port)).join(" or ");
+    const address = quorumAddressText(member);
     port.blocked = isOpen ? undefined : address;
     if (isOpen) return logger.info("A follower's quorum port is open again", { server, address });
     const remedy = sicknessRemedy({ cause: "port" });

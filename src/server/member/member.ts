@@ -1,12 +1,13 @@
 import { assert } from "../../base/assert.ts";
 import type { EnsembleStatus, LeadershipActions } from "../../admin/status_view.ts";
-import { hostAndPort } from "../../base/host.ts";
 import type { LogFields } from "../../base/log.ts";
+import { timeouts } from "../../base/timeouts.ts";
 import { Heartbeat, workMsOf } from "../../consensus/heartbeat.ts";
+import type { IneligibleReason } from "../../consensus/election_input.ts";
 import type { Vote } from "../../consensus/vote.ts";
 import type { PeerState } from "../../protocol/notification.ts";
 import { LearnerFeature } from "../../protocol/quorum_packet.ts";
-import { makeZxid, zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
+import { zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
 import { membershipText, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionBackoff } from "./election_backoff.ts";
@@ -21,30 +22,35 @@ import { Availability } from "../../serving/availability.ts";
 import type { Recovered } from "../../storage/database.ts";
 import { orphansOf } from "../../storage/recovery/recovery.ts";
 import { FollowerPorts } from "./follower_ports.ts";
-import { HandOver } from "./hand_over.ts";
+import { Lifecycle } from "./lifecycle.ts";
+import type { DesignatedLeader, Effect, Event } from "./lifecycle_events.ts";
 import { MemberElection, type MemberElectionHost } from "./member_election.ts";
+import { factsOf } from "./member_facts.ts";
 import { MemberPorts } from "./member_ports.ts";
-import { type Participation, Phases, type PhasesParts } from "./replica.ts";
-import type { DesignatedLeader } from "./reconfiguration.ts";
-import { SickMember } from "./sick_member.ts";
+import { firstOpen, quorumAddresses, quorumAddressText } from "./port_probes.ts";
+import { Replica, type ReplicaParts, type ScheduledEnd } from "./replica.ts";
 import { Waiting } from "./waiting.ts";
 
 /**
- * Takes a member of an ensemble through its phases (QuorumPeer.run), again and again:
- *
- *     election → discovery → synchronization → broadcast: clients are served → the end → election
+ * Connects a member's state machine ({@link Lifecycle}) with the election, the peers, the disk and the
+ * clients. It turns their calls into events, and carries out the effects.
  */
-export class MemberPhases extends Phases implements MemberElectionHost, LeaderPeerHost, LeadershipActions {
+export class Member extends Replica implements MemberElectionHost, LeaderPeerHost, LeadershipActions {
   readonly ports: MemberPorts;
+  readonly periodicTasks = [{
+    everyMs: timeouts.health.checkMs,
+    run: (nowMs: number) => {
+      this.#checkSoon();
+      this.#followerPorts.check(nowMs);
+    },
+  }];
   readonly #quorumPort: QuorumPort;
-  readonly #handOver: HandOver;
+  readonly #lifecycle: Lifecycle;
   readonly #followerPorts: FollowerPorts;
   readonly #election: MemberElection;
-  readonly #backoff: ElectionBackoff;
   readonly #heartbeat: Heartbeat;
   readonly #availability: Availability;
   readonly #waiting: Waiting;
-  readonly #sick: SickMember;
   /**
    * Why the last role ended before clients were served; null if they were. The same again is logged at the
    * level `debug`.
@@ -52,35 +58,26 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   #lastFailure: string | null = null;
   /** When {@link timer} is due, monotonic ms. */
   #timerMs = Infinity;
+  /** See {@link finishWrites}. */
+  #onStopped = () => {};
 
-  constructor(parts: PhasesParts) {
+  constructor(parts: ReplicaParts) {
     const { self, core, ensemble } = parts;
     const { configFile, tickMs } = core.config;
     super(parts, configFile && core.world.absolutePath(configFile));
     const { members, network } = this;
     const { clock, logger, random, trace } = core.world;
-    this.#backoff = new ElectionBackoff(random, ensemble.observerElectionMs + ensemble.observerReconnectMs);
-    this.#heartbeat = new Heartbeat(ensemble.silentLeaderMs, clock.monotonicMs(), this.#cpuMs);
+    this.#heartbeat = new Heartbeat(ensemble.silentLeaderMs, clock.monotonicMs());
+    core.pauses.onPause(({ busyMs }) => this.#heartbeat.onBusy(busyMs, clock.monotonicMs()));
     core.tree.ephemerals.beforeRemoval = (count) => this.announceWork(count * workMsOf.ephemeral);
     core.hub.watches.onManyEvents = (count) => this.announceWork(count * workMsOf.watchEvent);
-    const isPreferred = ensemble.preferredLeaders.includes(self);
-    this.#handOver = new HandOver({
-      clock,
-      logger,
-      network: network.withLogins,
-      members,
-      host: this,
-      isPreferred,
-    });
     this.#followerPorts = new FollowerPorts({
       clock,
       network: core.world.network,
       logger,
       find: (id) => members.find(id),
-      followers: () => this.leader?.followers?.successors ?? [],
+      followers: () => this.leader?.followers?.all.filter(({ canTakeOver }) => canTakeOver) ?? [],
     });
-    this.#sick = new SickMember(core);
-    core.sickness.onChecked = () => this.#onSicknessChecked();
     this.#availability = new Availability(core.metrics, clock.monotonicMs());
     this.#waiting = new Waiting(
       core,
@@ -92,6 +89,10 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     core.hub.words.settings.actions.leadership = this;
     const world = { network: network.withoutLogins, clock, log: logger, logins: network.logins };
     this.#election = new MemberElection(self, { ...ensemble, tickMs }, members, world, core.database, this);
+    this.#lifecycle = new Lifecycle(
+      { self, isPreferred: ensemble.preferredLeaders.includes(self) },
+      new ElectionBackoff(random, ensemble.observerElectionMs + ensemble.observerReconnectMs),
+    );
     this.#quorumPort = new QuorumPort({
       network: network.withLogins,
       clock,
@@ -136,13 +137,16 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   override finishWrites(done: () => void): void {
-    this.#handOver.finishWrites(done);
+    if (this.isStopped) return done();
+    this.#onStopped = done;
+    this.#handle({ kind: "stop", isGraceful: true });
   }
 
   override stop(reason: string): void {
     this.ports.close();
     this.#election.close();
     super.stop(reason);
+    this.#handle({ kind: "stop", isGraceful: false });
   }
 
   override onMembershipChanged(): void {
@@ -154,9 +158,86 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.ports.onMembershipChanged();
   }
 
-  // Phase: election.
+  start(): void {
+    this.#handle({ kind: "start" });
+  }
 
-  look(): void {
+  #handle(event: Event): Effect[] {
+    const effects = this.#lifecycle.handle(event, factsOf(this, this.#election));
+    for (const effect of effects) this.#run(effect);
+    this.#setTimer();
+    return effects;
+  }
+
+  #run(effect: Effect): void {
+    const { leader, learner, core: { sickness, world: { logger } } } = this;
+    switch (effect.kind) {
+      case "look":
+        return this.#look(effect.ineligible);
+      case "set eligibility":
+        return this.#election.setIneligible(effect.ineligible);
+      case "join elected":
+        return this.#join();
+      case "join designated":
+        return this.#joinDesignated(effect.designated);
+      case "join without disk":
+        return learner!.joinWithoutDisk();
+      case "tell health":
+        return learner!.tellSickness(effect.isSick);
+      case "report port":
+        return effect.isReachable
+          ? sickness.onReached()
+          : sickness.onUnreached(quorumAddressText(this.members.own));
+      case "leave":
+        this.#leave(effect.reason);
+        return this.#check();
+      case "apply log":
+        this.applyLog();
+        return this.#check();
+      case "probe port":
+        logger.info("Handing the leadership over", { to: effect.server, reason: effect.reason });
+        return void this.#probePort(effect.server);
+      case "propose no-op":
+        return leader!.role!.proposeNothing();
+      case "pause writes":
+        leader!.followers!.pauseWrites();
+        return this.#checkSoon();
+      case "name leader":
+        leader!.followers!.nameLeader(effect.leader, effect.to);
+        return this.#checkSoon();
+      case "abort hand-over":
+        logger.warn("The hand-over is aborted", { to: effect.to, reason: effect.reason });
+        return leader!.followers!.resumeWrites();
+      case "refuse hand-over":
+        return logger.warn("No hand-over begins", { to: effect.to ?? "any follower", reason: effect.reason });
+      case "stop":
+        return this.#onStopped();
+    }
+  }
+
+  #check(): void {
+    // The state is about to change, and a check follows that.
+    if (this.scheduledEnd !== null) return;
+    this.core.hub.turn.readClock();
+    this.#handle({ kind: "check" });
+  }
+
+  /** A check may end the role, so it waits until no other call is in progress. */
+  #checkSoon(): void {
+    this.core.world.clock.endOfTurn(() => this.#check());
+  }
+
+  override onTurnEnd(): void {
+    if (this.#lifecycle.awaitsLearners) this.#checkSoon();
+  }
+
+  onLogProgress(): void {
+    if (this.participation === null || this.participation.isEnding) this.#checkSoon();
+  }
+
+  // Looking.
+
+  #look(ineligible: IneligibleReason | null): void {
     const { tree, database, world } = this.core;
     world.trace?.({ kind: "state", state: "LOOKING" });
     this.#availability.onLooking(world.clock.monotonicMs());
@@ -166,7 +247,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     });
     this.readOnly.onLooking();
     this.#waiting.onLooking();
-    this.#election.look(this.#sick.ineligibleReason);
+    this.#election.look(ineligible);
   }
 
   onElectionStep(): void {
@@ -187,18 +268,24 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     return this.leader?.isSynced(voter) === true;
   }
 
-  // Phases: discovery and synchronization.
+  onElected(leader: ServerId): void {
+    this.#handle({ kind: "elected", leader });
+  }
 
-  onElected(vote: Vote, elected: PeerState, runsZoon = this.#election.runsZoon(vote.leader)): void {
+  // Joining.
+
+  /** The leader is known without an election (QuorumPeer.updateVote). */
+  #joinDesignated({ leader, runsZoon }: DesignatedLeader): void {
+    const state = leader === this.parts.self ? "LEADING" : this.#isObserver ? "OBSERVING" : "FOLLOWING";
+    const zxid = Math.max(0, this.core.tree.lastProcessedZxid);
+    this.#election.settle(state, { leader, zxid, electionEpoch: -1, peerEpoch: -1 });
+    this.#join(runsZoon);
+  }
+
+  #join(runsZoon = this.#election.runsZoon(this.leaderId)): void {
     const { hub, database, world: { clock, trace } } = this.core;
-    assert(this.#isLooking, "a role begins only after the last one has ended");
-    assert(
-      elected !== "LEADING" || !database.log.isBusy,
-      "a leader begins with exactly the txns on its disk",
-    );
-    const hasVoted = vote.electionEpoch >= 0 && this.#election.hasVouched;
-    const mayObserve = elected === "FOLLOWING" && !hasVoted && runsZoon;
-    const state = this.#sick.onElected(clock.monotonicMs(), mayObserve) ? "OBSERVING" : elected;
+    const [state, vote] = [this.#election.state, this.#election.vote!];
+    assert(state !== "LEADING" || !database.log.isBusy, "a leader begins with exactly the txns on its disk");
     hub.turn.begin();
     this.readOnly.end();
     trace?.({ kind: "state", state, leader: vote.leader });
@@ -211,7 +298,6 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     if (peer instanceof LeaderPeer) { for (const link of this.#quorumPort.takeEarly()) peer.accept(link); }
     else this.#quorumPort.refuseEarly();
     peer.start();
-    this.#setTimer();
   }
 
   #makeLeader(): LeaderPeer {
@@ -240,41 +326,40 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     const { learnerParts, parts: { self, ensemble } } = this;
     const { hasVouched, withholdsData, demand } = this.#election;
     const isObserver = state === "OBSERVING";
-    const beats = ensemble.silentLeaderMs > 0;
+    const hasHeartbeats = ensemble.silentLeaderMs > 0;
     return new FollowerPeer({
       ...learnerParts,
       leader,
       isObserver,
       isLogged: !this.#isObserver || !isObserver || ensemble.observerSync,
       data: demand,
-      features: LearnerFeature.handsOver | (beats ? LearnerFeature.beats | LearnerFeature.beatsEarly : 0) |
+      features: LearnerFeature.handsOver |
+        (hasHeartbeats ? LearnerFeature.beats | LearnerFeature.beatsEarly : 0) |
         (ensemble.preferredLeaders.includes(self) ? LearnerFeature.isPreferred : 0),
       wantsSnapshot: learnerParts.wantsSnapshot || withholdsData,
       hasVouched,
       addresses: this.members.find(leader)?.addresses ?? [],
       connectLimitTicks: ensemble.connectLimitTicks,
-      joinTimeoutMs: beats && runsZoon ? this.#sick.joinTimeoutMs : undefined,
+      joinTimeoutMs: hasHeartbeats && runsZoon ? this.#lifecycle.joinTimeoutMs : undefined,
       redialMs: ensemble.leaderRedialMs,
     });
   }
 
   /** A learner connected. "early": this server may be about to lead. */
   #onLearner(link: QuorumLink): "taken" | "early" | "refused" {
-    if (this.isStopped) return "refused";
-    if (this.#election.isLooking || this.#mayBeDesignated) return "early";
+    this.#handle({ kind: "reached" });
+    if (this.#mayLeadSoon) return "early";
     if (this.leader === null || this.participation!.isEnding) return "refused";
     this.leader.accept(link);
     return "taken";
   }
 
-  /**
-   * True if a reconfiguration makes this server the leader, or may do so. The other servers may learn that
-   * first and connect early.
-   */
-  get #mayBeDesignated(): boolean {
-    const { designated } = this;
-    if (designated !== undefined) return designated.leader === this.parts.self;
-    return this.participation?.peer instanceof FollowerPeer && this.members.isChanging;
+  /** The other servers may learn first that this one is elected or designated, and connect early. */
+  get #mayLeadSoon(): boolean {
+    const { state } = this.#lifecycle;
+    const next = state.name === "leaving" ? state.next : this.scheduledEnd?.next;
+    if (next) return next.leader === this.parts.self;
+    return state.name === "looking" || (this.learner !== null && this.members.isChanging);
   }
 
   onLeaderSilent(leader: ServerId): void {
@@ -286,10 +371,10 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
   }
 
   onDiskFailed(wasSnapshot = false): void {
-    this.#backoff.onDiskFailed(this.core.world.clock.monotonicMs(), wasSnapshot);
+    this.#handle({ kind: "disk failed", wasSnapshot });
   }
 
-  // Phase: broadcast.
+  // Leading and following.
 
   onEstablished(role: LeaderRole, epoch: number): void {
     const { core: { hub, tree, world }, ensemble } = this.parts;
@@ -297,13 +382,11 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onEstablished();
-    this.#handOver.onLeading();
-    this.core.sickness.onReached();
     hub.clients.load();
     this.#serve(role, ensemble.leaderServes);
     world.logger.info("Now leading", { epoch, zxid: `0x${zxidToHex(tree.lastProcessedZxid)}` });
     hub.clients.closeOrphans(orphansOf(tree));
-    this.reconfiguration.handOverWithoutVote(makeZxid(epoch, 0));
+    this.reconfiguration.handOverWithoutVote();
   }
 
   onUpToDate(role: LearnerRole, epoch: number): void {
@@ -321,8 +404,9 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
 
   /** This server took part in the election in case a reconfiguration had given it a vote. It had not. */
   #observeAgain(): void {
-    this.#keepLeader();
-    this.scheduleEnd("this server is an observer, and a leader was found without its vote");
+    this.scheduleEnd("this server is an observer, and a leader was found without its vote", {
+      leader: this.leaderId,
+    });
   }
 
   #serve(role: LeaderRole | LearnerRole, servesClients: boolean): void {
@@ -332,15 +416,12 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.#waiting.onServing(this.#election.leader);
     hub.becomeServing(role, servesClients);
     onServing(role.mode);
-    this.#backoff.onServing(nowMs);
-    this.#sick.onServing();
     this.#availability.onServing(role.mode === "leader", nowMs);
-    this.#setTimer();
+    this.#handle({ kind: "serving" });
   }
 
   override replaceData(): boolean {
     if (!super.replaceData()) return false;
-    this.#keepLeader();
     this.#waiting.onReplaced("the data differed from the leader's");
     return true;
   }
@@ -354,50 +435,51 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     return peer instanceof LeaderPeer ? peer : null;
   }
 
+  // Handing over.
+
   yieldLeadership(): string | null {
-    const reason = this.#handOver.order(undefined, "an operator asks for it (ydld)");
-    if (reason !== null) this.core.world.logger.warn("ydld begins no hand-over", { reason });
-    return reason;
+    const [effect] = this.#handle({ kind: "hand over", to: null, reason: "an operator asks for it (ydld)" });
+    return effect?.kind === "refuse hand-over" ? effect.reason : null;
   }
 
   askForLeadership(): string | null {
-    const peer = this.participation?.peer;
-    if (!(peer instanceof FollowerPeer)) return null;
+    const { learner } = this;
+    if (learner === null) return null;
     const { status } = this.core.sickness;
     if (status?.cause === "disk") return `this server is sick: ${status.reason}`;
     if (this.isObserving || !this.members.mayLead(this.parts.self)) return "this server may not lead";
-    return peer.askForLeadership() ? null : "the leader does not run Zoon 0.2 or later";
+    return learner.askForLeadership() ? null : "the leader does not run Zoon 0.2 or later";
   }
 
   onLeadershipAsked(follower: ServerId): void {
-    const reason = this.#handOver.order(follower, "it asks for it (rqld)");
-    if (reason === null) return;
-    this.core.world.logger.warn("A follower asks for the leadership in vain", {
-      server: follower,
-      reason,
-    });
+    this.#handle({ kind: "hand over", to: follower, reason: "it asks for it (rqld)" });
+  }
+
+  async #probePort(server: ServerId): Promise<void> {
+    const member = this.members.find(server);
+    const open = await firstOpen(this.network.withLogins, quorumAddresses(member), timeouts.handOver.probeMs);
+    const problem = open === null ? `its quorum port ${quorumAddressText(member)} cannot be reached` : null;
+    this.#handle({ kind: "port probed", server, problem });
   }
 
   onHandedOver(leader: ServerId): void {
-    this.designated = { leader, zxid: this.core.tree.lastProcessedZxid, runsZoon: true };
+    this.scheduleEnd(`the leadership is handed over to server ${leader}`, { leader, runsZoon: true });
   }
 
-  /** The next role is under the same leader, without an election. */
-  #keepLeader(): void {
-    this.designated ??= { leader: this.leaderId, zxid: this.core.tree.lastProcessedZxid };
-  }
-
-  // The end, and the way back to an election.
+  // Leaving.
 
   onLeadershipEnded(reason: string): void {
-    // At the end of a hand-over the followers leave, which is no loss of the quorum.
-    const successor = this.designated?.leader ?? this.parts.self;
-    this.scheduleEnd(
-      successor === this.parts.self ? reason : `the leadership is handed over to server ${successor}`,
-    );
+    this.scheduleEnd(reason);
   }
 
-  protected leave(participation: Participation<LeaderPeer | FollowerPeer>, reason: string): void {
+  protected onEnd(end: ScheduledEnd): void {
+    this.#handle({ kind: "end", ...end });
+  }
+
+  #leave(reason: string): void {
+    const { participation } = this;
+    if (participation === null) return this.#election.leave();
+    participation.isEnding = true;
     const { peer, role, hasLostTxns } = participation;
     const { hub, database, world: { logger, clock } } = this.core;
     const state = this.#election.state.toLowerCase();
@@ -406,56 +488,14 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.#lastFailure = failure;
     logger[isRepeated ? "debug" : "warn"](`No longer ${state}`, { phase: peer.phaseName, reason });
     this.#availability.onRoleEnded(clock.monotonicMs());
-    const addresses = this.members.own?.addresses.map(({ host, quorumPort }) =>
-      hostAndPort(host, quorumPort)
-    );
-    this.#sick.onEnded(participation, clock.monotonicMs(), addresses?.join(", ") ?? "");
     database.endServing();
-    if (role !== undefined) database.expectEpoch(database.acceptedEpoch + 1);
-    const isDiskLost = hasLostTxns || this.#sick.isOverBound;
+    if (role !== undefined) database.prepareEpoch();
+    const isDiskLost = hasLostTxns || this.isDiskQueueFull;
     hub.becomeIdle(isDiskLost ? { reason: "the disk does not take writes" } : peer.hold);
     this.#waiting.onLooking();
     peer.close(reason);
     this.#election.leave();
-  }
-
-  protected get goesOnWithoutDisk(): boolean {
-    return this.#sick.goesOnWithoutDisk && this.designated?.leader !== this.parts.self;
-  }
-
-  override onLogProgress(): void {
-    super.onLogProgress();
-    if (this.participation === null) this.core.world.clock.endOfTurn(() => this.#onSicknessChecked());
-  }
-
-  #onSicknessChecked(): void {
-    if (this.isStopped) return;
-    const { participation, core: { hub, sickness } } = this;
-    if (participation === null) return this.#election.setIneligible(this.#sick.ineligibleReason);
-    if (participation.isEnding) return this.onLogProgress();
-    hub.turn.readClock();
-    const { peer } = participation;
-    if (peer instanceof FollowerPeer) peer.tellSickness(sickness.status !== undefined);
-    else this.#handOver.check(hub.turn.nowMs, this.#sick.reasonToHandOver);
-    this.#followerPorts.check(hub.turn.nowMs);
-    const verdict = this.#sick.judge(participation, hub.turn.nowMs);
-    if (verdict?.keepsLeader) this.#keepLeader();
-    if (verdict !== null) this.scheduleEnd(verdict.reason);
-  }
-
-  protected onEnded(): void {
-    const { designated, core: { world: { clock } } } = this;
-    this.designated = undefined;
-    if (designated !== undefined) return this.#followDesignated(designated);
-    const waitMs = this.#backoff.onRoleEnded(clock.monotonicMs(), this.#isObserver);
-    if (waitMs <= 0) return this.look();
-    clock.setTimer(waitMs, () => {
-      if (this.#isLooking) this.look();
-    });
-  }
-
-  get #isLooking(): boolean {
-    return this.participation === null && !this.isStopped;
+    database.log.flush();
   }
 
   /** A server that cannot join repeats these steps every second, perhaps for days. */
@@ -471,31 +511,20 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     return this.members.own?.observer === true;
   }
 
-  /** The leader is known without an election (QuorumPeer.updateVote). */
-  #followDesignated({ leader, zxid, runsZoon }: DesignatedLeader): void {
-    const state = leader === this.parts.self ? "LEADING" : this.#isObserver ? "OBSERVING" : "FOLLOWING";
-    const vote: Vote = { leader, zxid, electionEpoch: -1, peerEpoch: -1 };
-    this.#election.settle(state, vote);
-    this.onElected(vote, state, runsZoon);
-  }
-
-  // The timer of the election, the peer and the heartbeat.
+  // One timer for the state machine, the election, the peer and the heartbeat.
 
   get heartbeatTimeoutMs(): number {
-    return this.#heartbeat.heartbeatTimeoutMs;
+    return this.#heartbeat.timeoutMs;
   }
 
   announceWork(ms: number): void {
     if (this.#heartbeat.announce(ms)) this.participation?.peer.sendHeartbeat();
   }
 
-  get #cpuMs(): number {
-    return this.core.world.process.cpuSeconds() * 1000;
-  }
-
   #setTimer(): void {
     const { clock } = this.core.world;
     const dueMs = Math.min(
+      this.#lifecycle.deadlineMs,
       this.#election.deadlineMs,
       this.participation?.peer.deadlineMs ?? Infinity,
       this.#heartbeat.dueMs,
@@ -505,7 +534,7 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     this.timer?.cancel();
     const nowMs = clock.monotonicMs();
     this.#timerMs = Math.max(nowMs, dueMs);
-    this.timer = clock.setTimer(this.#timerMs - nowMs, () => this.#onTimer());
+    this.timer = this.core.pauses.setTimer(this.#timerMs - nowMs, () => this.#onTimer());
   }
 
   #onTimer(): void {
@@ -513,12 +542,12 @@ export class MemberPhases extends Phases implements MemberElectionHost, LeaderPe
     if (this.isStopped) return;
     const { hub, world: { clock } } = this.core;
     const nowMs = clock.monotonicMs();
-    if (nowMs > this.#timerMs) this.participation?.peer.onPause(nowMs - this.#timerMs);
+    if (this.#lifecycle.deadlineMs <= nowMs) this.#checkSoon();
     if (this.#election.deadlineMs <= nowMs) this.#election.onTimer();
     const peer = this.participation?.isEnding ? undefined : this.participation?.peer;
     hub.turn.readClock();
     if (this.#heartbeat.dueMs <= nowMs) {
-      this.#heartbeat.beat(nowMs, this.#cpuMs, hub.role !== null);
+      this.#heartbeat.onDue(nowMs, hub.role !== null);
       peer?.sendHeartbeat();
       this.leader?.checkQuorum(nowMs);
     }

@@ -26,7 +26,7 @@ export interface MemberElectionHost {
   /** This server cannot go on with its tree, and asks its next leader for a snapshot. */
   readonly wantsSnapshot: boolean;
   /** A leader was elected, which may be this server. */
-  onElected(vote: Vote, state: PeerState): void;
+  onElected(leader: ServerId): void;
   /** {@link MemberElection.deadlineMs} may have changed. */
   onElectionStep(): void;
   /** While this server leads, another one looks for a leader and proposes `vote`. */
@@ -56,8 +56,7 @@ export class MemberElection {
   #missingLeader: ServerId | undefined;
   readonly #database: Data;
   #ineligibleReason: IneligibleReason | null = null;
-  #askAtMs = Infinity;
-  #isLooking = false;
+  #announceAtMs = Infinity;
   #isClosed = false;
 
   constructor(
@@ -97,19 +96,19 @@ export class MemberElection {
     return this.#voter.election.state;
   }
 
-  /** True from {@link look} until there is a leader. Only then can this server be elected. */
-  get isLooking(): boolean {
-    return this.#isLooking;
+  /** The last result. */
+  get vote(): Vote | undefined {
+    return this.#voter.election.currentVote;
   }
 
   /** Id of the last leader, elected or designated; -1 before the first. */
   get leader(): ServerId {
-    return this.#voter.election.currentVote?.leader ?? -1;
+    return this.vote?.leader ?? -1;
   }
 
   /** When {@link onTimer} is due; Infinity for never. */
   get deadlineMs(): number {
-    return Math.min(this.#voter.deadlineMs, this.#askAtMs);
+    return Math.min(this.#voter.deadlineMs, this.#announceAtMs);
   }
 
   get advice(): Advice {
@@ -140,21 +139,23 @@ export class MemberElection {
     return this.#voter.runsZoon(server);
   }
 
+  /** See {@link Voter.isEstablished}. */
+  isEstablished(epoch: number): boolean {
+    return this.#voter.isEstablished(this.leader, epoch);
+  }
+
   /** Begins an election. This server proposes itself, with the newest txn and the epoch on its disk. */
-  look(ineligibleReason = this.#ineligibleReason): void {
+  look(ineligibleReason: IneligibleReason | null = null): void {
     this.#ineligibleReason = ineligibleReason;
     this.#missingLeader = undefined;
-    this.#isLooking = true;
     this.#step((nowMs) => this.#voter.look(nowMs));
   }
 
-  /**
-   * Says why this server cannot lead now; null if it can again. It acts on elections, and ends no leadership.
-   */
+  /** While it looks: why this server should not lead; null if it may. */
   setIneligible(ineligibleReason: IneligibleReason | null): void {
     if (ineligibleReason === this.#ineligibleReason) return;
     this.#ineligibleReason = ineligibleReason;
-    if (this.#isLooking) this.#step((nowMs) => this.#voter.review(nowMs));
+    this.#step((nowMs) => this.#voter.review(nowMs));
   }
 
   /** A client was refused. If it has seen data, empty servers are no new ensemble. */
@@ -166,20 +167,20 @@ export class MemberElection {
   /** Takes the leader that a reconfiguration designated, without an election. */
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
     this.port.rest();
-    this.#isLooking = false;
     this.#voter.settle(state, vote);
   }
 
   /** The leader's epoch is established. */
   setPeerEpoch(epoch: number): void {
     this.#voter.setPeerEpoch(epoch);
-    if (this.state === "LEADING") this.#askAtMs = this.#clock.monotonicMs() + timeouts.election.announceMs;
+    // The first one is for voters that still wait for their disks.
+    if (this.state === "LEADING") this.#announceAtMs = this.#clock.monotonicMs() + timeouts.join.ownDiskMs;
   }
 
   /** This server neither leads nor follows any more. */
   leave(): void {
     this.#voter.leave(this.#clock.monotonicMs());
-    this.#askAtMs = Infinity;
+    this.#announceAtMs = Infinity;
   }
 
   onLeaderSilent(leader: ServerId): void {
@@ -192,7 +193,7 @@ export class MemberElection {
 
   onTimer(): void {
     this.#step((nowMs) => {
-      if (nowMs >= this.#askAtMs) this.#askAbsent(nowMs);
+      if (nowMs >= this.#announceAtMs) this.#announce(nowMs);
       this.#voter.onTimer(nowMs);
     });
   }
@@ -202,8 +203,8 @@ export class MemberElection {
     this.#isClosed = true;
   }
 
-  #askAbsent(nowMs: number): void {
-    this.#askAtMs = nowMs + timeouts.election.announceMs;
+  #announce(nowMs: number): void {
+    this.#announceAtMs = nowMs + timeouts.election.announceMs;
     const { self, quorums } = this.#members.forElection();
     for (const voter of quorums[0].voters) {
       if (voter !== self && !this.#host.isFollowing(voter)) this.#voter.election.announce(voter);
@@ -216,9 +217,7 @@ export class MemberElection {
       data: data.state === "empty" ? { ...data, hadAtLeast: heardOf } : data,
       zxid: tree.lastProcessedZxid,
       acknowledgedMax: damage?.isExact ? damage.had : null,
-      ineligibleReason: this.#ineligibleReason === "log behind" || !this.#host.wantsSnapshot
-        ? this.#ineligibleReason
-        : "wrong tree",
+      ineligibleReason: this.#ineligibleReason,
     };
   }
 
@@ -257,8 +256,8 @@ export class MemberElection {
       if (this.#mayHaveForgottenEpoch(result)) {
         this.#database.recallAcceptedEpoch(this.#voter.newestAcceptedEpoch);
       }
-      this.#host.onElected(result, this.state);
-      // A voter that stood back may have committed txns that this server lacks.
+      this.#host.onElected(result.leader);
+      // A voter that was ineligible may have committed txns that this server lacks.
       if (this.state === "LEADING") this.#voter.review(this.#clock.monotonicMs());
     }
     this.#host.onElectionStep();
@@ -291,7 +290,6 @@ export class MemberElection {
         // the result.
         this.port.rest();
         this.#result = vote;
-        this.#isLooking = false;
       },
       configSeen: (from, text) => {
         const isNewer = this.#host.takeMembership(from, text);

@@ -8,7 +8,7 @@ import type { ServerId } from "../../quorum/quorum.ts";
 import { FollowerPeer } from "../../replication/learner/follower_peer.ts";
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MirrorRole } from "../../replication/learner/mirror_role.ts";
-import { type Participation, Phases } from "./replica.ts";
+import { Replica, type ScheduledEnd } from "./replica.ts";
 
 /** Ticks for reaching a voter, and for its answer that it leads. */
 const connectLimitTicks = 1;
@@ -24,10 +24,15 @@ const answerLimitTicks = 2;
  * It counts in no quorum. It has no election port and connects to none, so it never votes. No member has a
  * negative id as it has, so no leader counts its acks.
  */
-export class MirrorPhases extends Phases<FollowerPeer> {
+export class Mirror extends Replica<FollowerPeer> {
   readonly isObserving = true;
   readonly leader = null;
   readonly ports = null;
+  readonly periodicTasks = [];
+  /** True from the end of a connection until the log has finished its work. */
+  #isLeaving = false;
+  /** The voter to ask first, if the last leader has named one. */
+  #nextLeader: ServerId | undefined;
   /** The voter that was asked last. */
   #voter: EnsembleMember | undefined;
   /** Voters in a row that did not lead. */
@@ -70,7 +75,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
 
   // Phase: looking.
 
-  look(): void {
+  start(): void {
     this.#onLeaderless();
     this.#askNext();
   }
@@ -87,8 +92,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     const { core, members } = this;
     const voters = votersOf(members.committed);
     const at = voters.findIndex(({ id }) => id === this.#voter?.id);
-    const voter = voters.find(({ id }) => id === this.designated?.leader) ?? voters[(at + 1) % voters.length];
-    this.designated = undefined;
+    const voter = voters.find(({ id }) => id === this.#nextLeader) ?? voters[(at + 1) % voters.length];
     this.#voter = voter;
     // The time for reaching the voter counts from the time of this turn.
     core.hub.turn.begin();
@@ -160,13 +164,15 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     super.onFollowingEnded(reason, cause);
   }
 
-  protected readonly goesOnWithoutDisk = false;
-
   onDiskFailed(): void {
     this.#followingSinceMs = Infinity;
   }
 
-  protected leave({ peer, role }: Participation<FollowerPeer>, reason: string): void {
+  protected onEnd({ reason, next }: ScheduledEnd): void {
+    if (this.participation === null) return;
+    const { peer, role } = this.participation;
+    this.participation.isEnding = this.#isLeaving = true;
+    this.#nextLeader = next?.leader;
     const { hub, database, world: { logger, clock } } = this.core;
     const voter = nameOf(this.#voter!);
     peer.close(reason);
@@ -178,9 +184,20 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     }
     // What a leader says is more than that others do not lead.
     if (this.#isLed || this.#failures === 0) this.#problem = `${voter}: ${reason}`;
+    database.log.flush();
+    this.#finishLeaving();
   }
 
-  protected onEnded(): void {
+  onLogProgress(): void {
+    if (this.#isLeaving) this.core.world.clock.endOfTurn(() => this.#finishLeaving());
+  }
+
+  #finishLeaving(): void {
+    if (!this.#isLeaving || this.isStopped || this.disk !== "idle") return;
+    this.applyLog();
+    // A tree that was loaded again waits for its fsyncs.
+    if (this.isStopped || this.disk !== "idle") return;
+    this.#isLeaving = false;
     if (this.#isLed) this.#onLeaderless();
     this.#setTimer(this.#isLed ? this.#waitAfterLeader() : this.#waitAfterRefusal(), () => this.#askNext());
     this.#isLed = false;
@@ -205,7 +222,6 @@ export class MirrorPhases extends Phases<FollowerPeer> {
     if (dueMs === Infinity) return;
     this.#setTimer(Math.max(0, dueMs - clock.monotonicMs()), () => {
       const nowMs = clock.monotonicMs();
-      peer.onPause(nowMs - dueMs);
       hub.turn.begin();
       peer.onTimer(nowMs);
       this.#watch(peer);
@@ -214,7 +230,7 @@ export class MirrorPhases extends Phases<FollowerPeer> {
 
   #setTimer(delayMs: number, fire: () => void): void {
     this.timer?.cancel();
-    this.timer = this.core.world.clock.setTimer(delayMs, fire);
+    this.timer = this.core.pauses.setTimer(delayMs, fire);
   }
 }
 

@@ -17,50 +17,50 @@ export interface PortProbesParts {
   find(server: ServerId): EnsembleMember | undefined;
   /** This server's. A member whose line names no client port probably has the same. */
   readonly clientPort: number | undefined;
-  /** A trial has ended. */
-  onTried(): void;
+  /** A probe has ended. */
+  onProbed(): void;
 }
 
-interface Trial {
+interface Probe {
   beganMs: number;
-  /** An address that has taken a connection; null for none; undefined before the first trial ends. */
+  /** An address that has taken a connection; null for none; undefined before the first probe ends. */
   address?: string | null;
 }
 
 export class PortProbes {
   readonly #parts: PortProbesParts;
   /** Bound: the members. */
-  readonly #trials = new Map<ServerId, Trial>();
+  readonly #probes = new Map<ServerId, Probe>();
 
   constructor(parts: PortProbesParts) {
     this.#parts = parts;
   }
 
-  /** Begins a trial if one is due. @returns What the last one found: see {@link Trial.address}. */
+  /** Begins a probe if one is due. @returns What the last one found: see {@link Probe.address}. */
   of(server: ServerId): string | null | undefined {
     const nowMs = this.#parts.clock.monotonicMs();
-    const trial = this.#trials.get(server) ?? { beganMs: -Infinity };
-    this.#trials.set(server, trial);
-    if (nowMs - trial.beganMs >= timeouts.report.silentVoterMs) {
-      trial.beganMs = nowMs;
-      void this.#try(server).then((address) => {
-        trial.address = address;
-        this.#parts.onTried();
+    const probe = this.#probes.get(server) ?? { beganMs: -Infinity };
+    this.#probes.set(server, probe);
+    if (nowMs - probe.beganMs >= timeouts.report.silentVoterMs) {
+      probe.beganMs = nowMs;
+      void this.#probe(server).then((address) => {
+        probe.address = address;
+        this.#parts.onProbed();
       });
     }
-    return trial.address;
+    return probe.address;
   }
 
   /** True while nothing is known of a server that was asked for. */
-  get isFirstTrialRunning(): boolean {
-    return [...this.#trials.values()].some(({ address }) => address === undefined);
+  get isFirstProbeRunning(): boolean {
+    return [...this.#probes.values()].some(({ address }) => address === undefined);
   }
 
   forget(): void {
-    this.#trials.clear();
+    this.#probes.clear();
   }
 
-  #try(server: ServerId): Promise<string | null> {
+  #probe(server: ServerId): Promise<string | null> {
     const { network, self, find, clientPort } = this.#parts;
     const { addresses = [], client, secureClient } = find(server) ?? {};
     const ports = addresses.filter(({ host }) => !isWildcard(host)).flatMap(({ host, quorumPort }) => {
@@ -71,6 +71,14 @@ export class PortProbes {
     });
     return firstOpen(network, ports, timeouts.report.voterDialMs);
   }
+}
+
+export function quorumAddresses(member: EnsembleMember | undefined): { host: string; port: number }[] {
+  return (member?.addresses ?? []).map(({ host, quorumPort }) => ({ host, port: quorumPort }));
+}
+
+export function quorumAddressText(member: EnsembleMember | undefined): string {
+  return quorumAddresses(member).map(({ host, port }) => hostAndPort(host, port)).join(" or ");
 }
 
 /**

@@ -18,6 +18,7 @@ export class ReadOnlyFallback {
   /** An election begins. */
   onLooking(): void {
     const { config: { readOnlyMode, tickMs }, world: { clock } } = this.#core;
+    this.cancel();
     if (readOnlyMode) {
       this.#timer = clock.setTimer(Math.max(timeouts.readOnlyAfterMs, tickMs), () => this.#serve());
     }

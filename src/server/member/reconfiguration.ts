@@ -19,14 +19,8 @@ import type { LeaderMembership } from "../../replication/leader/leader_peer_part
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Proposal } from "../../replication/proposal.ts";
 import type { ServerCore } from "../server_core.ts";
-
-/** The leader that a reconfiguration or a hand-over names. The members follow it without an election. */
-export interface DesignatedLeader {
-  readonly leader: ServerId;
-  readonly zxid: Zxid;
-  /** Set if that is known without a vote of the leader: only Zoon's servers take a hand-over. */
-  readonly runsZoon?: true;
-}
+import type { DesignatedLeader } from "./lifecycle_events.ts";
+import { bestSuccessor } from "./successors.ts";
 
 /** What {@link Reconfiguration} needs of its server. */
 export interface ReconfigurationHost {
@@ -38,11 +32,10 @@ export interface ReconfigurationHost {
   readonly isObserving: boolean;
   /** True in the broadcast phase. */
   readonly isServing: boolean;
-  /** Who leads after the end of the present role; undefined if an election decides. */
-  designated: DesignatedLeader | undefined;
   /** Tells the tree, and a member's election, leader and ports. */
   onMembershipChanged(): void;
-  scheduleEnd(reason: string): void;
+  /** @param next Who leads after the present role. Default: an election decides. */
+  scheduleEnd(reason: string, next?: DesignatedLeader): void;
   onDiskFailed(): void;
 }
 
@@ -167,9 +160,9 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     if (this.#members.isChanging) this.#commit(this.#members.lastSeen);
   }
 
-  /** Gives up the leadership if this server has no vote any more. @param zxid Txn that removed the vote. */
-  handOverWithoutVote(zxid: Zxid): void {
-    if (!votersOf(this.#members.committed).some(({ id }) => id === this.#parts.self)) this.#handOver(zxid);
+  /** Gives up the leadership if this server has no vote any more. */
+  handOverWithoutVote(): void {
+    if (!votersOf(this.#members.committed).some(({ id }) => id === this.#parts.self)) this.#handOver();
   }
 
   onReconfigProposed({ membership }: Proposal): void {
@@ -177,13 +170,13 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#host.onMembershipChanged();
   }
 
-  onReconfigCommitted({ zxid }: Proposal): ServerId {
+  onReconfigCommitted(): ServerId {
     const before = this.#members.own;
     this.#commit(this.#members.lastSeen);
     const own = this.#members.own;
-    if (own === undefined || own.observer || before === undefined) return this.#handOver(zxid);
+    if (own === undefined || own.observer || before === undefined) return this.#handOver();
     if (sameQuorumAddresses(before, own)) return this.#parts.self;
-    if (!mayBeSameQuorumAddresses(before, own)) return this.#handOver(zxid);
+    if (!mayBeSameQuorumAddresses(before, own)) return this.#handOver();
     void this.#stepDownIfMoved(before, own);
     return this.#parts.self;
   }
@@ -202,23 +195,18 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
   }
 
   /**
-   * Designates the voter with the newest acknowledged txn as the next leader.
+   * Designates a voter with the newest acknowledged txn as the next leader.
    *
    * @returns Its id; this server's own if there is none.
    */
-  #handOver(zxid: Zxid): ServerId {
+  #handOver(): ServerId {
     const { self } = this.#parts;
-    const peer = this.#host.leader;
-    // A server that is stopping still commits what becomes durable.
-    if (peer === null) return self;
-    let designated = self;
-    for (const { id } of votersOf(this.#members.committed)) {
-      if (id === self || !peer.isSynced(id)) continue;
-      if (designated === self || peer.ackedBy(id) >= peer.ackedBy(designated)) designated = id;
-    }
-    this.#host.designated = designated === self ? undefined : { leader: designated, zxid };
-    this.#host.scheduleEnd(`the reconfiguration makes server ${designated} the leader`);
-    return designated;
+    const followers = this.#host.leader?.followers?.all ?? [];
+    const newest = Math.max(...followers.map(({ ackedZxid }) => ackedZxid));
+    const leader = bestSuccessor(followers.filter(({ ackedZxid }) => ackedZxid === newest));
+    if (leader === undefined) this.#host.scheduleEnd("after the reconfiguration this server cannot lead");
+    else this.#host.scheduleEnd(`the reconfiguration makes server ${leader} the leader`, { leader });
+    return leader ?? self;
   }
 
   // As follower or observer.
@@ -249,7 +237,7 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#host.onMembershipChanged();
   }
 
-  onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void {
+  onActivate(_zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void {
     if (entry !== null) this.onProposal(entry);
     // A non-member goes on in the role with which it began (QuorumPeer.updateLearnerType).
     const before = this.#members.own;
@@ -257,8 +245,8 @@ export class Reconfiguration implements LeaderMembership, FollowerMembership {
     this.#commit(this.#members.lastSeen);
     const isObserver = this.#members.own?.observer ?? (before === undefined && wasObserver);
     if (designatedLeader === this.#host.leaderId && isObserver === wasObserver) return;
-    if (designatedLeader >= 0) this.#host.designated = { leader: designatedLeader, zxid };
-    this.#host.scheduleEnd("a reconfiguration changed the leader, or whether this server votes");
+    const next = designatedLeader >= 0 ? { leader: designatedLeader } : undefined;
+    this.#host.scheduleEnd("a reconfiguration changed the leader, or whether this server votes", next);
   }
 
   #commit(membership: Membership | null): void {

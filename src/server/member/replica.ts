@@ -13,13 +13,15 @@ import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Recovered } from "../../storage/database.ts";
 import { DataReplacement } from "../data_replacement.ts";
+import type { PeriodicTask } from "../periodic/periodic_tasks.ts";
+import type { DesignatedLeader, Facts } from "./lifecycle_events.ts";
 import { MemberNetwork } from "./member_network.ts";
 import type { MemberPorts } from "./member_ports.ts";
 import { ReadOnlyFallback } from "./read_only_fallback.ts";
-import { type DesignatedLeader, Reconfiguration, type ReconfigurationHost } from "./reconfiguration.ts";
+import { Reconfiguration, type ReconfigurationHost } from "./reconfiguration.ts";
 import type { ServerCore } from "../server_core.ts";
 
-export interface PhasesParts {
+export interface ReplicaParts {
   readonly self: ServerId;
   readonly core: ServerCore;
   readonly ensemble: EnsembleConfig;
@@ -35,10 +37,8 @@ export interface Participation<Peer> {
   readonly peer: Peer;
   /** Absent before broadcast. */
   role?: LeaderRole | LearnerRole;
-  /** True from its end until the log has written everything and all of it is applied. */
+  /** True from its end until the tree has all txns of the log. */
   isEnding?: boolean;
-  /** `peer.finish` was called. */
-  isFinished?: boolean;
   /**
    * The disk has refused txns that other servers may have. Their fate is unknown here, so no client can be
    * held.
@@ -46,21 +46,13 @@ export interface Participation<Peer> {
   hasLostTxns?: boolean;
 }
 
-/**
- * The cycle that members and mirrors have in common:
- *
- *     looking for a leader → participation: discovery, synchronization, broadcast → its end → looking
- *
- * They find a leader in different ways, but a participation always ends in these steps:
- *
- * 1. {@link scheduleEnd} waits for the end of the event-loop turn.
- * 2. {@link leave} closes the connections.
- * 3. The log writes everything, and all of it is applied. So the tree has exactly the txns on the disk
- *    (ZOOKEEPER-2845, -4712). A member whose disk is sick does not wait, and has no vote until the log has
- *    caught up.
- * 4. {@link onEnded} goes on to the next leader.
- */
-export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer | FollowerPeer>
+export interface ScheduledEnd {
+  readonly reason: string;
+  next: DesignatedLeader | null;
+}
+
+/** What a member and a mirror have in common: a copy of the data that follows a leader. */
+export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPeer | FollowerPeer>
   implements FollowerPeerHost, ReconfigurationHost {
   abstract readonly status: EnsembleStatus;
   abstract readonly leaderId: ServerId;
@@ -68,23 +60,24 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   abstract readonly isObserving: boolean;
   /** The ports for other servers. A mirror has none. */
   abstract readonly ports: MemberPorts | null;
-  designated: DesignatedLeader | undefined;
-  protected readonly parts: PhasesParts;
-  protected readonly core: ServerCore;
+  abstract readonly periodicTasks: readonly PeriodicTask[];
+  protected readonly parts: ReplicaParts;
+  readonly core: ServerCore;
   readonly members: MembershipKeeper;
   protected readonly network: MemberNetwork;
   protected readonly reconfiguration: Reconfiguration;
   protected readonly readOnly: ReadOnlyFallback;
-  protected participation: Participation<Peer> | null = null;
+  participation: Participation<Peer> | null = null;
   protected isStopped = false;
   /** Leaders are asked for a snapshot, until one has replaced the tree. */
   wantsSnapshot = false;
   protected timer: Timer | null = null;
   readonly #replacement = new DataReplacement();
-  #isEndScheduled = false;
+  /** Set from {@link scheduleEnd} until the end of the event-loop turn. */
+  protected scheduledEnd: ScheduledEnd | null = null;
 
   /** @param zooCfg Its absolute path, if changes of the membership are stored beside it. */
-  constructor(parts: PhasesParts, zooCfg?: string) {
+  constructor(parts: ReplicaParts, zooCfg?: string) {
     const { self, core, ensemble } = this.parts = parts;
     this.core = core;
     const members = this.members = new MembershipKeeper({
@@ -102,19 +95,30 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
       this,
     );
     this.readOnly = new ReadOnlyFallback(core);
+    core.pauses.onPause(({ ms }) => this.participation?.peer.onPause(ms));
   }
 
   /** Begins to look for a leader. */
-  abstract look(): void;
+  abstract start(): void;
   abstract onUpToDate(role: LearnerRole, epoch: number): void;
   abstract onDiskFailed(wasSnapshot?: boolean): void;
   abstract isLinked(server: ServerId): boolean;
-  /** Step 2 of the end. */
-  protected abstract leave(participation: Participation<Peer>, reason: string): void;
-  /** True if step 3 of the end does not wait for the log. */
-  protected abstract readonly goesOnWithoutDisk: boolean;
-  /** Step 4 of the end. */
-  protected abstract onEnded(): void;
+  /** The log has finished some work. It is in the middle of a call. */
+  abstract onLogProgress(): void;
+  /** See {@link scheduleEnd}. */
+  protected abstract onEnd(end: ScheduledEnd): void;
+
+  onTurnEnd(): void {}
+
+  /** This server as follower or observer; null if it is neither. */
+  get learner(): FollowerPeer | null {
+    const peer = this.participation?.peer;
+    return peer instanceof FollowerPeer ? peer : null;
+  }
+
+  get isDiskQueueFull(): boolean {
+    return this.core.database.log.waitingBytes > this.core.budget.logQueueBytesMax;
+  }
 
   get isServing(): boolean {
     return this.participation?.role !== undefined;
@@ -150,15 +154,6 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
     this.onLogProgress();
   }
 
-  /**
-   * A role that is ending may have waited for this. The log is in the middle of a call, so it goes on after
-   * it.
-   */
-  onLogProgress(): void {
-    const { participation, core: { database, world } } = this;
-    if (participation?.isEnding || database.hasLostTxns) world.clock.endOfTurn(() => this.#maybeFinish());
-  }
-
   /** The disk did not take `firstZxid` and what follows. */
   onRefused(firstZxid: Zxid, error: DiskError): void {
     const { participation, core: { hub } } = this;
@@ -167,7 +162,7 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
     hub.held.closeAll("the disk does not take writes");
     if (participation?.isEnding) participation.role?.onRefused(firstZxid, error);
     else hub.onRefused(firstZxid, error);
-    if (participation !== null) this.scheduleEnd(`the disk does not take writes (${error.code})`);
+    this.scheduleEnd(`the disk does not take writes (${error.code})`);
     this.onLogProgress();
   }
 
@@ -183,11 +178,12 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
    *   did not help, another one will not either.
    */
   replaceData(): boolean {
-    const peer = this.participation?.peer;
-    if (!(peer instanceof FollowerPeer) || !peer.isUpToDate) return false;
+    if (!this.learner?.isUpToDate) return false;
     if (!this.#replacement.begin(this.core.world, { leader: this.leaderId })) return false;
     this.wantsSnapshot = true;
-    this.scheduleEnd("the data here differs from the leader's, so the leader's replaces it");
+    this.scheduleEnd("the data here differs from the leader's, so the leader's replaces it", {
+      leader: this.leaderId,
+    });
     return true;
   }
 
@@ -197,42 +193,37 @@ export abstract class Phases<Peer extends LeaderPeer | FollowerPeer = LeaderPeer
   }
 
   /** Ends the participation when this event-loop turn ends: the caller is in the middle of something. */
-  scheduleEnd(reason: string): void {
-    if (this.#isEndScheduled || this.participation?.isEnding) return;
-    this.#isEndScheduled = true;
+  scheduleEnd(reason: string, next?: DesignatedLeader): void {
+    if (this.participation?.isEnding) return;
+    const end = this.scheduledEnd ??= { reason, next: null };
+    end.next = next ?? end.next;
     this.core.world.clock.endOfTurn(() => {
-      this.#isEndScheduled = false;
-      const { participation } = this;
-      if (participation === null || participation.isEnding) return;
-      participation.isEnding = true;
-      this.leave(participation, reason);
-      this.core.database.log.flush();
-      this.#maybeFinish();
+      if (this.scheduledEnd !== end || this.isStopped) return;
+      this.scheduledEnd = null;
+      this.onEnd(end);
     });
   }
 
-  #maybeFinish(): void {
+  /** See {@link Facts.disk}. */
+  get disk(): Facts["disk"] {
+    const { log, isChanging, hasLostTxns } = this.core.database;
+    if (log.hasFailed || isChanging || (log.isBusy && hasLostTxns)) return "replacing";
+    return log.isBusy ? "busy" : "idle";
+  }
+
+  /** Completes the end of a participation: the tree gets exactly the txns of the log. */
+  protected applyLog(): void {
     const { participation, core: { database } } = this;
-    const isDue = participation === null ? database.hasLostTxns : participation.isEnding;
-    if (!isDue || this.isStopped || database.log.hasFailed || database.isChanging) return;
-    if (database.log.isBusy && (database.hasLostTxns || !this.goesOnWithoutDisk)) return;
     try {
-      if (!participation?.isFinished) participation?.peer.finish();
-      if (database.hasLostTxns) {
-        this.readOnly.end();
-        database.reload();
-        this.reconfiguration.onTreeLoaded();
-      }
+      participation?.peer.finish();
+      this.participation = null;
+      if (!database.hasLostTxns) return;
+      this.readOnly.end();
+      database.reload();
+      this.reconfiguration.onTreeLoaded();
     } catch (error) {
-      return this.onFatal(error as Error);
+      this.onFatal(error as Error);
     }
-    if (participation !== null) {
-      participation.isFinished = true;
-      // A tree that was loaded again waits for its fsyncs.
-      if (database.log.isBusy && !this.goesOnWithoutDisk) return;
-    }
-    this.participation = null;
-    this.onEnded();
   }
 
   /** What leaders and learners need of their server. */

@@ -1,7 +1,6 @@
 import { sicknessRemedy } from "../../admin/sickness_text.ts";
 import type { HealedStatus, WaitingStatus } from "../../admin/status_view.ts";
 import { isDiskFull } from "../../base/disk.ts";
-import { hostAndPort } from "../../base/host.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import type { Advice, Step } from "../../consensus/advice.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
@@ -10,7 +9,7 @@ import type { EnsembleMember } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { parentOf, quoted } from "../../storage/file_names.ts";
 import { movedName } from "../../storage/recovery/moved_files.ts";
-import { PortProbes, type PortProbesParts } from "./port_probes.ts";
+import { PortProbes, type PortProbesParts, quorumAddressText } from "./port_probes.ts";
 import type { ServerCore } from "../server_core.ts";
 
 /** Bound of the lines about one wait. */
@@ -37,7 +36,7 @@ export class Waiting {
   readonly #reported = new Set<string>();
   /** For the name of a directory that does not exist yet, and is the same each time that advice is given. */
   readonly #startMs: number;
-  readonly #signs: PortProbes;
+  readonly #probes: PortProbes;
 
   constructor(
     core: ServerCore,
@@ -47,7 +46,7 @@ export class Waiting {
   ) {
     const { clock, network } = core.world;
     const clientPort = (core.config.client ?? core.config.tls?.port)?.port;
-    this.#signs = new PortProbes({ ...members, clock, network, clientPort, onTried: () => this.onStep() });
+    this.#probes = new PortProbes({ ...members, clock, network, clientPort, onProbed: () => this.onStep() });
     this.#core = core;
     this.#advise = advise;
     this.#unreached = unreached;
@@ -89,11 +88,11 @@ export class Waiting {
     };
   }
 
-  /** Advice that gives up data is given only once none of the missing servers has shown a sign of life. */
+  /** Advice that gives up data is given only once none of the missing servers has taken a connection. */
   #missingText(missing: readonly ServerId[], ifLost: Step | undefined): string {
-    const signs = missing.map((id) => ({ id, address: this.#signs.of(id) }));
-    const running = signs.filter(({ address }) => address);
-    const silent = signs.filter(({ address }) => !address).map(({ id }) => id);
+    const probes = missing.map((id) => ({ id, address: this.#probes.of(id) }));
+    const running = probes.filter(({ address }) => address);
+    const silent = probes.filter(({ address }) => !address).map(({ id }) => id);
     const start = silent.length === 0 ? [] : [this.#stepText({ action: "start", servers: silent })];
     if (running.length > 0) {
       const found = running.map(({ id, address }) => `server ${id} takes connections at ${address}`);
@@ -102,7 +101,7 @@ export class Waiting {
         `process: ${found.join(", and ")}`;
       return [...start, check].join(". Also ");
     }
-    if (ifLost === undefined || signs.some(({ address }) => address === undefined)) return start[0];
+    if (ifLost === undefined || probes.some(({ address }) => address === undefined)) return start[0];
     const are = missing.length > 1 ? "they are" : "it is";
     return `${start[0]}. If ${are} lost for good, and not just cut off: ${this.#stepText(ifLost)}`;
   }
@@ -128,7 +127,7 @@ export class Waiting {
     const { status } = this;
     if (status === undefined || status.cause === "election") return;
     const { cause, reason, has, next } = status;
-    if (cause === "missing servers" && this.#signs.isFirstTrialRunning) return;
+    if (cause === "missing servers" && this.#probes.isFirstProbeRunning) return;
     if (this.#reported.has(reason + next) || this.#reported.size === reportedMax) return;
     this.#reported.add(reason + next);
     const isUsual = cause === "missing servers" || cause === "new ensemble" || cause === "not a member";
@@ -142,7 +141,7 @@ export class Waiting {
   onServing(leader: ServerId): void {
     const { clock, logger } = this.#core.world;
     this.#reported.clear();
-    this.#signs.forget();
+    this.#probes.forget();
     this.#sinceMs = Infinity;
     const reason = this.#damage;
     if (reason === null) return;
@@ -175,10 +174,8 @@ export class Waiting {
         if (
           leader === undefined || world.clock.monotonicMs() - this.#electedMs < timeouts.report.unreachedMs
         ) return "wait";
-        const ports = leader.addresses.map(({ host, quorumPort }) => hostAndPort(host, quorumPort));
-        return `check that the others reach ${
-          ports.join(" or ")
-        }, the quorum port of the elected server ${leader.id}`;
+        const ports = quorumAddressText(leader);
+        return `check that the others reach ${ports}, the quorum port of the elected server ${leader.id}`;
       }
       case "start":
         return `start ${where}`;

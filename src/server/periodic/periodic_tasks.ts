@@ -1,5 +1,6 @@
-import type { Clock, Timer } from "../../base/clock.ts";
+import type { Timer } from "../../base/clock.ts";
 import type { ServerMetrics } from "../../metrics/server_metrics.ts";
+import type { Timers } from "./pause_detector.ts";
 
 /** Longest time between two checks for due tasks, in ms. */
 const roundMsMax = 1000;
@@ -8,8 +9,7 @@ const roundMsMax = 1000;
 export interface PeriodicTask {
   /** Time between two calls, in ms. */
   readonly everyMs: number;
-  /** @param lateMs Delay in ms. It is long if the process or the machine was suspended. */
-  run(nowMs: number, lateMs: number): void;
+  run(nowMs: number): void;
 }
 
 /**
@@ -22,11 +22,11 @@ export function agingTask({ summaries, histograms }: ServerMetrics): PeriodicTas
 
 /** Runs all tasks of a server on one timer: expire sessions, delete containers, purge files. */
 export class PeriodicTasks {
-  readonly #clock: Clock;
+  readonly #clock: Timers;
   readonly #tasks: { readonly task: PeriodicTask; dueMs: number }[];
   #timer: Timer | null = null;
 
-  constructor(clock: Clock, tasks: readonly PeriodicTask[]) {
+  constructor(clock: Timers, tasks: readonly PeriodicTask[]) {
     this.#clock = clock;
     const nowMs = clock.monotonicMs();
     this.#tasks = tasks.map((task) => ({ task, dueMs: nowMs + task.everyMs }));
@@ -48,9 +48,8 @@ export class PeriodicTasks {
     const nowMs = this.#clock.monotonicMs();
     for (const entry of this.#tasks) {
       if (entry.dueMs > nowMs) continue;
-      const lateMs = nowMs - entry.dueMs;
       entry.dueMs = nowMs + entry.task.everyMs;
-      entry.task.run(nowMs, lateMs);
+      entry.task.run(nowMs);
     }
     // A task may have stopped the server.
     if (this.#timer !== null) this.#arm(nowMs);

@@ -34,7 +34,7 @@ export function serverTasks({ config, clock, hub, tree, database }: ServerParts)
   const { purge } = config.storage;
   const reaper = new Reaper(tree, config.tree.containers, hub, clock.monotonicMs());
   const tasks: PeriodicTask[] = [
-    { everyMs: Math.min(config.tickMs, sessionCheckMsMax), run: (_nowMs, lateMs) => hub.tick(lateMs) },
+    { everyMs: Math.min(config.tickMs, sessionCheckMsMax), run: () => hub.tick() },
     {
       everyMs: Math.min(checkMs, config.tree.containers.checkEveryMs),
       run: (now) => {
@@ -47,7 +47,7 @@ export function serverTasks({ config, clock, hub, tree, database }: ServerParts)
   database.survey.refresh(clock.monotonicMs());
   if (purge === undefined) return tasks;
   const { everyMs, run } = purgeTask(purge, { clock, hub, snapshots: database.snapshots });
-  return [...tasks, { everyMs, run: (nowMs, lateMs) => database.isChanging || run(nowMs, lateMs) }];
+  return [...tasks, { everyMs, run: (nowMs) => database.isChanging || run(nowMs) }];
 }
 
 export function purgeTask(

@@ -1,9 +1,6 @@
 /**
- * Finds out whether this server is sick: its disk is slow, its process has stood still, or it was elected and
- * could not be reached.
- *
- * A sick server says so in its log and in `mntr`. As a member it is no candidate while the others can do
- * without it (consensus/eligibility.ts), and it hands its leadership over (hand_over.ts).
+ * Reports in the log and in `mntr` that this server is sick: its disk is slow, its process was paused, or it
+ * was elected and could not be reached. `member/lifecycle.ts` decides what a member does about it.
  */
 import { sicknessRemedy } from "../../admin/sickness_text.ts";
 import type { SicknessStatus } from "../../admin/status_view.ts";
@@ -12,24 +9,22 @@ import type { Database } from "../../storage/database.ts";
 import type { FsyncTimer } from "../../storage/fsync_timer.ts";
 import { CommitTimer } from "./commit_timer.ts";
 import type { ServerEnvironment } from "../environment.ts";
+import type { Pause } from "./pause_detector.ts";
 import type { PeriodicTask } from "./periodic_tasks.ts";
 
 type Cause = SicknessStatus["cause"];
 
 export interface SicknessParts {
-  readonly world: Pick<ServerEnvironment, "clock" | "logger" | "process" | "absolutePath">;
+  readonly world: Pick<ServerEnvironment, "clock" | "logger" | "absolutePath">;
   readonly fsyncs: FsyncTimer;
   readonly database: Pick<Database, "isTreeAhead" | "log" | "tree">;
   readonly silentLeaderMs: number;
 }
 
 export class Sickness {
-  /** Called after each check. */
-  onChecked: () => void = () => {};
   readonly #parts: SicknessParts;
   readonly #past = new Map<Cause, { readonly reason: string; readonly atMs: number }>();
   readonly #commits = new CommitTimer();
-  #cpuMs = 0;
   #logged: Cause | undefined;
 
   constructor(parts: SicknessParts) {
@@ -49,16 +44,18 @@ export class Sickness {
     return cause && { cause, reason: this.#past.get(cause)!.reason, isBehind: false };
   }
 
-  /** When the process last stood still, monotonic ms; -Infinity if that no longer counts. */
-  get standstillMs(): number {
-    return this.#past.get("standstill")?.atMs ?? -Infinity;
+  onPause({ ms, idleMs }: Pause): void {
+    const { silentLeaderMs, world: { clock } } = this.#parts;
+    // Long work is no sickness: any other server would need as long for it.
+    if (idleMs < Math.max(timeouts.silentLeaderMs, silentLeaderMs)) return;
+    const reason = `the process stood still for ${seconds(ms)}`;
+    this.#past.set("standstill", { reason, atMs: clock.monotonicMs() });
   }
 
-  /** @returns The tasks that time the disk and the process, from now on. */
+  /** @returns The tasks that time the disk. */
   tasks(): PeriodicTask[] {
-    this.#cpuMs = this.#parts.world.process.cpuSeconds() * 1000;
     return [
-      { everyMs: timeouts.health.checkMs, run: (nowMs, lateMs) => this.#check(nowMs, lateMs) },
+      { everyMs: timeouts.health.checkMs, run: (nowMs) => this.#check(nowMs) },
       { everyMs: 1000, run: () => this.#parts.fsyncs.probe() },
     ];
   }
@@ -70,26 +67,19 @@ export class Sickness {
     this.#logChange();
   }
 
-  /** A quorum follows this server. */
+  /** Its quorum port works again. */
   onReached(): void {
     this.#past.delete("port");
   }
 
-  #check(nowMs: number, lateMs: number): void {
-    const { fsyncs, database: { log, tree }, world, silentLeaderMs } = this.#parts;
+  #check(nowMs: number): void {
+    const { fsyncs, database: { log, tree } } = this.#parts;
     fsyncs.onTime(timeouts.health.checkMs);
     this.#commits.onTime(timeouts.health.checkMs, log.lastZxid, tree.lastProcessedZxid);
-    const cpuMs = world.process.cpuSeconds() * 1000;
-    // Long work is no sickness: any other server would need as long for it.
-    if (lateMs - (cpuMs - this.#cpuMs) >= Math.max(timeouts.silentLeaderMs, silentLeaderMs)) {
-      this.#past.set("standstill", { reason: `the process stood still for ${seconds(lateMs)}`, atMs: nowMs });
-    }
-    this.#cpuMs = cpuMs;
     for (const [cause, { atMs }] of this.#past) {
       if (nowMs - atMs > timeouts.health.reportedMs) this.#past.delete(cause);
     }
     this.#logChange();
-    this.onChecked();
   }
 
   #logChange(): void {

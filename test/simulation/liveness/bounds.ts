@@ -24,15 +24,14 @@ export interface Course {
   readonly lossesMs: readonly number[];
   /** The servers that were told to truncate their log, or to take a snapshot. That needs their disk. */
   readonly resynced: ReadonlySet<SimServer>;
-  /** The servers that have led. */
-  readonly leaders: ReadonlySet<SimServer | undefined>;
+  /** For a sick server: the servers that cannot follow it, although it may have a quorum without them. */
+  readonly keptOut: ReadonlyMap<SimServer, readonly SimServer[]>;
   /** Each time that a leader began to serve. */
   readonly changes: readonly { readonly leader: SimServer; readonly atMs: number }[];
 }
 
 /** @returns The first thing that this client should not have noticed, as property and message; or null. */
 export function complaintOf(probe: Probe, course: Course): [property: string, message: string] | null {
-  if (probe.servers.length === 1 && !mustServe(probe.servers[0], course)) return null;
   const long = probe.waits.find((wait) => wait.toMs > dueMs(wait, probe, course));
   if (long !== undefined) {
     const [ms, boundMs] = [long.toMs, dueMs(long, probe, course)].map((atMs) =>
@@ -45,9 +44,11 @@ export function complaintOf(probe: Probe, course: Course): [property: string, me
     ];
   }
   // A server that has lost the leader unawares replies as long as the session is safe.
-  const ageMsMax = (id: number) =>
-    usualMs + (mustServe(probe.servers.find((one) => one.id === id)!, course) ? 0 : 0.3 * probeSessionMs);
-  const old = probe.reads.find(({ ageMs, server }) => ageMs > ageMsMax(server));
+  const old = probe.reads.find(({ ageMs, atMs, server: id }) => {
+    const server = probe.servers.find((one) => one.id === id)!;
+    const isCutOff = !mustServe(server, course, { fromMs: atMs - ageMs, toMs: atMs });
+    return ageMs > usualMs + (isCutOff ? 0.3 * probeSessionMs : 0);
+  });
   if (old === undefined) return null;
   const [ageMs, atMs] = [old.ageMs, old.atMs].map(Math.round);
   return [
@@ -56,28 +57,26 @@ export function complaintOf(probe: Probe, course: Course): [property: string, me
   ];
 }
 
-/**
- * A healthy server serves its clients, and so does one with a sick disk, unless a sick leader keeps it out.
- */
-function mustServe(server: SimServer, { sick, leaders, resynced }: Course): boolean {
+/** A server that is healthy, or has only a sick disk, must serve while it can reach the leader. */
+function mustServe(server: SimServer, course: Course, { fromMs, toMs }: Pick<Wait, "fromMs" | "toMs">) {
+  const { sick, keptOut, resynced, changes } = course;
   const own = sick.get(server);
-  // Such a leader keeps its quorum. Of two servers, the one with the higher id dials the other's election
-  // port.
-  const mayStayOut = [...sick].some(([other, sickness]) =>
-    leaders.has(other) && (sickness === "oneWayLink" || (sickness === "electionPort" && other.id < server.id))
+  const isKeptOut = changes.some(({ leader, atMs }, at) =>
+    keptOut.get(leader)?.includes(server) && atMs <= toMs && fromMs <= (changes[at + 1]?.atMs ?? Infinity)
   );
-  return (own === undefined || (isOfDisk(own) && !resynced.has(server))) && !mayStayOut;
+  return (own === undefined || (isOfDisk(own) && !resynced.has(server))) && !isKeptOut;
 }
 
 /** @returns When a wait has to end. */
 function dueMs(wait: Wait, { servers }: Probe, course: Course): number {
   const { fromMs, toMs, hasReconnected } = wait;
+  if (servers.length === 1 && !mustServe(servers[0], course, wait)) return Infinity;
   const elections = course.lossesMs.filter((atMs) => atMs < toMs).map((atMs) =>
     atMs + electionMs * course.sick.size
   );
   // A client leaves a silent server after two thirds of its timeout. Each attempt has a share of the timeout.
   const silent = Math.min(
-    servers.filter((server) => !mustServe(server, course)).length,
+    servers.filter((server) => !mustServe(server, course, wait)).length,
     2 * course.sick.size,
   );
   const leavingMs = silent === 0 ? 0 : probeSessionMs * (2 / 3 + silent / servers.length);

@@ -16,7 +16,7 @@ import { Chance } from "../../kit/chance.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
 import { drawParameters, noFaults, type ParameterChanges, type Parameters } from "../parameters.ts";
 import { type Outcome, type Run, runEnsemble, type SimulationOptions } from "../simulation.ts";
-import { complaintOf, type Course } from "./bounds.ts";
+import { complaintOf } from "./bounds.ts";
 import { startProbes } from "./probe.ts";
 import { isOfDisk, type Sickness, sicknesses } from "./sickness.ts";
 
@@ -35,7 +35,7 @@ const weights: Record<Sickness, number> = {
   oneWayLink: 1,
   flappingLinks: 2,
   crashLoop: 2,
-  standstills: 3,
+  pauses: 3,
   frozen: 1,
   dead: 1,
 };
@@ -101,17 +101,15 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   ensemble.restartMs = null;
   const sick = new Map<SimServer, Sickness>();
   const lossesMs: number[] = [];
-  const changes: Course["changes"][number][] = [];
-  const leaders = new Set([ensemble.leader()]);
+  const changes = [{ leader: ensemble.leader()!, atMs: -Infinity }];
+  const keptOut = new Map<SimServer, readonly SimServer[]>();
   const resynced = new Set<SimServer>();
   ensemble.listeners.push({
     onTrace(server, event) {
       if (event.kind === "receive" && (event.packet === "TRUNC" || event.packet === "SNAP")) {
         resynced.add(server);
       }
-      if (event.kind !== "established") return;
-      leaders.add(server);
-      changes.push({ leader: server, atMs: ensemble.nowMs });
+      if (event.kind === "established") changes.push({ leader: server, atMs: ensemble.nowMs });
     },
   });
 
@@ -127,7 +125,8 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
     const onRelapse = () => {
       if ((ensemble.leader() ?? server) === server) lossesMs.push(ensemble.nowMs);
     };
-    const details = sicknesses[sickness]({ ensemble, server, chance, untilMs, onRelapse });
+    const keepsOut = (others: readonly SimServer[]) => keptOut.set(server, others);
+    const details = sicknesses[sickness]({ ensemble, server, chance, untilMs, onRelapse, keepsOut });
     tell(`server ${server.id} (${role}) has ${sickness}${details ? ` (${details})` : ""}`);
   }
   if (![...sick.values()].every(isOfDisk)) lossesMs.push(ensemble.nowMs);
@@ -157,7 +156,7 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   ensemble.run(sickMs);
   for (const probe of probes) probe.end();
   ensemble.restartMs = restartMs;
-  const course = { sick, lossesMs, leaders, resynced, changes };
+  const course = { sick, lossesMs, keptOut, resynced, changes };
   for (const complaint of probes.map((probe) => complaintOf(probe, course))) {
     if (complaint !== null) ensemble.report(complaint[0], [complaint[1], ...story].join("\n  "));
   }

@@ -37,6 +37,7 @@ export class Probe {
   readonly reads: Read[] = [];
   disconnects = 0;
   readonly #ensemble: SimEnsemble;
+  readonly #sessionMs: number;
   readonly #chance: Chance;
   readonly #waits: Wait[] = [];
   /** Txns that no reply has shown yet. */
@@ -47,7 +48,8 @@ export class Probe {
   #isOver = false;
 
   /** Connects, and sends no request before {@link begin}. */
-  constructor(ensemble: SimEnsemble, does: Probe["does"], servers: readonly SimServer[]) {
+  constructor(ensemble: SimEnsemble, does: Probe["does"], servers: readonly SimServer[], sessionMs: number) {
+ this.#sessionMs = sessionMs;
     this.does = does;
     this.servers = servers;
     this.#ensemble = ensemble;
@@ -92,7 +94,7 @@ export class Probe {
       host: host.name,
       port: ports.client,
     }));
-    return this.#ensemble.openSession({ servers, timeoutMs: probeSessionMs });
+    return this.#ensemble.openSession({ servers, timeoutMs: this.#sessionMs });
   }
 
   #send(): void {
@@ -137,10 +139,10 @@ const probedPath = "/probed";
  *
  * @returns Null if they are not served.
  */
-export function startProbes(ensemble: SimEnsemble, lists: readonly (readonly SimServer[])[]): Probe[] | null {
+export function startProbes(ensemble: SimEnsemble, lists: readonly (readonly SimServer[])[], sessionMs = probeSessionMs): Probe[] | null {
   const probes = lists.flatMap((
     list,
-  ) => [new Probe(ensemble, "write", list), new Probe(ensemble, "read", list)]);
+  ) => [new Probe(ensemble, "write", list, sessionMs), new Probe(ensemble, "read", list, sessionMs)]);
   if (!ensemble.run(30_000, () => probes.every(({ session }) => session.isEstablished))) return null;
   const create = { kind: "create", path: probedPath, data: "", ephemeral: false, sequential: false } as const;
   const creation = probes[0].session.submit(create);

@@ -13,6 +13,8 @@ export interface Patient {
   readonly untilMs: number;
   /** Its links or its process fail again. */
   onRelapse(): void;
+  /** These servers cannot follow it, although it may have a quorum without them. */
+  keepsOut(servers: readonly SimServer[]): void;
 }
 
 /** Each causes a fault, and may return its details for the report. */
@@ -29,9 +31,17 @@ export const sicknesses = {
     disk.capacityBytes = 0;
   },
   quorumPort: (patient) => blockPort(patient, ports.quorum),
-  electionPort: (patient) => blockPort(patient, ports.election),
+  electionPort(patient) {
+    // Of two servers, the one with the higher id dials the other's election port.
+    patient.keepsOut(othersThan(patient).filter(({ id }) => id > patient.server.id));
+    return blockPort(patient, ports.election);
+  },
   oneWayLinks: (patient) => cutOneWay(patient, othersThan(patient)),
-  oneWayLink: (patient) => cutOneWay(patient, [patient.chance.pick(othersThan(patient))]),
+  oneWayLink(patient) {
+    const other = patient.chance.pick(othersThan(patient));
+    patient.keepsOut([other]);
+    return cutOneWay(patient, [other]);
+  },
   flappingLinks(patient) {
     const { ensemble: { network }, server: { host }, chance, onRelapse } = patient;
     const forLinks = (act: "cut" | "heal") => {
@@ -54,11 +64,11 @@ export const sicknesses = {
     };
     return repeat(patient, chance.pick([1, 100, 1000]), crash, () => server.start());
   },
-  standstills(patient) {
+  pauses(patient) {
     const forProcesses = (act: "pause" | "resume") => () =>
       processesOf(patient.server).forEach((process) => process?.[act]());
-    const stillMs = patient.chance.pick([300, 700, 1500, 3000]);
-    return repeat(patient, stillMs, forProcesses("pause"), forProcesses("resume"));
+    const pauseMs = patient.chance.pick([300, 700, 1500, 3000]);
+    return repeat(patient, pauseMs, forProcesses("pause"), forProcesses("resume"));
   },
   frozen({ server }) {
     for (const process of processesOf(server)) process?.pause();

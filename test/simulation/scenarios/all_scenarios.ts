@@ -6,6 +6,7 @@ import { dataOfAnotherEnsemble } from "./data_of_another_ensemble.ts";
 import { dataNearTheLastZxid } from "./data_near_the_last_zxid.ts";
 import { emptyDiskWithoutVote } from "./empty_disk_without_vote.ts";
 import { fuzzySnapshot } from "./fuzzy_snapshot.ts";
+import { grayFailures } from "./gray_failures.ts";
 import { killedBeforeItsFsync } from "./killed_before_its_fsync.ts";
 import { leaderByAnotherName } from "./leader_by_another_name.ts";
 import { listsThatDiffer } from "./lists_that_differ.ts";
@@ -150,4 +151,5 @@ export const scenarios: readonly Scenario[] = [
   ...oneHolder,
   ...handOvers,
   ...sickServers,
+  ...grayFailures,
 ];

@@ -2,83 +2,28 @@
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { SimServer } from "../../kit/sim_server.ts";
-import { type Probe, startProbes } from "../liveness/probe.ts";
 import { waitingOf } from "../operator/machines.ts";
 import { ports } from "../sim_config.ts";
+import { ProbedStage, sickMs, slowDown } from "./probed_stage.ts";
 import type { Scenario } from "./scenario.ts";
-import { Stage, type StageOptions } from "./stage.ts";
+import { event, Stage, type StageOptions } from "./stage.ts";
 import { expectDone, set, usualTimes } from "./unnoticed_elections.ts";
 import { viewOf } from "../../kit/status.ts";
 
-/** An ensemble with a writer and a reader at each server. */
-class Ward extends Stage {
-  readonly probes: readonly Probe[];
-
-  constructor(options: StageOptions) {
-    super({ ...usualTimes, ...options });
-    const { ensemble } = this.start().pass(500);
-    this.probes = startProbes(ensemble, ensemble.servers.map((server) => [server])) ??
-      this.fail("the clients are not served");
-  }
-
-  /** @throws {ScenarioFailure} If a client of these servers has waited longer, or has read older data. */
-  expectServed(servers: readonly SimServer[], withinMs: number): this {
-    for (const { name, does, waits, reads } of this.#probesOf(servers)) {
-      const waitMs = Math.max(...waits.map(({ fromMs, toMs }) => toMs - fromMs));
-      const ageMs = Math.max(...reads.map(({ ageMs }) => ageMs));
-      this.expect(waitMs <= withinMs, `${name} has waited ${Math.round(waitMs)} ms for a ${does}`);
-      this.expect(ageMs <= 1000, `${name} has read data that was ${Math.round(ageMs)} ms old`);
-    }
-    return this;
-  }
-
-  /** @throws {ScenarioFailure} If a client of these servers has lost its connection. */
-  expectConnected(servers: readonly SimServer[]): this {
-    for (const { name, disconnects } of this.#probesOf(servers)) {
-      this.expect(disconnects === 0, `${name} was disconnected`);
-    }
-    return this;
-  }
-
-  medianWriteMs(server: SimServer): number {
-    const { waits } = this.#probesOf([server]).find(({ does }) => does === "write")!;
-    return waits.map(({ fromMs, toMs }) => toMs - fromMs).sort((one, other) =>
-      one - other
-    )[waits.length >> 1];
-  }
-
-  override settle(): this {
-    for (const probe of this.probes) probe.end();
-    return super.settle();
-  }
-
-  #probesOf(servers: readonly SimServer[]): Probe[] {
-    return this.probes.filter((probe) => servers.includes(probe.servers[0]));
-  }
-}
-
-/** For how long a server is sick, ms: beyond `syncLimit`. */
-const sickMs = 15_000;
-
-/** @param byMs Infinity for a disk that hangs. */
-function slowDown({ ensemble }: Stage, server: SimServer, byMs: number): void {
-  server.diskTimes.slowed = { byMs, untilMs: ensemble.nowMs + sickMs };
-}
-
 const hangingDisk: Scenario = {
   name: "hanging-disk",
-  summary:
-    "The fsync of a leader or follower hangs. No client waits or lags for over 1 s, and the leader hands over",
+  summary: "The fsync of a leader or follower hangs. No client notices, and no server changes its role",
   run(trace) {
     for (const workers of [0, 1]) {
       for (const isLeader of [false, true]) {
-        const ward = new Ward({ trace, workers, serversWithWorkers: 3 });
-        const { servers } = ward.ensemble;
-        const sick = isLeader ? ward.leader : ward.others[0];
-        slowDown(ward, sick, Infinity);
-        ward.pass(2000).expect(ward.leader !== sick, "the leader has not handed over");
-        ward.pass(sickMs).expectServed(servers, 1000).expectConnected(servers).settle();
-        ward.until("it to vote again", () => sick.state === "FOLLOWING" && sick.isServing);
+        const stage = new ProbedStage({ trace, workers, serversWithWorkers: 3 });
+        const { servers } = stage.ensemble;
+        const sick = isLeader ? stage.leader : stage.others[0];
+        slowDown(stage, sick, Infinity);
+        let hasChanged = false;
+        stage.at(event(null, "state"), () => hasChanged = true);
+        stage.pass(sickMs + 2000).expect(!hasChanged, "a server has left its role");
+        stage.expectServed(servers, 100).expectConnected(servers).settle();
       }
     }
   },
@@ -89,14 +34,14 @@ const slowDisk: Scenario = {
   summary: "One disk takes 300 ms for an fsync. Writes at that server are as quick as before",
   run(trace) {
     for (const isLeader of [false, true]) {
-      const ward = new Ward({ trace });
-      const { servers } = ward.ensemble;
-      const sick = isLeader ? ward.leader : ward.others[0];
-      slowDown(ward, sick, 300);
-      ward.pass(5000);
-      const [ownMs, ...othersMs] = [...new Set([sick, ...servers])].map((one) => ward.medianWriteMs(one));
-      ward.expect(ownMs < 2 * Math.max(...othersMs), `its median write takes ${Math.round(ownMs)} ms`);
-      ward.expectServed(servers, 1000).expectConnected(servers).settle();
+      const stage = new ProbedStage({ trace });
+      const { servers } = stage.ensemble;
+      const sick = isLeader ? stage.leader : stage.others[0];
+      slowDown(stage, sick, 300);
+      stage.pass(5000);
+      const [ownMs, ...othersMs] = [...new Set([sick, ...servers])].map((one) => stage.medianWriteMs(one));
+      stage.expect(ownMs < 2 * Math.max(...othersMs), `its median write takes ${Math.round(ownMs)} ms`);
+      stage.expectServed(servers, 1000).expectConnected(servers).settle();
     }
   },
 };
@@ -106,11 +51,11 @@ const sessionEndsAtASlowDisk: Scenario = {
   summary:
     "A session expires while its follower takes 9 s for an fsync. Its connection is closed at the commit",
   run(trace) {
-    const ward = new Ward({ trace });
-    const { history, network } = ward.ensemble;
-    const [follower] = ward.others;
-    const contender = ward.client(follower);
-    const holder = ward.client(follower, { ticks: 2 });
+    const stage = new ProbedStage({ trace });
+    const { history, network } = stage.ensemble;
+    const [follower] = stage.others;
+    const contender = stage.client(follower);
+    const holder = stage.client(follower, { ticks: 2 });
     holder.create("/lock", "", true);
     const connection = [...follower.host.endpoints].at(-1)!;
     const clientHost = network.hosts.at(-1)!;
@@ -118,14 +63,14 @@ const sessionEndsAtASlowDisk: Scenario = {
     history.onCommitted(({ header }) => {
       hasEnded ||= header.type === OpCode.closeSession && header.clientId === holder.session.id;
     });
-    slowDown(ward, follower, 9000);
+    slowDown(stage, follower, 9000);
     network.cut(clientHost, follower.host);
     // Its timeout is two ticks. Followers report twice a tick, and the leader looks once a tick.
-    ward.until("the session to expire", () => hasEnded, 8000);
-    ward.until("its connection to be closed", () => connection.isEnding, 10);
-    ward.pass(10);
+    stage.until("the session to expire", () => hasEnded, 8000);
+    stage.until("its connection to be closed", () => connection.isEnding, 10);
+    stage.pass(10);
     const read = contender.send({ kind: "exists", path: "/lock", watch: false });
-    ward.until("the follower to show the free lock", () => read.error === ErrorCode.noNode, 10).settle();
+    stage.until("the follower to show the free lock", () => read.error === ErrorCode.noNode, 10).settle();
   },
 };
 
@@ -134,10 +79,10 @@ const blockedQuorumPort: Scenario = {
   summary: "A firewall blocks the leader's quorum port. The others go on within 3 s",
   run(trace) {
     for (const rule of ["drops", "refuses"] as const) {
-      const ward = new Ward({ trace });
-      const { leader, others } = ward;
-      ward.ensemble.network.blockPort(leader.host, ports.quorum, rule);
-      ward.pass(sickMs).expectServed(others, 3000).settle();
+      const stage = new ProbedStage({ trace });
+      const { leader, others } = stage;
+      stage.ensemble.network.blockPort(leader.host, ports.quorum, rule);
+      stage.pass(sickMs).expectServed(others, 3000).settle();
     }
   },
 };
@@ -188,31 +133,34 @@ const blockedElectionPorts: Scenario = {
 };
 
 /** Each makes a follower unfit to lead. */
-const handicaps: Record<string, (ward: Ward, follower: SimServer) => void> = {
+const handicaps: Record<string, (stage: ProbedStage, follower: SimServer) => void> = {
   "a blocked port": ({ ensemble }, { host }) => ensemble.network.blockPort(host, ports.quorum, "drops"),
-  "a slow disk": (ward, follower) => slowDown(ward, follower, 750),
-  "a slow link": (ward, { host }) => {
-    const link = ward.ensemble.network.link(ward.leader.host, host);
+  "a slow disk": (stage, follower) => slowDown(stage, follower, 750),
+  "a slow link": (stage, { host }) => {
+    const link = stage.ensemble.network.link(stage.leader.host, host);
     // In steps, since one long silence would make it give the leader up.
-    for (link.latencyMs = 150; link.latencyMs < 750; link.latencyMs += 150) ward.pass(200);
+    for (link.latencyMs = 150; link.latencyMs < 750; link.latencyMs += 150) stage.pass(200);
   },
 };
 
-const handOverCalledOff: Scenario = {
-  name: "hand-over-called-off",
+const handOverAborted: Scenario = {
+  name: "hand-over-aborted",
   summary:
     "rqld or preferredLeaders name a server with a blocked port, or one that is 750 ms behind. The leader stays",
   run(trace) {
     for (const [handicap, cause] of Object.entries(handicaps)) {
       for (const preferredLeader of [0, 1]) {
-        const ward = new Ward({ trace, preferredLeader });
-        const { leader, others: [unfit, other] } = ward;
+        const stage = new ProbedStage({ trace, preferredLeader });
+        const { leader, others: [unfit, other] } = stage;
         const epoch = leader.currentEpoch;
-        cause(ward, unfit);
-        if (preferredLeader === 0) ward.pass(1000).ensemble.sendWord(unfit, "rqld");
-        ward.pass(12_000);
-        ward.expect(ward.leader.currentEpoch === epoch, `the leader has left for a server with ${handicap}`);
-        ward.expectServed([leader, other], 1000).expectConnected(ward.ensemble.servers).settle();
+        cause(stage, unfit);
+        if (preferredLeader === 0) stage.pass(1000).ensemble.sendWord(unfit, "rqld");
+        stage.pass(12_000);
+        stage.expect(
+          stage.leader.currentEpoch === epoch,
+          `the leader has left for a server with ${handicap}`,
+        );
+        stage.expectServed([leader, other], 1000).expectConnected(stage.ensemble.servers).settle();
       }
     }
   },
@@ -220,22 +168,22 @@ const handOverCalledOff: Scenario = {
 
 const winnerWithAHangingDisk: Scenario = {
   name: "winner-with-a-hanging-disk",
-  summary: "The leader dies as a disk begins to hang, also that of the next winner. Clients go on within 3 s",
+  summary: "The leader dies as a disk begins to hang, also that of the next winner. Clients go on within 1 s",
   run(trace) {
     for (const [voters, sickId] of [[3, 3], [3, 2], [5, 5], [5, 2]]) {
-      const ward = new Ward({ trace, voters });
-      const [first, sick] = [ward.server(1), ward.server(sickId)];
-      ward.ensemble.sendWord(first, "rqld");
-      ward.until("server 1 to lead", () => ward.ensemble.leader() === first).pass(1000);
+      const stage = new ProbedStage({ trace, voters });
+      const [first, sick] = [stage.server(1), stage.server(sickId)];
+      stage.ensemble.sendWord(first, "rqld");
+      stage.until("server 1 to lead", () => stage.ensemble.leader() === first).pass(1000);
       // All disks have all txns, so the highest id wins.
-      const { history, servers } = ward.ensemble;
-      ward.until("no write in flight", () =>
+      const { history, servers } = stage.ensemble;
+      stage.until("no write in flight", () =>
         servers.every(({ zxid }) => zxid === history.lastZxid) &&
-        ward.probes.every(({ session }) => session.pendingCount === 0));
-      slowDown(ward, sick, Infinity);
+        stage.probes.every(({ session }) => session.pendingCount === 0));
+      slowDown(stage, sick, Infinity);
       first.kill();
-      if (voters === 3) ward.pass(100).server(1).start();
-      ward.pass(sickMs - 1000).expectServed(servers.slice(1), 3000).settle();
+      if (voters === 3) stage.pass(100).server(1).start();
+      stage.pass(sickMs - 1000).expectServed(servers.slice(1), 1000).settle();
     }
   },
 };
@@ -261,7 +209,7 @@ const twoSickOfFive: Scenario = {
     for (const isIdle of [false, true]) {
       const stage = isIdle
         ? new Stage({ ...usualTimes, trace, voters: 5 }).start().pass(500)
-        : new Ward({ trace, voters: 5 });
+        : new ProbedStage({ trace, voters: 5 });
       const { leader, others: [sick] } = stage;
       stage.ensemble.network.blockPort(leader.host, ports.quorum, "drops");
       slowDown(stage, sick, Infinity);
@@ -275,7 +223,7 @@ const twoSickOfFive: Scenario = {
 
 const sickLeaderOfFive: Scenario = {
   name: "sick-leader-of-five",
-  summary: "A sick leader hands over to a server whose vote it has never seen, and keeps its clients",
+  summary: "At ydld a sick leader hands over to a server whose vote it has never seen, and keeps its clients",
   run(trace) {
     const stage = new Stage({ ...usualTimes, trace, voters: 5, preferredLeader: 2 }).start().pass(500);
     const [first, second] = [stage.server(1), stage.server(2)];
@@ -289,7 +237,8 @@ const sickLeaderOfFive: Scenario = {
     const client = stage.client(first);
     slowDown(stage, first, Infinity);
     client.create("/a");
-    stage.pass(3000).expect(stage.leader === second, "the leader has not handed over");
+    stage.pass(1500).ensemble.sendWord(first, "ydld");
+    stage.pass(1500).expect(stage.leader === second, "the leader has not handed over");
     expectDone(stage, [set(client.session)], 1000);
     stage.settle();
   },
@@ -336,58 +285,58 @@ const allDisksSlow: Scenario = {
   name: "all-disks-slow",
   summary: "All fsyncs take 300 ms, and the leader is killed. Writes go on sooner than Apache's 2.9 s",
   run(trace) {
-    const ward = new Ward({ trace });
-    const { leader, others } = ward;
-    for (const server of ward.ensemble.servers) slowDown(ward, server, 300);
-    ward.pass(3000).expect(
-      ward.leader === leader,
+    const stage = new ProbedStage({ trace });
+    const { leader, others } = stage;
+    for (const server of stage.ensemble.servers) slowDown(stage, server, 300);
+    stage.pass(3000).expect(
+      stage.leader === leader,
       "the leader has handed over to a server that is no better",
     );
     leader.kill();
-    ward.pass(8000).expectServed(others, 2900).expectConnected(others).settle();
+    stage.pass(8000).expectServed(others, 2900).expectConnected(others).settle();
   },
 };
 
-const leaderStandsStill: Scenario = {
-  name: "leader-stands-still",
+const leaderPaused: Scenario = {
+  name: "leader-paused",
   summary:
-    "The leader stands still for 0.7 s while writes wait in its sockets. It keeps its clients and its log",
+    "The leader is paused for 0.7 s while writes wait in its sockets. It keeps its clients and its log",
   run(trace) {
     // The seed decides whether it sees its timers or its input first.
     for (let seed = 1; seed <= 6; seed++) {
-      const ward = new Ward({ trace, seed });
-      const { leader, ensemble: { servers } } = ward;
-      const client = ward.client(leader);
+      const stage = new ProbedStage({ trace, seed });
+      const { leader, ensemble: { servers } } = stage;
+      const client = stage.client(leader);
       client.create("/a");
       leader.process!.pause();
       const write = set(client.session);
-      ward.pass(700);
+      stage.pass(700);
       leader.process!.resume();
-      expectDone(ward, [write], 300);
-      ward.pass(1000).expectServed(servers, 1000).expectConnected(servers).settle();
+      expectDone(stage, [write], 300);
+      stage.pass(1000).expectServed(servers, 1000).expectConnected(servers).settle();
       const aside = leader.disk.list("/data").find((name) => name.includes("replaced"));
-      ward.expect(aside === undefined, `it has left ${aside}`);
+      stage.expect(aside === undefined, `it has left ${aside}`);
     }
   },
 };
 
-const leaderStandsStillInABeat: Scenario = {
-  name: "leader-stands-still-in-a-beat",
-  summary: "The leader stands still for 0.7 s while it sends its beats. It keeps its clients",
+const leaderPausedInAHeartbeat: Scenario = {
+  name: "leader-paused-in-a-heartbeat",
+  summary: "The leader is paused for 0.7 s while it sends its heartbeats. It keeps its clients",
   run(trace) {
     for (let seed = 1; seed <= 6; seed++) {
-      const ward = new Ward({ trace, seed });
-      const { leader, ensemble: { servers, listeners } } = ward;
-      let hasStoodStill = false;
+      const stage = new ProbedStage({ trace, seed });
+      const { leader, ensemble: { servers, listeners } } = stage;
+      let wasPaused = false;
       listeners.push({
         onTrace(server, event) {
-          if (server !== leader || hasStoodStill || event.kind !== "send" || event.packet !== "BEAT") return;
-          hasStoodStill = true;
+          if (server !== leader || wasPaused || event.kind !== "send" || event.packet !== "BEAT") return;
+          wasPaused = true;
           leader.process!.block(700);
         },
       });
-      ward.pass(2000).expect(ward.leader !== leader, "the followers have waited for it");
-      ward.expectServed(servers, 1000).expectConnected(servers).settle();
+      stage.pass(2000).expect(stage.leader !== leader, "the followers have waited for it");
+      stage.expectServed(servers, 1000).expectConnected(servers).settle();
     }
   },
 };
@@ -399,7 +348,7 @@ function cutPowerAheadOfDisk(options: StageOptions, whose: "its own" | "all"): v
   for (const isLeader of [false, true]) {
     // Before and after the server has found that it is sick.
     for (const forMs of [200, 3000]) {
-      // If only the log's fsync hangs, a snapshot or a witness could overtake it.
+      // If only the log's fsync hangs, a snapshot or the history could overtake it.
       for (const isOnlyLog of [false, true]) {
         const stage = new Stage({ ...usualTimes, ...options, snapCount: 4 }).start();
         const sick = isLeader ? stage.leader : stage.others[0];
@@ -439,7 +388,7 @@ export const sickServers: readonly Scenario[] = [
   blockedQuorumPort,
   followersPortBlocked,
   blockedElectionPorts,
-  handOverCalledOff,
+  handOverAborted,
   winnerWithAHangingDisk,
   handOverToAnIdleDisk,
   twoSickOfFive,
@@ -447,8 +396,8 @@ export const sickServers: readonly Scenario[] = [
   followerOutOfReach,
   snapshotOnASickDisk,
   allDisksSlow,
-  leaderStandsStill,
-  leaderStandsStillInABeat,
+  leaderPaused,
+  leaderPausedInAHeartbeat,
   powerCutAheadOfDisk,
   blackoutAheadOfDisk,
 ];

@@ -5,7 +5,7 @@ import { Stage } from "./stage.ts";
 export const stalledDisk: Scenario = {
   name: "stalled-disk",
   summary:
-    "A leader with the slowest disk keeps its role. If the disk stalls beyond syncLimit, its clients' writes go on with another one",
+    "A leader with the slowest disk keeps its role. If the disk stalls beyond syncLimit, the followers commit without it",
   run(trace) {
     const stage = new Stage({ trace }).start();
     const { leader, others } = stage;
@@ -24,11 +24,7 @@ export const stalledDisk: Scenario = {
     leader.diskTimes.syncMs = 20 * tickMs * syncLimit;
     const write = writer.send({ kind: "setData", path: "/a0", data: "1", version: -1 });
     stage.until("a write that two others log", () => write.outcome === "replied", tickMs);
-    stage.until(
-      "another leader",
-      () => stage.ensemble.leader() !== undefined && stage.leader !== leader,
-      4 * tickMs * syncLimit,
-    );
+    stage.pass(4 * tickMs * syncLimit).expect(stage.leader === leader, "the leader has stepped down");
     stage.client(others[0]).create("/c");
     leader.diskTimes.syncMs = quickMs;
     stage.settle();

@@ -65,6 +65,8 @@ export const zookeeper2846AfterCut: Scenario = {
     stage.until("the old leader to serve", () => old.isServing && stage.leader === between);
     stage.expect(isCut, "the old leader was not told to cut off its log");
     stage.client(between).create("/c", "1");
+    // It is eligible again once its leader has probed its port.
+    stage.pass(200);
     between.kill();
     stage.until("the old leader to lead again", () => old.isServing && old.state === "LEADING");
     let how = "";

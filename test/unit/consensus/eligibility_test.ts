@@ -52,7 +52,7 @@ const earlierRelease = (letter: string) =>
     fingerprints: [{ epoch: 1, fingerprint: letter.charCodeAt(0) }],
   });
 const twoMinutesLater = { nowMs: 120_000 };
-const sick = { ineligibleReason: "sick disk" } as const;
+const sick = { ineligibleReason: "sick" } as const;
 const unreachable = { ineligibleReason: "unreachable" } as const;
 /** Its last txn is not known to be committed. */
 const ahead = dataOf("1a6", { committed: zxidOf("1.5") });
@@ -157,19 +157,19 @@ const table: Row[] = [
   // Rule 8.
   ["it cannot lead, and is alone", whole, [], "ineligible; missing servers: start 2,3, else recover quorum 1", sick],
   ["the others have its txns", whole, beside(whole, whole), "ineligible; votes for 3; until 6000; election", sick],
-  ["they may still elect one without it", whole, beside(whole, whole), "ineligible; until 700; election", { ...sick, nowMs: 100 }],
+  ["a voter still tries to reach it", ahead, [looking(2, whole), looking(3, whole, { state: "FOLLOWING", leader: 1 })], "ineligible; election", { ...unreachable, nowMs: 9000, waitsSinceMs: 0 }],
   ["one other has them", whole, beside(whole), "ineligible; votes for 2; until 6000; missing servers: start 3", unreachable],
   ["the others have less, and are a quorum", ahead, beside(whole, whole), "ineligible; until 6000; election", sick],
   ["they have elected nobody in 5 s", ahead, beside(whole, whole), "last resort; election", { ...sick, nowMs: 5000, waitsSinceMs: 0 }],
-  ["one other has less, and the third may come", ahead, beside(whole), "ineligible; until 1500; missing servers: start 3", sick],
-  ["it does not come", ahead, beside(whole), "last resort; missing servers: start 3", { ...sick, waitsSinceMs: 500 }],
+  ["one other has less, and the third may come", ahead, beside(whole), "ineligible; until 1500; missing servers: start 3", unreachable],
+  ["it does not come", ahead, beside(whole), "last resort; missing servers: start 3", { ...unreachable, waitsSinceMs: 500 }],
   ["the others lack a committed txn", whole, beside(setBack, setBack), "last resort; refuses 2,3; election", { ...sick, nowMs: 0 }],
   ["all are sick", whole, [ineligible(2), ineligible(3)], "last resort; election", sick],
   ["a sick server goes before one that nobody could follow", whole, [ineligible(2), ineligible(3)], "ineligible; until 1500; election", unreachable],
   ["it was needed, and stays a candidate", whole, beside(whole, whole), "last resort; election", { ...sick, candidacy: "last resort" }],
-  ["it has stood still, and does not wait for the third", ahead, beside(whole), "last resort; missing servers: start 3", { ineligibleReason: "paused" }],
-  ["its log is behind, so it votes for nobody", whole, beside(whole, whole), "ineligible; election", { ineligibleReason: "log behind" }],
-  ["its log is behind, and all others are sick", whole, [ineligible(2), ineligible(3)], "ineligible; election", { ineligibleReason: "log behind" }],
+  ["it is sick, and does not wait for the third", ahead, beside(whole), "last resort; missing servers: start 3", { ineligibleReason: "sick" }],
+  ["its disk is busy, so it votes for nobody", whole, beside(whole, whole), "ineligible; election", { ineligibleReason: "disk busy" }],
+  ["its disk is busy, and all others are sick", whole, [ineligible(2), ineligible(3)], "ineligible; election", { ineligibleReason: "disk busy" }],
   ["its tree is wrong", whole, beside(whole), "ineligible; votes for 2; until 6000; missing servers: start 3", { ineligibleReason: "wrong tree" }],
   ["it was elected while a voter with more committed txns was ineligible", dataOf("1a3"), [ineligible(2)], "forfeits; election", leads],
   ["it has recovered", whole, beside(whole, whole), "candidate; election", { candidacy: "ineligible" }],

@@ -193,6 +193,9 @@ test("a leader does what leader_protocol.txt says", () => {
         case "confirm":
           leader.protocol.check.start();
           break;
+        case "SICK":
+          leader.learner(link).isSick = true;
+          break;
         case "pong":
           leader.protocol.onPong(leader.learner(link));
           break;

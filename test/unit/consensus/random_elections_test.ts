@@ -111,7 +111,7 @@ describe("servers that cannot lead", () => {
   /** Hinders each voter with a chance of one half. @returns The others. */
   function hinderSome(random: Random, voters: Map<ServerId, Disk>): ServerId[] {
     for (const [sid, disk] of voters) {
-      const ineligibleReason = (["sick disk", "unreachable"] as const)[randomBelow(random, 4)];
+      const ineligibleReason = (["sick", "unreachable"] as const)[randomBelow(random, 4)];
       voters.set(sid, { ...disk, ineligibleReason });
     }
     return [...voters.keys()].filter((sid) => voters.get(sid)!.ineligibleReason === undefined);

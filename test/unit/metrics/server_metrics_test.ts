@@ -185,11 +185,11 @@ test("quantiles forget a burst after five minutes, and count and sum do not", ()
   const metrics = new ServerMetrics();
   const { readLatency } = metrics;
   const minute = (value: number) => {
-    agingTask(metrics).run(0, 0);
+    agingTask(metrics).run(0);
     readLatency.record(value);
     return readLatency.quantile(0.99);
   };
   expect([439, 1, 2, 1, 1, 1, 1, 1].map(minute)).toEqual([439, 439, 439, 439, 439, 2, 2, 1]);
-  for (let calm = 0; calm < 5; calm++) agingTask(metrics).run(0, 0);
+  for (let calm = 0; calm < 5; calm++) agingTask(metrics).run(0);
   expect([readLatency.recentCount, readLatency.count, readLatency.sum]).toEqual([0, 8, 447]);
 });

@@ -18,7 +18,7 @@ function purgesOf(servesFrom: number): number[] {
   });
   for (; minute < 180; minute++) {
     if (minute >= servesFrom) hub.role = {} as Role;
-    chore.run(minute * 60_000, 0);
+    chore.run(minute * 60_000);
   }
   return minutes;
 }

@@ -116,7 +116,8 @@ describe("a session", () => {
     bench.session(4000).request(1, OpCode.create, createBody("/e", 1));
     bench.settle();
     bench.clock.nowMs += 60_000;
-    bench.hub.tick(59_000);
+    bench.hub.onPause(59_000);
+    bench.hub.tick();
     bench.settle();
     expect(bench.tree.store.findPath("/e")).not.toBe(noZnode);
     bench.clock.nowMs += 6000;

@@ -1,0 +1,90 @@
+/** What goes into a member's state machine (`lifecycle.ts`), and what comes out. */
+import type { IneligibleReason } from "../../consensus/election_input.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import type { Follower } from "../../replication/leader/leader_followers.ts";
+
+/** The leader that a reconfiguration or a hand-over names. The members follow it without an election. */
+export interface DesignatedLeader {
+  readonly leader: ServerId;
+  /** Set if that is known without a vote of the leader: only Zoon's servers take a hand-over. */
+  readonly runsZoon?: boolean;
+}
+
+export type Event =
+  /** The ports are open. */
+  | { readonly kind: "start" }
+  | { readonly kind: "elected"; readonly leader: ServerId }
+  /** This leader has a quorum, or this learner is up to date. */
+  | { readonly kind: "serving" }
+  /** A link or the quorum is lost, the disk has failed, or another server is to lead. */
+  | { readonly kind: "end"; readonly reason: string; readonly next: DesignatedLeader | null }
+  /** Comes every 100 ms, at the deadline, and when the disk has finished some work. */
+  | { readonly kind: "check" }
+  | { readonly kind: "disk failed"; readonly wasSnapshot: boolean }
+  /** The quorum port has taken a connection, such as the leader's probe. */
+  | { readonly kind: "reached" }
+  /** `rqld`, or `ydld` if `to` is null. */
+  | { readonly kind: "hand over"; readonly to: ServerId | null; readonly reason: string }
+  | { readonly kind: "port probed"; readonly server: ServerId; readonly problem: string | null }
+  | { readonly kind: "stop"; readonly isGraceful: boolean };
+
+export type Effect =
+  | { readonly kind: "look"; readonly ineligible: IneligibleReason | null }
+  | { readonly kind: "set eligibility"; readonly ineligible: IneligibleReason | null }
+  | { readonly kind: "join elected" }
+  | { readonly kind: "join designated"; readonly designated: DesignatedLeader }
+  /** See `FollowerPeer.joinWithoutDisk`. */
+  | { readonly kind: "join without disk" }
+  /** Tells the leader, which then prefers another successor. */
+  | { readonly kind: "tell health"; readonly isSick: boolean }
+  /** Tells the operator. */
+  | { readonly kind: "report port"; readonly isReachable: boolean }
+  /** Closes the links, holds the clients, and prepares the files of the next epoch. */
+  | { readonly kind: "leave"; readonly reason: string }
+  /** Makes the tree equal to the log (ZOOKEEPER-2845, -4712). */
+  | { readonly kind: "apply log" }
+  /** Begins a hand-over. The event "port probed" follows. */
+  | { readonly kind: "probe port"; readonly server: ServerId; readonly reason: string }
+  | { readonly kind: "propose no-op" }
+  | { readonly kind: "pause writes" }
+  | { readonly kind: "name leader"; readonly leader: ServerId; readonly to: ServerId | "all" }
+  /** Resumes writes, and logs why. */
+  | { readonly kind: "abort hand-over"; readonly to: ServerId; readonly reason: string }
+  | { readonly kind: "refuse hand-over"; readonly to: ServerId | null; readonly reason: string }
+  | { readonly kind: "stop" };
+
+/** The server at the time of an event. */
+export interface Facts {
+  /** Monotonic. */
+  readonly nowMs: number;
+  /** "busy": txns or epochs are not durable yet. "replacing": the tree cannot be used until that ends. */
+  readonly disk: "idle" | "busy" | "replacing";
+  readonly isDiskQueueFull: boolean;
+  /** Between two roles: the tree has exactly the txns of the log. */
+  readonly isLogApplied: boolean;
+  /** The tree differs from that of the last leader, and no snapshot has replaced it yet. */
+  readonly hasWrongTree: boolean;
+  readonly isSick: boolean;
+  readonly isObserver: boolean;
+
+  // As learner.
+
+  /** For how long its ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  readonly ackWaitMs: number;
+  /** The leader's vote shows that a quorum follows it in this epoch. */
+  readonly isLeaderEstablished: boolean;
+
+  // As leader.
+
+  /** A quorum has connected, whether or not it has stayed. */
+  readonly wasReached: boolean;
+  /** No quorum was heard for most of `syncLimit`. */
+  readonly hasQuorumTimedOut: boolean;
+  readonly followers: readonly Follower[];
+  readonly lastProposed: Zxid;
+  /** All learners that understand a hand-over have disconnected. */
+  readonly haveLearnersLeft: boolean;
+  /** True if all proposals that were sent are applied, and that follower has them. */
+  isDrained(follower: ServerId | null): boolean;
+}
