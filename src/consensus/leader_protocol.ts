@@ -22,9 +22,9 @@ export type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
  *    learner hears of it.
  * 2. W2: a quorum has accepted the new epoch, and none of them has newer data than this leader. The epoch is
  *    current now.
- * 3. W3: a quorum has this leader's whole history on disk. Only now may it serve.
+ * 3. W3: a quorum has this leader's whole history and the epoch on disk. Only now may it serve.
  *
- * The leader counts in each quorum from the start. Each step has to end within initLimit, or the leader steps
+ * The leader is part of each quorum. Each step has to end within initLimit, or the leader steps
  * down.
  */
 export class LeaderProtocol {
@@ -41,7 +41,7 @@ export class LeaderProtocol {
   #quorums: readonly Quorum[];
   #configVersion: Zxid;
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
-  /** The file that is being written in phase "history". */
+  /** The file that is being written. The leader counts in W2 and W3 only afterwards. */
   #writing: "acceptedEpoch" | "currentEpoch" | null = null;
   /** When the current step has to be done; in broadcast: when the quorum is checked next. */
   #dueMs: number;
@@ -449,17 +449,17 @@ export class LeaderProtocol {
     if (this.#phase !== "history" || this.#writing !== null || !this.#mayBeginWith(this.#accepted)) return;
     this.#dueMs = nowMs + this.#initMs;
     this.#writing = "currentEpoch";
+    this.#phase = "newLeader";
     this.#effects.beginEpoch(this.epoch, (nowMs) => {
       this.#writing = null;
-      if (this.#isOver) return;
-      this.#phase = "newLeader";
-      for (const learner of this.#learners.all()) this.#maybeSynchronize(learner, nowMs);
-      this.#maybeEstablish(nowMs);
+      if (!this.#isOver) this.#maybeEstablish(nowMs);
     });
+    // The learners write the epoch at the same time, as with Apache.
+    for (const learner of this.#learners.all()) this.#maybeSynchronize(learner, nowMs);
   }
 
   #maybeEstablish(nowMs: number): void {
-    if (this.#phase !== "newLeader" || !this.#isQuorum(this.#synced)) return;
+    if (this.#phase !== "newLeader" || this.#writing !== null || !this.#isQuorum(this.#synced)) return;
     this.#phase = "broadcast";
     this.#dueMs = nowMs + this.#options.tickMs;
     this.#effects.establish(this.epoch);

@@ -1,6 +1,7 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import { untrustedZxid } from "../../../src/consensus/vote.ts";
 import { counterOf } from "../../../src/protocol/zxid.ts";
+import { begunEpoch } from "./_begun_epoch.ts";
 import { type Checker, type EndOfProcess, type Fail, zxidText } from "./checker.ts";
 
 /**
@@ -57,6 +58,11 @@ export class EpochHasHistory implements Checker {
       case "established":
         this.#established.add(event.epoch);
         return;
+      case "send": {
+        const epoch = begunEpoch(event);
+        if (epoch === undefined || this.#established.has(epoch)) return;
+        return this.#onCurrentEpoch(server, epoch);
+      }
       case "currentEpoch":
         return this.#onCurrentEpoch(server, event.epoch);
     }

@@ -1,4 +1,5 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
+import { begunEpoch } from "./_begun_epoch.ts";
 import type { Checker, Fail } from "./checker.ts";
 import type { Voters } from "./committed_is_durable.ts";
 
@@ -45,16 +46,15 @@ export class EpochHasQuorum implements Checker {
         if (event.packet === "LEADERINFO" && leadership?.isChosen === false) {
           this.#onChosen(server, leadership);
         }
-        return;
+        break;
       case "ackEpoch":
         if (event.epoch !== -1) leadership?.acked.add(event.peer);
-        return;
-      case "currentEpoch":
-        if (leadership === undefined || this.#isQuorum(server, leadership.acked)) return;
-        this.#fail(
-          `server ${server} begins epoch ${event.epoch}, acked only by [${[...leadership.acked].join(", ")}]`,
-        );
     }
+    const epoch = begunEpoch(event);
+    if (leadership === undefined || epoch === undefined) return;
+    this.#leaderships.delete(server);
+    if (this.#isQuorum(server, leadership.acked)) return;
+    this.#fail(`server ${server} begins epoch ${epoch}, acked only by [${[...leadership.acked].join(", ")}]`);
   }
 
   #onChosen(server: number, leadership: Leadership): void {

@@ -1,4 +1,5 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
+import { begunEpoch } from "./_begun_epoch.ts";
 import type { Checker, Fail } from "./checker.ts";
 
 /**
@@ -34,12 +35,13 @@ export class EpochsBeginOnce implements Checker {
     }
     if (event.kind === "acceptedEpoch") this.#onAccepted(server, event.epoch);
     const leadership = this.#leading.get(server);
-    if (event.kind !== "currentEpoch" || leadership === undefined) return;
-    const before = this.#begunIn.get(event.epoch);
-    if (before === undefined) this.#begunIn.set(event.epoch, { server, leadership });
+    const epoch = begunEpoch(event);
+    if (epoch === undefined || leadership === undefined) return;
+    const before = this.#begunIn.get(epoch);
+    if (before === undefined) this.#begunIn.set(epoch, { server, leadership });
     else if (before.leadership !== leadership) {
       this.#fail(
-        `server ${server} begins epoch ${event.epoch}, which server ${before.server} began in another leadership`,
+        `server ${server} begins epoch ${epoch}, which server ${before.server} began in another leadership`,
       );
     }
   }

@@ -65,9 +65,13 @@ class ScriptedLeader implements LeaderProtocolEffects {
     this.#lines.push(`skip to epoch ${epoch}`);
   }
 
+  /** With a slow disk: ends the write of the current epoch. */
+  unwritten: ((nowMs: number) => void) | null = null;
+
   beginEpoch(epoch: number, then: (nowMs: number) => void): void {
     this.#lines.push(`begin epoch ${epoch}`);
-    then(this.nowMs);
+    if (this.unwritten === null) then(this.nowMs);
+    else this.unwritten = then;
   }
 
   sendLeaderInfo(learner: LearnerProgress, epoch: number): void {
@@ -195,6 +199,12 @@ test("a leader does what leader_protocol.txt says", () => {
           break;
         case "SICK":
           leader.learner(link).isSick = true;
+          break;
+        case "slow-disk":
+          leader.unwritten = () => {};
+          break;
+        case "written":
+          leader.unwritten!(leader.nowMs);
           break;
         case "pong":
           leader.protocol.onPong(leader.learner(link));
