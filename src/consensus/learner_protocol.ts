@@ -102,7 +102,7 @@ export interface LearnerProtocolEffects {
   /** PING. The answer names the sessions that were active. */
   onPing(zxid: Zxid): void;
   /** The leader's answer about a session with which a client connected here. */
-  onRevalidated(sessionId: bigint, isValid: boolean): void;
+  onRevalidated(sessionId: bigint, isValid: boolean, moveZxid: Zxid): void;
   /** The leader answers the oldest RENEW. It is ending these sessions. */
   onRenewed(ending: ReadonlySet<bigint>): void;
   /** The oldest pending `sync` is done. */
@@ -449,7 +449,7 @@ export class LearnerProtocol {
       case PacketType.revalidate: {
         const reader = packet.data();
         const session = reader.long();
-        return this.#effects.onRevalidated(session, reader.bool());
+        return this.#effects.onRevalidated(session, reader.bool(), zxid);
       }
       case PacketType.renew: {
         const ending = new Set<bigint>();

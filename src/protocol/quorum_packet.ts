@@ -335,6 +335,8 @@ export const LearnerFeature = {
   isPreferred: 16,
   /** It takes BEAT also before it is up to date. */
   beatsEarly: 32,
+  /** It takes the answer to REVALIDATE before the mark of that move is committed. */
+  earlyMoves: 64,
 } as const;
 
 /** How a learner introduces itself (LearnerInfo). */

@@ -20,7 +20,7 @@ export class Proposal implements LoggedEntry {
   /** The client's request; null for a connect request. */
   readonly request: ClientRequest | null;
   readonly op: WriteOp | null;
-  /** The session that this txn opens, moves or closes, else null. */
+  /** The session that this txn opens or closes, else null. */
   readonly session: Session | null;
   /** The membership that this txn puts in force, else null. */
   readonly membership: Membership | null;

@@ -122,8 +122,10 @@ export class ClientSessions {
   }
 
   /** The session is open: the client continues it. */
-  reattach(claimant: SessionClaimant, id: SessionId, timeoutMs: number): void {
-    this.#attach(claimant, this.global.add(id, timeoutMs, this.#turn.nowMs));
+  reattach(claimant: SessionClaimant, id: SessionId, timeoutMs: number, moveZxid = -1): void {
+    const session = this.global.add(id, timeoutMs, this.#turn.nowMs);
+    session.moveZxid = moveZxid;
+    this.#attach(claimant, session);
   }
 
   /** Attaches a held connection to its session again, under the new role. */
@@ -177,7 +179,7 @@ export class ClientSessions {
   #attach(claimant: SessionClaimant, session: Session): void {
     this.#detach(session, claimant.sessionOwner);
     session.owner = claimant.sessionOwner;
-    claimant.onSessionReady(session);
+    claimant.onSessionReady(session, session.moveZxid);
   }
 
   /** The client cannot continue the session. */

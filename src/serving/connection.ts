@@ -187,6 +187,8 @@ export class Connection
    */
   get mayBeHeld(): boolean {
     if (this.isHeld || !this.isConnected || this.session!.owner !== this) return false;
+    // If the mark of the move is lost, another server may hold the old connection.
+    if (this.session!.moveZxid > this.tree.lastProcessedZxid) return false;
     return !this.session!.closing || this.requests.isClosingSession;
   }
 

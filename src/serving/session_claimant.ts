@@ -23,8 +23,8 @@ export interface SessionClaimant {
   readonly remoteAddress: string;
   /** The owner that the session gets. */
   readonly sessionOwner: SessionOwner;
-  /** The session is open and belongs to {@link sessionOwner}. */
-  onSessionReady(session: Session): void;
+  /** The session is open and belongs to {@link sessionOwner}. @param moveZxid The mark of this move. */
+  onSessionReady(session: Session, moveZxid?: number): void;
   /** The session has expired, or the client may not have it. */
   onSessionInvalid(): void;
   /** Disconnects the client, which then tries another server. */

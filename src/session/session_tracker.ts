@@ -29,6 +29,10 @@ export class Session {
    * SESSIONMOVED.
    */
   owner: unknown = null;
+  /** The txn that marks the move to {@link owner}; -1 for none. It may not be committed yet. */
+  moveZxid = -1;
+  /** At the leader: its newest proposal. */
+  lastZxid = -1;
 
   /** The bucket that it is in, and its neighbours there. Set by the tracker. */
   bucket: SessionBucket | null = null;

@@ -38,7 +38,7 @@ export function onRevalidate(role: MainRole, worker: WorkerLink, packet: QuorumP
     get isClosed() {
       return worker.link.isClosed;
     },
-    onSessionReady: () => sendRevalidated(worker.link, id, true),
+    onSessionReady: (_session, moveZxid) => sendRevalidated(worker.link, id, true, moveZxid),
     onSessionInvalid: () => sendRevalidated(worker.link, id, false),
     close: () => worker.tellTaken(id),
   };

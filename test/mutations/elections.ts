@@ -15,8 +15,8 @@ export const elections: readonly Mutation[] = [
   {
     bug: "the mark of a move closes the new connection",
     file: "src/replication/learner/learner_role.ts",
-    from: "this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid));",
-    to: "this.sessions.onRevalidated(id, isValid);",
+    from: "this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid, moveZxid));",
+    to: "this.sessions.onRevalidated(id, isValid, moveZxid);",
     noticedBy: ["test/unit/replication/learner_role_test.ts"],
   },
   {

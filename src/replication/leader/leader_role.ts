@@ -25,6 +25,7 @@ import { ApplySlices } from "../apply_slices.ts";
 import { checkSession, type ForwardedRequest, isSessionId } from "./forwarded_request.ts";
 import type { LeaderRoleParts } from "./leader_role_parts.ts";
 import { Proposal } from "../proposal.ts";
+import { type Move, PendingMoves } from "./pending_moves.ts";
 import { ProposalBatching } from "./proposal_batching.ts";
 import { RefusedWrites } from "./refused_writes.ts";
 
@@ -62,6 +63,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   readonly #syncs = new PendingSyncs<{ readonly claimant: SyncClaimant; readonly request: ClientRequest }>(
     ({ claimant, request }) => claimant.onSyncDone(request),
   );
+  readonly #moves = new PendingMoves();
   #isApplying = false;
   readonly #applySlices: ApplySlices;
   /** The disk refused the last txn. The log says so for the first one only. */
@@ -155,6 +157,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (isClosing) session.closing = true;
     this.#propose(
       new Proposal(preparation, connection, request, op, isClosing ? session : null, host.turn.nowMs),
+      session,
     );
     return ErrorCode.ok;
   }
@@ -187,6 +190,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     if (isClosing) session!.closing = true;
     this.#propose(
       new Proposal(preparation, null, null, op, isClosing ? session : null, host.turn.nowMs, from),
+      session,
     );
   }
 
@@ -244,7 +248,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       if (session === undefined) host.clients.refuseSession(claimant, id, "expired or unknown");
       else if (session.closing) host.clients.refuseSession(claimant, id, "closing");
       else if (learners === null) host.clients.reattach(claimant, id, timeoutMs);
-      else if (!this.moveSession(session, timeoutMs, claimant.sessionOwner, claimant)) claimant.close();
+      else {
+        const move = this.moveSession(session, timeoutMs, claimant.sessionOwner);
+        if (move === null) claimant.close();
+        else this.#moves.add(move, () => claimant.onSessionReady(session, move.zxid));
+      }
     };
     if (learners === null || host.clients.global.get(id)?.closing === false) return answer();
     const waits = learners.whenConfirmed(() => {
@@ -256,28 +264,27 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   /**
    * Gives a session a new owner, and proposes the mark of that move: see protocol/session_move.ts.
    *
-   * @param claimant A client of this server. It may continue when the mark is applied.
-   * @returns False if this leader proposes nothing more.
+   * @returns Null if this leader proposes nothing more.
    */
-  moveSession(
-    session: Session,
-    timeoutMs: number,
-    owner: unknown,
-    claimant: SessionClaimant | null,
-  ): boolean {
-    const { preparation, host: { clients, turn } } = this.#parts;
+  moveSession(session: Session, timeoutMs: number, owner: unknown): Move | null {
+    const { preparation, tree, learners, host: { clients, turn } } = this.#parts;
     // The client's leases rely on the timeout that it is granted, so the next leader must know a longer one.
     if (timeoutMs > session.recordedTimeoutMs && !this.#isEnding()) {
       session.recordedTimeoutMs = timeoutMs;
       preparation.prepareCreateSession(session.id, timeoutMs, turn.wallMs);
-      this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs));
+      this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs), session);
     }
-    if (this.#isEnding()) return false;
+    if (this.#isEnding()) return null;
+    const hasTxnInFlight = session.lastZxid > tree.lastProcessedZxid;
     clients.move(session, timeoutMs, owner);
     turn.continue();
     preparation.prepareError(session.id, moveMarkCxid, ErrorCode.sessionMoved, turn.wallMs);
-    this.#propose(new Proposal(preparation, claimant, null, null, session, turn.nowMs));
-    return true;
+    this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs), session);
+    const zxid = session.moveZxid = this.lastProposed;
+    learners!.pauseAfterStandstill();
+    if (hasTxnInFlight || this.#pauses > 0) return { zxid, round: null };
+    this.#sendBatch();
+    return { zxid, round: learners!.confirm() };
   }
 
   /**
@@ -286,7 +293,13 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   sync(claimant: SyncClaimant, request: ClientRequest): void {
     const { learners } = this.#parts;
     assert(learners !== null, "a standalone server answers sync at once");
-    this.#syncs.push({ claimant, request }, this.lastCommitted, this.lastProposed, learners.confirm());
+    const moveZxid = this.#parts.host.clients.global.get(claimant.sessionId)?.moveZxid ?? -1;
+    this.#syncs.push(
+      { claimant, request },
+      Math.max(this.lastCommitted, moveZxid),
+      this.lastProposed,
+      learners.confirm(),
+    );
     this.#answerSyncs();
   }
 
@@ -299,6 +312,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
 
   /** A quorum still followed when this round of `Learners.confirm` began. */
   onConfirmed(round: number): void {
+    this.#moves.onConfirmed(round);
     this.#syncs.onConfirmed(round);
     this.#answerSyncs();
   }
@@ -443,9 +457,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     return true;
   }
 
-  #propose(proposal: Proposal): void {
+  #propose(proposal: Proposal, session = proposal.session): void {
     const { commits, metrics, learners, trace } = this.#parts;
     const { zxid, bytes, start, end, membership } = proposal;
+    if (session !== null) session.lastZxid = zxid;
     this.#proposals.push(proposal);
     this.#batchCount++;
     commits.propose(zxid);
@@ -488,6 +503,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const { zxid, bytes, start, end } = proposal;
     metrics.appendToSyncedTime.record(host.turn.nowMs - proposal.proposedMs);
     this.#deliver(proposal);
+    this.#moves.answer(zxid);
     trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
     preparation.entry.onApplied(zxid, learners?.committedLog);
   }

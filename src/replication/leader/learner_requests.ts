@@ -1,8 +1,7 @@
-import { Deque } from "../../base/deque.ts";
 import type { LearnerProgress } from "../../consensus/learner_progress.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { OpCode } from "../../protocol/op_code.ts";
-import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
+import { LearnerFeature, PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdToHex } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";
@@ -15,6 +14,7 @@ import type { LearnerLink } from "./learner_link.ts";
 import { NonMemberLimits } from "./non_member_limits.ts";
 import type { QuorumLink } from "../quorum_link.ts";
 import type { RoleParts } from "../peer_parts.ts";
+import { PendingMoves } from "./pending_moves.ts";
 
 /**
  * Answers what learners ask the leader on behalf of their clients: writes, syncs and the state of sessions.
@@ -23,11 +23,8 @@ export class LearnerRequests {
   readonly #parts: RoleParts;
   readonly #learners: Learners;
   readonly #limits = new NonMemberLimits();
-  /**
-   * Marks of moves that are not committed. The answer follows its commit at once, so that no later mark comes
-   * between.
-   */
-  readonly #moves = new Deque<{ readonly zxid: Zxid; readonly link: QuorumLink; readonly id: SessionId }>();
+  /** The answer follows the commit at the latest, so that no later mark comes between. */
+  readonly #moves = new PendingMoves();
   readonly #syncs = new PendingSyncs<{ readonly link: QuorumLink; readonly isMember: boolean }>(
     ({ link, isMember }) => {
       if (!isMember) this.#limits.onAnswered();
@@ -90,6 +87,7 @@ export class LearnerRequests {
 
   /** A quorum still followed when this round of `Learners.confirm` began. */
   onConfirmed(round: number, lastCommitted: Zxid): void {
+    this.#moves.onConfirmed(round);
     this.#syncs.onConfirmed(round);
     this.#syncs.answer(lastCommitted, lastCommitted);
   }
@@ -102,10 +100,7 @@ export class LearnerRequests {
   /** Txn `zxid` was sent to the learners as committed. */
   onCommitted(zxid: Zxid): void {
     this.#limits.onCommitted(zxid);
-    if (this.#moves.peek()?.zxid === zxid) {
-      const { link, id } = this.#moves.shift()!;
-      sendRevalidated(link, id, true);
-    }
+    this.#moves.answer(zxid);
     this.#syncs.answer(zxid, zxid);
   }
 
@@ -137,16 +132,19 @@ export class LearnerRequests {
       valid: isValid,
     });
     if (!isValid) return sendRevalidated(link, id, false);
-    if (!role.moveSession(session, timeoutMs, learner.sessionOwner, null)) return;
-    this.#moves.push({ zxid: role.lastProposed, link, id });
+    const move = role.moveSession(session, timeoutMs, learner.sessionOwner);
+    if (move === null) return;
+    if (learner.has(LearnerFeature.earlyMoves)) {
+      this.#moves.add(move, () => sendRevalidated(link, id, true, move.zxid));
+    } else this.#moves.add({ ...move, round: null }, () => sendRevalidated(link, id, true));
     if (!progress.isMember) this.#limits.onProposed(link, role.lastProposed, 0);
   }
 }
 
 /** Answers REVALIDATE. */
-export function sendRevalidated(link: QuorumLink, id: SessionId, isValid: boolean): void {
+export function sendRevalidated(link: QuorumLink, id: SessionId, isValid: boolean, moveZxid = -1): void {
   const answer = new JuteWriter(16);
   answer.long(id);
   answer.bool(isValid);
-  link.send(PacketType.revalidate, -1, answer.view());
+  link.send(PacketType.revalidate, moveZxid, answer.view());
 }

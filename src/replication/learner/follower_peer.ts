@@ -288,7 +288,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   sendInfo(acceptedEpoch: number): void {
     const { self, isObserver, configVersion, host } = this.#parts;
-    const features = LearnerFeature.backlog | (this.#parts.features ?? 0) |
+    const features = LearnerFeature.backlog | LearnerFeature.earlyMoves | (this.#parts.features ?? 0) |
       (host.held.isHolding ? LearnerFeature.holdsClients : 0);
     const { fieldBytesMax } = this.#link!;
     this.#link!.write((out) =>
@@ -455,8 +455,8 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#role!.sessions.onPing(zxid);
   }
 
-  onRevalidated(sessionId: bigint, isValid: boolean): void {
-    this.#role!.onRevalidated(sessionId, isValid);
+  onRevalidated(sessionId: bigint, isValid: boolean, moveZxid: Zxid): void {
+    this.#role!.onRevalidated(sessionId, isValid, moveZxid);
   }
 
   onRenewed(ending: ReadonlySet<bigint>): void {

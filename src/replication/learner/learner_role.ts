@@ -251,11 +251,11 @@ export class LearnerRole implements Role {
   }
 
   /**
-   * The leader says whether a client may continue its session. The mark of that move must not close the new
-   * connection.
+   * The leader says whether a client may continue its session. A committed mark of that move must not
+   * close the new connection.
    */
-  onRevalidated(id: SessionId, isValid: boolean): void {
-    this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid));
+  onRevalidated(id: SessionId, isValid: boolean, moveZxid?: Zxid): void {
+    this.#afterCommitted(() => this.sessions.onRevalidated(id, isValid, moveZxid));
   }
 
   /** The leader answers the oldest renewal. Sessions that it has ended before are closed here first. */

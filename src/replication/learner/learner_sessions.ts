@@ -68,8 +68,8 @@ export class LearnerSessions {
     return this.#revalidating.size > 0 && this.#revalidating.has(id);
   }
 
-  /** REVALIDATE: the leader's answer. */
-  onRevalidated(id: SessionId, isValid: boolean): void {
+  /** REVALIDATE: the leader's answer. @param moveZxid See `Session.moveZxid`. */
+  onRevalidated(id: SessionId, isValid: boolean, moveZxid?: Zxid): void {
     if (id === noSession) return this.onRenewed(new Set());
     const waiting = this.#revalidating.get(id);
     const first = waiting?.shift();
@@ -82,7 +82,7 @@ export class LearnerSessions {
       if (isValid) clients.detach(id, claimant);
       return;
     }
-    if (isValid) clients.reattach(claimant, id, timeoutMs);
+    if (isValid) clients.reattach(claimant, id, timeoutMs, moveZxid);
     else clients.refuseSession(claimant, id, "the leader says that it is expired, unknown or closing");
   }
 

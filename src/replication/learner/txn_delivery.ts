@@ -52,7 +52,7 @@ export class TxnDelivery {
     if (isTranslated) this.#translated!.onApplied(connection!, zxid, reply.error, reply.body);
     else if (request !== null) connection!.requests.onWriteDone(request, zxid, reply.error, reply.body);
     else if (type === OpCode.createSession) connection?.onSessionReady(session);
-    else if (isMoveMark(bytes, start)) connection?.close();
+    else if (isMoveMark(bytes, start) && zxid > session.moveZxid) connection?.close();
     if (type === OpCode.closeSession) this.#clients.onSessionClosed(session);
   }
 

@@ -4,7 +4,8 @@
 import { ports } from "../sim_config.ts";
 import { ProbedStage, slowDown } from "./probed_stage.ts";
 import type { Scenario } from "./scenario.ts";
-import type { StageOptions } from "./stage.ts";
+import { Stage, type StageOptions } from "./stage.ts";
+import { expectDone, set, usualTimes } from "./unnoticed_elections.ts";
 
 const longMs = 40_000;
 
@@ -41,6 +42,38 @@ const slowDiskIsNeeded: Scenario = {
   },
 };
 
+const reconnectWithoutDisks: Scenario = {
+  name: "reconnect-without-disks",
+  summary:
+    "All fsyncs hang. A client that reconnects can read at once; its sync and its write wait for the disks",
+  run(trace) {
+    for (const workers of [0, 1]) {
+      for (const id of [1, 3]) {
+        const stage = new Stage({ ...usualTimes, trace, workers, serversWithWorkers: 3 }).start().pass(500);
+        const { servers, network } = stage.ensemble;
+        const clients = [1, 2, 3, 4].map(() => ({
+          client: stage.client(stage.server(id)),
+          host: network.hosts.at(-1)!,
+        }));
+        clients[0].client.create("/a", "1");
+        for (const server of servers) slowDown(stage, server, Infinity, 8000);
+        const waiting = clients.flatMap(({ client, host }) => {
+          for (const endpoint of host.endpoints) network.reset(endpoint);
+          stage.pass(5).until("the reconnect", () => client.session.isEstablished, 1100);
+          stage.expect(client.read("/a") === "1", "the read is wrong");
+          return [client.send({ kind: "sync", path: "/" }), set(client.session)];
+        });
+        stage.pass(1000).expect(
+          waiting.every(({ outcome }) => outcome === "pending"),
+          "a reply came too early",
+        );
+        expectDone(stage, waiting, 8000);
+        stage.settle();
+      }
+    }
+  },
+};
+
 const fsyncSpikes: Scenario = {
   name: "fsync-spikes",
   summary: "Now and then an fsync takes 1 to 3 s, on all servers. The leader stays, and reads go on",
@@ -59,7 +92,8 @@ const fsyncSpikes: Scenario = {
 
 const failoverOnSickDisks: Scenario = {
   name: "failover-on-sick-disks",
-  summary: "All fsyncs take 1.2 s, and the leader is killed. The first winner leads",
+  summary:
+    "All fsyncs take 1.2 s, and the leader is killed. The first winner leads, and writes go on within 9 s",
   run(trace) {
     for (const voters of [3, 5]) {
       // Before and after the servers know that they are sick.
@@ -70,7 +104,16 @@ const failoverOnSickDisks: Scenario = {
         for (const server of ensemble.servers) slowDown(stage, server, 1200, longMs);
         stage.pass(afterMs);
         leader.kill();
-        stage.pass(25_000).expectServed(others, 14_000);
+        // Two fsyncs for the end of the log, three for the new epoch, and two for a write.
+        const dueMs = ensemble.nowMs + 9000;
+        stage.pass(25_000);
+        const waits = stage.probes.filter(({ servers }) => others.includes(servers[0])).flatMap(({ waits }) =>
+          waits
+        );
+        stage.expect(
+          waits.every(({ fromMs, toMs }) => toMs <= Math.max(dueMs, fromMs + 2500)),
+          "a client waited too long",
+        );
         stage.expect(stage.leader.currentEpoch === epoch + 1, "a winner has resigned").settle();
       }
     }
@@ -100,6 +143,7 @@ const blockedPortInAMixedEnsemble: Scenario = {
 export const grayFailures: readonly Scenario[] = [
   hangingLeaderOfAStar,
   slowDiskIsNeeded,
+  reconnectWithoutDisks,
   fsyncSpikes,
   failoverOnSickDisks,
   blockedPortInAMixedEnsemble,

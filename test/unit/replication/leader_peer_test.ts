@@ -911,8 +911,8 @@ describe("a request of a learner", () => {
     data.long(id);
     data.int(5000);
     await learner.send((out) => writePacket(out, PacketType.revalidate, -1, data.copy()));
-    // The answer follows the commit of the move's mark.
-    const [mark, , valid] = learner.packets();
+    // This learner does not know early answers, so its answer follows the commit of the move's mark.
+    const [mark, , valid] = learner.packets().filter(({ type }) => type !== PacketType.ping);
     expect(isMoveMark(mark.bytes, mark.dataStart)).toBe(true);
     await learner.ack("10.2");
     const reader = valid.data();
@@ -965,7 +965,9 @@ describe("a leader's disk", () => {
       const learner = await new RawLearner(group).connect();
       await learner.join(2);
       expect(leader.take().map((line) => line.split(":")[0])).toEqual(["the disk failed", "over"]);
-      expect(learner.received()).toEqual(path === "acceptedEpoch" ? [] : ["LEADERINFO 10.0"]);
+      expect(learner.received()).toEqual(
+        path === "acceptedEpoch" ? [] : ["LEADERINFO 10.0", "DIFF 0.0", "NEWLEADER 10.0"],
+      );
     }
   });
 });

@@ -1,0 +1,34 @@
+import { Deque } from "../../base/deque.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
+
+/** The mark of a session's move (protocol/session_move.ts). */
+export interface Move {
+  readonly zxid: Zxid;
+  /** The round of `QuorumCheck` that began after the mark was sent; null if only its commit will do. */
+  readonly round: number | null;
+}
+
+/** Clients that wait to continue their sessions, oldest first. Bound: the outstanding proposals. */
+export class PendingMoves {
+  readonly #answers = new Map<Zxid, () => void>();
+  readonly #unconfirmed = new Deque<Move>();
+
+  add(move: Move, answer: () => void): void {
+    this.#answers.set(move.zxid, answer);
+    if (move.round !== null) this.#unconfirmed.push(move);
+  }
+
+  onConfirmed(round: number): void {
+    while ((this.#unconfirmed.peek()?.round ?? Infinity) <= round) {
+      this.answer(this.#unconfirmed.shift()!.zxid);
+    }
+  }
+
+  /** Answers the client that waits for this txn, if there still is one. */
+  answer(zxid: Zxid): void {
+    if (this.#answers.size === 0) return;
+    const answer = this.#answers.get(zxid);
+    this.#answers.delete(zxid);
+    answer?.();
+  }
+}
