@@ -72,6 +72,13 @@ export interface LeaderStatus {
   readonly uptimeMs: number;
 }
 
+/** See `ElectionResult`. */
+export interface ElectionStatus {
+  readonly winner: ServerId;
+  readonly voters: readonly ServerId[];
+  readonly decidedBy: "epoch" | "zxid" | "id" | "default";
+}
+
 /** What a member or a mirror tells of its ensemble. */
 export interface EnsembleStatus {
   /** Such as `following - broadcast`. */
@@ -82,6 +89,8 @@ export interface EnsembleStatus {
   readonly member?: { readonly membership: Membership; readonly leaderId: ServerId | undefined };
   /** Only while leading. */
   readonly leader?: LeaderStatus;
+  /** Only of a leader that was elected, not designated. */
+  readonly election?: ElectionStatus;
   /** The quorum ports of followers that this leader cannot reach, by server. */
   readonly blockedPorts?: ReadonlyMap<ServerId, string>;
   /** For how long followers have owed this leader an ack, in ms, if that is long. */

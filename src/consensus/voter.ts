@@ -3,6 +3,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import { type ServerId, votesInAny } from "../quorum/quorum.ts";
 import { Election } from "./election.ts";
 import type { ElectionEffects, ElectionMembership, ElectionTimes } from "./election_host.ts";
+import { type ElectionResult, resultOf } from "./election_result.ts";
 import {
   type Candidacy,
   type Eligibility,
@@ -35,6 +36,8 @@ export interface VoterTimes extends ElectionTimes {
  * {@link eligibilityOf}, and gives the {@link Election} the votes that may count.
  */
 export class Voter {
+  /** Set from an election that this server wins until the end of that leadership. */
+  victory: ElectionResult | undefined;
   readonly #host: VoterHost;
   readonly #election: Election;
   readonly #received = new ReceivedVotes();
@@ -59,6 +62,9 @@ export class Voter {
       ...host,
       send: (to, vote) => host.send(to, { ...vote, sender: this.#own?.sender, data: host.self().data }),
       decided: (vote, state) => {
+        this.victory = state === "LEADING"
+          ? resultOf({ ...host.self(), membership: this.#membership, heard: this.#received.heard })
+          : undefined;
         this.#onSettled();
         host.decided(vote, state);
       },
@@ -123,6 +129,7 @@ export class Voter {
 
   /** The role has ended. */
   leave(nowMs: number): void {
+    this.victory = undefined;
     this.#election.leave();
     this.#phase = "between";
     this.#dueMs = Infinity;

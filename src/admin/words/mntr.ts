@@ -1,4 +1,5 @@
 import type { CommandFields } from "../command.ts";
+import { electionFigures } from "../election_text.ts";
 import { type Json, NumberText } from "../http/jackson.ts";
 import { zxidToHex } from "../../protocol/zxid.ts";
 import type { Summary } from "../../metrics/histogram.ts";
@@ -43,6 +44,8 @@ export function mntr(view: StatusView): string {
   if (view.recentFsyncMs !== undefined) show("recent_fsync_ms", Number(view.recentFsyncMs.toFixed(1)));
   for (const [id, address] of view.ensemble?.blockedPorts ?? []) show(`blocked_quorum_port_${id}`, address);
   for (const [id, ms] of view.ensemble?.lateAcks ?? []) show(`late_ack_ms_${id}`, Math.round(ms));
+  const election = view.ensemble?.election;
+  for (const [name, winner] of election ? electionFigures(election) : []) show(name, winner);
   if (view.ensemble !== undefined) show("recent_elections", view.metrics.recentElections);
   const { bytes, bytesMax, refusedWrites, largestSubtree } = view.treeSize;
   show("tree_bytes", bytes);

@@ -1,3 +1,4 @@
+import { electionText } from "../../admin/election_text.ts";
 import { assert } from "../../base/assert.ts";
 import type { EnsembleStatus, LeadershipActions } from "../../admin/status_view.ts";
 import type { LogFields } from "../../base/log.ts";
@@ -118,6 +119,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       quorumSize: votersOf(membership).length,
       member: { membership, leaderId: peer && this.leaderId },
       leader: this.leader?.status,
+      election: this.#election.victory,
       blockedPorts: this.#followerPorts.blocked,
       lateAcks: this.leader?.followers?.lateAcks(this.core.world.clock.monotonicMs()),
       refusedPeers: this.network.refused,
@@ -384,6 +386,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.reconfiguration.onEstablished();
     hub.clients.load();
     this.#serve(role, ensemble.leaderServes);
+    const { victory } = this.#election;
+    if (victory !== undefined) world.logger.info(electionText(victory));
     world.logger.info("Now leading", { epoch, zxid: `0x${zxidToHex(tree.lastProcessedZxid)}` });
     hub.clients.closeOrphans(orphansOf(tree));
     this.reconfiguration.handOverWithoutVote();

@@ -96,6 +96,11 @@ export class MemberElection {
     return this.#voter.election.state;
   }
 
+  /** See {@link Voter.victory}. */
+  get victory(): Voter["victory"] {
+    return this.#voter.victory;
+  }
+
   /** The last result. */
   get vote(): Vote | undefined {
     return this.#voter.election.currentVote;

@@ -5,6 +5,7 @@ import { damagedInALaterEpoch } from "./damaged_in_a_later_epoch.ts";
 import { dataOfAnotherEnsemble } from "./data_of_another_ensemble.ts";
 import { dataNearTheLastZxid } from "./data_near_the_last_zxid.ts";
 import { emptyDiskWithoutVote } from "./empty_disk_without_vote.ts";
+import { explainedElections } from "./explained_elections.ts";
 import { fuzzySnapshot } from "./fuzzy_snapshot.ts";
 import { grayFailures } from "./gray_failures.ts";
 import { killedBeforeItsFsync } from "./killed_before_its_fsync.ts";
@@ -152,4 +153,5 @@ export const scenarios: readonly Scenario[] = [
   ...handOvers,
   ...sickServers,
   ...grayFailures,
+  explainedElections,
 ];

@@ -1,0 +1,36 @@
+import type { ServerId } from "../quorum/quorum.ts";
+import { compare, type Rank, rankOf } from "./data_order.ts";
+import { type ElectionInput, type Heard, otherVoters } from "./election_input.ts";
+
+export interface ElectionResult {
+  readonly winner: ServerId;
+  /** Those that had voted for it when it won, itself included. */
+  readonly voters: readonly ServerId[];
+  /** What put it ahead of the next best candidate; "default" if there was none. */
+  readonly decidedBy: "epoch" | "zxid" | "id" | "default";
+}
+
+/** @returns Why this server has just won. */
+export function resultOf(
+  { membership, heard, data }: Pick<ElectionInput, "membership" | "heard" | "data">,
+): ElectionResult {
+  const winner = membership.self;
+  const present = otherVoters(membership).filter((id) => heard.get(id)?.isCurrent);
+  const voters = [winner, ...present.filter((id) => heard.get(id)!.vote.leader === winner)];
+  const own = rankOf(data);
+  const rivals = present.flatMap((id) => candidateRankOf(heard.get(id)!) ?? []);
+  const decidedBy = rivals.some((rival) => compare(rival, own) === 0)
+    ? "id"
+    : rivals.some(({ peerEpoch }) => peerEpoch === own.peerEpoch)
+    ? "zxid"
+    : rivals.length > 0
+    ? "epoch"
+    : "default";
+  return { winner, voters: voters.sort((one, other) => one - other), decidedBy };
+}
+
+/** @returns Undefined if the voter is not a candidate, or has not shown its data. */
+function candidateRankOf({ vote: { data, sender }, ownVote }: Heard): Rank | undefined {
+  if (sender?.isNew === false) return undefined;
+  return data === undefined ? ownVote : rankOf(data);
+}
