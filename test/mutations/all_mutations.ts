@@ -2,6 +2,7 @@ import { clickHouse } from "./clickhouse.ts";
 import { consensus } from "./consensus.ts";
 import { damage } from "./damage.ts";
 import { elections } from "./elections.ts";
+import { health } from "./health.ts";
 import { knownBugs } from "./known_bugs.ts";
 import type { Mutation } from "./mutation.ts";
 import { permissions } from "./permissions.ts";
@@ -17,6 +18,7 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   damage,
   sessions,
   elections,
+  health,
   recipes,
   permissions,
   "ClickHouse": clickHouse,

@@ -108,8 +108,8 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "a leader serves before a quorum has its history",
     file: leader,
-    from: `if (this.#phase !== "newLeader" || !this.#isQuorum(this.#synced)) return;`,
-    to: `if (this.#phase !== "newLeader") return;`,
+    from: " || !this.#isQuorum(this.#synced)) return;",
+    to: ") return;",
     noticedBy: ["test/unit/consensus/leader_protocol_test.ts", "seeds"],
   },
   {

@@ -8,7 +8,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a server keeps the old connection of a session that has moved",
     file: "src/replication/learner/txn_delivery.ts",
-    from: "    else if (isMoveMark(bytes, start)) connection?.close();\n",
+    from: "    else if (isMoveMark(bytes, start) && zxid > session.moveZxid) connection?.close();\n",
     to: "",
     noticedBy: ["late-write-after-election", "seeds"],
   },

@@ -17,6 +17,7 @@ import { membersInTheData } from "./members_in_the_data.ts";
 import { mirrorAfterAPause } from "./mirror_after_a_pause.ts";
 import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
 import { mostDisksEmpty } from "./most_disks_empty.ts";
+import { unfitWinners } from "./unfit_winners.ts";
 import { wrongTreeAsksAgain, wrongTreeStandsBack } from "./wrong_tree.ts";
 import { zookeeper1277 } from "./zookeeper_1277.ts";
 import { zookeeper2355 } from "./zookeeper_2355.ts";
@@ -153,5 +154,6 @@ export const scenarios: readonly Scenario[] = [
   ...handOvers,
   ...sickServers,
   ...grayFailures,
+  ...unfitWinners,
   explainedElections,
 ];
