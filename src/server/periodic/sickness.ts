@@ -6,7 +6,7 @@ import { sicknessRemedy } from "../../admin/sickness_text.ts";
 import type { SicknessStatus } from "../../admin/status_view.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import type { Database } from "../../storage/database.ts";
-import type { FsyncTimer } from "../../storage/fsync_timer.ts";
+import type { FsyncTimer, SlowCall } from "../../storage/fsync_timer.ts";
 import { CommitTimer } from "./commit_timer.ts";
 import type { ServerEnvironment } from "../environment.ts";
 import type { Pause } from "./pause_detector.ts";
@@ -26,6 +26,7 @@ export class Sickness {
   readonly #past = new Map<Cause, { readonly reason: string; readonly atMs: number }>();
   readonly #commits = new CommitTimer();
   #logged: Cause | undefined;
+  #wasSlow = false;
 
   constructor(parts: SicknessParts) {
     this.#parts = parts;
@@ -33,13 +34,12 @@ export class Sickness {
 
   /** Undefined while this server is healthy. Of several causes, the gravest. */
   get status(): SicknessStatus | undefined {
-    const { fsyncs: { slow }, database, world } = this.#parts;
+    const { fsyncs, database } = this.#parts;
+    // Txns wait for other files only during a step of the log, such as a new epoch.
+    const slow = database.log.hasSteps ? fsyncs.slow : fsyncs.slowLog;
     // If all disks are slow, one of them is still the last to have each txn.
     const isBehind = database.isTreeAhead && !this.#commits.isSlow;
-    if (slow !== undefined) {
-      const time = slow.hasEnded ? `took ${seconds(slow.ms)}` : `has taken ${seconds(slow.ms)} so far`;
-      return { cause: "disk", reason: `an fsync in ${world.absolutePath(slow.directory)} ${time}`, isBehind };
-    }
+    if (slow !== undefined) return { cause: "disk", reason: this.#textOf(slow), isBehind };
     const cause = (["port", "standstill"] as const).find((each) => this.#past.has(each));
     return cause && { cause, reason: this.#past.get(cause)!.reason, isBehind: false };
   }
@@ -56,7 +56,7 @@ export class Sickness {
   tasks(): PeriodicTask[] {
     return [
       { everyMs: timeouts.health.checkMs, run: (nowMs) => this.#check(nowMs) },
-      { everyMs: 1000, run: () => this.#parts.fsyncs.probe() },
+      { everyMs: timeouts.health.slowDiskMs, run: () => this.#parts.fsyncs.probe() },
     ];
   }
 
@@ -80,6 +80,26 @@ export class Sickness {
       if (nowMs - atMs > timeouts.health.reportedMs) this.#past.delete(cause);
     }
     this.#logChange();
+    this.#warnOfOtherFiles();
+  }
+
+  #textOf({ directory, ms, hasEnded }: SlowCall): string {
+    const time = hasEnded ? `took ${seconds(ms)}` : `has taken ${seconds(ms)} so far`;
+    return `a write or an fsync in ${this.#parts.world.absolutePath(directory)} ${time}`;
+  }
+
+  #warnOfOtherFiles(): void {
+    const { fsyncs: { slow }, world: { logger } } = this.#parts;
+    if (slow !== undefined && !this.#wasSlow && this.#logged !== "disk") {
+      logger.warn(
+        "A snapshot or another file is slow. Clients do not wait for it, but a change of leader may",
+        {
+          reason: this.#textOf(slow),
+          remedy: "look for a failing or overloaded device (dmesg, iostat -x 1)",
+        },
+      );
+    }
+    this.#wasSlow = slow !== undefined;
   }
 
   #logChange(): void {

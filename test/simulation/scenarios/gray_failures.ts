@@ -12,6 +12,28 @@ const longMs = 40_000;
 /** Its sessions outlast each of these failures. */
 const stageOf = (options: StageOptions) => new ProbedStage(options, 30_000);
 
+const hangingSnapshot: Scenario = {
+  name: "hanging-snapshot",
+  summary: "The snapshots of all servers hang, and their logs do not. Each warns, and no client notices",
+  run(trace) {
+    const stage = stageOf({ trace, snapCount: 20 });
+    const { servers, listeners, nowMs } = stage.ensemble;
+    const warnings: string[] = [];
+    listeners.push({
+      onLog: (_server, _level, message) => warnings.push(.../sick|is slow/.exec(message) ?? []),
+    });
+    for (const { diskTimes } of servers) {
+      diskTimes.hung = {
+        calls: "changes",
+        untilMs: nowMs + 10_000,
+        below: "/data/version-2/.snapshot",
+      };
+    }
+    stage.pass(12_000).expect(warnings.join() === "is slow,is slow,is slow", `they have logged: ${warnings}`);
+    stage.expectServed(servers, 100).expectConnected(servers).settle();
+  },
+};
+
 const hangingLeaderOfAStar: Scenario = {
   name: "hanging-leader-of-a-star",
   summary: "The leader's fsync hangs, and its followers cannot reach each other. No client notices",
@@ -141,6 +163,7 @@ const blockedPortInAMixedEnsemble: Scenario = {
 };
 
 export const grayFailures: readonly Scenario[] = [
+  hangingSnapshot,
   hangingLeaderOfAStar,
   slowDiskIsNeeded,
   reconnectWithoutDisks,
