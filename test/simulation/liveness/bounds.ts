@@ -80,16 +80,16 @@ function dueMs(wait: Wait, { servers }: Probe, course: Course): number {
     2 * course.sick.size,
   );
   const leavingMs = silent === 0 ? 0 : probeSessionMs * (2 / 3 + silent / servers.length);
-  const extraMs = leavingMs + joiningMs(wait, servers, course) + (hasReconnected ? backOffMs : 0);
+  const extraMs = leavingMs + joiningMs(wait, course) + (hasReconnected ? backOffMs : 0);
   return Math.max(fromMs + usualMs, ...elections) + extraMs;
 }
 
-/** A change of leader waits for the disks of the new leader and the client's server, unless they are sick. */
-function joiningMs({ fromMs, toMs }: Wait, servers: readonly SimServer[], { changes }: Course): number {
-  const times = changes.flatMap(({ leader, atMs }) =>
-    [leader, ...servers].map(({ diskTimes }) => diskTimes.slowed?.byMs ?? 0)
-      .filter((fsyncMs) => fsyncMs < sickFsyncMs).map((fsyncMs) => fsyncsToJoin * fsyncMs)
-      .filter((ms) => atMs <= toMs && fromMs <= atMs + ms)
-  );
+/** A change of leader waits for the disk of the new leader. A sick one must not win. */
+function joiningMs({ fromMs, toMs }: Wait, { changes }: Course): number {
+  const times = changes.flatMap(({ leader, atMs }) => {
+    const fsyncMs = leader.diskTimes.slowed?.byMs ?? 0;
+    const ms = fsyncsToJoin * fsyncMs;
+    return fsyncMs < sickFsyncMs && atMs <= toMs && fromMs <= atMs + ms ? [ms] : [];
+  });
   return Math.max(0, ...times);
 }
