@@ -17,6 +17,8 @@ export const timeouts = {
     pauseMs: 10,
     /** After a pause this long, all session timeouts restart. */
     longPauseMs: 1000,
+    /** While a call has been in flight for this long, the server avoids reads that would block. */
+    stalledDiskMs: 200,
     /** A disk is sick if one call takes this long. */
     slowDiskMs: 1000,
     /** The disks of a quorum are slow if a commit takes this long. */

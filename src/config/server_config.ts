@@ -2,6 +2,7 @@
  * The configuration of a server. Each setting stands once, in the function that builds it: its meaning, its
  * key of zoo.cfg, and its default. The defaults are those of Apache 3.9, unless a comment says otherwise.
  */
+import { timeouts } from "../base/timeouts.ts";
 import { plainAmongProtected, plainPortWarning } from "../quorum/membership.ts";
 import { buildAuth } from "./auth_config.ts";
 import { clientAddress } from "./client_address.ts";
@@ -125,7 +126,7 @@ export function buildServerConfig(parts: ConfigParts) {
     /** Serve reads while cut off from the ensemble. */
     readOnlyMode: values["readonlymode.enabled"] ?? false,
     /** Longest time for which a member without a leader keeps its clients. Its workers need that, too. */
-    holdClientsMs: values.holdClientsMs ?? 2000,
+    holdClientsMs: values.holdClientsMs ?? timeouts.holdClientsMs,
     /** A standalone server cannot be reconfigured. This only decides with which error it refuses. */
     reconfigEnabled: values.reconfigEnabled ?? false,
     /** Undefined runs standalone. */

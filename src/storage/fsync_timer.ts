@@ -1,13 +1,10 @@
 import type { AsyncDisk, FileCall } from "../base/disk.ts";
 import { hasFsync, pathOf, wrapDisk } from "../base/file_calls.ts";
+import { timeouts } from "../base/timeouts.ts";
 import { type DiskWork, runLater, trying } from "./disk_work.ts";
 import { joinPath, nameOf, nextLogName, parentOf, partialName, zxidOfName } from "./file_names.ts";
 import { creating, discarding } from "./small_files.ts";
 
-/** A disk is sick if a call takes this long, ms. */
-const slowMs = 1000;
-/** A disk may be hanging if a call has been in flight for this long, ms. */
-const stalledMs = 200;
 const probeName = partialName("probe");
 
 /** A call that takes or took too long. */
@@ -60,7 +57,7 @@ export class FsyncTimer {
 
   /** True if a blocking read might not return. */
   get isStalled(): boolean {
-    return this.#inFlight[0]?.ms >= stalledMs;
+    return this.#inFlight[0]?.ms >= timeouts.health.stalledDiskMs;
   }
 
   /** The process has run for `ms`. The time in which it was paused is not the disk's. */
@@ -89,7 +86,7 @@ export class FsyncTimer {
   #onEnd(timed: TimedCall): void {
     const { call, ms } = timed;
     this.#inFlight.splice(this.#inFlight.indexOf(timed), 1);
-    if (ms >= slowMs) {
+    if (ms >= timeouts.health.slowDiskMs) {
       const slow = { directory: directoryOf(call), ms, hasEnded: true };
       this.#slow.set(slow.directory, slow);
       if (isForLog(call)) this.#slowLog = slow;
@@ -106,7 +103,9 @@ export class FsyncTimer {
 }
 
 function slowerOf(running: TimedCall | undefined, ended: SlowCall | undefined): SlowCall | undefined {
-  if (running === undefined || running.ms < Math.max(slowMs, ended?.ms ?? 0)) return ended;
+  if (running === undefined || running.ms < Math.max(timeouts.health.slowDiskMs, ended?.ms ?? 0)) {
+    return ended;
+  }
   return { directory: directoryOf(running.call), ms: running.ms, hasEnded: false };
 }
 

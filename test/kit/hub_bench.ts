@@ -178,7 +178,7 @@ export class HubBench {
       learners: voters.length === 1 ? null : {
         broadcast: { onProposed: () => {}, checkBacklog: () => {}, onCommitted: () => {} },
         committedLog: new CommittedLog(0, 0),
-        pauseAfterStandstill: () => {},
+        confirmAfterPause: () => {},
         whenConfirmed: () => this.mayWait,
         confirm: () => {
           const round = this.#confirmRound + 1;

@@ -176,7 +176,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     // Read first, since the process may be paused while it sends.
     const nowMs = clock.monotonicMs();
     for (const learner of this.#learners.values()) this.#sendEarlyHeartbeat(learner);
-    this.pauseAfterStandstill();
+    this.confirmAfterPause();
     const hasTimeout = this.followers?.sendHeartbeat(heartbeatTimeoutMs) === true;
     this.#heartbeatExpiresMs = hasTimeout ? nowMs + heartbeatTimeoutMs : Infinity;
   }
@@ -191,7 +191,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
    * The followers may have another leader by now. A txn that is proposed then would have to be cut off the
    * log, which costs this server its clients.
    */
-  pauseAfterStandstill(): void {
+  confirmAfterPause(): void {
     if (this.#parts.clock.monotonicMs() <= this.#heartbeatExpiresMs) return;
     this.#heartbeatExpiresMs = Infinity;
     const resume = this.role!.pause();

@@ -281,7 +281,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     preparation.prepareError(session.id, moveMarkCxid, ErrorCode.sessionMoved, turn.wallMs);
     this.#propose(new Proposal(preparation, null, null, null, null, turn.nowMs), session);
     const zxid = session.moveZxid = this.lastProposed;
-    learners!.pauseAfterStandstill();
+    learners!.confirmAfterPause();
     if (hasTxnInFlight || this.#pauses > 0) return { zxid, round: null };
     this.#sendBatch();
     return { zxid, round: learners!.confirm() };
@@ -325,7 +325,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const { host, commits, learners } = this.#parts;
     if (this.#applySlices.resume()) this.#applyReady();
     if (this.#batchCount === 0) return;
-    learners?.pauseAfterStandstill();
+    learners?.confirmAfterPause();
     if (this.#pauses > 0) return;
     const inFlight = commits.outstandingCount - this.#batchCount;
     if (this.#batching.waits(this.#batchCount, inFlight, host.turn.nowMs, host.batchWritesFrom)) {

@@ -43,7 +43,7 @@ export interface Learners {
    */
   confirm(): number;
   /** Pauses the role until a quorum has confirmed it, if this leader has been silent beyond its promise. */
-  pauseAfterStandstill(): void;
+  confirmAfterPause(): void;
   /** Ends this leadership: the disk refuses what followers have already, or the epoch has no zxids left. */
   stepDown(reason: string): void;
 }

@@ -15,7 +15,8 @@ export function bestSuccessor(
 ): ServerId | undefined {
   return followers.toSorted((one, other) =>
     Number(one.isSick) - Number(other.isSick) || penaltyMs(one.id) - penaltyMs(other.id) ||
-    Number(other.isPreferred) - Number(one.isPreferred) || other.ackedZxid - one.ackedZxid || other.id - one.id
+    Number(other.isPreferred) - Number(one.isPreferred) || other.ackedZxid - one.ackedZxid ||
+    other.id - one.id
   )[0]?.id;
 }
 
@@ -27,7 +28,10 @@ export class Successors {
   #lastPreferred: { readonly to: ServerId; readonly atMs: number } | null = null;
 
   choose(followers: readonly Follower[], nowMs: number): ServerId | undefined {
-    return bestSuccessor(followers.filter(({ canTakeOver }) => canTakeOver), (id) => this.#penaltyMs(id, nowMs));
+    return bestSuccessor(
+      followers.filter(({ canTakeOver }) => canTakeOver),
+      (id) => this.#penaltyMs(id, nowMs),
+    );
   }
 
   /** @returns A healthy, preferred server that has followed for long enough. */

@@ -49,7 +49,7 @@ export class Probe {
 
   /** Connects, and sends no request before {@link begin}. */
   constructor(ensemble: SimEnsemble, does: Probe["does"], servers: readonly SimServer[], sessionMs: number) {
- this.#sessionMs = sessionMs;
+    this.#sessionMs = sessionMs;
     this.does = does;
     this.servers = servers;
     this.#ensemble = ensemble;
@@ -139,7 +139,11 @@ const probedPath = "/probed";
  *
  * @returns Null if they are not served.
  */
-export function startProbes(ensemble: SimEnsemble, lists: readonly (readonly SimServer[])[], sessionMs = probeSessionMs): Probe[] | null {
+export function startProbes(
+  ensemble: SimEnsemble,
+  lists: readonly (readonly SimServer[])[],
+  sessionMs = probeSessionMs,
+): Probe[] | null {
   const probes = lists.flatMap((
     list,
   ) => [new Probe(ensemble, "write", list, sessionMs), new Probe(ensemble, "read", list, sessionMs)]);

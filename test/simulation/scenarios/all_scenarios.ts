@@ -1,3 +1,4 @@
+import { blockedFiles } from "./blocked_files.ts";
 import { bulkWrites } from "./bulk_writes.ts";
 import { acksBeforeACut } from "./acks_before_a_cut.ts";
 import { allDisksDamaged } from "./all_disks_damaged.ts";
@@ -17,6 +18,7 @@ import { membersInTheData } from "./members_in_the_data.ts";
 import { mirrorAfterAPause } from "./mirror_after_a_pause.ts";
 import { mirrorOfDeadServers } from "./mirror_of_dead_servers.ts";
 import { mostDisksEmpty } from "./most_disks_empty.ts";
+import { powerCutDuringASnap } from "./power_cut_during_a_snap.ts";
 import { unfitWinners } from "./unfit_winners.ts";
 import { wrongTreeAsksAgain, wrongTreeStandsBack } from "./wrong_tree.ts";
 import { zookeeper1277 } from "./zookeeper_1277.ts";
@@ -154,6 +156,8 @@ export const scenarios: readonly Scenario[] = [
   ...handOvers,
   ...sickServers,
   ...grayFailures,
+  ...blockedFiles,
+  powerCutDuringASnap,
   ...unfitWinners,
   explainedElections,
 ];

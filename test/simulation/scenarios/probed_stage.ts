@@ -19,7 +19,10 @@ export class ProbedStage extends Stage {
     for (const { name, does, waits, reads } of this.#probesOf(servers)) {
       const waitMs = Math.max(...waits.map(({ fromMs, toMs }) => toMs - fromMs));
       const ageMs = Math.max(...reads.map(({ ageMs }) => ageMs));
-      this.expect(waitMs <= (does === "write" ? writeMs : readMs), `${name} has waited ${Math.round(waitMs)} ms for a ${does}`);
+      this.expect(
+        waitMs <= (does === "write" ? writeMs : readMs),
+        `${name} has waited ${Math.round(waitMs)} ms for a ${does}`,
+      );
       this.expect(ageMs <= 1000, `${name} has read data that was ${Math.round(ageMs)} ms old`);
     }
     return this;
@@ -57,4 +60,3 @@ export const sickMs = 15_000;
 export function slowDown({ ensemble }: Stage, server: SimServer, byMs: number, forMs = sickMs): void {
   server.diskTimes.slowed = { byMs, untilMs: ensemble.nowMs + forMs };
 }
-
