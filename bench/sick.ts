@@ -11,7 +11,7 @@ import type { Rig } from "./rig.ts";
 import type { Side } from "./servers.ts";
 import { Clients } from "./sick/clients.ts";
 import { failures } from "./sick/failures.ts";
-import { enterOwnNamespaces, hostNameOf, preload } from "./sick/machine.ts";
+import { enterOwnNamespaces, preload, useHostNames } from "./sick/machine.ts";
 import type { Failure } from "./sick/scene.ts";
 
 /** Plays a failure on a new ensemble. @returns Its cell. */
@@ -22,10 +22,7 @@ async function cellOf(rig: Rig, side: Side, failure: Failure, showsLogs: boolean
     ...{ dir: rig.directory(side), binary: rig.binary, heapMb: 1000, base: sampleCfg(), cfg: failure.cfg },
     onDeath: (what) => rig.say(`${side}: ${what}`),
   });
-  for (const member of ensemble.members) {
-    const { id, ports: { quorum, election } } = member;
-    ensemble.configure({ [`server.${id}`]: `${hostNameOf(member)}:${quorum}:${election}` });
-  }
+  useHostNames(ensemble);
   failure.prepare?.(ensemble, cleanup);
   let leader = await (failure.leader === "server 3" ? startLedByLast(ensemble) : ensemble.start());
   if (failure.leader === "not server 3" && leader.id === 3) {

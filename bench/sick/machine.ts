@@ -5,7 +5,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, readlinkSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Member } from "../../test/kit/ensemble.ts";
+import type { Ensemble, Member } from "../../test/kit/ensemble.ts";
 
 /** Names the network namespace in which the benchmark was started. */
 const outerVariable = "ZOON_BENCH_OUTER_NETWORK";
@@ -41,11 +41,12 @@ export function dropPackets(...matches: string[]): Disposable {
   return { [Symbol.dispose]: () => void execFileSync("nft", ["delete table inet sick"]) };
 }
 
-/** Compiles preload.c into `directory`. All servers that start from now on use it. */
-export function preload(directory: string): void {
+/** Compiles preload.c into `directory`. Servers that start use it, until the result is disposed. */
+export function preload(directory: string): Disposable {
   const library = join(directory, "preload.so");
   execFileSync("cc", ["-shared", "-fPIC", "-o", library, join(import.meta.dir, "preload.c"), "-ldl"]);
   process.env.LD_PRELOAD = library;
+  return { [Symbol.dispose]: () => delete process.env.LD_PRELOAD };
 }
 
 /** Writes a control file of preload.c for each server. Disposing the result removes them. */
@@ -58,8 +59,16 @@ function control(servers: readonly Member[], name: string, text: string): Dispos
   return { [Symbol.dispose]: () => paths.forEach((path) => rmSync(path)) };
 }
 
-export function hostNameOf({ id }: Member): string {
+function hostNameOf({ id }: Member): string {
   return `zk${id}.test`;
+}
+
+/** Writes the names that preload.c resolves into all `server.N` lines. */
+export function useHostNames(ensemble: Ensemble): void {
+  for (const member of ensemble.members) {
+    const { id, ports: { quorum, election } } = member;
+    ensemble.configure({ [`server.${id}`]: `${hostNameOf(member)}:${quorum}:${election}` });
+  }
 }
 
 /** Makes the name of `target` resolve to this loopback address on `servers`. */

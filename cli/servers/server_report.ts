@@ -1,4 +1,5 @@
 /** Reads the replies to `srvr` and `mntr`. */
+import { type FailedLookup, readLookupLines } from "../../src/admin/lookup_text.ts";
 import { readSicknessLine } from "../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus, TreeSizeStatus } from "../../src/admin/status_view.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
@@ -31,7 +32,12 @@ export interface ServerReport {
 
 /** Meaning of a server's reply. */
 export type ServerFinding =
-  | { readonly kind: "serving"; readonly report: ServerReport; readonly sickness?: SicknessStatus }
+  | {
+    readonly kind: "serving";
+    readonly report: ServerReport;
+    readonly sickness?: SicknessStatus;
+    readonly failedLookups?: readonly FailedLookup[];
+  }
   /** It runs but has no quorum or is still starting. It may say why, unless `mntr` is forbidden. */
   | {
     readonly kind: "looking";
@@ -41,6 +47,7 @@ export type ServerFinding =
     readonly voters?: { readonly count: number; readonly hasThis: boolean };
     readonly isMntrForbidden?: true;
     readonly sickness?: SicknessStatus;
+    readonly failedLookups?: readonly FailedLookup[];
   }
   /** It runs but may not answer this word. */
   | { readonly kind: "forbidden" }
@@ -76,8 +83,8 @@ export function lookingFindingOf(
  * @see Apache's StatCommand, AbstractFourLetterCommand.ZK_NOT_SERVING, FourLetterCommands
  */
 export function readSrvr(text: string): ServerFinding {
-  const sickness = readSicknessLine(text);
-  if (text.includes("not currently serving requests")) return { kind: "looking", sickness };
+  const faults = { sickness: readSicknessLine(text), failedLookups: readLookupLines(text) };
+  if (text.includes("not currently serving requests")) return { kind: "looking", ...faults };
   if (text.includes("is not executed because it is not in the whitelist")) return { kind: "forbidden" };
   const fields = pairsOf(text, ": ");
   const mode = modes.find((each) => each === fields.get("Mode"));
@@ -92,7 +99,7 @@ export function readSrvr(text: string): ServerFinding {
   const [min = 0, avg = 0, max = 0] = (fields.get("Latency min/avg/max") ?? "").split("/").map(finite);
   return {
     kind: "serving",
-    sickness,
+    ...faults,
     report: {
       mode,
       version: shortVersion(fields.get("Zookeeper version") ?? ""),

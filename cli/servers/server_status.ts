@@ -1,3 +1,4 @@
+import type { FailedLookup } from "../../src/admin/lookup_text.ts";
 import { sicknessRemedy, sicknessText } from "../../src/admin/sickness_text.ts";
 import type { SicknessStatus } from "../../src/admin/status_view.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
@@ -58,6 +59,10 @@ function answeredBy(status: ServerStatus): Answered {
 
 export function sicknessOf({ finding }: Pick<ServerStatus, "finding">): SicknessStatus | undefined {
   return "sickness" in finding ? finding.sickness : undefined;
+}
+
+export function failedLookupsOf({ finding }: ServerStatus): readonly FailedLookup[] | undefined {
+  return "failedLookups" in finding ? finding.failedLookups : undefined;
 }
 
 /** @returns The cause and the remedy. */

@@ -5,10 +5,11 @@ import { showText } from "../kit/text/show.ts";
 import type { Paint, Style } from "../kit/text/style.ts";
 import type { Finding } from "./finding.ts";
 import { limitFindings } from "./limit_findings.ts";
-import { followerFinding, slowDiskFinding } from "./present_faults.ts";
+import { followerFinding, lookupFinding, slowDiskFinding } from "./present_faults.ts";
 import type { MonitorReport } from "./server_report.ts";
 import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
 import {
+  failedLookupsOf,
   leadersOf,
   problemOf,
   reportOf,
@@ -107,7 +108,8 @@ export function statusText(
 function presentFaultsOf(status: ServerStatus): Finding[] {
   const { recentFsyncMs, followerFaults = [] } = status.monitor ?? {};
   const slow = sicknessOf(status)?.cause === "disk" ? undefined : slowDiskFinding(recentFsyncMs);
-  return [...slow ? [slow] : [], ...followerFaults.map(followerFinding)]
+  return [lookupFinding(failedLookupsOf(status)), slow, ...followerFaults.map(followerFinding)]
+    .filter((finding) => finding !== undefined)
     .map((finding) => ({ ...finding, where: status.server }));
 }
 

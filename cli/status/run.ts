@@ -7,6 +7,7 @@ import type { ServerReport } from "../servers/server_report.ts";
 import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
 import { isScreen, paintOf } from "../kit/text/style.ts";
 import {
+  failedLookupsOf,
   leadersOf,
   problemOf,
   reportOf,
@@ -98,6 +99,7 @@ function statusJson(servers: readonly ServerStatus[]) {
       state: stateOf(status),
       ...problemJson(status),
       ...sicknessJson(status),
+      failedLookups: failedLookupsOf(status),
       ...reportJson(status),
       ...status.monitor,
     })),

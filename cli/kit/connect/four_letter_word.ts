@@ -1,5 +1,5 @@
 /** Sends four-letter words to servers, Apache's and ours. */
-import { connect } from "node:net";
+import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { dialProblem, isTlsRefusal } from "../../../src/client/dial_problem.ts";
 import { connectSecurely } from "../../../src/io/network/node_network.ts";
@@ -48,7 +48,8 @@ export function askWord(
   tls = clientTls() ?? null,
 ): Promise<WordAnswer> {
   return new Promise((done) => {
-    let isAccepted = false, connected = false;
+    let connected = false;
+    let silence = isIP(host) === 0 ? "the DNS lookup of its name gets no answer" : "does not answer";
     let bytes = 0;
     const chunks: Uint8Array[] = [];
     const ask = () => {
@@ -62,11 +63,9 @@ export function askWord(
       done(answer);
     };
     const fail = (problem: string) => settle({ kind: "problem", problem, nothingListens: false });
-    const timer = setTimeout(
-      () => fail(isAccepted ? seemsFrozen : "does not answer"),
-      timeoutMs,
-    );
-    socket.once("connect", () => isAccepted = true);
+    const timer = setTimeout(() => fail(silence), timeoutMs);
+    socket.once("lookup", () => silence = "does not answer");
+    socket.once("connect", () => silence = seemsFrozen);
     socket.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
       if (bytes > answerBytesMax) fail("sends without end; is it a ZooKeeper server's client port?");

@@ -18,6 +18,9 @@ export function readConnectionString(text: string): ConnectionTarget {
   }
 }
 
+/** After this time a name counts as one server, ms. The resolver repeats a lost query after 5 s. */
+const lookupMsMax = 6000;
+
 /**
  * Resolves host names that stand for several servers, such as a headless service of Kubernetes or
  * `tasks.<service>` of Docker Swarm. A name with one IPv4 and one IPv6 address is one server.
@@ -28,8 +31,9 @@ export async function distinctServers(
   servers: readonly ServerAddress[],
   resolve: (host: string) => Promise<readonly string[]> = nodeDialer.resolve,
 ): Promise<readonly ServerAddress[]> {
+  const late = new Promise<string[]>((done) => setTimeout(done, lookupMsMax, []).unref());
   const each = await Promise.all(servers.map(async (server) => {
-    const addresses = await resolve(server.host).catch(() => []);
+    const addresses = await Promise.race([resolve(server.host).catch(() => []), late]);
     const v4 = addresses.filter(isIPv4);
     const v6 = addresses.filter((address) => !isIPv4(address));
     const largest = v4.length >= v6.length ? v4 : v6;

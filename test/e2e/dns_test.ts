@@ -1,0 +1,40 @@
+/** Real servers with host names and TLS, while their lookups hang or fail. */
+import { expect, test } from "bun:test";
+import { spawnSync } from "node:child_process";
+import { delayLookups, failLookups, preload, useHostNames } from "../../bench/sick/machine.ts";
+import { alike, createEnsemble } from "../kit/ensemble.ts";
+import { othersThan } from "../kit/leader_faults.ts";
+
+const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
+const cfg = {
+  sslQuorum: "true",
+  "ssl.quorum.keyStore.location": store("plain.pem"),
+  "ssl.quorum.trustStore.location": store("ca.pem"),
+  "4lw.commands.whitelist": "srvr",
+};
+
+test.if(process.platform === "linux" && Bun.which("cc") !== null)(
+  "servers elect a leader without DNS, and the tools name the lookup",
+  async () => {
+    await using ensemble = await createEnsemble(alike("zoon"), { cfg });
+    using _library = preload(ensemble.member(1).home);
+    useHostNames(ensemble);
+    const leader = await ensemble.start();
+    const [failing, hanging] = othersThan(ensemble, leader);
+    failLookups([failing]);
+    delayLookups([hanging], 600_000);
+    await leader.kill();
+    await ensemble.settled();
+    for (const server of [failing, hanging]) await server.logs(/DNS lookup of a member failed/);
+    for (const command of ["status", "doctor"]) {
+      const { stdout } = spawnSync(leader.binary, [command, "-s", ensemble.connectString], {
+        encoding: "utf8",
+      });
+      const text = stdout.replace(/\s+/g, " ");
+      expect(text).toContain(".test fails: the name service fails (EAI_AGAIN). It uses the last known");
+      expect(text).toContain(".test fails: no answer within 2000 ms");
+    }
+    expect(await hanging.stop()).toBe(true);
+  },
+  120_000,
+);
