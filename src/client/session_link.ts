@@ -32,6 +32,12 @@ const flushBytes = 64 * 1024;
 /** If a server has not answered within this time, in ms, the next one is tried as well. */
 const overlapAfterMs = 200;
 
+/**
+ * DNS may be down when the client needs another server, so it looks them all up this long after it has
+ * connected, in ms. Not at once, because a lookup that hangs would keep a short program from ending.
+ */
+const lookUpOthersMs = 100;
+
 export class SessionLink implements SessionEffects, ConnectionOwner {
   readonly environment: ClientEnvironment;
   readonly machine: SessionMachine;
@@ -55,6 +61,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   #probe: ServerProbe | null = null;
   /** Of that connection, if there is another server to go to. */
   #freezeCheck: FreezeCheck | null = null;
+  #lookupTimer: Timer | null = null;
   #timer: Timer | null = null;
   #timerAtMs = Infinity;
   #flushDue = false;
@@ -197,8 +204,9 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   established(readOnly: boolean, attempt: Attempt): void {
     this.#connection = this.#connections.get(attempt)!;
     if (!readOnly && this.machine.hasOtherServers) this.#freezeCheck = this.#freezeCheckOf(attempt);
-    // DNS may be down when the client needs another server.
-    for (const { host } of this.#servers) if (host !== attempt.server.host) this.#names?.refresh(host);
+    this.#lookupTimer = this.environment.clock.setTimer(lookUpOthersMs, () => {
+      for (const { host } of this.#servers) if (host !== attempt.server.host) this.#names?.refresh(host);
+    });
     this.pipe.connect(this.#credentials);
     this.#change(readOnly ? "connectedReadOnly" : "connected", null);
     this.flush();
@@ -319,6 +327,7 @@ export class SessionLink implements SessionEffects, ConnectionOwner {
   }
 
   #dropProbes(): void {
+    this.#lookupTimer?.cancel();
     this.#probe?.drop();
     this.#freezeCheck?.stop();
     this.#probe = this.#freezeCheck = null;

@@ -1,8 +1,8 @@
 import { HostNames } from "../../base/host_names.ts";
 import { SystemClock } from "../system_clock.ts";
 
-/** Each lookup blocks a thread of the runtime's pool. With more than this, files would wait for DNS. */
-export const lookupsMax = 16;
+/** Each lookup blocks a thread of the runtime's pool. io/thread_pool.ts leaves room for this many. */
+const lookupsMax = 16;
 
 let running = 0;
 const queued: (() => void)[] = [];

@@ -609,7 +609,7 @@ test.each(["fail", "hang"])("the client moves to another server while lookups %s
     resolve: (host: string) => Promise.resolve([`10.0.0.${host[2]}`]),
   };
   const client = new Client({ ...world, network }, "zk1,zk2", { sessionTimeoutMs: 9_000 });
-  await world.settle();
+  await world.advance(100);
   network.resolve = () => outage === "fail" ? Promise.reject(new Error("EAI_AGAIN")) : new Promise(() => {});
   const first = servers.find(({ connections }) => connections.length > 0)!;
   first.mode = "refuse";
