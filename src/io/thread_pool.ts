@@ -12,7 +12,8 @@ const threads = 40;
 
 /**
  * Must be called before the pool is first used. The runtime then reads the size from the C library's
- * environment, which `process.env` does not change.
+ * environment, which `process.env` does not change. In a run from the sources, loading modules has used the
+ * pool already.
  */
 export function enlargeThreadPool(): void {
   if (Number(process.env.UV_THREADPOOL_SIZE) >= threads) return;

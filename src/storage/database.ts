@@ -106,7 +106,7 @@ export class Database {
     this.#parts = parts;
     this.#user = user;
     this.#otherFiles = new DiskQueue(parts.disk);
-    this.survey = new FileSurvey(parts);
+    this.survey = new FileSurvey(parts, () => this.log.durableZxid);
     const { config, tree } = parts;
     const { storage } = config;
     this.tree = tree;

@@ -1,17 +1,20 @@
 import type { Zxid } from "../protocol/zxid.ts";
 import type { DataDirs, DataFiles } from "./data_dirs.ts";
-import { calling, DiskQueue, type ReadWork } from "./disk_work.ts";
+import { calling, DiskQueue, type DiskWork, type ReadWork } from "./disk_work.ts";
 import { joinPath, listingDated } from "./file_names.ts";
 import { findingReplaced } from "./recovery/moved_files.ts";
+import { DiskError } from "../base/disk.ts";
 
 /** Pause between two surveys, ms: at least this long, and longer for each file. */
 const pauseMsMin = 1000;
 const pauseMsPerFile = 20;
+/** The pause is this many times as long if no txn was logged meanwhile. */
+const idleFactor = 10;
 
 /**
  * What status commands tell of a server's files. Even a listing can block on a disk that hangs, and that is
- * when monitoring must answer. So the directories are read in the background, and the figures may be a second
- * old.
+ * when monitoring must answer. So the directories are read in the background, and the figures may be some
+ * seconds old.
  */
 export class FileSurvey {
   snapshotDirBytes = 0;
@@ -24,22 +27,27 @@ export class FileSurvey {
   readonly #queue: DiskQueue;
   #files = 0;
   #lastMs = -Infinity;
+  readonly #durableZxid: () => Zxid;
+  #lastZxid: Zxid = -1;
 
-  constructor({ disk, dirs }: DataFiles) {
+  constructor({ disk, dirs }: DataFiles, durableZxid: () => Zxid) {
+    this.#durableZxid = durableZxid;
     this.#dirs = dirs;
     this.#queue = new DiskQueue(disk);
   }
 
-  /** Begins a survey if one is due. If it fails, as when a file is purged meanwhile, the old figures stay. */
+  /** Begins a survey if one is due. If it fails, the old figures stay. */
   refresh(nowMs: number): void {
-    if (this.#queue.isBusy || nowMs < this.#lastMs + Math.max(pauseMsMin, this.#files * pauseMsPerFile)) {
-      return;
-    }
+    const zxid = this.#durableZxid();
+    const pauseMs = Math.max(pauseMsMin, this.#files * pauseMsPerFile);
+    const dueMs = this.#lastMs + (zxid === this.#lastZxid ? idleFactor * pauseMs : pauseMs);
+    if (this.#queue.isBusy || nowMs < dueMs) return;
+    this.#lastZxid = zxid;
     this.#lastMs = nowMs;
     this.#queue.add(this.#surveying());
   }
 
-  *#surveying(): ReadWork<void> {
+  *#surveying(): DiskWork {
     const { snapshots, logs } = this.#dirs;
     this.#files = 0;
     this.snapshotDirBytes = yield* this.#addingSizes(snapshots);
@@ -51,7 +59,12 @@ export class FileSurvey {
   *#addingSizes(directory: string): ReadWork<number> {
     let bytes = 0;
     for (const name of yield* calling({ op: "list", path: directory })) {
-      bytes += yield* calling({ op: "sizeOf", path: joinPath(directory, name) });
+      try {
+        bytes += yield* calling({ op: "sizeOf", path: joinPath(directory, name) });
+      } catch (error) {
+        // It was purged or renamed meanwhile.
+        if (!(error instanceof DiskError)) throw error;
+      }
       this.#files++;
     }
     return bytes;

@@ -100,7 +100,6 @@ export class SimEnsemble {
       mirror: mirrorOf(parameters),
       voters: this,
       disks: {
-        hasDoubt: (id) => this.server(id).disk.exists("/data/version-2/.zoon.doubt"),
         mayBeDamaged: (id) => this.mayRefuse.has(id),
       },
       localSessions: parameters.localSessions,

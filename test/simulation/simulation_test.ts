@@ -66,7 +66,7 @@ describe("a violation", () => {
   test("has a checker for each property, under a name of its own", () => {
     const ensemble = new SimEnsemble(drawParameters(3));
     const members = ensemble.servers.map(({ id }) => id);
-    const disks = { hasDoubt: () => false, mayBeDamaged: () => false };
+    const disks = { mayBeDamaged: () => false };
     const checked = {
       times: () => null,
       members,

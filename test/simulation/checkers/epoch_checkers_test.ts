@@ -111,12 +111,11 @@ describe("LeaderHasNewestData", () => {
 });
 
 describe("OnlyDamageIsDoubted", () => {
-  const failures = (prepare: (checker: OnlyDamageIsDoubted) => void, hasDoubt = false) => {
+  const failures = (prepare: (checker: OnlyDamageIsDoubted) => void) => {
     const found: string[] = [];
-    const disks = { hasDoubt: () => hasDoubt, mayBeDamaged: () => false };
+    const disks = { mayBeDamaged: () => false };
     const checker = new OnlyDamageIsDoubted(disks, (message) => found.push(message));
     prepare(checker);
-    checker.onStarted(1);
     checker.onTrace(1, { kind: "load", zxid: -1, from: "disk", digest: 0n });
     return found;
   };
@@ -125,9 +124,8 @@ describe("OnlyDamageIsDoubted", () => {
     expect(failures(() => {})).toEqual(["server 1 does not trust its data, and its disk is whole"]);
   });
 
-  test("accepts it after damage, and after a crash while a leader's data replaced its own", () => {
+  test("accepts it after damage", () => {
     expect(failures((checker) => checker.onDamaged(1))).toEqual([]);
-    expect(failures(() => {}, true)).toEqual([]);
   });
 });
 

@@ -4,8 +4,6 @@ import type { Checker, Fail } from "./checker.ts";
 
 /** What is known of the servers' disks. */
 export interface Disks {
-  /** The disk says that its data is in doubt, as it does while a leader's data replaces it. */
-  hasDoubt(server: number): boolean;
   /** The disk has failed, or has lost what it must not lose. */
   mayBeDamaged(server: number): boolean;
 }
@@ -19,20 +17,10 @@ export class OnlyDamageIsDoubted implements Checker {
   readonly #disks: Disks;
   readonly #fail: Fail;
   readonly #damaged = new Set<number>();
-  /**
-   * Servers that were interrupted while a leader's data replaced their own: by a crash, or by a txn that the
-   * disk refused.
-   */
-  readonly #doubtful = new Set<number>();
 
   constructor(disks: Disks, fail: Fail) {
     this.#disks = disks;
     this.#fail = fail;
-  }
-
-  onStarted(server: number): void {
-    if (this.#disks.hasDoubt(server)) this.#doubtful.add(server);
-    else this.#doubtful.delete(server);
   }
 
   onWiped(server: number): void {
@@ -44,9 +32,8 @@ export class OnlyDamageIsDoubted implements Checker {
   }
 
   onTrace(server: number, event: TraceEvent): void {
-    if (event.kind === "refuse" && this.#disks.hasDoubt(server)) this.#doubtful.add(server);
     if (event.kind !== "load" || event.from !== "disk" || event.zxid !== untrustedZxid) return;
-    if (this.#damaged.has(server) || this.#doubtful.has(server) || this.#disks.mayBeDamaged(server)) return;
+    if (this.#damaged.has(server) || this.#disks.mayBeDamaged(server)) return;
     this.#fail(`server ${server} does not trust its data, and its disk is whole`);
   }
 }
