@@ -29,7 +29,7 @@ export interface SocketEvents {
    * of the connection, this half stays open for the reply.
    */
   readonly answersLater?: boolean;
-  /** The receiver may keep `bytes`. */
+  /** `bytes` are valid during the call only. */
   onData(bytes: Uint8Array): void;
   /** The network has taken all waiting bytes. */
   onDrain(): void;

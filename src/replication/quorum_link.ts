@@ -164,7 +164,7 @@ export class QuorumLink implements SocketEvents, PacketHandler {
       if (this.#closed) return;
       return this.#hasPacket ? this.#owner.onInputEnd?.() : this.#owner.onPartOfPacket?.();
     }
-    this.#early.push(bytes);
+    this.#early.push(bytes.slice());
     this.#earlyBytes += bytes.length;
     if (this.#earlyBytes > limits.learnerGreetingBytesMax) {
       this.close("it sent too much before it was accepted");

@@ -296,12 +296,12 @@ export class Connection
   #onFirstBytes(bytes: Uint8Array): void {
     const first = this.#head === null ? bytes : concatBytes([this.#head, bytes]);
     if (first.length < 4) {
-      this.#head = first;
+      this.#head = first.slice();
       return;
     }
     this.#head = null;
     const word = fourLetterCommand(int32At(first, 0));
-    if (word !== undefined) return this.#onWord(word, first.subarray(4));
+    if (word !== undefined) return this.#onWord(word, first.slice(4));
     this.#phase = "sessionless";
     this.#splitter.push(first, this);
   }

@@ -18,6 +18,12 @@ export type RawSocket = Bun.Socket<RawEvents>;
 /** After {@link BunSocket.end}, the connection is dropped if no byte has moved for this time, ms. */
 const lingerMs = 5000;
 
+/**
+ * Bun allocates a buffer for each read. From this size on it is freed at once, so that the next read gets the
+ * same memory. Left to the garbage collector, it would cost large writes a fifth of their CPU time.
+ */
+const freedBytesMin = 8 * 1024;
+
 /** Connections whose peer has sent its FIN, oldest first. */
 const peerEnded = new Deque<() => void>();
 /** To close a connection takes the kernel 10 µs, and 20,000 clients may leave at once. */
@@ -135,6 +141,7 @@ export class BunSocket implements Socket, RawEvents {
   onRawData(bytes: Uint8Array): void {
     countInput(bytes.length);
     if (!this.#ending) this.#events!.onData(bytes);
+    if (bytes.length >= freedBytesMin) (bytes.buffer as ArrayBuffer).transfer(0);
   }
 
   /** The kernel takes bytes again. */

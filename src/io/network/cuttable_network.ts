@@ -160,7 +160,7 @@ class Link implements Socket, SocketEvents {
   }
 
   onData(bytes: Uint8Array): void {
-    if (this.#isCut) this.#unread.push(bytes);
+    if (this.#isCut) this.#unread.push(bytes.slice());
     else this.events?.onData(bytes);
   }
 

@@ -99,7 +99,7 @@ class End implements SocketEvents {
   }
 
   onData(bytes: Uint8Array): void {
-    if (this.#to === null) this.#early.push(bytes);
+    if (this.#to === null) this.#early.push(bytes.slice());
     else if (this.#to.write(bytes) > waitingBytesMax) this.#from.pause();
   }
 
