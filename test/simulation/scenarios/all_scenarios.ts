@@ -54,6 +54,7 @@ import { newerThanItsLeader } from "./newer_than_its_leader.ts";
 import { quorumLostItsData } from "./quorum_lost_its_data.ts";
 import { readErrorAtTheStart } from "./read_error_at_the_start.ts";
 import { returnedAfterRemoval } from "./returned_after_removal.ts";
+import { dnsFailures } from "./dns_failures.ts";
 import { oneHolder } from "./one_holder.ts";
 import { sickServers } from "./sick_servers.ts";
 import { silentLeaders } from "./silent_leaders.ts";
@@ -153,6 +154,7 @@ export const scenarios: readonly Scenario[] = [
   ...unnoticedElections,
   ...silentLeaders,
   ...oneHolder,
+  ...dnsFailures,
   ...handOvers,
   ...sickServers,
   ...grayFailures,
