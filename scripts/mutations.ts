@@ -100,7 +100,7 @@ function problemOf(mutation: Mutation): string | null {
 /** A test that does not exist would fail, and so seem to notice every change. */
 function exists(test: string): boolean {
   if (!test.startsWith("test/")) {
-    return ["seeds", "bad days", ...scenarios.map(({ name }) => name)].includes(test);
+    return ["seeds", "operator", ...scenarios.map(({ name }) => name)].includes(test);
   }
   const [file, title] = test.split("#");
   const path = join(root, file);
@@ -148,8 +148,8 @@ function noticedBy(name: string, copy: string): Promise<string | null> {
   if (!name.startsWith("test/")) {
     return firstProblem(
       copy,
-      name === "bad days"
-        ? ["scripts/bad_days.ts", "--steps", "2", "--no-small", "--every", "97", "--seeds", "20"]
+      name === "operator"
+        ? ["scripts/operator_sim.ts", "--steps", "2", "--no-small", "--every", "97", "--seeds", "20"]
         : ["scripts/sim.ts", "--scenario", name],
       (line) => /^FAIL (.*)/.exec(line)?.[1] ?? null,
     );

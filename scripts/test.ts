@@ -96,8 +96,8 @@ const suites: Groups = {
       isQuick ? "2" : "100",
     ]),
     scriptSuite(
-      "bad days",
-      "scripts/bad_days.ts",
+      "operator",
+      "scripts/operator_sim.ts",
       isQuick ? ["--seeds", "10"] : "--steps 3 --no-small --markers --every 127 --seeds 60".split(" "),
     ),
   ],

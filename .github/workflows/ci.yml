@@ -70,7 +70,7 @@ jobs:
         with:
           node-version: 24
       - run: npm run sim -- --seconds 3000
-      - run: node scripts/bootstrap.mjs scripts/bad_days.ts --seed "$(date +%s)" --seeds 2000
+      - run: node scripts/bootstrap.mjs scripts/operator_sim.ts --seed "$(date +%s)" --seeds 2000
 
   long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -1,5 +1,5 @@
 /**
- * Bad days with real servers and commands: nothing committed is given up unless a person says so, and the
+ * Accidents with real servers and commands: nothing committed is given up unless a person says so, and the
  * printed advice works.
  */
 import { afterEach, expect, setDefaultTimeout, test } from "bun:test";

@@ -138,14 +138,14 @@ export const damage: readonly Mutation[] = [
     file: "src/consensus/history.ts",
     from: "  return zxid <= endOf(other, epochOf(zxid));",
     to: "  return true;",
-    noticedBy: ["bad days"],
+    noticedBy: ["operator"],
   },
   {
     bug: "a leader does not ask whether the ensemble has gone on without it",
     file: "src/server/member/member_election.ts",
     from: "this.#voter.election.announce(voter);",
     to: "continue;",
-    noticedBy: ["bad days"],
+    noticedBy: ["operator"],
   },
   {
     bug: "recover-quorum goes on although other members may be alive",

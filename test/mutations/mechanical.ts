@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { Chance } from "../kit/chance.ts";
 import type { Mutation } from "./mutation.ts";
 
-const simulator = ["seeds", "all", "bad days"];
+const simulator = ["seeds", "all", "operator"];
 
 /** The rooms, and what may notice a change there: the quickest first. */
 const rooms: Readonly<Record<string, readonly string[]>> = {

@@ -7,7 +7,7 @@
  * once for each input.
  */
 import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { sceneAfterSteps } from "./bad_day.ts";
+import { sceneAfterSteps } from "./play_plan.ts";
 import type { Image } from "./machines.ts";
 import { type Action, actions as allActions, firsts, type Plan, type Step, stopsOf } from "./plans.ts";
 import { act, type Effect, Files, isAllowed, keyOf, noteStep, noteWrites, type Scene } from "./scene.ts";
@@ -59,7 +59,7 @@ export function* distinctPlans(
   }
 }
 
-/** All that the rest of the day depends on. The state of a running server follows from the stops. */
+/** All that the rest of the run depends on. The state of a running server follows from the stops. */
 function keyOfState({ scene: { files, notes }, stops }: State, by: SameBy): string {
   const { written, undecided, alone, hasChosen, chosenEmpty } = notes;
   const running = files.includes(null) ? stops.steps : "";

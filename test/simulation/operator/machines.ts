@@ -56,7 +56,7 @@ export function hasSnapshot({ disk }: Machine): boolean {
   return disk.list(directory).some((name) => zxidOfName(name, "snapshot") !== null);
 }
 
-export function hasDoubt({ disk }: Machine): boolean {
+export function hasSyncMarker({ disk }: Machine): boolean {
   return disk.exists(`${directory}/${doubtName}`);
 }
 

@@ -1,4 +1,4 @@
-/** Plans for a bad day: what they consist of, and random long ones. All short ones are in all_plans.ts. */
+/** The plans of the operator simulation, and random long ones. All short ones are in all_plans.ts. */
 import { Chance } from "../../kit/chance.ts";
 
 /** What happens to whole servers and their logs, and what an operator does about it. */

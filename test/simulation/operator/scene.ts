@@ -1,5 +1,5 @@
 /**
- * A bad day as a value: the files on the disks, and what the operator remembers. A step on a stopped server
+ * A run as a value: the files on the disks, and what the operator remembers. A step on a stopped server
  * needs no more.
  */
 import { noZnode } from "../../../src/tree/znode_store.ts";

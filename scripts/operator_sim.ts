@@ -1,12 +1,12 @@
 #!/usr/bin/env bun
 /**
- * Plays bad days in the simulator: accidents, an operator's commands, and then the servers' advice. Ends with
+ * The operator simulation: accidents, an operator's commands, and then the servers' advice. Ends with
  * `N passed, N failed`.
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { countPlans, distinctPlans } from "../test/simulation/operator/all_plans.ts";
-import { playBadDay } from "../test/simulation/operator/bad_day.ts";
+import { playPlan } from "../test/simulation/operator/play_plan.ts";
 import {
   actions,
   markerPlans,
@@ -18,7 +18,7 @@ import {
 import type { Scene } from "../test/simulation/operator/scene.ts";
 import { runScenario } from "../test/simulation/seed_run.ts";
 
-const help = `Usage: bun scripts/bad_days.ts [OPTIONS]
+const help = `Usage: bun scripts/operator_sim.ts [OPTIONS]
 
 Simulated servers are stopped, killed, wiped, replaced, damaged, set back, restored and repaired. So are their small files.
 Then an operator does whatever they advise.
@@ -42,7 +42,7 @@ files, the same writes and decisions, and the same history for a server that sti
 may differ; no server reads them. It also skips an order of starting that differs from another only in servers that run already.
 So --steps 0 to --steps N together cover all plans of up to N steps.
 
-Example: bun scripts/bad_days.ts --steps 2 --seeds 100`;
+Example: bun scripts/operator_sim.ts --steps 2 --seeds 100`;
 
 const text = { type: "string" } as const;
 const { values } = parseArgs({
@@ -104,13 +104,13 @@ for (const [plan, scene] of plans().drop(skipped)) {
     break;
   }
   const problem = await runScenario(
-    { name: "bad day", summary: "", run: (trace) => playBadDay(plan, trace, scene) },
+    { name: "operator", summary: "", run: (trace) => playPlan(plan, trace, scene) },
     values.plan === undefined ? undefined : (line) => lines.push(line),
   );
   if (problem === null) passed++;
   else {
     failed++;
-    console.log(`FAIL ${problem}\n  replay: bun scripts/bad_days.ts --plan '${JSON.stringify(plan)}'`);
+    console.log(`FAIL ${problem}\n  replay: bun scripts/operator_sim.ts --plan '${JSON.stringify(plan)}'`);
   }
 }
 if (values.plan !== undefined) writeFileSync("out.ndjson", `${lines.join("\n")}\n`);

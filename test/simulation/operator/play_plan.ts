@@ -5,15 +5,15 @@
  * 1. No committed txn is given up unless a decision covers it: one that was made after the txn.
  * 2. Two halves that reach each other do not both go on serving.
  * 3. Advice ends in serving, with the most data that was left.
- * 4. A server that has run beside data begins no new ensemble while that data is away.
+ * 4. An empty server that has met one with data bootstraps no new ensemble while that one is down.
  * 5. Servers that cannot elect a leader come to rest: they do not begin round after round.
  */
 import { machineOf, type SimServer } from "../../kit/sim_server.ts";
 import { Stage } from "../scenarios/stage.ts";
 import { installConfig, ports } from "../sim_config.ts";
 import {
-  hasDoubt,
   hasSnapshot,
+  hasSyncMarker,
   type Image,
   imageOf,
   initialize,
@@ -51,21 +51,21 @@ type Trace = (line: string) => void;
  *   are not played.
  * @throws {ScenarioFailure} If a property is broken.
  */
-export function playBadDay(plan: Plan, trace?: Trace, scene?: Scene): void {
+export function playPlan(plan: Plan, trace?: Trace, scene?: Scene): void {
   if (scene === undefined || scene.files.includes(null)) {
-    const day = new BadDay(plan, trace);
-    scene = day.playSteps();
-    if (plan.hasMirror || scene.files.includes(null)) return day.finish();
+    const run = new OperatorRun(plan, trace);
+    scene = run.playSteps();
+    if (plan.hasMirror || scene.files.includes(null)) return run.finish();
   }
   // Stopped servers are only their files. So plans with equal scenes end alike, event for event.
-  new BadDay(plan, trace).resume(scene).finish();
+  new OperatorRun(plan, trace).resume(scene).finish();
 }
 
 export function sceneAfterSteps(plan: Plan): Scene {
-  return new BadDay(plan).playSteps();
+  return new OperatorRun(plan).playSteps();
 }
 
-class BadDay {
+class OperatorRun {
   readonly #plan: Plan;
   readonly #stage: Stage;
   readonly #voters: SimServer[];
@@ -170,8 +170,8 @@ class BadDay {
       "interrupt late": () => oldLogs.every((path) => !disk.exists(path)) && hasSnapshot(server),
     }[interruption];
     server.start();
-    this.#stage.ensemble.run(settleMs, () => server.isServing || (hasDoubt(server) && isDue()));
-    this.#note(hasDoubt(server) ? "it has a doubt" : "it has no doubt");
+    this.#stage.ensemble.run(settleMs, () => server.isServing || (hasSyncMarker(server) && isDue()));
+    this.#note(hasSyncMarker(server) ? "its sync is incomplete" : "it has no incomplete sync");
     this.#stop(server, "kill");
   }
 
@@ -186,7 +186,7 @@ class BadDay {
     }
     ensemble.run(waitMs, () => this.#voters.every(({ isOn, isServing }) => !isOn || isServing));
     this.#stage.pass(300);
-    this.#expectNoNewBeginning();
+    this.#expectNoBootstrap();
     this.#noteWhoSeesData();
     const after = this.#copies();
     for (const [place, paths] of before.entries()) {
@@ -212,7 +212,7 @@ class BadDay {
   }
 
   /** Property 4. */
-  #expectNoNewBeginning(): void {
+  #expectNoBootstrap(): void {
     const { chosenEmpty, sawData } = this.#notes;
     const leader = this.#stage.ensemble.leader();
     if (leader === undefined || this.#hasData(leader)) return;
@@ -242,7 +242,7 @@ class BadDay {
     const leader = ensemble.leader();
     if (leader === undefined) return;
     // The write would hide that this ensemble began empty.
-    this.#expectNoNewBeginning();
+    this.#expectNoBootstrap();
     const session = ensemble.openSession({
       servers: [{ host: machineOf(leader.id).name, port: ports.client }],
       timeoutMs: 2000,

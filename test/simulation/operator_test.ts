@@ -1,6 +1,6 @@
 import { expect, test } from "bun:test";
 import { distinctPlans } from "./operator/all_plans.ts";
-import { playBadDay, sceneAfterSteps } from "./operator/bad_day.ts";
+import { playPlan, sceneAfterSteps } from "./operator/play_plan.ts";
 import { type Plan, serverActions, type Step } from "./operator/plans.ts";
 import type { Scene } from "./operator/scene.ts";
 
@@ -112,7 +112,7 @@ const failed: [what: string, first: Plan["first"], steps: Step[], order: Plan["o
 ];
 
 test.each(failed)("%s", (_what, first, steps, order) => {
-  expect(() => playBadDay({ voters: 3, hasMirror: false, first, steps, order, seed: 1 })).not.toThrow();
+  expect(() => playPlan({ voters: 3, hasMirror: false, first, steps, order, seed: 1 })).not.toThrow();
 });
 
 /** Servers 3, 1, 2 and 5 stop in turn, so each has other txns. Then some get the backup. */
@@ -122,7 +122,7 @@ test.each([
 ])("%s", (_what, restored, order) => {
   const stops = [3, 1, 2, 5].map((id): Step => ["stop", id]);
   const steps = [...stops, ...restored.map((id): Step => ["restore", id])];
-  expect(() => playBadDay({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 1 })).not
+  expect(() => playPlan({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 1 })).not
     .toThrow();
 });
 
@@ -133,7 +133,7 @@ test("a damaged server that has abstained for long hears of a leader that a late
     2,
   ]];
   const order = [3, 4, 2, 1, 5];
-  expect(() => playBadDay({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 55 })).not
+  expect(() => playPlan({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 55 })).not
     .toThrow();
 });
 
@@ -152,6 +152,6 @@ test("three empty servers of five wait for the others if one of them has met dat
   const stops = (...ids: number[]) => ids.map((id): Step => ["stop", id]);
   const steps: Step[] = [...stops(2, 3), ["replace", 1], ...stops(4, 5), ["wipe", 2], ["wipe", 3]];
   const order = [2, 3, 4, 5, 1];
-  expect(() => playBadDay({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 1 })).not
+  expect(() => playPlan({ voters: 5, hasMirror: false, first: "run", steps, order, seed: 1 })).not
     .toThrow();
 });
