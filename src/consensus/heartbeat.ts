@@ -5,7 +5,7 @@
  * leadership, as the end of a session with 100,000 ephemerals does, so is each of its successors.
  *
  * Idea: each server sets the timeout that others apply to it. A leader and its learners send each other five
- * heartbeats (packet BEAT) within that timeout, and each heartbeat carries it.
+ * heartbeats within that timeout, and each heartbeat carries it.
  *
  * - Before work that is known to be long, a server suspends its timeout. Then `syncLimit` holds until its
  *   next heartbeat.

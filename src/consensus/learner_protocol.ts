@@ -109,7 +109,7 @@ export interface LearnerProtocolEffects {
   onSynced(): void;
   /** Bulk writes have to wait for a slow follower, or may go on. */
   onBacklog(isFull: boolean): void;
-  /** BEAT: the leader will not be silent for longer than this. */
+  /** HEARTBEAT: the leader will not be silent for longer than this. */
   onHeartbeat(heartbeatTimeoutMs: number): void;
   /** The leader leaves, and names the next one. */
   onHandOver(successor: number): void;
@@ -205,7 +205,7 @@ export class LearnerProtocol {
 
   /** The leader sent a packet. @throws {JuteError} If its data cannot be decoded. */
   onPacket(packet: QuorumPacket): void {
-    if (packet.type === PacketType.beat && this.#phase !== "over") {
+    if (packet.type === PacketType.heartbeat && this.#phase !== "over") {
       return this.#effects.onHeartbeat(packet.zxid);
     }
     switch (this.#phase) {

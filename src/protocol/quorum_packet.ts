@@ -46,8 +46,8 @@ export const PacketType = {
   // of the zxid.
   /** 1: a follower lacks too much, so bulk writes wait. 0: they go on. */
   backlog: 900,
-  /** The longest silence that the sender promises, ms: see consensus/heartbeat.ts. */
-  beat: 901,
+  /** The sender's heartbeat timeout, ms: see consensus/heartbeat.ts. */
+  heartbeat: 901,
   /**
    * From the leader: the server that leads next. From a follower: its own id, as it asks for the leadership.
    */
@@ -321,24 +321,6 @@ export function writeEntryPacket(
   out.int(-1);
 }
 
-/** What a learner tells of itself, as bits. Apache's learners and Zoon's earlier releases tell none. */
-export const LearnerFeature = {
-  /** It knows BACKLOG. */
-  backlog: 1,
-  /** Its clients wait for it, and a snapshot would disconnect them. */
-  holdsClients: 2,
-  /** It knows BEAT, and leaves a leader that breaks its promise. */
-  beats: 4,
-  /** It knows HANDOVER. */
-  handsOver: 8,
-  /** Its `preferredLeaders` names itself. */
-  isPreferred: 16,
-  /** It takes BEAT also before it is up to date. */
-  beatsEarly: 32,
-  /** It takes the answer to REVALIDATE before the mark of that move is committed. */
-  earlyMoves: 64,
-} as const;
-
 /** How a learner introduces itself (LearnerInfo). */
 export interface LearnerInfo {
   /** -1 if it sent none. */
@@ -347,7 +329,7 @@ export interface LearnerInfo {
   readonly configVersion: Zxid;
   /** Largest txn or request that it reads, in bytes. Only Zoon sends this field, and Apache ignores it. */
   readonly fieldBytesMax?: number;
-  /** Bits of {@link LearnerFeature}. Only after `fieldBytesMax`. */
+  /** Bits of `LearnerFeature`. Only after `fieldBytesMax`. */
   readonly features?: number;
 }
 
@@ -376,36 +358,20 @@ export function decodeLearnerInfo(packet: QuorumPacket): LearnerInfo {
  */
 export const ofGlobalSession: Zxid = 0;
 
-/**
- * What a leader tells of itself in LEADERINFO, after the protocol version. Apache's leaders tell nothing
- * more.
- */
+/** What Zoon's leaders add to LEADERINFO, after the protocol version. */
 export interface LeaderInfo {
   /** Largest txn or request that it reads, in bytes. */
   readonly fieldBytesMax: number;
-  /**
-   * It takes the writes of ClickHouse Keeper (protocol/keeper_requests.ts) from its learners. Older releases
-   * of Zoon do not.
-   */
-  readonly takesKeeperWrites: boolean;
-  /**
-   * Clients need not notice its end: it marks each move of a session (session_move.ts), and knows HANDOVER.
-   * False in older releases.
-   */
-  readonly isSeamless?: boolean;
-  /** It knows RENEW and SICK, and beats from its first packet on. False before release 0.3. */
-  readonly renews?: boolean;
-  /** Its data. Older releases do not tell. */
+  /** Bits of `LeaderFeature`. */
+  readonly features: number;
+  /** Absent before release 0.2. */
   readonly data?: DataSummary;
 }
 
 /** @returns The data of LEADERINFO. */
-export function encodeLeaderInfo(
-  { fieldBytesMax, takesKeeperWrites, isSeamless, renews, data }: LeaderInfo,
-): Uint8Array {
+export function encodeLeaderInfo({ fieldBytesMax, features, data }: LeaderInfo): Uint8Array {
   const out = new JuteWriter(1024);
-  const flags = (takesKeeperWrites ? 1 : 0) | (isSeamless ? 2 : 0) | (renews ? 4 : 0);
-  for (const value of [learnerProtocolVersion, fieldBytesMax, flags]) out.int(value);
+  for (const value of [learnerProtocolVersion, fieldBytesMax, features]) out.int(value);
   if (data !== undefined) writeDataSummary(out, data);
   return out.view();
 }
@@ -416,9 +382,7 @@ export function decodeLeaderInfo(packet: QuorumPacket): LeaderInfo | null {
   if (dataLength < 8) return null;
   const data = packet.data();
   data.skip(4);
-  const [fieldBytesMax, flags] = [data.int(), dataLength >= 12 ? data.int() : 0];
-  const [takesKeeperWrites, isSeamless, renews] = [1, 2, 4].map((bit) => (flags & bit) !== 0);
-  const info = { fieldBytesMax, takesKeeperWrites, isSeamless, renews };
+  const info = { fieldBytesMax: data.int(), features: dataLength >= 12 ? data.int() : 0 };
   const summary = readDataSummary(data);
   return summary === undefined ? info : { ...info, data: summary };
 }

@@ -1,9 +1,9 @@
 import type { Listener, Socket, SocketEvents } from "../base/network.ts";
 import { JuteWriter } from "../jute/writer.ts";
+import { LeaderFeature, LearnerFeature } from "../protocol/peer_features.ts";
 import {
   decodeLearnerInfo,
   encodeLeaderInfo,
-  LearnerFeature,
   packetName,
   PacketType,
   type QuorumPacket,
@@ -203,8 +203,8 @@ export class WorkerHub implements ServerWorkers {
 
   #tellEpoch(worker: WorkerLink): void {
     const { link } = worker;
-    const { takesKeeperWrites } = this.#role!;
-    const info = encodeLeaderInfo({ fieldBytesMax: link.fieldBytesMax, takesKeeperWrites, renews: true });
+    const features = LeaderFeature.leases | (this.#role!.takesKeeperWrites ? LeaderFeature.keeperWrites : 0);
+    const info = encodeLeaderInfo({ fieldBytesMax: link.fieldBytesMax, features });
     link.send(PacketType.leaderInfo, makeZxid(this.#epoch, 0), info);
     worker.phase = "ackEpoch";
   }

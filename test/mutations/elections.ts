@@ -22,7 +22,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "clients are held after a leader that does not mark moves",
     file: followerPeer,
-    from: "if (this.#link?.leaderInfo?.isSeamless) return {",
+    from: 'if (leaderHas(this.#link?.leaderInfo, "handOver")) return {',
     to: "return {",
     noticedBy: ["test/unit/replication/follower_peer_test.ts"],
   },

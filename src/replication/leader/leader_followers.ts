@@ -1,6 +1,7 @@
 import { timeouts } from "../../base/timeouts.ts";
 import { noTimeout } from "../../consensus/heartbeat.ts";
-import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
+import { LearnerFeature } from "../../protocol/peer_features.ts";
+import { PacketType } from "../../protocol/quorum_packet.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { LeaderRole } from "./leader_role.ts";
@@ -40,11 +41,11 @@ export class LeaderFollowers {
   /** Sends a heartbeat at once. @returns True if it has a timeout. */
   sendHeartbeat(heartbeatTimeoutMs: number): boolean {
     // To give this leader up early is of no use if those who would do so must wait for another follower.
-    const quick = this.#voters(LearnerFeature.beats);
+    const quick = this.#voters(LearnerFeature.heartbeats);
     const hasTimeout = this.#isQuorum(quick) || this.#voters(null).length === quick.length;
     for (const learner of this.#parts.learners()) {
-      if (learner.has(LearnerFeature.beats)) {
-        learner.link.sendNow(PacketType.beat, hasTimeout ? heartbeatTimeoutMs : noTimeout);
+      if (learner.has(LearnerFeature.heartbeats)) {
+        learner.link.sendNow(PacketType.heartbeat, hasTimeout ? heartbeatTimeoutMs : noTimeout);
       }
     }
     return hasTimeout && heartbeatTimeoutMs !== noTimeout;
@@ -52,7 +53,7 @@ export class LeaderFollowers {
 
   get all(): Follower[] {
     const { self, role, quorums, mayLead, host: { turn } } = this.#parts;
-    const voters = this.#voters(LearnerFeature.handsOver).filter(({ progress }) =>
+    const voters = this.#voters(LearnerFeature.handOver).filter(({ progress }) =>
       turn.nowMs - progress.heardMs <= progress.heartbeatTimeoutMs
     );
     const isPossible = quorums().length === 1 && this.#isQuorum(voters, self);
@@ -109,7 +110,7 @@ export class LeaderFollowers {
   }
 
   get #takingHandOvers(): LearnerLink[] {
-    return [...this.#parts.learners()].filter((learner) => learner.has(LearnerFeature.handsOver));
+    return [...this.#parts.learners()].filter((learner) => learner.has(LearnerFeature.handOver));
   }
 
   /** @returns The followers that are up to date and vote; with `feature`, only those that have it. */

@@ -8,7 +8,8 @@ import { LeaderProtocol, type LeaderProtocolEffects } from "../../consensus/lead
 import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress, LinkId } from "../../consensus/learner_progress.ts";
 import { abstains, type Vote } from "../../consensus/vote.ts";
-import { encodeLeaderInfo, LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
+import { LeaderFeature, LearnerFeature } from "../../protocol/peer_features.ts";
+import { encodeLeaderInfo, PacketType } from "../../protocol/quorum_packet.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import { type Quorum, type ServerId, votesInAny } from "../../quorum/quorum.ts";
 import type { HoldOrReason } from "../../serving/held_connections.ts";
@@ -183,8 +184,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   /** A learner that waits for this leader need not wait for initLimit if it freezes. */
   #sendEarlyHeartbeat({ link, features, progress }: LearnerLink): void {
-    if (progress.phase === "broadcast" || (features & LearnerFeature.beatsEarly) === 0) return;
-    link.sendNow(PacketType.beat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
+    if (progress.phase === "broadcast" || (features & LearnerFeature.earlyHeartbeats) === 0) return;
+    link.sendNow(PacketType.heartbeat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /**
@@ -287,9 +288,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     if (link === undefined) return;
     const info = encodeLeaderInfo({
       fieldBytesMax: link.fieldBytesMax,
-      takesKeeperWrites: true,
-      isSeamless: true,
-      renews: true,
+      features: LeaderFeature.keeperWrites | LeaderFeature.handOver | LeaderFeature.leases,
       data: this.#parts.database.summaryIn(epoch),
     });
     link.send(PacketType.leaderInfo, makeZxid(epoch, 0), info);

@@ -145,7 +145,7 @@ export class LearnerLink implements QuorumLinkOwner {
       case PacketType.ping:
         onActiveSessions(packet, this.#parts.host);
         return this.#protocol.onPong(progress);
-      case PacketType.beat:
+      case PacketType.heartbeat:
         progress.heartbeatTimeoutMs = packet.zxid > 0 ? packet.zxid : Infinity;
         return;
       case PacketType.sick:

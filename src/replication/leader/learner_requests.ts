@@ -1,7 +1,8 @@
 import type { LearnerProgress } from "../../consensus/learner_progress.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { OpCode } from "../../protocol/op_code.ts";
-import { LearnerFeature, PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
+import { LearnerFeature } from "../../protocol/peer_features.ts";
+import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdToHex } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import { PendingSyncs } from "../../serving/pending_syncs.ts";

@@ -1,6 +1,7 @@
 import { planSync, type SyncState } from "../../consensus/sync_plan.ts";
 import { JuteWriter } from "../../jute/writer.ts";
-import { LearnerFeature, PacketType } from "../../protocol/quorum_packet.ts";
+import { LearnerFeature } from "../../protocol/peer_features.ts";
+import { PacketType } from "../../protocol/quorum_packet.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import { TreeSnapshotCursor } from "../../tree/tree_snapshot.ts";
 import type { LeaderRole } from "./leader_role.ts";

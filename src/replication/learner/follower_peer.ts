@@ -1,9 +1,9 @@
 import { DiskError } from "../../base/disk.ts";
 import type { Socket } from "../../base/network.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
+import { leaderHas, LearnerFeature } from "../../protocol/peer_features.ts";
 import {
   decodeLeaderInfo,
-  LearnerFeature,
   learnerProtocolVersion,
   PacketType,
   type QuorumPacket,
@@ -168,7 +168,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Clients cannot be held after a leader that does not mark the moves of sessions. */
   get hold(): HoldOrReason {
-    if (this.#link?.leaderInfo?.isSeamless) return { heardMs: this.#heardMs };
+    if (leaderHas(this.#link?.leaderInfo, "handOver")) return { heardMs: this.#heardMs };
     return { reason: "the last leader was Apache's, or a release of Zoon before 0.2" };
   }
 
@@ -213,20 +213,22 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   sendHeartbeat(): void {
     if (this.#heartbeatTimeoutMs === null || this.#hasEnded || !this.isUpToDate) return;
     this.#hasSentHeartbeat = true;
-    this.#link!.sendNow(PacketType.beat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
+    this.#link!.sendNow(PacketType.heartbeat, this.#parts.peer.heartbeatTimeoutMs ?? noTimeout);
   }
 
   /** Tells the leader if that is news to it, and if it would understand. */
   tellSickness(isSick: boolean): void {
-    if (isSick === this.#isToldSick || !this.isUpToDate || !this.#link!.leaderInfo?.renews) return;
+    if (isSick === this.#isToldSick || !this.isUpToDate || !leaderHas(this.#link!.leaderInfo, "leases")) {
+      return;
+    }
     this.#isToldSick = isSick;
     this.#link!.send(PacketType.sick, Number(isSick), null);
   }
 
   /** Asks the leader for its leadership. @returns False if it would not understand. */
   askForLeadership(): boolean {
-    if (!this.#link?.leaderInfo?.isSeamless) return false;
-    this.#link.send(PacketType.handOver, this.#parts.self, null);
+    if (!leaderHas(this.#link?.leaderInfo, "handOver")) return false;
+    this.#link!.send(PacketType.handOver, this.#parts.self, null);
     return true;
   }
 

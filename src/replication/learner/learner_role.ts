@@ -8,6 +8,7 @@ import { TxnCopies } from "../../pipeline/txn_copies.ts";
 import { closeSession } from "../../pipeline/ops/close_session.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
+import { leaderHas } from "../../protocol/peer_features.ts";
 import { ofGlobalSession, PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { type SessionId, sessionIdHalves } from "../../protocol/session_id.ts";
 import type { RefusedRequest } from "../../protocol/worker_packet.ts";
@@ -114,7 +115,7 @@ export class LearnerRole implements Role {
   }
 
   get takesKeeperWrites(): boolean {
-    return this.#parts.link.leaderInfo?.takesKeeperWrites === true;
+    return leaderHas(this.#parts.link.leaderInfo, "keeperWrites");
   }
 
   submit(connection: Connection, op: WriteOp, request: ClientRequest, body: JuteReader): number {

@@ -1,4 +1,5 @@
 import { JuteWriter } from "../../jute/writer.ts";
+import { leaderHas } from "../../protocol/peer_features.ts";
 import { PacketType, type QuorumPacket } from "../../protocol/quorum_packet.ts";
 import { noSession, type SessionId } from "../../protocol/session_id.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -45,7 +46,7 @@ export class LearnerSessions {
   renew(sessions: readonly Session[], done: (ending: ReadonlySet<SessionId>) => void): void {
     const { leaderInfo } = this.#link;
     // Zoon before 0.3 cannot be asked: it would take the PING below for the answer to one of its own.
-    if (leaderInfo !== null && !leaderInfo.renews) return done(new Set());
+    if (leaderInfo !== null && !leaderHas(leaderInfo, "leases")) return done(new Set());
     this.#renewals.push(done);
     if (leaderInfo !== null) return this.#send(PacketType.renew, -1, sessions);
     // Apache's leader takes a PING at any time, and answers a REVALIDATE without waiting for a disk.

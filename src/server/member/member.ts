@@ -7,7 +7,7 @@ import { Heartbeat, workMsOf } from "../../consensus/heartbeat.ts";
 import type { IneligibleReason } from "../../consensus/election_input.ts";
 import type { Vote } from "../../consensus/vote.ts";
 import type { PeerState } from "../../protocol/notification.ts";
-import { LearnerFeature } from "../../protocol/quorum_packet.ts";
+import { LearnerFeature } from "../../protocol/peer_features.ts";
 import { zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
 import { membershipText, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
@@ -335,8 +335,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       isObserver,
       isLogged: !this.#isObserver || !isObserver || ensemble.observerSync,
       data: demand,
-      features: LearnerFeature.handsOver |
-        (hasHeartbeats ? LearnerFeature.beats | LearnerFeature.beatsEarly : 0) |
+      features: LearnerFeature.handOver |
+        (hasHeartbeats ? LearnerFeature.heartbeats | LearnerFeature.earlyHeartbeats : 0) |
         (ensemble.preferredLeaders.includes(self) ? LearnerFeature.isPreferred : 0),
       wantsSnapshot: learnerParts.wantsSnapshot || withholdsData,
       hasVouched,

@@ -330,7 +330,7 @@ const leaderPausedInAHeartbeat: Scenario = {
       let wasPaused = false;
       listeners.push({
         onTrace(server, event) {
-          if (server !== leader || wasPaused || event.kind !== "send" || event.packet !== "BEAT") return;
+          if (server !== leader || wasPaused || event.kind !== "send" || event.packet !== "HEARTBEAT") return;
           wasPaused = true;
           leader.process!.block(700);
         },

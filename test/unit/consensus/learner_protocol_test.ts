@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { fileURLToPath } from "node:url";
 import { JuteWriter } from "../../../src/jute/writer.ts";
+import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
 import { encodeLeaderInfo, packetName, PacketType } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import { leaderPacket, RecordedLearner } from "./_recorded_learner.ts";
@@ -131,8 +132,8 @@ describe("a leader that breaks the protocol", () => {
   test("is left at every packet that the phase does not allow", () => {
     for (const [after, allowed] of expected.entries()) {
       for (const type of [...Object.values(PacketType), 0, 20, -1]) {
-        // A BEAT may come at any time.
-        if (allowed.includes(type) || type === PacketType.beat) continue;
+        // A HEARTBEAT may come at any time.
+        if (allowed.includes(type) || type === PacketType.heartbeat) continue;
         const follower = followerAfter(after);
         follower.onPacket(leaderPacket(type as PacketType, zxid("5.0")));
         expect(follower.take()).toEqual([
@@ -225,7 +226,7 @@ describe("a learner that knows of committed txns", () => {
     });
     const info = encodeLeaderInfo({
       fieldBytesMax: 1000,
-      takesKeeperWrites: true,
+      features: LeaderFeature.keeperWrites,
       data: leader === undefined ? undefined : dataOf(leader),
     });
     recorded.onPacket(packet(PacketType.leaderInfo, makeZxid(epoch, 0), info));

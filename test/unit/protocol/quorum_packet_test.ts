@@ -216,7 +216,7 @@ describe("packets", () => {
       "ACKEPOCH",
       "INFORMANDACTIVATE",
       "BACKLOG",
-      "BEAT",
+      "HEARTBEAT",
       "HANDOVER",
       "RENEW",
       "SICK",

@@ -1,6 +1,7 @@
 /** How a follower gets its leader's state, and what it does if it cannot. */
 import { describe, expect, test } from "bun:test";
 import { JuteWriter } from "../../../src/jute/writer.ts";
+import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
 import { encodeLeaderInfo, PacketType, writePacket } from "../../../src/protocol/quorum_packet.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
 import type { FollowerPeer } from "../../../src/replication/learner/follower_peer.ts";
@@ -70,7 +71,7 @@ describe("a follower", () => {
       out,
       PacketType.leaderInfo,
       0,
-      encodeLeaderInfo({ fieldBytesMax: 9, takesKeeperWrites: true }),
+      encodeLeaderInfo({ fieldBytesMax: 9, features: LeaderFeature.keeperWrites }),
     );
     peer.onPacket(packetsIn(out.view())[0]);
     expect(peer.hold).toEqual({ reason: "the last leader was Apache's, or a release of Zoon before 0.2" });

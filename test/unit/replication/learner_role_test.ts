@@ -3,6 +3,7 @@ import { JuteReader } from "../../../src/jute/reader.ts";
 import { decodeConnectResponse } from "../../../src/protocol/connect.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
+import { LeaderFeature } from "../../../src/protocol/peer_features.ts";
 import { PacketType, type QuorumPacket } from "../../../src/protocol/quorum_packet.ts";
 import { moveMarkCxid } from "../../../src/protocol/session_move.ts";
 import { create, setData } from "../../kit/txns.ts";
@@ -36,7 +37,7 @@ describe("a follower", () => {
 
   test("sends one of Zoon's leaders one ack for all txns of an fsync", () => {
     const desk = new LearnerDesk();
-    desk.link.leaderInfo = { fieldBytesMax: 1000, takesKeeperWrites: true };
+    desk.link.leaderInfo = { fieldBytesMax: 1000, features: LeaderFeature.keeperWrites };
     const [, second] = ["/a", "/b", "/c"].map((path) => desk.propose(create(path)));
     desk.role.onDurable(second);
     expect(desk.sent()).toEqual(["ACK 5.2"]);
