@@ -23,7 +23,7 @@ import { JuteError, type JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import type { Zxid } from "./zxid.ts";
 
-/** The verdict on a data directory, in one word. */
+/** The state of a data directory. */
 export type DataState = typeof states[number];
 
 const states = ["empty", "whole", "damaged"] as const;

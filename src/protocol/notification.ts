@@ -97,7 +97,7 @@ export interface Notification {
   readonly configText: string | null;
   /** Only from a server without usable data. */
   readonly sender?: SenderData;
-  /** Of epochs in the sender's data, if it tells no more than these. */
+  /** Of epochs in the sender's data, if it sends no data summary. */
   readonly fingerprints?: readonly EpochFingerprint[];
   readonly data?: DataSummary;
 }
@@ -219,7 +219,7 @@ export interface Handshake {
 /** What the bytes received so far contain. */
 export type HandshakeResult =
   | { readonly kind: "more" }
-  /** It is no valid handshake: the connection cannot be used. */
+  /** It is not a valid handshake: the connection cannot be used. */
   | { readonly kind: "bad"; readonly reason: string }
   /** The handshake took the first `size` bytes. */
   | { readonly kind: "done"; readonly handshake: Handshake; readonly size: number };

@@ -24,7 +24,7 @@ const multiplier = 0x5deece66dn;
 const mask48 = (1n << 48n) - 1n;
 
 /**
- * The password of a session. Every server computes it from the id, so none stores it. It is no secret: it
+ * The password of a session. Every server computes it from the id, so none stores it. It is not secret: it
  * only prevents that a client with a wrong id takes over another's session.
  *
  * @returns 16 bytes: java.util.Random seeded with the id xor 0xB3415C00 (ZooKeeperServer.generatePasswd).

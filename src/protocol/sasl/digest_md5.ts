@@ -145,7 +145,7 @@ export class DigestClient implements LoginExchange {
     return { kind: "failed", reason: "does not speak DIGEST-MD5" };
   }
 
-  /** @returns The answer to the server's challenge; undefined if that is no challenge of DIGEST-MD5. */
+  /** @returns The answer to the server's challenge; undefined if it is not one of DIGEST-MD5. */
   answer(challenge: Uint8Array): Uint8Array | undefined {
     if (challenge.length > tokenBytesMax) return undefined;
     const fields = parseFields(new TextDecoder().decode(challenge));

@@ -70,7 +70,7 @@ export class ElectionLink implements SocketEvents, FrameHandler {
   }
 }
 
-/** What an {@link IncomingElectionLink} tells. */
+/** Events of an {@link IncomingElectionLink}. */
 export interface IncomingOwner {
   /** The handshake arrived, or never will. */
   done(): void;

@@ -23,7 +23,7 @@ export class ElectionPeer {
   /** A connection over which nothing arrived for too long. */
   silentLink: ElectionLink | null = null;
   /** Connections in a row that ended soon, and before a message arrived. */
-  mutesInARow = 0;
+  earlyCloses = 0;
   /** The last attempt to connect was made because it was silent, not because it closed the connection. */
   wasSilent = false;
   /** Times in a row that it did not answer. */
@@ -66,7 +66,7 @@ export class ElectionPeer {
   /** The connection serves: another one may be made at once if it breaks. */
   onGoodLink(): void {
     this.redials = 0;
-    this.mutesInARow = 0;
+    this.earlyCloses = 0;
   }
 
   /** It answered, or does not have to. */

@@ -55,7 +55,7 @@ export interface ElectionPortEvents {
 }
 
 /** After this many refused connections in a row, the log says so. */
-const mutesMax = 3;
+const earlyClosesMax = 3;
 
 /** Keeps one connection to each server, and carries notifications. */
 export class ElectionPort {
@@ -69,7 +69,7 @@ export class ElectionPort {
   /** Accepted connections without a handshake yet. */
   readonly #incoming = new Set<IncomingElectionLink>();
   /** Servers to connect to, with retries, during an election. */
-  #sought: ReadonlySet<ServerId> = new Set();
+  #retried: ReadonlySet<ServerId> = new Set();
   #nextAnonymous: ServerId = -1;
   #closed = false;
 
@@ -100,7 +100,7 @@ export class ElectionPort {
   }
 
   /**
-   * Sends a message now, or connects first. Only the newest message waits. Until {@link rest} it is sent
+   * Sends a message now, or connects first. Only the newest waits. Until {@link stopRetries} it is sent
    * again over each new connection, because the old one may have broken before it arrived.
    */
   send(to: ServerId, body: Uint8Array): void {
@@ -116,11 +116,11 @@ export class ElectionPort {
     } else this.#maybeConnect(peer);
   }
 
-  /** Connects to those of `sids` that are not connected, with retries until {@link rest}. */
+  /** Connects to those of `sids` that are not connected, with retries until {@link stopRetries}. */
   connect(sids: readonly ServerId[]): void {
     if (this.#closed) return;
-    const before = this.#sought;
-    this.#sought = new Set(sids);
+    const before = this.#retried;
+    this.#retried = new Set(sids);
     for (const sid of sids) {
       const peer = this.#peer(sid);
       if (peer === undefined || peer.link !== null) continue;
@@ -130,8 +130,8 @@ export class ElectionPort {
   }
 
   /** The election ended: stops retries and forgets unsent messages. Connections are kept. */
-  rest(): void {
-    this.#sought = new Set();
+  stopRetries(): void {
+    this.#retried = new Set();
     for (const peer of this.#peers.values()) {
       peer.lastMessage = null;
       peer.setTimer(null);
@@ -211,9 +211,9 @@ export class ElectionPort {
   /** @param reported Addresses from the server's own handshake; tried first. */
   async #connectTo(peer: ElectionPeer, reported: readonly ElectionAddress[]): Promise<void> {
     const { network, logins } = this.#world;
-    const greet = (socket: Socket) => this.#greet(peer, socket);
+    const sendHandshake = (socket: Socket) => this.#sendHandshake(peer, socket);
     const open = (socket: Socket) => this.#onConnected(peer, socket);
-    const greetAndOpen = (socket: Socket) => greet(socket) ? open(socket) : ignoringEvents;
+    const handshakeAndOpen = (socket: Socket) => sendHandshake(socket) ? open(socket) : ignoringEvents;
     peer.setTimer(null);
     peer.isConnecting = true;
     const addresses = [...reported];
@@ -226,8 +226,8 @@ export class ElectionPort {
     for (const { host, port } of addresses) {
       try {
         const limitMs = this.#options.connectMs / addresses.length;
-        if (logins !== undefined) await logins.dial(host, port, limitMs, open, greet);
-        else await network.dial(host, port, limitMs, greetAndOpen);
+        if (logins !== undefined) await logins.dial(host, port, limitMs, open, sendHandshake);
+        else await network.dial(host, port, limitMs, handshakeAndOpen);
         peer.isConnecting = false;
         return;
       } catch (error) {
@@ -240,7 +240,7 @@ export class ElectionPort {
   }
 
   /** Sends the handshake. @returns False if the connection is not needed any more. */
-  #greet(peer: ElectionPeer, socket: Socket): boolean {
+  #sendHandshake(peer: ElectionPeer, socket: Socket): boolean {
     const { self } = this.#options;
     // If it has connected meanwhile, this connection is superfluous, and a handshake would cut the other one.
     if (this.#closed || (peer.sid > self && peer.link !== null && peer.link !== peer.silentLink)) {
@@ -294,7 +294,7 @@ export class ElectionPort {
     peer.linkedAtMs = this.#world.clock.monotonicMs();
     old?.drop();
     peer.setTimer(null);
-    peer.mutesInARow++;
+    peer.earlyCloses++;
     peer.state = "up";
     this.#world.log[peer.isReported ? "info" : "debug"]("Connected for elections", {
       server: peer.sid,
@@ -310,9 +310,9 @@ export class ElectionPort {
     return link;
   }
 
-  /** During an election a server has to answer in time, or this one connects to it anew. */
+  /** During an election a server has to answer in time, or this one reconnects. */
   #awaitAnswer(peer: ElectionPeer): void {
-    if (peer.awaitsAnswer || !this.#sought.has(peer.sid)) return;
+    if (peer.awaitsAnswer || !this.#retried.has(peer.sid)) return;
     peer.setSilenceTimer(this.#world.clock.setTimer(peer.silenceMs, () => {
       peer.setSilenceTimer(null);
       if (peer.link === null) return;
@@ -327,7 +327,7 @@ export class ElectionPort {
     this.#world.log.debug("An election connection broke", { server: peer.sid });
     if (this.#world.clock.monotonicMs() - peer.linkedAtMs >= timeouts.electionPort.refusedMs) {
       peer.onGoodLink();
-    } else if (peer.mutesInARow === mutesMax) {
+    } else if (peer.earlyCloses === earlyClosesMax) {
       this.#world.log.warn("A server ends every election connection at once: its log tells why", {
         server: peer.sid,
         check: "sslQuorum, portUnification, this server's certificate, quorum.auth.*",
@@ -359,7 +359,7 @@ export class ElectionPort {
       this.#events.onLinkDown(peer.sid);
     }
     if (this.#closed || peer.link !== null || peer.isConnecting) return;
-    if (this.#sought.has(peer.sid)) {
+    if (this.#retried.has(peer.sid)) {
       const delayMs = backoffMs(timeouts.electionPort.redial, peer.redials++);
       peer.setTimer(this.#world.clock.setTimer(delayMs, () => this.#maybeConnect(peer)));
     } else {

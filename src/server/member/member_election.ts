@@ -171,7 +171,7 @@ export class MemberElection {
 
   /** Takes the leader that a reconfiguration designated, without an election. */
   settle(state: Exclude<PeerState, "LOOKING">, vote: Vote): void {
-    this.port.rest();
+    this.port.stopRetries();
     this.#voter.settle(state, vote);
   }
 
@@ -293,7 +293,7 @@ export class MemberElection {
       decided: (vote) => {
         // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for
         // the result.
-        this.port.rest();
+        this.port.stopRetries();
         this.#result = vote;
       },
       configSeen: (from, text) => {

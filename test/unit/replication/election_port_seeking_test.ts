@@ -33,7 +33,7 @@ describe("while a leader is looked for", () => {
     two.port.connect([1]);
     await world.pass(10_000);
     expect(await dialsWithin(100)).toBeLessThanOrEqual(1);
-    two.port.rest();
+    two.port.stopRetries();
     two.port.connect([1]);
     expect(await dialsWithin(100)).toBe(3);
 
@@ -171,7 +171,7 @@ describe("while a leader is looked for", () => {
     two.port.connect([1]);
     two.port.send(1, bytes("a"));
     await world.pass(10);
-    two.port.rest();
+    two.port.stopRetries();
     two.port.send(1, bytes("b"));
     await world.pass(60_000);
     expect(taken.length).toBe(1);
@@ -253,7 +253,7 @@ describe("when the election is over", () => {
     const two = await openStation(world, 2);
     two.port.connect([1]);
     await world.pass(5);
-    two.port.rest();
+    two.port.stopRetries();
     await world.pass(10_000);
     expect(world.network.dials.length).toBe(1);
     expect(world.clock.timers.size).toBe(0);
@@ -264,7 +264,7 @@ describe("when the election is over", () => {
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     await world.pass(5);
-    two.port.rest();
+    two.port.stopRetries();
     taken[0].socket.destroy();
     await world.pass(10_000);
     expect(two.seen()).toEqual(["up 1", "down 1"]);

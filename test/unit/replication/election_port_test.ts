@@ -123,7 +123,7 @@ describe("messages", () => {
     const one = await openStation(world, 1);
     await world.raw(portOf(1), handshake(2));
     one.port.send(2, bytes("a"));
-    one.port.rest();
+    one.port.stopRetries();
     expect((await world.raw(portOf(1), handshake(2))).hex).toBe("");
     one.port.send(2, bytes("b"));
     expect((await world.raw(portOf(1), handshake(2))).hex).toBe("0000000162");
@@ -239,7 +239,7 @@ describe("the handshake", () => {
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     await world.pass(1000);
-    two.port.rest();
+    two.port.stopRetries();
     await world.raw(portOf(2), handshake(1));
     await world.pass(10);
     expect(taken.map((raw) => raw.closed)).toEqual([true, false]);
@@ -251,7 +251,7 @@ describe("the handshake", () => {
     const taken = await world.takes(portOf(1));
     two.port.connect([1]);
     await world.pass(1000);
-    two.port.rest();
+    two.port.stopRetries();
     two.addresses.set(1, []);
     await world.raw(portOf(2), handshake(1, { host: "elsewhere", port: 777 }));
     await world.pass(10);
