@@ -64,14 +64,21 @@ export function* renaming(path: string, to: string): DiskWork {
   yield namesIn(parentOf(to));
 }
 
-/** Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk. */
-export function* overwriting(path: string, text: string): DiskWork {
+/**
+ * Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk.
+ *
+ * @param oldLength What the last call has returned, if nothing has written the file since. That saves two
+ *   calls.
+ * @returns The length of the file.
+ */
+export function* overwriting(path: string, text: string, oldLength?: number): DiskWork<number> {
   const bytes = new TextEncoder().encode(text);
-  const mode = (yield* calling({ op: "exists", path })) ? "write" : "create";
-  using file = yield* calling({ op: "open", path, mode });
+  const exists = oldLength !== undefined || (yield* calling({ op: "exists", path }));
+  using file = yield* calling({ op: "open", path, mode: exists ? "write" : "create" });
   yield { op: "write", file, chunks: [bytes], position: 0 };
-  const size = yield* calling({ op: "size", file });
-  if (size > bytes.length) yield { op: "truncate", file, bytes: bytes.length };
+  const length = oldLength ?? (yield* calling({ op: "size", file }));
+  if (length > bytes.length) yield { op: "truncate", file, bytes: bytes.length };
+  return bytes.length;
 }
 
 /** Removes a file if it exists. @returns True if it did. */

@@ -86,4 +86,11 @@ export const storage: readonly Mutation[] = [
     to: "false",
     noticedBy: ["test/unit/storage/log_reader_test.ts"],
   },
+  {
+    bug: "a leader reads its log from a device that hangs",
+    file: "src/storage/database.ts",
+    from: "    if (this.#parts.isDiskStalled?.()) return null;\n",
+    to: "",
+    noticedBy: ["sync-from-a-hung-device"],
+  },
 ];

@@ -1,6 +1,6 @@
 import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
-import type { DiskError } from "../../base/disk.ts";
+import { DiskError } from "../../base/disk.ts";
 import { upTo, withEntries } from "../../consensus/history.ts";
 import type { History } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
@@ -58,6 +58,8 @@ export class DataRecord {
   readonly #queue: DiskQueue;
   /** What `.zoon.epochs` has. */
   #written: StoredHistory = noHistory;
+  /** Its length, if that is known. */
+  #writtenBytes: number | undefined;
   /** The entries that its copy has; null if it has to be written. */
   #copied: History | null = noHistory.history;
   /** What {@link repairing} has to do. */
@@ -353,6 +355,7 @@ export class DataRecord {
   /** @throws {DiskError} */
   *#writingDurably(stored: StoredHistory): DiskWork {
     this.#copied = null;
+    this.#writtenBytes = undefined;
     yield* writingHistory(this.#parts.dirs.snapshots, stored);
     this.#written = stored;
     this.#copied = stored.history;
@@ -366,9 +369,15 @@ export class DataRecord {
 
   *#overwriting(isStopped: boolean): DiskWork {
     const stored = this.stored = { ...this.stored, isStopped };
-    const error = yield* trying(overwritingHistory(this.#parts.dirs.snapshots, this.#forDisk(stored)));
-    this.#hasFailed = error !== null;
-    if (error === null) this.#written = stored;
+    const directory = this.#parts.dirs.snapshots;
+    try {
+      this.#writtenBytes = yield* overwritingHistory(directory, this.#forDisk(stored), this.#writtenBytes);
+      this.#written = stored;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#writtenBytes = undefined;
+    }
+    this.#hasFailed = this.#written !== stored;
   }
 
   /** True while no write of the history may begin. */

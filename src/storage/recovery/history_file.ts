@@ -85,9 +85,13 @@ export function* writingHistoryCopy(directory: string, stored: StoredHistory): D
   yield* writingWhole(joinPath(directory, historyCopyName), textOf(stored));
 }
 
-/** Writes over `.zoon.epochs` without an fsync. @throws {DiskError} */
-export function overwritingHistory(directory: string, stored: StoredHistory): DiskWork {
-  return overwriting(joinPath(directory, historyName), textOf(stored));
+/** Writes over `.zoon.epochs`: see {@link overwriting}. @throws {DiskError} */
+export function overwritingHistory(
+  directory: string,
+  stored: StoredHistory,
+  oldLength?: number,
+): DiskWork<number> {
+  return overwriting(joinPath(directory, historyName), textOf(stored), oldLength);
 }
 
 function textOf({ history, committed, isStopped }: StoredHistory): string {

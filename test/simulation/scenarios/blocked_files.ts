@@ -59,7 +59,7 @@ const cases: readonly Case[] = [
 ];
 
 /** Snapshots, purges and status commands go on all the time. */
-export const blockedFiles: readonly Scenario[] = cases.map((each) => ({
+const unnoticed: readonly Scenario[] = cases.map((each) => ({
   name: each.name,
   summary: each.summary,
   run(trace) {
@@ -92,3 +92,24 @@ export const blockedFiles: readonly Scenario[] = cases.map((each) => ({
     stage.settle();
   },
 }));
+
+const syncFromAHungDevice: Scenario = {
+  name: "sync-from-a-hung-device",
+  summary: "Even reads of the leader's disk hang. A follower that lags gets a snapshot, and writes go on",
+  run(trace) {
+    const stage = new Stage({ ...usualTimes, trace, committedTxnsKept: 0 }).start();
+    const { leader, others: [lagging], ensemble } = stage;
+    const client = stage.client(leader);
+    stage.pass(100);
+    lagging.kill();
+    client.create("/missed");
+    leader.diskTimes.hung = { calls: "all", untilMs: ensemble.nowMs + 20_000 };
+    const write = client.send({ kind: "setData", path: "/missed", data: "new", version: -1 });
+    stage.pass(400);
+    lagging.start();
+    stage.until("the write", () => write.outcome === "replied", 2000);
+    stage.expect(stage.leader === leader, "the leader has changed").pass(20_000).settle();
+  },
+};
+
+export const blockedFiles: readonly Scenario[] = [...unnoticed, syncFromAHungDevice];
