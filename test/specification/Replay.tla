@@ -4,11 +4,12 @@
   specification allows in the state which the earlier events led to. The module Events has the runs. Names from the
   specification mean what they mean there; i is the server that an event happens to, j the other one.
 
-  Four kinds of steps are written here instead, because the simulated servers do more than the specified ones:
+  Five kinds of steps are written here instead, because the simulated servers do more than the specified ones:
   - The election is one step. Its messages differ on purpose, and only its result matters for what follows.
   - A server leaves its role alone. The specification lets a leader and all its followers leave at once.
   - A server restarts with what its disk has: everything that was fsynced, and perhaps more.
   - A follower can connect again before its leader knows that the earlier connection is dead.
+  - A leader goes on proposing while it sends a snapshot, and sends NEWLEADER after those proposals.
 *)
 EXTENDS ZkV3_7_0, Events
 
@@ -152,6 +153,12 @@ Synchronize(i, j, mode, zxid) ==
                  currentVote, leadingVoteSet, learners, connecting, ackldRecv, tempMaxEpoch, followerVars, epochLeader,
                  violatedInvariants, early, unused>>
 
+\* The specified leader has queued NEWLEADER together with the snapshot. It moves to the end of the queue.
+SendNewLeader(i, j, zxid) ==
+  /\ IsSent(i, j, NEWLEADER, zxid)
+  /\ msgs' = [msgs EXCEPT ![i][j] = SelectSeq(@, LAMBDA m: m.mtype /= NEWLEADER) \o SelectSeq(@, LAMBDA m: m.mtype = NEWLEADER)]
+  /\ UNCHANGED <<serverVars, currentVote, leaderVars, followerVars, verifyVars, early, unused>>
+
 \* Commits the next txn, for which acks on earlier connections count, too.
 CommitWithEarlyAcks(i, zxid) ==
   LET place == lastCommitted[i].index + 1
@@ -191,6 +198,7 @@ Step(event) ==
     [] is = "synchronize DIFF"  -> Synchronize(i, j, DIFF, zxid)
     [] is = "synchronize TRUNC" -> Synchronize(i, j, TRUNC, zxid)
     [] is = "synchronize SNAP"  -> Synchronize(i, j, SNAP, zxid)
+    [] is = "send NEWLEADER"   -> SendNewLeader(i, j, zxid)
     [] is = "committed"        -> Commit(i, zxid)
     [] OTHER -> /\ UNCHANGED early
                 /\ CASE is = "FOLLOWERINFO" -> LeaderProcessFOLLOWERINFO(i, j)
@@ -218,7 +226,6 @@ Step(event) ==
                                IsSent(i, j, ACKLD, zxid) /\ UpTo(LastCommitted(i).zxid, durable[i])
                           [] is = "send LEADERINFO" -> IsSent(i, j, LEADERINFO, zxid)
                           [] is = "send ACKEPOCH" -> IsSent(i, j, ACKEPOCH, zxid)
-                          [] is = "send NEWLEADER" -> IsSent(i, j, NEWLEADER, zxid)
                           [] is = "send UPTODATE" -> IsSent(i, j, UPTODATE, <<0, 0>>)
                           [] is = "send PROPOSAL" -> IsSent(i, j, PROPOSAL, zxid)
                           [] is = "send COMMIT" -> IsSent(i, j, COMMIT, zxid)

@@ -1,5 +1,5 @@
 import type { TraceEvent } from "../../src/base/trace.ts";
-import { counterOf, makeZxid } from "../../src/protocol/zxid.ts";
+import { counterOf, epochOf, makeZxid } from "../../src/protocol/zxid.ts";
 import type { EndOfProcess } from "../simulation/checkers/checker.ts";
 import type { EnsembleListener } from "../simulation/sim_ensemble.ts";
 import type { SimServer } from "../kit/sim_server.ts";
@@ -77,6 +77,9 @@ export class SpecifiedEvents implements EnsembleListener {
   readonly #behindNewLeader = new Map<number, [is: string, zxid: number][]>();
   /** By server: the event that ends its present step. */
   readonly #pending = new Map<number, string>();
+  /** By server: the epoch of its last LEADERINFO, and the epoch that it has accepted. */
+  readonly #offered = new Map<number, number>();
+  readonly #accepted = new Map<number, number>();
   #isOver = false;
 
   /** @param voters Servers 1 to this one are voters. */
@@ -181,6 +184,7 @@ export class SpecifiedEvents implements EnsembleListener {
     // next time.
     const isPromise = this.#phases.get(server) === "leading" && this.#hasEpoch.has(server);
     this.#hasEpoch.add(server);
+    this.#accepted.set(server, epoch);
     this.#add(isPromise ? "promised epoch" : "accepted epoch", server, makeZxid(epoch, 0));
   }
 
@@ -251,7 +255,12 @@ export class SpecifiedEvents implements EnsembleListener {
     const leader = this.#leaders.get(id)!;
     if (event.kind === "ackEpoch") {
       const epoch = event.epoch === -1 ? -1 : makeZxid(event.epoch, 0);
-      return this.#add("epoch of ACKEPOCH", id, epoch, leader);
+      this.#add("epoch of ACKEPOCH", id, epoch, leader);
+      // A follower whose ack does not count accepts the epoch later, so its step is not complete yet.
+      if (epoch === -1 && this.#offered.get(id)! > (this.#accepted.get(id) ?? 0)) {
+        this.#pending.set(id, "accepted epoch");
+      }
+      return;
     }
     if (event.kind === "send") {
       if (event.packet !== "ACK") return this.#onSend(id, event.packet, event.zxid, leader);
@@ -264,6 +273,7 @@ export class SpecifiedEvents implements EnsembleListener {
     if (event.kind !== "receive") return;
     switch (event.packet) {
       case "LEADERINFO":
+        this.#offered.set(id, epochOf(event.zxid));
         return this.#add(event.packet, id, 0, leader);
       case "NEWLEADER":
         this.#behindNewLeader.set(id, []);
