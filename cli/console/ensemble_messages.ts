@@ -76,7 +76,7 @@ export interface Probe {
 /** Something that happened. */
 export interface Happening {
   readonly atMs: number;
-  /** Server, or "console" for its own session. */
+  /** A server, the console for its own session, or the epoch of an election. */
   readonly who: string;
   readonly text: string;
 }

@@ -1,11 +1,12 @@
 /** Asks all servers for their state and figures again and again while a page is open. */
+import { electionText, readElection } from "../../src/admin/election_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
 import { askLauncher } from "../servers/control_client.ts";
 import type { NodeView } from "../servers/node_view.ts";
 import type { askWord } from "../kit/connect/four_letter_word.ts";
 import { examineServer, type ServerEvidence } from "../servers/server_evidence.ts";
 import { lagTxnsOf, ratesBetween } from "../servers/server_rates.ts";
-import { findingOf, lookingFindingOf } from "../servers/server_report.ts";
+import { epochIn, findingOf, lookingFindingOf } from "../servers/server_report.ts";
 import { problemOf, sicknessAdvice, sicknessOf } from "../servers/server_status.ts";
 import { stateOf } from "../servers/status_text.ts";
 import { type Answered, type Waiting, waitingAmong, waitingOf, waitingText } from "../servers/waiting.ts";
@@ -31,6 +32,8 @@ interface Watched extends Member {
   answered: Answered;
   samples: Sample[];
   diskAskedMs: number;
+  /** The epoch of its last election that is in the list of events. */
+  explainedEpoch?: number;
   isRemoved: boolean;
 }
 
@@ -201,6 +204,13 @@ export class EnsembleWatch {
     const number = (name: string) => figures?.has(name) ? Number(figures.get(name)) : null;
     const diskError = figures?.get("disk_error_code");
     const waiting = correct(waitingOf(figures));
+    const election = report.mode === "leader" && figures && readElection(figures);
+    if (election && server.explainedEpoch !== epochIn(report.zxid)) {
+      server.explainedEpoch = epochIn(report.zxid);
+      // At the first look, the election may be long past.
+      const isFirst = server.view.state === nothingKnown.state;
+      this.tell(isFirst ? "Earlier" : `Epoch ${server.explainedEpoch}`, electionText(election));
+    }
     this.#see(server, {
       ...nothingKnown,
       server: name,
@@ -237,7 +247,7 @@ export class EnsembleWatch {
     const last = server.samples.at(-1);
     // Polls at the short interval are left out of the charts, which show minutes.
     if (last === undefined || atMs - last.atMs >= quietMs * 0.9 || last.state !== view.state) {
-      const epoch = view.zxid === null ? null : Number(BigInt(view.zxid) >> 32n);
+      const epoch = view.zxid === null ? null : epochIn(view.zxid);
       server.samples = [...server.samples.slice(1 - samplesMax), {
         atMs,
         state: view.state,

@@ -1,3 +1,4 @@
+import { electionText } from "../../src/admin/election_text.ts";
 import { showText } from "../kit/text/show.ts";
 import { type Paint, plain } from "../kit/text/style.ts";
 import type { LauncherEvent } from "./launcher_event.ts";
@@ -29,6 +30,8 @@ export function eventLines(event: LauncherEvent, options: EventTextOptions): str
       ];
     case "node":
       return [`${time} ${nodeText(event.node, paint)}`];
+    case "election":
+      return [`${time} ${electionText(event)}`];
     case "ready": {
       const { connectionString: hosts, leader, dataDir, startMs } = event;
       const ready = paint("green", "ready");

@@ -1,3 +1,4 @@
+import { readElection } from "../../src/admin/election_text.ts";
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
 import { LocalEnsemble } from "../../testing/local_ensemble.ts";
 import type { ControlReply, ControlRequest, NodeAction, NodeResult } from "../servers/control_protocol.ts";
@@ -9,6 +10,7 @@ import { Monitor } from "./monitor.ts";
 import { Node } from "./node.ts";
 import { busyPorts, busyPortText } from "./ports.ts";
 import { isServing, leaderOf, type NodeView } from "../servers/node_view.ts";
+import { epochIn, figuresOf } from "../servers/server_report.ts";
 import { chooseNodes } from "./choose_nodes.ts";
 
 /**
@@ -40,6 +42,8 @@ export class Launcher {
   /** Called after every change, until they return true. */
   readonly #waiting = new Set<() => boolean>();
   #leaderSeenAt: number | undefined;
+  /** The epoch of the newest leader that was asked about its election. */
+  #explainedEpoch = 0;
   #ready = false;
   /** A command for a node was carried out. */
   #ordered = false;
@@ -185,9 +189,18 @@ export class Launcher {
   #onChange(node: NodeView, before: NodeView): void {
     const { display } = this.#options;
     if (node.state !== before.state) display.tell({ event: "node", node });
+    if (node.state === "leader") void this.#tellElection(node.id, epochIn(node.zxid!));
     display.show?.(this.#monitor.views);
     for (const check of this.#waiting) if (check()) this.#waiting.delete(check);
     if (!this.#ready && this.#stopping === undefined) this.#maybeReady();
+  }
+
+  async #tellElection(leader: number, epoch: number): Promise<void> {
+    if (epoch <= this.#explainedEpoch) return;
+    this.#explainedEpoch = epoch;
+    const election = readElection(figuresOf(await this.#ensemble.member(leader).word("mntr")));
+    if (election === undefined || this.#stopping !== undefined) return;
+    this.#options.display.tell({ event: "election", epoch, ...election });
   }
 
   #maybeReady(): void {

@@ -1,3 +1,4 @@
+import type { ElectionStatus } from "../../src/admin/status_view.ts";
 import type { Layout } from "../servers/layout.ts";
 import type { NodeView } from "../servers/node_view.ts";
 
@@ -6,6 +7,7 @@ export type LauncherEvent =
   | { readonly event: "ensemble"; readonly layout: Layout; readonly dataDir: string }
   /** The state of a node has changed. */
   | { readonly event: "node"; readonly node: NodeView }
+  | { readonly event: "election"; readonly epoch: number } & ElectionStatus
   /** Clients can connect. Happens once. */
   | {
     readonly event: "ready";

@@ -53,6 +53,11 @@ export type ServerFinding =
   | { readonly kind: "forbidden" }
   | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
 
+/** @param zxid As `srvr` prints it. */
+export function epochIn(zxid: string): number {
+  return Number(BigInt(zxid) >> 32n);
+}
+
 /** Sends `srvr` to a server. Never rejects. */
 export async function askServer(server: ServerAddress, timeoutMs: number): Promise<ServerFinding> {
   return findingOf(await askOrExplain(server, "srvr", timeoutMs));

@@ -663,6 +663,7 @@ describe.skipIf(chromium === null)(inBrowser, () => {
     await browser.evaluate(`${leader}.querySelector("button").click()`);
     await browser.untilText(`${first} leader → down`);
     await browser.until(`${leader} && ${leader}.getAttribute("aria-label") !== ${JSON.stringify(first)}`);
+    await browser.until(String.raw`/Epoch \d+ Server \d won the election/.test(document.body.innerText)`);
     await browser.click("Start");
     await browser.untilText("3 of 3 serve");
     await page.run.stop();

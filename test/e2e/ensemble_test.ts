@@ -363,3 +363,17 @@ test.skipIf(!existsSync("/dev/full"))(
   },
   60_000,
 );
+
+test("each election gets a line with its winner, the votes and the reason", async () => {
+  const dataDir = freshPath();
+  const run = runZoon(["ensemble", "--base-port", "0", "--data-dir", dataDir]);
+  await run.line(/^ready/);
+  const [, first] = await run.line(/Server (\d) won the election/);
+  await runZoon(["ensemble", "kill", first, "--data-dir", dataDir]).ended;
+  const others = ["1", "2", "3"].filter((id) => id !== first);
+  const [, reason] = await run.line(
+    new RegExp(`won the election with the votes of ${others.join(" and ")}: (.*)`),
+  );
+  expect(reason).toMatch(/(epoch|id)$/);
+  await run.stop();
+});
