@@ -4,6 +4,7 @@ import type { Finding } from "../../servers/finding.ts";
 import { checkHealth } from "../server_checks.ts";
 import type { ServerEvidence } from "../../servers/server_evidence.ts";
 import type { ServerReport } from "../../servers/server_report.ts";
+import { checkRunningTreeFit, treeLimitChanges } from "./tree_fit.ts";
 
 /** Whether and how to upgrade. */
 export interface UpgradePlan {
@@ -52,7 +53,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
       advice: "upgrade Apache's servers to 3.8 or 3.9 first",
     });
   }
-  obstacles.push(...missingFollowers(servers));
+  obstacles.push(...missingFollowers(servers), ...servers.flatMap(checkRunningTreeFit));
   const order = servers.flatMap(({ server, report }) =>
     report === undefined || isThisBuild(report) ? [] : [{
       server,
@@ -69,7 +70,7 @@ export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
   const changes = isFromApache
     ? [...changesFromApache, ...(mayHaveObservers ? [observerMasterAdvice] : [])]
     : [];
-  return { obstacles, order, changes };
+  return { obstacles, order, changes: [...changes, ...treeLimitChanges(servers)] };
 }
 
 /** While a voter is behind or down, stopping another one could end the quorum. */

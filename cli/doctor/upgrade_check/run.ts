@@ -6,6 +6,7 @@ import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { textOf } from "../../../src/config/shell_script.ts";
 import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
 import { zxidToHex } from "../../../src/protocol/zxid.ts";
 import { misplacedDataOf } from "../data_checks.ts";
 import { checkConfig } from "../file_checks.ts";
@@ -17,6 +18,7 @@ import { writeOut } from "../../kit/output.ts";
 import { distinctServers, readConnectionString } from "../../kit/connect/server_addresses.ts";
 import { configSources } from "../../server_files/config_sources.ts";
 import { observerMasterAdvice, planUpgrade, type UpgradePlan } from "./plan.ts";
+import { checkTreeFit } from "./tree_fit.ts";
 
 /** Values of the flags of `zoon upgrade-check`. */
 export interface UpgradeCheckFlags {
@@ -113,6 +115,9 @@ function planForFiles(path: string): UpgradePlan {
       order: [],
       changes,
     };
+  }
+  if (config.tree.bytesMax === undefined) {
+    obstacles.push(...checkTreeFit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax)));
   }
   return {
     obstacles,
