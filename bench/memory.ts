@@ -42,7 +42,6 @@ async function peakOf(rig: Rig, load: Load, memoryMib: number): Promise<number> 
     }
     await ensemble.settled(60_000, members);
     rig.say(`${load.about}, ${memoryMib} MiB: ${peaks.join(", ")} MiB; server ${leader.id} led`);
-    if (process.env.DBG) console.log(await ensemble.describe(+process.env.DBG)); //DBG
     return Math.max(...peaks);
   } catch (error) {
     throw new Error(`${load.about}: ${error}\n${await ensemble.describe()}`);

@@ -47,10 +47,7 @@ import type { Transaction, WatchStream, ZooKeeper } from "./zookeeper.ts";
 
 const configPath = "/zookeeper/config";
 
-/**
- * Children in one reply, if they are listed in parts. With names of up to 1,300 bytes they stay below the
- * limit of 64 MB.
- */
+/** Children in one reply, if they are listed in parts. Fewer if a part is still too long. */
 const childrenPerPart = 50_000;
 
 const withWatch = (writer: JuteWriter) => writer.bool(true);
@@ -138,10 +135,12 @@ export class Client extends ClientSession implements ZooKeeper {
   /** Lists children whose names are too long for one reply. */
   async #getChildrenInParts(
     tooLong: MarshallingError,
-    { path, listener }: PendingRequest<types.NodeChildren>,
+    request: PendingRequest<types.NodeChildren>,
+    perPart = childrenPerPart,
   ): Promise<types.NodeChildren> {
+    const { path, listener } = request;
     const stat = await this.exists(path!);
-    const parts = Math.ceil((stat?.numChildren ?? 0) / childrenPerPart) + 1;
+    const parts = Math.ceil((stat?.numChildren ?? 0) / perPart) + 1;
     const children: string[] = [];
     try {
       for (let part = 0;; part++) {
@@ -156,6 +155,9 @@ export class Client extends ClientSession implements ZooKeeper {
         if (part === parts - 1) return { children, stat: reply.stat };
       }
     } catch (error) {
+      if (error instanceof MarshallingError && perPart > 1) {
+        return this.#getChildrenInParts(tooLong, request, perPart / 8);
+      }
       // An earlier version of the server.
       throw error instanceof UnimplementedError ? tooLong : error;
     }

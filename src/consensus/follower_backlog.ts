@@ -5,7 +5,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 /** Acks are counted in steps of this many bytes, so that small proposals need no record each. */
 const sampleBytes = 16 * 1024;
 /** The bytes that a silent follower may lack double within this time, ms. */
-export const doublingMs = 100;
+const doublingMs = 100;
 /** A server without progress for this time has stopped: writes no longer wait for its queues, ms. */
 export const stoppedMs = 500;
 

@@ -13,8 +13,8 @@ const savedChunkBytes = 64 * 1024;
  * Writes a tree in steps, exactly as it was at {@link zxid}, while txns are applied.
  *
  * A znode that is not written yet is saved before it changes or is removed, after its ancestors. The next
- * step writes what was saved. So the memory needed is at most the snapshot's size, even if nobody takes the
- * bytes while everything changes.
+ * step writes what was saved. If nobody takes the bytes while everything changes, that would be a second copy
+ * of the tree. So the cursor gives up when too much is saved.
  */
 export class ExactSnapshotCursor extends TreeSnapshotCursor {
   /** Bytes that the whole tree will take. */
@@ -24,15 +24,23 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
   readonly #saved: JuteWriter[] = [];
   /** Bytes of the first saved buffer that are written. */
   #savedPosition = 0;
+  /** Bytes that may still be saved. */
+  #roomBytes: number;
 
-  constructor(tree: DataTree) {
+  constructor(tree: DataTree, savedBytesMax = Infinity) {
     super(tree);
+    this.#roomBytes = savedBytesMax;
     this.#taken = new Int32Array((tree.store.size >>> 5) + 1);
     let aclBytes = 0;
     for (const { bytes } of tree.acls.entries()) aclBytes += 8 + bytes.length;
     // The root's path is empty here and one byte in `approximateBytes`. The end is the string "/".
     const znodeBytes = tree.store.approximateBytes - 1 + tree.store.size * znodeFixedBytes;
     this.byteLength = 4 + tree.sessions.size * 12 + 4 + aclBytes + znodeBytes + 5;
+  }
+
+  /** True if the snapshot cannot be completed. The cursor must be closed then. */
+  get hasGivenUp(): boolean {
+    return this.#roomBytes < 0;
   }
 
   override close(): void {
@@ -56,6 +64,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
       const count = Math.min(chunk.length - this.#savedPosition, enough - writer.length);
       writer.rawRange(chunk.bytes, this.#savedPosition, count);
       this.#savedPosition += count;
+      this.#roomBytes += count;
       if (this.#savedPosition < chunk.length) return false;
       this.#saved.shift();
       this.#savedPosition = 0;
@@ -68,7 +77,7 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
   }
 
   #save(ref: ZnodeRef): void {
-    if (this.isNew(ref) || this.#isTaken(ref)) return;
+    if (this.hasGivenUp || this.isNew(ref) || this.#isTaken(ref)) return;
     const { store } = this.tree;
     // Readers want parents before their children.
     const lineage: ZnodeRef[] = [];
@@ -80,8 +89,12 @@ export class ExactSnapshotCursor extends TreeSnapshotCursor {
       lineage.push(at);
     }
     for (let index = lineage.length - 1; index >= 0; index--) {
-      this.writeZnode(this.#savedChunk(), lineage[index]);
+      const chunk = this.#savedChunk();
+      const { length } = chunk;
+      this.writeZnode(chunk, lineage[index]);
+      this.#roomBytes -= chunk.length - length;
     }
+    if (this.hasGivenUp) this.#saved.length = 0;
   }
 
   #savedChunk(): JuteWriter {

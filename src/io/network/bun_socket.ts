@@ -1,7 +1,7 @@
 import { Deque } from "../../base/deque.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import { ByteQueue } from "../../jute/byte_queue.ts";
-import { countInput } from "../process/garbage.ts";
+import { countTraffic } from "../process/garbage.ts";
 import { normalAddress } from "./address.ts";
 
 /** Receives the events of one of Bun's sockets. */
@@ -103,6 +103,7 @@ export class BunSocket implements Socket, RawEvents {
 
   write(bytes: Uint8Array): number {
     if (this.#ending || this.#closed) return 0;
+    countTraffic(bytes.length);
     const written = this.#waiting === null ? this.#raw.write(bytes) : 0;
     // -1: the connection is closed. onRawClose() follows.
     if (written >= 0 && written < bytes.length) {
@@ -139,7 +140,7 @@ export class BunSocket implements Socket, RawEvents {
 
   /** Bun has read bytes. */
   onRawData(bytes: Uint8Array): void {
-    countInput(bytes.length);
+    countTraffic(bytes.length);
     if (!this.#ending) this.#events!.onData(bytes);
     if (bytes.length >= freedBytesMin) (bytes.buffer as ArrayBuffer).transfer(0);
   }

@@ -7,7 +7,7 @@ import { chunks } from "../../jute/chunk_pool.ts";
 
 /** A process grows by at most this many bytes in a ms. So a server with much free memory rarely checks. */
 const growthPerMs = 2 ** 20;
-const growthPerInputByte = 8;
+const growthPerTrafficByte = 8;
 
 let timer: ReturnType<typeof setTimeout> | undefined;
 /** Resident memory above which garbage is collected, and by how much it must grow between two collections. */
@@ -15,8 +15,8 @@ let fromBytes = Infinity;
 let stepBytes = 0;
 /** The least resident memory since the last collection. */
 let leastBytes = 0;
-/** Input after which the memory is checked again. */
-let inputBytesLeft = Infinity;
+/** Traffic after which the memory is checked again. */
+let trafficBytesLeft = Infinity;
 
 /** From now on, keeps the garbage and the unused buffers of this process within their share. */
 export function limitGarbage({ memoryBytes, garbageBytesMax }: MemoryBudget): void {
@@ -26,9 +26,9 @@ export function limitGarbage({ memoryBytes, garbageBytesMax }: MemoryBudget): vo
   check();
 }
 
-/** A socket has read bytes. One event-loop turn may read more than the memory, before any timer runs. */
-export function countInput(bytes: number): void {
-  if ((inputBytesLeft -= bytes) < 0) check();
+/** A socket has read or written bytes. One event-loop turn can fill the memory before any timer runs. */
+export function countTraffic(bytes: number): void {
+  if ((trafficBytesLeft -= bytes) < 0) check();
 }
 
 function check(): void {
@@ -40,7 +40,7 @@ function check(): void {
     leastBytes = process.memoryUsage.rss();
   }
   roomBytes = Math.max(roomBytes, stepBytes);
-  inputBytesLeft = roomBytes / growthPerInputByte;
+  trafficBytesLeft = roomBytes / growthPerTrafficByte;
   clearTimeout(timer);
   timer = setTimeout(check, roomBytes / growthPerMs).unref();
 }

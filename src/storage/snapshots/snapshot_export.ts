@@ -13,6 +13,7 @@ export class SnapshotExport {
   readonly zxid: Zxid;
   /** Length of all chunks together. */
   readonly byteLength: number;
+  readonly #cursor: ExactSnapshotCursor;
   readonly #source: SnapshotBytes;
   readonly #onEnd: (isWhole: boolean) => void;
   #hasEnded = false;
@@ -20,11 +21,12 @@ export class SnapshotExport {
 
   /**
    * @param onEnd Called once: with true after the last chunk, with false if the export was stopped before.
+   * @param savedBytesMax Memory for the old state of znodes that change before they are sent.
    */
-  constructor(source: SnapshotSource, onEnd: (isWhole: boolean) => void) {
+  constructor(source: SnapshotSource, onEnd: (isWhole: boolean) => void, savedBytesMax?: number) {
     this.#onEnd = onEnd;
     const { tree } = source;
-    const cursor = new ExactSnapshotCursor(tree);
+    const cursor = this.#cursor = new ExactSnapshotCursor(tree, savedBytesMax);
     const parts = partsAfterTree(source);
     if (tree.digestEnabled) {
       // Before the first txn since the start, partsAfterTree() writes no digest of the tree.
@@ -50,11 +52,17 @@ export class SnapshotExport {
    *   {@link isWhole}.
    */
   next(): Uint8Array<ArrayBuffer> | null {
+    if (this.isTooSlow) this.stop();
     if (this.#hasEnded) return null;
     const bytes = this.#source.next().slice();
     this.#bytesMade += bytes.length;
     if (this.#source.isDone) this.#end(true);
     return bytes;
+  }
+
+  /** True if the tree has changed too much before its bytes were taken. */
+  get isTooSlow(): boolean {
+    return this.#cursor.hasGivenUp;
   }
 
   /** True once the last bytes were made. */

@@ -85,8 +85,11 @@ export class SnapshotKeeper {
       if (bytes === 0) return;
       const fields = { zxid: `0x${zxidToHex(zxid)}`, bytes, ms: Math.round(clock.monotonicMs() - beganMs) };
       if (isWhole) logger.info("A snapshot was sent to a client of the HTTP port", fields);
-      else logger.warn("A snapshot was not sent to its end", fields);
-    });
+      else {
+        const reason = "the tree changed faster than the client read; try again over a faster link";
+        logger.warn("A snapshot was not sent to its end", { ...fields, ...begun.isTooSlow && { reason } });
+      }
+    }, this.#parts.budget.linkQueueBytesMax);
     return begun;
   }
 

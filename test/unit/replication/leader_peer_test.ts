@@ -480,8 +480,8 @@ describe("learners that do not read", () => {
       await group.pass(500);
       return joined.map(({ closed }) => closed);
     };
-    expect(await look(200, 33, 30)).toEqual([false, false, false]);
-    expect(await look(200, 33, 32)).toEqual([false, true, false]);
+    expect(await look(200, 129, 126)).toEqual([false, false, false]);
+    expect(await look(200, 129, 128)).toEqual([false, true, false]);
   });
 });
 
