@@ -5,7 +5,7 @@ const reasons: Readonly<Record<ElectionStatus["decidedBy"], string>> = {
   epoch: "it had the latest epoch",
   zxid: "the epochs were equal, and it had the highest zxid",
   id: "epochs and zxids were equal, and it has the highest id",
-  default: "there was no other candidate",
+  default: "it knew of no other candidate",
 };
 
 /** @returns Such as `Server 3 won the election with the votes of 2 and 3: it had the latest epoch`. */

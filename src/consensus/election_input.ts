@@ -46,7 +46,7 @@ export interface ElectionInput extends Self {
 /** What a member said last. */
 export interface Heard {
   readonly vote: Notification;
-  /** Its last vote for itself in this round. Only that shows the data of an Apache server. */
+  /** Its last vote for itself in this election. Only that shows the data of an Apache server. */
   readonly ownVote?: Notification;
   readonly isLinked: boolean;
   /** It came over the present connection, and since this server has no leader. */
@@ -91,7 +91,7 @@ export class ReceivedVotes {
       fields.every((field) => last?.vote[field] === vote[field]);
     this.heard.set(from, {
       vote,
-      ownVote: vote.leader === from ? vote : keeps("electionEpoch") ? last!.ownVote : undefined,
+      ownVote: vote.leader === from ? vote : last?.isCurrent ? last.ownVote : undefined,
       isLinked: true,
       isCurrent: true,
       atMs: nowMs,

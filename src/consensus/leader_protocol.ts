@@ -103,9 +103,10 @@ export class LeaderProtocol {
 
   /** @returns When a quorum was last heard. */
   quorumHeardMs(nowMs: number): number {
+    const joined = this.#learners.all().filter((one) => !one.isIntroducing && this.#votes(one));
     const newestFirst = [
       ...this.#leftMs,
-      ...this.#followers.map(({ serverId, heardMs }) => [serverId, heardMs]),
+      ...joined.map(({ serverId, heardMs }) => [serverId, heardMs]),
     ]
       .sort(([, one], [, other]) => other - one);
     const heard = new Set([this.#options.self]);

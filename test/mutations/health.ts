@@ -78,9 +78,16 @@ export const health: readonly Mutation[] = [
   {
     bug: "an unreachable server does not wait for more votes",
     file: "src/consensus/eligibility.ts",
-    from: 'ineligibleReason === "sick" ? 0 : timeouts.election.graceMs',
-    to: "0",
+    from: 'if (ineligibleReason === "sick") return 0;',
+    to: "return 0;",
     noticedBy: ["blocked-quorum-port"],
+  },
+  {
+    bug: "a leader that hears no quorum tells voters to follow it",
+    file: "src/server/member/member_election.ts",
+    from: "if (!this.#host.hasQuorumTimedOut) ",
+    to: "",
+    noticedBy: ["blocked-port-in-a-mixed-ensemble"],
   },
   {
     bug: "a sick server is eligible",

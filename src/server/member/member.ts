@@ -266,6 +266,10 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.leader?.onPeerLooking(from, vote);
   }
 
+  get hasQuorumTimedOut(): boolean {
+    return this.isServing && this.leader?.hasQuorumTimedOut === true;
+  }
+
   isFollowing(voter: ServerId): boolean {
     return this.leader?.isSynced(voter) === true;
   }

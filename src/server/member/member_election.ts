@@ -25,6 +25,8 @@ type Data = Pick<Database, "summary" | "damage" | "tree" | "recallAcceptedEpoch"
 export interface MemberElectionHost {
   /** This server cannot go on with its tree, and asks its next leader for a snapshot. */
   readonly wantsSnapshot: boolean;
+  /** This server leads, and has heard no quorum for most of `syncLimit`. */
+  readonly hasQuorumTimedOut: boolean;
   /** A leader was elected, which may be this server. */
   onElected(leader: ServerId): void;
   /** {@link MemberElection.deadlineMs} may have changed. */
@@ -288,7 +290,10 @@ export class MemberElection {
             ? "a voter has all txns of this server, and committed ones that this server lacks"
             : "an operator has let a member go on without this server",
         ),
-      send: (to, notification) => this.port.send(to, encodeNotification(notification)),
+      send: (to, notification) => {
+        // Its quorum port may be blocked. A follower that has just given it up must not try it again.
+        if (!this.#host.hasQuorumTimedOut) this.port.send(to, encodeNotification(notification));
+      },
       connect: (peers) => this.port.connect(peers),
       decided: (vote) => {
         // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for

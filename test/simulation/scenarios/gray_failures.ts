@@ -148,15 +148,30 @@ const blockedPortInAMixedEnsemble: Scenario = {
     "The leader's quorum port is blocked, and one follower has Apache's timeouts. One election suffices",
   run(trace) {
     for (const id of [1, 2]) {
-      for (const afterMs of [0, 300, 600, 900]) {
+      // With the lower limit that follower gives up before the leader does.
+      for (const [afterMs, syncLimitTicks] of [[0, 5], [600, 5], [0, 4]]) {
         const stage = stageOf({
           trace,
           tune: (own, config) =>
-            own === id ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs: 0 } } : config,
+            own === id
+              ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs: 0, syncLimitTicks } }
+              : config,
         });
         const { leader, others, ensemble } = stage.pass(afterMs);
         ensemble.network.blockPort(leader.host, ports.quorum, "drops");
-        stage.until("another leader", () => others.includes(ensemble.leader()!), 11_000).settle();
+        if (syncLimitTicks === 4) {
+          // The leader's packets are dropped, too.
+          for (const { isBehindFirewall, peer, remotePort } of leader.host.endpoints) {
+            if (isBehindFirewall) peer.host.blockedPorts.set(remotePort, "drops");
+          }
+        }
+        let isChosenAgain = false;
+        stage.at(
+          (_server, happening) => happening.kind === "state" && happening.leader === leader.id,
+          () => isChosenAgain = true,
+        );
+        stage.until("another leader", () => others.includes(ensemble.leader()!), 11_000);
+        stage.expect(!isChosenAgain, "a server has gone back to the blocked leader").settle();
       }
     }
   },

@@ -165,7 +165,7 @@ const table: Row[] = [
   ["it does not come", ahead, beside(whole), "last resort; missing servers: start 3", { ...unreachable, waitsSinceMs: 500 }],
   ["the others lack a committed txn", whole, beside(setBack, setBack), "last resort; refuses 2,3; election", { ...sick, nowMs: 0 }],
   ["all are sick", whole, [ineligible(2), ineligible(3)], "last resort; election", sick],
-  ["a sick server goes before one that nobody could follow", whole, [ineligible(2), ineligible(3)], "ineligible; until 1500; election", unreachable],
+  ["a sick server goes before one that nobody could follow", whole, [ineligible(2), ineligible(3)], "ineligible; until 6000; election", unreachable],
   ["it was needed, and stays a candidate", whole, beside(whole, whole), "last resort; election", { ...sick, candidacy: "last resort" }],
   ["it is sick, and does not wait for the third", ahead, beside(whole), "last resort; missing servers: start 3", { ineligibleReason: "sick" }],
   ["its disk is busy, so it votes for nobody", whole, beside(whole, whole), "ineligible; election", { ineligibleReason: "disk busy" }],

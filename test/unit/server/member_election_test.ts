@@ -10,6 +10,7 @@ import { World } from "../../kit/world.ts";
 
 const host: MemberElectionHost = {
   wantsSnapshot: false,
+  hasQuorumTimedOut: false,
   onElected: () => {},
   onElectionStep: () => {},
   onPeerLooking: () => {},
