@@ -223,7 +223,9 @@ Step(event) ==
                           [] is = "established" -> zabState[i] = BROADCAST /\ acceptedEpoch[i] = zxid[1]
                           [] is = "send ACK" -> Has(i, zxid) /\ UpTo(zxid, durable[i])
                           [] is = "send ACK of NEWLEADER" ->
-                               IsSent(i, j, ACKLD, zxid) /\ UpTo(LastCommitted(i).zxid, durable[i])
+                               /\ IsSent(i, j, ACKLD, zxid)
+                               \* Only a leader that has no quorum yet counts this ack.
+                               /\ zabState[j] = SYNCHRONIZATION => UpTo(LastCommitted(i).zxid, durable[i])
                           [] is = "send LEADERINFO" -> IsSent(i, j, LEADERINFO, zxid)
                           [] is = "send ACKEPOCH" -> IsSent(i, j, ACKEPOCH, zxid)
                           [] is = "send UPTODATE" -> IsSent(i, j, UPTODATE, <<0, 0>>)

@@ -210,8 +210,7 @@ describe("workers of members", () => {
     await client.create("/before", 1);
     const old = members.servers.get(leader)!;
     members.servers.delete(leader);
-    await old.stop();
-    await members.group.pass(500);
+    await Promise.all([old.stop(), members.group.pass(500)]);
     expect(await client.get("/before")).toBe("new");
     expect((await client.create("/after")).error).toBe(0);
   });
