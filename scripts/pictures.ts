@@ -51,12 +51,11 @@ async function take(browser: Browser, name: string): Promise<void> {
 }
 
 /** Runs the README's `zoon bench` command, and takes a picture of the report. */
-async function takeBench(browser: Browser, servers: string, directory: string): Promise<void> {
+async function takeBench(browser: Browser, directory: string): Promise<void> {
   const [command, file] = /^zoon bench .*--html (\S+).*/m.exec(
     readFileSync(join(root, "README.md"), "utf8"),
   )!;
-  const env = { ...process.env, ZOON_SERVER: servers };
-  await Bun.$`${zoonBinary} ${command.split(" ").slice(1)}`.cwd(directory).env(env).quiet();
+  await Bun.$`${zoonBinary} ${command.split(" ").slice(1)}`.cwd(directory).quiet();
   await browser.resize({ width: 1040, height: 1200 });
   await browser.goTo(pathToFileURL(join(directory, file)).href);
   await browser.until(`document.readyState === "complete" && document.querySelector(".charts") !== null`);
@@ -67,9 +66,13 @@ async function takeBench(browser: Browser, servers: string, directory: string): 
   await take(browser, "bench.png");
 }
 
-async function takeConsole(browser: Browser, servers: string, dataDir: string): Promise<void> {
+async function takeConsole(browser: Browser, dataDir: string): Promise<void> {
+  await using ensemble = await start(
+    ["ensemble", "--base-port", "0", "--data-dir", dataDir],
+    /^ready (\S+)/m,
+  );
   await using page = await start(["console", "--write", "--data-dir", dataDir], /(http:\S+)/);
-  await using zk = await connect(servers);
+  await using zk = await connect(ensemble.found);
   for (const path of ["/app", "/brokers", "/brokers/ids"]) await zk.create(path, "");
   await zk.create("/app/config", "{}");
   await zk.setData("/app/config", JSON.stringify(config));
@@ -88,7 +91,7 @@ async function takeConsole(browser: Browser, servers: string, dataDir: string): 
   await Bun.sleep(500);
   await take(browser, "console_tree.png");
 
-  await browser.resize({ width: 1120, height: 780 });
+  await browser.resize({ width: 1120, height: 960 });
   await browser.click("Servers");
   const endMs = performance.now() + chartMs;
   while (performance.now() < endMs) {
@@ -113,7 +116,5 @@ for (const name of wanted) {
   const dataDir = mkdtempSync(join(tmpdir(), "zoon-pictures-"));
   stack.defer(() => rmSync(dataDir, { recursive: true, force: true }));
   const browser = stack.use(await Browser.open(chromium, { width: 1040, height: 660 }));
-  const words = ["ensemble", "--base-port", "0", "--data-dir", dataDir];
-  const ensemble = stack.use(await start(words, /^ready (\S+)/m));
-  await pictures.get(name)!(browser, ensemble.found, dataDir);
+  await pictures.get(name)!(browser, dataDir);
 }
