@@ -79,8 +79,6 @@ export interface ServerEnvironment {
   /** Makes the runtime free its garbage before the memory runs out. */
   readonly limitGarbage?: (budget: MemoryBudget) => void;
   readonly lockHolder: LockHolder;
-  /** A leader collects writes into batches if at least this number of them is in flight. Default: 8. */
-  readonly batchWritesFrom?: number;
   /** Undefined without `--workers`. */
   readonly workers?: WorkerSupport;
   /** Aborts a start that waits, such as for DNS. `startServer` then throws the signal's reason. */

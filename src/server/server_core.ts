@@ -29,7 +29,6 @@ import { TreeSize } from "./tree_size.ts";
 import { type PeriodicTask, PeriodicTasks } from "./periodic/periodic_tasks.ts";
 import { ClientHub } from "../serving/client_hub.ts";
 import type { ServerEnvironment, ServingEnvironment } from "./environment.ts";
-import { batchedWritesMin } from "../replication/leader/proposal_batching.ts";
 import { RequestNumbers } from "../replication/request_numbers.ts";
 
 /** What the kinds of server (standalone, member of an ensemble, worker) do differently. */
@@ -127,7 +126,6 @@ export class ServerCore {
       },
       onFatal: options.onFatal,
     });
-    this.hub.batchWritesFrom = world.batchWritesFrom ?? batchedWritesMin;
     const makeDatabase = options.makeDatabase ?? ((parts, user) => new Database(parts, user));
     const { tree, metrics, hub } = this;
     const { packerFor } = world;

@@ -83,8 +83,6 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
   workers: HubWorkers | undefined = undefined;
-  /** Writes are batched once this many are in flight (`ProposalBatching`); Infinity for never. */
-  batchWritesFrom = Infinity;
   writeBodies: WriteBodies | null = null;
   /**
    * Called when a client is refused because the server has no role. Gets the newest zxid that it has seen.

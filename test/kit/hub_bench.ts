@@ -167,6 +167,7 @@ export class HubBench {
       preparation: makePreparation(this.tree, access),
       commits: new CommitTracker(new Majority(voters), 0),
       log: {
+        lastFsyncMs: 0,
         append: (bytes, start, end, zxid) => {
           this.#appended.push(zxid);
           this.onAppend({ zxid, bytes, start, end });

@@ -115,8 +115,6 @@ export class PeerServer implements LeaderPeerHost, LeaderMembership, FollowerPee
       world: {
         ...group.environment(disk, id),
         trace: (event) => this.#onTrace(event),
-        // Each proposal goes out at once: tests that want batches say so.
-        batchWritesFrom: Infinity,
       },
       dirs,
       serverId: id,

@@ -46,8 +46,6 @@ export interface SimServerParts {
   readonly turnMsMax: number;
   /** Processes beside the main one. */
   readonly workers: number;
-  /** See ServerEnvironment. */
-  readonly batchWritesFrom: number;
   /** Connections between servers begin with a handshake. */
   readonly hasHandshakes: boolean;
   /** Reads the configuration, at each start. */
@@ -222,7 +220,6 @@ export class SimServer {
       peerNetwork: this.#parts.hasHandshakes
         ? () => withHandshakes(sockets, process, () => this.handshakeFault)
         : undefined,
-      batchWritesFrom: this.#parts.batchWritesFrom,
       trace: (event: TraceEvent) => this.#onTrace(process, event),
       workers: this.workers.length === 0 ? undefined : workersBehind({
         listen: (accept) => sockets.listen("", doorPort, accept),

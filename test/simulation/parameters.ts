@@ -117,8 +117,6 @@ export interface Parameters {
   /** Processes beside the main one that servers have; and how many servers, the first ones. */
   readonly workers: number;
   readonly serversWithWorkers: number;
-  /** Concurrent writes from which on leaders batch them; 0 for never. */
-  readonly batchWritesFrom: number;
   /**
    * Steps by which servers have been made to log in to each other; every other one is a step further. 0 for
    * none.
@@ -211,7 +209,6 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
   }
   const isCalm = chance.happens(0.05);
   const serversWithWorkers = workers === 0 ? 0 : chance.whole(1, servers);
-  const batchWritesFrom = chance.pick([0, 1, 2, 4]);
   const loginSteps = chance.pick([0, 0, 0, 1, 2, 3]);
   const hasHandshakes = chance.happens(0.5);
   if (hasHandshakes) faults.failHandshakes = chance.pick([0, 10, 60]);
@@ -267,7 +264,6 @@ export function drawParameters(seed: number, changes: ParameterChanges = {}): Pa
     readOnlyMode,
     workers,
     serversWithWorkers,
-    batchWritesFrom,
     loginSteps,
     hasHandshakes,
     hasMirror,

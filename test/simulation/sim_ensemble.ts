@@ -293,7 +293,6 @@ export class SimEnsemble {
       diskTimes: { syncMs, slowChance: slowSyncChance },
       turnMsMax,
       workers: id <= parameters.serversWithWorkers ? parameters.workers : 0,
-      batchWritesFrom: parameters.batchWritesFrom === 0 ? Infinity : parameters.batchWritesFrom,
       hasHandshakes: parameters.hasHandshakes,
       config: (disk) => this.tune(id, readConfig(disk, id, parameters)),
       events: this.#serverEvents,

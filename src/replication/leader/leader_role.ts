@@ -58,7 +58,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   #batchCount = 0;
   /** Calls of {@link pause} that are in force. */
   #pauses = 0;
-  readonly #batching = new ProposalBatching();
+  #batching = new ProposalBatching();
   /** Syncs of clients of this server. */
   readonly #syncs = new PendingSyncs<{ readonly claimant: SyncClaimant; readonly request: ClientRequest }>(
     ({ claimant, request }) => claimant.onSyncDone(request),
@@ -322,20 +322,19 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   onTurnEnd(): void {
-    const { host, commits, learners } = this.#parts;
+    const { host, learners } = this.#parts;
     if (this.#applySlices.resume()) this.#applyReady();
     if (this.#batchCount === 0) return;
     learners?.confirmAfterPause();
     if (this.#pauses > 0) return;
-    const inFlight = commits.outstandingCount - this.#batchCount;
-    if (this.#batching.waits(this.#batchCount, inFlight, host.turn.nowMs, host.batchWritesFrom)) {
-      host.turn.soon.set();
-    } else this.#sendBatch();
+    if (this.#batching.waits(host.turn.nowMs)) host.turn.soon.set();
+    else this.#sendBatch();
   }
 
   /** Gives the log and the learners all proposals that they do not have yet. */
   #sendBatch(): void {
-    const { learners, log } = this.#parts;
+    const { learners, log, commits, host } = this.#parts;
+    this.#batching.onSent(commits.lastProposed, commits.outstandingCount, host.turn.nowMs);
     for (; this.#batchCount > 0; this.#batchCount--) {
       const proposal = this.#proposals.at(this.#proposals.length - this.#batchCount)!;
       learners?.broadcast.onProposed(proposal);
@@ -364,7 +363,8 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     const proposal = this.#proposals.at(this.#committedCount);
     assert(proposal?.zxid === zxid, "txns are committed in the order they were proposed");
     this.#committedCount++;
-    const { learners, metrics, host, trace, commits } = this.#parts;
+    const { learners, metrics, host, trace, commits, log } = this.#parts;
+    this.#batching.onCommitted(zxid, log.lastFsyncMs, host.turn.nowMs);
     metrics.commits.add(1);
     metrics.quorumAckLatency.record(host.turn.nowMs - proposal.proposedMs);
     trace?.({ kind: "commit", zxid });
@@ -398,6 +398,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       refused.push(this.#proposals.pop()!);
     }
     this.#batchCount = 0;
+    this.#batching = new ProposalBatching();
     if (learners !== null) {
       this.#isSteppingDown = true;
       return learners.stepDown(`the disk does not take writes (${error.code})`);
@@ -458,16 +459,17 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   }
 
   #propose(proposal: Proposal, session = proposal.session): void {
-    const { commits, metrics, learners, trace } = this.#parts;
+    const { commits, metrics, trace } = this.#parts;
     const { zxid, bytes, start, end, membership } = proposal;
     if (session !== null) session.lastZxid = zxid;
     this.#proposals.push(proposal);
     this.#batchCount++;
+    this.#batching.add(session, end - start, proposal.proposedMs);
     commits.propose(zxid);
     if (membership !== null) commits.onReconfigProposed(zxid, quorumOf(membership));
     trace?.({ kind: "propose", zxid, entry: bytes.subarray(start, end) });
-    // A standalone server has no packets to save. A new membership counts from its proposal on.
-    if (learners === null || membership !== null) this.#sendBatch();
+    // A new membership counts from its proposal on.
+    if (membership !== null) this.#sendBatch();
     metrics.proposals.add(1);
     metrics.txnsQueuedForLog.add(1);
     metrics.proposalSize.record(end - start);

@@ -10,6 +10,8 @@ import type { RoleParts } from "../peer_parts.ts";
 
 /** The leader's own log. Answers each txn by `onDurable` or `onRefused`. */
 export interface ProposalLog {
+  /** Duration of the latest fsync; 0 if there was none. */
+  readonly lastFsyncMs: number;
   /** Takes a copy of the entry `bytes[start, end)`. */
   append(bytes: Uint8Array, start: number, end: number, zxid: Zxid): void;
 }

@@ -1,47 +1,108 @@
-/** With fewer concurrent writes than this a leader waits for none. */
-export const batchedWritesMin = 8;
-/** Share of the recent concurrent writes that a batch waits for. */
-const shareWaitedFor = 0.85;
-/** Longest wait for them, in ms. */
-const waitMsMax = 0.8;
 /**
- * After each batch this share of the count of concurrent writes is remembered, so that clients that left are
- * forgotten.
- */
-const countKept = 0.97;
-/** Above this many concurrent writes each event-loop turn brings enough of them. */
-const countMax = 256;
-
-/**
- * Decides whether a leader waits for more writes before it sends what it has to the log and to the followers.
+ * Decides whether a leader or standalone server waits for more writes before it sends its proposals to the
+ * log and to the followers.
  *
- * Clients that wait for each write send their next ones one after another, as they are answered. Proposed at
- * once, the first would get packets, acks and an fsync of its own, on every server, while the others wait for
- * that fsync. So the leader waits for most of the writes that were concurrent lately, for less than 1 ms.
- * With 50 such clients and three servers on two cores that saves a tenth of the servers' CPU time per write.
+ * The problem: many clients send their next write as soon as they have a reply. By then the next fsync has
+ * just begun. So they split into two groups, and each write waits for two fsyncs: the other group's and its
+ * own. But a wait for a fixed time, or for a number of writes, would delay clients that write at their own
+ * pace.
+ *
+ * The rule: a batch waits for the closed-loop sessions of the batch before it, and for nobody else. A session
+ * counts as closed-loop if its last writes each came promptly after the commit of the one
+ * before. The groups then merge, and share one packet and one fsync. A lone writer never waits.
  */
-export class ProposalBatching {
-  /** Most concurrent writes, lately. */
-  #concurrent = 0;
-  /** When the present batch began; -1 for none. */
-  #beganMs = -1;
+import { Deque } from "../../base/deque.ts";
+import type { Zxid } from "../../protocol/zxid.ts";
 
-  /**
-   * To be called at the end of an event-loop turn if there is something to propose. After `false` all of it
-   * must be sent.
-   *
-   * @param waiting Writes of the batch.
-   * @param inFlight Writes that are proposed and not committed.
-   * @param countMin With fewer concurrent writes nothing waits.
-   */
-  waits(waiting: number, inFlight: number, nowMs: number, countMin: number): boolean {
-    this.#concurrent = Math.max(this.#concurrent, waiting + inFlight);
-    if (this.#beganMs < 0) this.#beganMs = nowMs;
-    const isWorthIt = this.#concurrent >= countMin && this.#concurrent <= countMax &&
-      waiting < shareWaitedFor * this.#concurrent;
-    if (isWorthIt && nowMs - this.#beganMs < waitMsMax) return true;
-    this.#concurrent *= countKept;
-    this.#beganMs = -1;
-    return false;
+/** A batch of this size gains nothing from growing. */
+const writesMax = 256;
+const bytesMax = 256 * 1024;
+/** A batch does not wait for sessions that would add less than this share to it. */
+const gainMin = 0.15;
+/** A session gains a point for each prompt write, and loses one for each other write. */
+const closedLoopScore = 2;
+const scoreMax = 3;
+/**
+ * The last client of a batch is answered after all others. So each concurrent write extends the time for a
+ * prompt write by an eighth of an fsync, and at most by this, ms.
+ */
+const perWriteMsMax = 0.04;
+/** Longer fsyncs are a fault of the disk, and cause no longer waits, ms. */
+const fsyncMsMax = 50;
+
+class Batch {
+  writes = 0;
+  bytes = 0;
+  /** Its closed-loop sessions that have not written again. */
+  awaited = 0;
+  lastZxid: Zxid = -1;
+  sentMs = 0;
+  isCommitted = false;
+  /** The next batch waits until then at most. After the commit, a write that comes earlier is prompt. */
+  deadlineMs = 0;
+}
+
+export class ProposalBatching {
+  #open = new Batch();
+  #previous = new Batch();
+  readonly #uncommitted = new Deque<Batch>();
+  /** By session: the batch of its last write, and its score. */
+  readonly #writers = new WeakMap<object, { batch: Batch; score: number }>();
+  /** Moving average. */
+  #fsyncMs = 0;
+  /** Most writes in flight, lately. */
+  #concurrent = 0;
+
+  /** A write joins the open batch. @param session Null if no known session waits for it. */
+  add(session: object | null, bytes: number, nowMs: number): void {
+    const batch = this.#open;
+    batch.bytes += bytes;
+    if (++batch.writes > writesMax || session === null) return;
+    const writer = this.#writers.get(session);
+    if (writer === undefined) return void this.#writers.set(session, { batch, score: 0 });
+    const { batch: last, score } = writer;
+    if (last === batch) return;
+    if (score >= closedLoopScore) last.awaited--;
+    const isPrompt = last.isCommitted && nowMs < last.deadlineMs;
+    writer.score = isPrompt ? Math.min(score + 1, scoreMax) : Math.max(score - 1, 0);
+    writer.batch = batch;
+    if (writer.score >= closedLoopScore) batch.awaited++;
+  }
+
+  /** @returns True if the open batch should wait for more writes. */
+  waits(nowMs: number): boolean {
+    const { writes, bytes } = this.#open;
+    const { awaited, deadlineMs } = this.#previous;
+    return awaited > gainMin * writes && nowMs < deadlineMs && writes < writesMax && bytes < bytesMax;
+  }
+
+  /** The open batch was sent. @param inFlight All writes that are not committed. */
+  onSent(lastZxid: Zxid, inFlight: number, nowMs: number): void {
+    const batch = this.#previous = this.#open;
+    this.#open = new Batch();
+    this.#uncommitted.push(batch);
+    this.#concurrent = Math.max(0.97 * this.#concurrent, Math.min(inFlight, writesMax));
+    batch.lastZxid = lastZxid;
+    batch.sentMs = nowMs;
+    // It may have to wait for an fsync in flight. If it takes still longer, the disks are not the limit.
+    batch.deadlineMs = nowMs + 2 * this.#fsyncMs + this.#promptMs;
+  }
+
+  /** @param ownFsyncMs Duration of this server's latest fsync. */
+  onCommitted(zxid: Zxid, ownFsyncMs: number, nowMs: number): void {
+    const batches = this.#uncommitted;
+    while (batches.length > 0 && batches.peek()!.lastZxid <= zxid) {
+      const batch = batches.shift()!;
+      // The disks of the quorum may be faster than this one. A single spike counts little.
+      const sampleMs = Math.min(ownFsyncMs, nowMs - batch.sentMs, 2 * this.#fsyncMs + 1, fsyncMsMax);
+      this.#fsyncMs += (sampleMs - this.#fsyncMs) / 8;
+      batch.isCommitted = true;
+      batch.deadlineMs = nowMs + this.#promptMs;
+    }
+  }
+
+  /** 0 without fsyncs: then nothing waits. */
+  get #promptMs(): number {
+    return this.#fsyncMs / 2 + this.#concurrent * Math.min(perWriteMsMax, this.#fsyncMs / 8);
   }
 }

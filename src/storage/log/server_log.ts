@@ -81,6 +81,10 @@ export class ServerLog implements LogEffects {
     this.#pacer = new FsyncPacer(this.#writer, parts.metrics, parts.clock, parts.config.groupCommit);
   }
 
+  get lastFsyncMs(): number {
+    return this.#writer.counters.lastFsyncMs;
+  }
+
   /** True while an appended txn is neither durable nor refused, or a step has not ended. */
   get isBusy(): boolean {
     return this.#writer.busy || this.#queue.length > 0;

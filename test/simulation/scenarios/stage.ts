@@ -75,7 +75,6 @@ export class Stage {
       preferredLeader: 0,
       ownKeys: [],
       serversWithWorkers: 0,
-      batchWritesFrom: 0,
       zxidCounterMax: defaults.zxidCounterMax,
       faults: noFaults,
       // The scenario causes the faults.

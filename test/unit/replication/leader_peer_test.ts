@@ -1,5 +1,6 @@
 /** A leader and its followers, over connections in memory. */
 import { describe, expect, test } from "bun:test";
+import type { LeaderRole } from "../../../src/replication/leader/leader_role.ts";
 import { limits } from "../../../src/base/limits.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { encodeAcl, openAcl } from "../../../src/protocol/acl.ts";
@@ -360,49 +361,26 @@ describe("a membership that was proposed by the last leader", () => {
   });
 });
 
-describe("writes that are batched", () => {
-  /** @returns A leader that four have written to at once, and its follower. */
+describe("writes that are not sent yet", () => {
+  /** @returns A leader that holds its next writes back until `resume`, and its follower. */
   async function batching() {
     const all = await ensemble();
     const { group, leader } = all;
-    leader.core.hub.batchWritesFrom = 2;
     for (const path of ["/a", "/b", "/c", "/d"]) leader.write(path);
     await group.settle();
     leader.takeSent();
-    return all;
+    return { ...all, resume: (leader.role as LeaderRole).pause() };
   }
 
-  test("are proposed together once most of the concurrent clients have written again, or after 0.8 ms", async () => {
-    const { group, leader, follower } = await batching();
-    leader.write("/e");
-    await group.settle();
-    leader.write("/f");
-    leader.write("/g");
-    await group.settle();
-    expect(leader.takeSent()).toEqual([]);
-    leader.write("/h");
-    await group.settle();
-    const zxids = ["10.5", "10.6", "10.7", "10.8"];
-    expect(leader.takeSent()).toEqual([
-      ...zxids.map((zxid) => `PROPOSAL ${zxid}`),
-      ...zxids.map((zxid) => `COMMIT ${zxid}`),
-    ]);
-    leader.write("/i");
-    await group.settle();
-    expect([leader.takeSent(), leader.has("/i")]).toEqual([[], false]);
-    await group.pass(1);
-    expect(leader.takeSent()).toEqual(["PROPOSAL 10.9", "COMMIT 10.9"]);
-    expect([follower.has("/i"), follower.state]).toEqual([true, leader.state]);
-  });
-
   test("reach a learner that connects meanwhile exactly once", async () => {
-    const { group, leader } = await batching();
+    const { group, leader, resume } = await batching();
     leader.write("/e");
     await group.settle();
     const third = group.server(3);
     third.follow(1);
     await group.settle();
-    await group.pass(2);
+    resume();
+    await group.settle();
     expect([third.has("/e"), third.state]).toEqual([true, leader.state]);
     expect(leader.takeSent().filter((packet) => packet === "PROPOSAL 10.5")).toHaveLength(2);
   });

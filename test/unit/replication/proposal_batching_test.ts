@@ -1,41 +1,79 @@
-/** When a leader waits for more writes, and for how long. */
 import { expect, test } from "bun:test";
 import { ProposalBatching } from "../../../src/replication/leader/proposal_batching.ts";
+import { Scheduler, type SimEvent } from "../../kit/scheduler.ts";
 
-test("it waits for most of the writes that were concurrent before, for 0.8 ms at most", () => {
-  const batching = new ProposalBatching();
-  // Nobody is known yet: the first ones go at once.
-  expect(batching.waits(20, 0, 0, 8)).toBe(false);
-  expect(batching.waits(1, 19, 1, 8)).toBe(true);
-  expect(batching.waits(16, 4, 1.2, 8)).toBe(true);
-  expect(batching.waits(17, 3, 1.3, 8)).toBe(false);
-  expect(batching.waits(1, 0, 2, 8)).toBe(true);
-  expect(batching.waits(2, 0, 2.79, 8)).toBe(true);
-  expect(batching.waits(2, 0, 2.81, 8)).toBe(false);
+const fsyncMs = 2;
+
+/** A client writes `thinkMs` after each reply, or once in `periodMs`. It stops at `untilMs`. */
+type Client = { thinkMs?: number; periodMs?: number; untilMs?: number };
+
+/**
+ * Runs clients against one disk for a second of virtual time.
+ * @returns Of its second half: the mean latency, and the longest time that a write was held back.
+ */
+function run(clients: readonly Client[], { bytes = 100, ownFsyncMs = fsyncMs } = {}) {
+  const [time, batching] = [new Scheduler(), new ProposalBatching()];
+  const writes: { client: Client; atMs: number }[] = [];
+  const latencies: number[] = [];
+  let [sent, durable, isBusy, heldMs] = [0, 0, false, 0];
+  let timer: SimEvent | undefined;
+  function write(client: Client): void {
+    if (time.nowMs > (client.untilMs ?? Infinity)) return;
+    if (client.periodMs) time.after(client.periodMs, () => write(client));
+    writes.push({ client, atMs: time.nowMs });
+    batching.add(client, bytes, time.nowMs);
+    endTurn();
+  }
+  function endTurn(): void {
+    timer?.cancel();
+    if (sent === writes.length) return;
+    if (batching.waits(time.nowMs)) return void (timer = time.after(1, endTurn));
+    if (time.nowMs > 500) heldMs = Math.max(heldMs, time.nowMs - writes[sent].atMs);
+    sent = writes.length;
+    batching.onSent(sent, sent - durable, time.nowMs);
+    fsync(sent);
+  }
+  function fsync(upTo: number): void {
+    if (isBusy || upTo === durable) return;
+    isBusy = true;
+    time.after(fsyncMs, () => {
+      batching.onCommitted(upTo, ownFsyncMs, time.nowMs);
+      for (const { client, atMs } of writes.slice(durable, upTo)) {
+        if (atMs > 500) latencies.push(time.nowMs - atMs);
+        if (client.thinkMs) time.after(client.thinkMs, () => write(client));
+      }
+      [durable, isBusy] = [upTo, false];
+      fsync(sent);
+    });
+  }
+  clients.forEach((client, at) => time.at(at * 0.7, () => write({ ...client })));
+  time.run(1000);
+  return { meanMs: latencies.reduce((sum, ms) => sum + ms) / latencies.length, heldMs };
+}
+
+const closedLoop = (count: number): Client[] => new Array(count).fill({ thinkMs: 0.3 });
+
+test.each([2, 3, 12, 48])("a write of %d closed-loop clients takes about one fsync, not two", (count) => {
+  expect(run(closedLoop(count), { ownFsyncMs: 0 }).meanMs).toBeGreaterThan(1.8 * fsyncMs);
+  expect(run(closedLoop(count)).meanMs).toBeLessThan(1.2 * fsyncMs);
 });
 
-test("clients that have left are waited for in a few batches only", () => {
-  const batching = new ProposalBatching();
-  batching.waits(20, 0, 0, 8);
-  let batches = 0;
-  for (let nowMs = 1; batching.waits(1, 0, nowMs, 8); nowMs++) {
-    expect(batching.waits(1, 0, nowMs + 0.9, 8)).toBe(false);
-    batches++;
-  }
-  expect(batches).toBeGreaterThan(20);
-  expect(batches).toBeLessThan(35);
+test.each<[string, Client[], object]>([
+  ["a lone writer", closedLoop(1), {}],
+  ["clients with a fixed rate", new Array(12).fill({ periodMs: 8.4 }), {}],
+  ["clients that pipeline", new Array(3).fill({ periodMs: 0.5 }), {}],
+  ["clients that work between writes", new Array(12).fill({ thinkMs: 3 }), {}],
+  ["such clients if only the leader's disk is slow", new Array(12).fill({ thinkMs: 3 }), {
+    ownFsyncMs: 2000,
+  }],
+  ["large writes", closedLoop(3), { bytes: 900_000 }],
+])("nothing is held back for %s", (_name, clients, options) => {
+  expect(run(clients, options).heldMs).toBe(0);
 });
 
-test("nothing waits with few concurrent writes, with very many, or where batching is off", () => {
-  for (
-    const [most, countMin, waits] of [[7, 8, false], [8, 8, true], [256, 8, true], [257, 8, false], [
-      20,
-      Infinity,
-      false,
-    ]] as const
-  ) {
-    const batching = new ProposalBatching();
-    batching.waits(most, 0, 0, countMin);
-    expect(batching.waits(1, most - 1, 1, countMin)).toBe(waits);
-  }
+test("a client that stops delays the others once, by less than an fsync", () => {
+  const { heldMs, meanMs } = run([...closedLoop(1), { thinkMs: 0.3, untilMs: 600 }]);
+  expect(heldMs).toBeGreaterThan(0);
+  expect(heldMs).toBeLessThan(fsyncMs);
+  expect(meanMs).toBeCloseTo(fsyncMs, 1);
 });

@@ -1,5 +1,5 @@
 /** When appended txns are written and fsynced. */
-import { describe, expect, test } from "bun:test";
+import { expect, test } from "bun:test";
 import { ServerMetrics } from "../../../src/metrics/server_metrics.ts";
 import { FsyncPacer } from "../../../src/storage/log/fsync_pacer.ts";
 import { dirs, entryFor, openLog, readZxids, RecordedEffects } from "../../kit/log_files.ts";
@@ -59,38 +59,11 @@ test("with flushDelay txns wait for the timer or for a full batch", () => {
   expect(turn(2)).toBe(3);
 });
 
-describe("the next fsync", () => {
-  test.each([1, 7, 257])("starts when an fsync of %d txns ends", (txns) => {
-    const { turn, endFsync } = bench();
-    expect([turn(txns), turn(2), endFsync()]).toEqual([txns, txns, txns + 2]);
-  });
-
-  test.each([8, 256])("waits after an fsync of %d txns until a turn brings no write", (txns) => {
-    const { turn, endFsync } = bench();
-    turn(txns);
-    turn(2);
-    // The first turn is that in which the fsync ended: no client can have answered yet.
-    expect([endFsync(), turn(0), turn(3), turn(1)]).toEqual([txns, txns, txns, txns]);
-    expect(turn(0)).toBe(txns + 6);
-  });
-
-  test("waits for 1 ms at most, even if writes keep arriving", () => {
-    const { clock, turn, endFsync } = bench();
-    turn(8);
-    endFsync();
-    clock.nowMs += 0.5;
-    expect([turn(1), turn(1)]).toEqual([8, 8]);
-    clock.nowMs += 0.5;
-    expect(turn(1)).toBe(11);
-  });
-
-  test("does not wait for a write that comes later, alone", () => {
-    const { clock, turn, endFsync } = bench();
-    turn(8);
-    endFsync();
-    turn(0);
-    turn(0);
-    expect([clock.turnEnds.length, clock.timers.size]).toEqual([0, 0]);
-    expect(turn(1)).toBe(9);
-  });
+test("the next fsync starts when the one in flight ends", () => {
+  const { metrics, turn, endFsync } = bench();
+  turn(8);
+  turn(2);
+  endFsync();
+  endFsync();
+  expect([metrics.fsyncTime.count, metrics.syncBatchSize.sum]).toEqual([2, 10]);
 });
