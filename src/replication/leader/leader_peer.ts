@@ -103,7 +103,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return this.#protocol.wasReached;
   }
 
-  /** True if no quorum was heard for most of `syncLimit`. */
+  /** True if no quorum was heard for half of `syncLimit`. */
   get hasQuorumTimedOut(): boolean {
     const { tickMs, syncLimitTicks, host: { turn: { nowMs } } } = this.#parts;
     return nowMs - this.#protocol.quorumHeardMs(nowMs) > tickMs * syncLimitTicks / 2;

@@ -12,13 +12,18 @@ export interface Move {
 export class PendingMoves {
   readonly #answers = new Map<Zxid, () => void>();
   readonly #unconfirmed = new Deque<Move>();
+  #confirmed = 0;
 
   add(move: Move, answer: () => void): void {
     this.#answers.set(move.zxid, answer);
-    if (move.round !== null) this.#unconfirmed.push(move);
+    if (move.round === null) return;
+    this.#unconfirmed.push(move);
+    // A leader that is its own quorum has confirmed the round already.
+    this.onConfirmed(this.#confirmed);
   }
 
   onConfirmed(round: number): void {
+    this.#confirmed = round;
     while ((this.#unconfirmed.peek()?.round ?? Infinity) <= round) {
       this.answer(this.#unconfirmed.shift()!.zxid);
     }

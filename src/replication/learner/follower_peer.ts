@@ -93,6 +93,8 @@ interface WaitingStep {
  * its {@link LearnerRole}. The rules of the quorum protocol are in {@link LearnerProtocol}.
  */
 export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
+  /** It has left because of a TRUNC or SNAP. Another attempt is useless until the disk is idle. */
+  needsDisk = false;
   readonly #parts: FollowerPeerParts;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
@@ -192,6 +194,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
    * it counts neither ack. Acks of proposals still wait, and the log writes those after the epoch.
    */
   joinWithoutDisk(): void {
+    if (this.#protocol.wantsSnapshot) return;
     this.#waitsForDisk = false;
     for (const step of this.#afterFsync) this.#runStep(step);
   }
@@ -268,6 +271,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     const changesFiles = packet.type === PacketType.trunc || packet.type === PacketType.snap ||
       (packet.type === PacketType.diff && this.#protocol.wantsSnapshot);
     if (changesFiles && this.#parts.database.log.isBusy) {
+      this.needsDisk = true;
       return this.#end("the leader replaces data here, and the disk has not finished its last writes");
     }
     try {

@@ -2,7 +2,8 @@
  * A leader probes the quorum ports of its followers. Nobody else uses such a port, so a firewall in front of
  * it would show only at the next election. It also shows why an earlier leader has lost its followers.
  *
- * The result is only reported. It changes no vote, as the fault may be on the leader's side.
+ * A failure is only reported, as the fault may be on the leader's side. A success shows a follower that was
+ * unreachable that its port works again.
  */
 import { sicknessRemedy } from "../../admin/sickness_text.ts";
 import type { Clock } from "../../base/clock.ts";

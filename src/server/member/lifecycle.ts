@@ -2,21 +2,22 @@
  * The life cycle of a member, as a pure state machine: events in, effects out. `member.ts` carries them out.
  *
  *     starting ──► looking ──► joining ──► following
- *                     ▲           ▲   └──► leading ◄──► handing over
- *                     │           │ a designated leader
- *               backing off ◄── leaving ◄── from any of these, when a role or the attempt at one ends
+ *                   ▲   ▲         ▲   └──► leading ◄──► handing over
+ *                   │   └───────┐ │ if a leader is designated
+ *             backing off ◄── leaving ◄── joining, following, leading, handing over: the role ends
+ *                                     ◄── looking, backing off: the disk refuses txns of the last role
  *
  *     at a stop:  leading, handing over ──► stopping ──► stopped        all others ──► stopped
  *
- * These are all rules for a member that is sick. Otherwise it only reports that, and a leader stays.
+ * A sick member keeps its role, and only reports its fault. Five rules keep it from holding up the others:
  *
- * 1. It votes only while its disk has no work left. The end of a role gives the disk some, so a slow disk
- *    votes late, and one that hangs never wins.
+ * 1. A member votes only while its disk is idle. When a role ends, it writes the files of the next epoch.
+ *    So a server with a slow disk votes late, and one with a hanging disk never wins.
  * 2. It does not wait long for a disk that the others can do without. It looks for their leader without a
  *    vote, and joins it as soon as that leader has a quorum.
  * 3. It leaves its role when its queue for the disk is full.
  * 4. Learners give up a winner that does not answer, and a leader that no quorum reaches becomes ineligible.
- * 5. While it is sick, it is ineligible if that delays nothing (consensus/eligibility.ts).
+ * 5. While it is sick, it leaves the leadership to a healthy candidate (consensus/eligibility.ts).
  */
 import { assert } from "../../base/assert.ts";
 import { backoffMs } from "../../base/backoff.ts";
@@ -62,14 +63,14 @@ type HandOverStep =
   | { readonly step: "draining" }
   /** The successor is told. Once it has disconnected, it accepts learners. */
   | { readonly step: "telling successor" }
-  /** The other learners are told, and disconnect. A reset from here could overtake that packet. */
+  /** The other learners are told, and disconnect. A TCP reset from here could overtake that packet. */
   | { readonly step: "telling others" };
 
 type In<Name extends State["name"]> = Extract<State, { name: Name }>;
 
 export interface LifecycleSettings {
   readonly self: ServerId;
-  /** True if `preferredLeaders` names this server. Then it stays, whatever the other servers prefer. */
+  /** True if `preferredLeaders` names this server. As leader it then never hands over by itself. */
   readonly isPreferred: boolean;
 }
 
@@ -77,13 +78,15 @@ export class Lifecycle {
   readonly #settings: LifecycleSettings;
   readonly #backoff: ElectionBackoff;
   readonly #successors = new Successors();
-  /** Those of the event that is being handled. */
+  /** The facts of the event that is being handled. */
   #facts!: Facts;
   #state: State = { name: "starting" };
   /** Rule 4: winners in a row that this learner has waited for in vain. */
   #joinTimeouts = 0;
-  /** Rule 4: true until another server reaches its quorum port. */
+  /** Rule 4: it won, and no quorum connected. True until its quorum port takes a connection. */
   #isUnreachable = false;
+  /** Rule 4: its quorum fell silent, perhaps because of a blocked port. True until it serves again. */
+  #wasCutOff = false;
 
   constructor(settings: LifecycleSettings, backoff: ElectionBackoff) {
     this.#settings = settings;
@@ -130,7 +133,7 @@ export class Lifecycle {
       case "disk failed":
         this.#backoff.onDiskFailed(this.#facts.nowMs, event.wasSnapshot);
         return [];
-      case "reached":
+      case "port reached":
         return state.name === "following" ? this.#onReached() : [];
       case "hand over":
         return this.#onHandOverAsked(event.to, event.reason);
@@ -188,7 +191,7 @@ export class Lifecycle {
     const { disk, isLogApplied, hasWrongTree, isSick } = this.#facts;
     if (disk !== "idle" || !isLogApplied) return "disk busy";
     if (hasWrongTree) return "wrong tree";
-    if (this.#isUnreachable) return "unreachable";
+    if (this.#isUnreachable || this.#wasCutOff) return "unreachable";
     return isSick ? "sick" : null;
   }
 
@@ -200,6 +203,7 @@ export class Lifecycle {
   #serve({ leads }: In<"joining">): Effect[] {
     const { nowMs } = this.#facts;
     this.#joinTimeouts = 0;
+    this.#wasCutOff = false;
     this.#backoff.onServing(nowMs);
     if (!leads) return this.#enter({ name: "following" });
     this.#successors.onLeading(nowMs);
@@ -222,15 +226,15 @@ export class Lifecycle {
         return [];
       case "looking":
       case "backing off":
-        // The disk may refuse txns of the last role as late as this.
+        // There is no role to end. But if the disk has refused txns, the tree must be loaded again.
         return facts.isLogApplied ? [] : this.#leave(reason, null);
       case "stopping":
         return this.#stop(false);
       case "joining":
         return [...this.#onJoinFailed(state), ...this.#leave(reason, next)];
       case "leading":
-        // Followers that have waited for syncLimit would wait for initLimit if this server won again.
-        this.#isUnreachable = facts.hasQuorumTimedOut;
+        // Only followers without heartbeats stay that long. If it won again, they would wait for initLimit.
+        this.#wasCutOff = facts.hasQuorumTimedOut;
         return this.#leave(reason, next);
       case "handing over":
         // In the last step the followers disconnect on purpose.
@@ -244,7 +248,7 @@ export class Lifecycle {
     // Half of the timeout, since leader and learners begin at different times.
     if (this.#facts.nowMs - sinceMs < this.joinTimeoutMs / 2) return [];
     if (!leads) this.#joinTimeouts++;
-    if (!leads || this.#facts.wasReached) return [];
+    if (!leads || this.#facts.hadQuorum) return [];
     this.#isUnreachable = true;
     return [{ kind: "report port", isReachable: false }];
   }
@@ -289,7 +293,7 @@ export class Lifecycle {
     if (this.awaitsLearners) return refuse("the leadership is being handed over already");
     if (this.#state.name !== "leading") return refuse("this server is not the leader");
     const { followers, nowMs } = this.#facts;
-    const to = this.#successors.choose(followers.filter(({ id }) => id === (asked ?? id)), nowMs);
+    const to = this.#successors.choose(followers.filter(({ id }) => asked === null || id === asked), nowMs);
     if (to !== undefined) return this.#beginHandOver(to, reason);
     const who = asked === null ? "no follower can" : `server ${asked} cannot`;
     return refuse(
@@ -322,7 +326,11 @@ export class Lifecycle {
         return this.#enterStep(to, { step: "draining" }, { kind: "pause writes" });
       case "draining":
         if (!facts.isDrained(to)) return isLate ? this.#abortHandOver(to, "it did not catch up in time") : [];
-        return this.#enterStep(to, { step: "telling successor" }, { kind: "name leader", leader: to, to });
+        return this.#enterStep(to, { step: "telling successor" }, {
+          kind: "name leader",
+          leader: to,
+          recipient: to,
+        });
       case "telling successor":
         if (successor !== undefined) {
           return isLate ? this.#abortHandOver(to, "it did not answer in time") : [];
@@ -330,7 +338,7 @@ export class Lifecycle {
         return this.#enterStep(to, { step: "telling others" }, {
           kind: "name leader",
           leader: to,
-          to: "all",
+          recipient: "all",
         });
       case "telling others":
         return isLate || facts.haveLearnersLeft ? this.#finishHandOver(state) : [];

@@ -23,7 +23,7 @@ export type Event =
   | { readonly kind: "check" }
   | { readonly kind: "disk failed"; readonly wasSnapshot: boolean }
   /** The quorum port has taken a connection, such as the leader's probe. */
-  | { readonly kind: "reached" }
+  | { readonly kind: "port reached" }
   /** `rqld`, or `ydld` if `to` is null. */
   | { readonly kind: "hand over"; readonly to: ServerId | null; readonly reason: string }
   | { readonly kind: "port probed"; readonly server: ServerId; readonly problem: string | null }
@@ -48,7 +48,7 @@ export type Effect =
   | { readonly kind: "probe port"; readonly server: ServerId; readonly reason: string }
   | { readonly kind: "propose no-op" }
   | { readonly kind: "pause writes" }
-  | { readonly kind: "name leader"; readonly leader: ServerId; readonly to: ServerId | "all" }
+  | { readonly kind: "name leader"; readonly leader: ServerId; readonly recipient: ServerId | "all" }
   /** Resumes writes, and logs why. */
   | { readonly kind: "abort hand-over"; readonly to: ServerId; readonly reason: string }
   | { readonly kind: "refuse hand-over"; readonly to: ServerId | null; readonly reason: string }
@@ -78,13 +78,13 @@ export interface Facts {
   // As leader.
 
   /** A quorum has connected, whether or not it has stayed. */
-  readonly wasReached: boolean;
-  /** No quorum was heard for most of `syncLimit`. */
+  readonly hadQuorum: boolean;
+  /** No quorum was heard for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
   readonly followers: readonly Follower[];
   readonly lastProposed: Zxid;
   /** All learners that understand a hand-over have disconnected. */
   readonly haveLearnersLeft: boolean;
-  /** True if all proposals that were sent are applied, and that follower has them. */
+  /** True if all proposals that were sent are applied, and `follower`, if given, has them. */
   isDrained(follower: ServerId | null): boolean;
 }

@@ -205,7 +205,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
         leader!.followers!.pauseWrites();
         return this.#checkSoon();
       case "name leader":
-        leader!.followers!.nameLeader(effect.leader, effect.to);
+        leader!.followers!.nameLeader(effect.leader, effect.recipient);
         return this.#checkSoon();
       case "abort hand-over":
         logger.warn("The hand-over is aborted", { to: effect.to, reason: effect.reason });
@@ -353,7 +353,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   /** A learner connected. "early": this server may be about to lead. */
   #onLearner(link: QuorumLink): "taken" | "early" | "refused" {
-    this.#handle({ kind: "reached" });
+    this.#handle({ kind: "port reached" });
     if (this.#mayLeadSoon) return "early";
     if (this.leader === null || this.participation!.isEnding) return "refused";
     this.leader.accept(link);

@@ -25,7 +25,7 @@ type Data = Pick<Database, "summary" | "damage" | "tree" | "recallAcceptedEpoch"
 export interface MemberElectionHost {
   /** This server cannot go on with its tree, and asks its next leader for a snapshot. */
   readonly wantsSnapshot: boolean;
-  /** This server leads, and has heard no quorum for most of `syncLimit`. */
+  /** This server leads, and has heard no quorum for half of `syncLimit`. */
   readonly hasQuorumTimedOut: boolean;
   /** A leader was elected, which may be this server. */
   onElected(leader: ServerId): void;
@@ -296,7 +296,7 @@ export class MemberElection {
       },
       connect: (peers) => this.port.connect(peers),
       decided: (vote) => {
-        // Call rest() first, as it drops unsent messages: the election now replies to servers that wait for
+        // This comes first, as it drops unsent messages: the election now replies to servers that wait for
         // the result.
         this.port.stopRetries();
         this.#result = vote;

@@ -15,7 +15,7 @@ export function factsOf(member: Replica, election: MemberElection): Facts {
     isObserver: member.members.own?.observer === true,
     ackWaitMs: learner?.ackWaitMs ?? 0,
     isLeaderEstablished: learner !== null && election.isEstablished(learner.epoch),
-    wasReached: leader?.wasReached === true,
+    hadQuorum: leader?.wasReached === true,
     hasQuorumTimedOut: leader?.hasQuorumTimedOut === true,
     followers: leader?.followers?.all ?? [],
     lastProposed: leader?.role?.lastProposed ?? -1,

@@ -28,7 +28,10 @@ export class Mirror extends Replica<FollowerPeer> {
   readonly isObserving = true;
   readonly leader = null;
   readonly ports = null;
-  readonly periodicTasks = [];
+  readonly periodicTasks = [{
+    everyMs: timeouts.health.checkMs,
+    run: () => this.isDiskQueueFull && this.scheduleEnd("too many txns wait for the disk"),
+  }];
   /** True from the end of a connection until the log has finished its work. */
   #isLeaving = false;
   /** The voter to ask first, if the last leader has named one. */

@@ -207,7 +207,9 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   /** See {@link Facts.disk}. */
   get disk(): Facts["disk"] {
     const { log, isChanging, hasLostTxns } = this.core.database;
-    if (log.hasFailed || isChanging || (log.isBusy && hasLostTxns)) return "replacing";
+    if (log.hasFailed || isChanging || (log.isBusy && (hasLostTxns || this.learner?.needsDisk))) {
+      return "replacing";
+    }
     return log.isBusy ? "busy" : "idle";
   }
 

@@ -281,6 +281,30 @@ const snapshotOnASickDisk: Scenario = {
   },
 };
 
+const snapshotOnAHangingDisk: Scenario = {
+  name: "snapshot-on-a-hanging-disk",
+  summary: "A server whose disk hangs has fallen far behind. It does not ask for one snapshot after another",
+  run(trace) {
+    const stage = new Stage({
+      ...usualTimes,
+      trace,
+      snapCount: 4,
+      committedTxnsKept: 2,
+      snapshotSizeFactor: 0.01,
+    });
+    const { leader, others: [sick], ensemble: { listeners } } = stage.start().pass(500);
+    const client = stage.client(leader);
+    slowDown(stage.cut(sick), sick, Infinity);
+    for (let count = 0; count < 30; count++) client.create(`/a${count}`);
+    let snapshots = 0;
+    listeners.push({
+      onTrace: (server, happening) => snapshots += Number(event(leader, "send", "SNAP")(server, happening)),
+    });
+    stage.pass(1000).heal(sick).pass(sickMs - 2000);
+    stage.expect(snapshots === 1, `the leader has begun ${snapshots} snapshots`).settle();
+  },
+};
+
 const allDisksSlow: Scenario = {
   name: "all-disks-slow",
   summary: "All fsyncs take 300 ms, and the leader is killed. Writes go on sooner than Apache's 2.9 s",
@@ -395,6 +419,7 @@ export const sickServers: readonly Scenario[] = [
   sickLeaderOfFive,
   followerOutOfReach,
   snapshotOnASickDisk,
+  snapshotOnAHangingDisk,
   allDisksSlow,
   leaderPaused,
   leaderPausedInAHeartbeat,

@@ -29,7 +29,7 @@ const healthy: Omit<Facts, "nowMs"> = {
   isObserver: false,
   ackWaitMs: 0,
   isLeaderEstablished: false,
-  wasReached: true,
+  hadQuorum: true,
   hasQuorumTimedOut: false,
   followers: [follower(2), follower(3)],
   lastProposed: 7,
@@ -56,7 +56,7 @@ const leading: Step[] = [...winner, { kind: "serving" }];
 const leaving = [...following, end];
 const leavingFor = (leader: number) => [...following, { ...end, next: { leader } }];
 const backingOff: Step[] = [...leaving, { kind: "disk failed", wasSnapshot: false }, check];
-const unreachable = [...winner, { ...end, afterMs: 1000, wasReached: false }];
+const unreachable = [...winner, { ...end, afterMs: 1000, hadQuorum: false }];
 const unreachableFollower = [...unreachable, check, ...following.slice(1)];
 const probingPort = [...leading, ydld];
 const aborted = [...probingPort, portBlocked];
@@ -81,12 +81,13 @@ const table: [title: string, state: Step[], event: Step, nextStateAndEffects: st
   ["an ack that may count waits for the disk", learner, { ...check, ackWaitMs: 9000 }, "joining"],
   ["a quick disk is waited for", learner, { ...check, ackWaitMs: 199, isLeaderEstablished: true }, "joining"],
   ["a slow one is not", learner, { ...check, ackWaitMs: 200, isLeaderEstablished: true }, "joining; join without disk"],
-  ["nobody reaches a winner", winner, { ...end, afterMs: 1000, wasReached: false }, "leaving; report port false; leave"],
-  ["a winner that gives up at once proves nothing", winner, { ...end, wasReached: false }, "leaving; leave"],
+  ["nobody reaches a winner", winner, { ...end, afterMs: 1000, hadQuorum: false }, "leaving; report port false; leave"],
+  ["a winner that gives up at once proves nothing", winner, { ...end, hadQuorum: false }, "leaving; leave"],
   ["an unreachable server is ineligible", unreachable, check, "looking; look unreachable"],
   ["it still is an hour later", [...unreachableFollower, end], { ...check, afterMs: 3_600_000 }, "looking; look unreachable"],
-  ["it is reached", unreachableFollower, { kind: "reached" }, "following; report port true"],
+  ["it is reached", unreachableFollower, { kind: "port reached" }, "following; report port true"],
   ["a leader has heard no quorum for syncLimit", [...leading, { ...end, hasQuorumTimedOut: true }], check, "looking; look unreachable"],
+  ["that counts for one election", [...leading, { ...end, hasQuorumTimedOut: true }, check, ...following.slice(1), end], check, "looking; look"],
 
   ["a sick follower stays", following, { ...check, isSick: true }, "following; tell health true"],
   ["a sick leader stays", leading, { ...check, afterMs: 60_000, isSick: true, disk: "busy" }, "leading"],

@@ -142,7 +142,8 @@ describe("the main process", () => {
     await group.peers.pass(10_000);
     expect(group.silent).toEqual([]);
     group.hold(2);
-    await group.peers.pass(10_000);
+    // In small steps, since a jump of the clock would count as a pause of the main process.
+    for (let step = 0; step < 100; step++) await group.peers.pass(100);
     expect(group.silent).toEqual([2]);
     expect(await group.isOpen(1)).toBe(true);
   });
