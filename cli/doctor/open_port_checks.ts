@@ -18,7 +18,7 @@ import {
   type ServerPort,
   type TriedPort,
   tryPorts,
-} from "../servers/port_trials.ts";
+} from "../servers/port_probes.ts";
 import type { ServerEvidence } from "../servers/server_evidence.ts";
 
 /** Tries the ports of the ensemble of running servers. */

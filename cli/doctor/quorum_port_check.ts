@@ -39,7 +39,7 @@ export async function checkQuorumPorts(
 }
 
 /**
- * @param kind Apache's servers listen on the quorum port only while they lead. And they log each trial of
+ * @param kind Apache's servers listen on the quorum port only while they lead. And they log each probe of
  *   their election port, so that is tried only if it matters.
  */
 export async function quorumPortFinding(

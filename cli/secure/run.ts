@@ -6,7 +6,7 @@ import { writeOut } from "../kit/output.ts";
 import { selfName } from "../kit/self.ts";
 import { readConnectionString } from "../kit/connect/server_addresses.ts";
 import { shellWord } from "../kit/text/shell_word.ts";
-import { openPortAdvice, openPortText, portName, tryPorts } from "../servers/port_trials.ts";
+import { openPortAdvice, openPortText, portName, tryPorts } from "../servers/port_probes.ts";
 import { type Certificates, prepareCertificates } from "./certificates.ts";
 import { answerMs, RestartedServers, type Step } from "./restarted_servers.ts";
 import { stepsOf } from "./steps.ts";

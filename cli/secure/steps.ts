@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { tlsLineNames } from "../../src/admin/words/tls_lines.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
-import { openPortAdvice, openPortText, portName, tryPorts } from "../servers/port_trials.ts";
+import { openPortAdvice, openPortText, portName, tryPorts } from "../servers/port_probes.ts";
 import { findingOf, pairsOf } from "../servers/server_report.ts";
 import { answerMs, type RestartedServers, type Step } from "./restarted_servers.ts";
 

@@ -6,7 +6,7 @@ import { isWildcard, type Membership } from "../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../src/quorum/membership_text.ts";
 import { ownCredentials } from "../kit/connect/credentials.ts";
 import { askWord } from "../kit/connect/four_letter_word.ts";
-import type { ServerPort } from "./port_trials.ts";
+import type { ServerPort } from "./port_probes.ts";
 import { pairsOf } from "./server_report.ts";
 
 export interface EnsemblePorts {

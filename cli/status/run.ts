@@ -20,7 +20,7 @@ import { stateOf, statusText } from "../servers/status_text.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { clientTls } from "../kit/connect/client_tls.ts";
 import { namedServers } from "../kit/connect/named_servers.ts";
-import { openPortText, type TriedPort, tryPorts } from "../servers/port_trials.ts";
+import { openPortText, type TriedPort, tryPorts } from "../servers/port_probes.ts";
 
 export interface StatusFlags {
   readonly zooCfg?: string;

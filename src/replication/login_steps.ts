@@ -142,7 +142,7 @@ export interface IncomingLoginRules {
 /** Also hears of a login that failed without consequences; {@link LoginEnd.done} follows. */
 export interface IncomingLoginEnd extends LoginEnd {
   tolerated(reason: string): void;
-  /** Instead of an end: the other side has closed without a word, as after a trial of the port. */
+  /** Instead of an end: the other side has closed without a word, as after a probe of the port. */
   left(): void;
 }
 

@@ -1,6 +1,6 @@
 import type { Logger } from "../../base/log.ts";
 import type { HandshakeCounts, Socket, SocketEvents, TlsUse } from "../../base/network.ts";
-import { isTrial } from "../../protocol/port_trial.ts";
+import { isProbe } from "../../protocol/port_probe.ts";
 import { normalAddress } from "../network/address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "../network/bun_socket.ts";
 import type { Resolve } from "./certificate_names.ts";
@@ -102,7 +102,7 @@ export class TlsGate {
       if (this.#pending.delete(handshake)) counts.pending--;
       clearTimeout(timer);
     };
-    /** A trial by one of Zoon's commands, which has shown no certificate. */
+    /** A probe by one of Zoon's commands, which has shown no certificate. */
     let isQuiet = false;
     const refuse = (reason: string) => {
       if (this.#pending.has(handshake) && !isQuiet) {
@@ -116,7 +116,7 @@ export class TlsGate {
     this.#pending.add(handshake);
     const timer = setTimeout(() => refuse(`no handshake within ${handshakeMs} ms`), handshakeMs);
     raw.data = waiting((bytes) => {
-      isQuiet = isTrial(bytes);
+      isQuiet = isProbe(bytes);
       if (bytes[0] !== handshakeRecord) {
         if (use === "required") return refuse(`${this.#other} does not speak TLS, and this port does`);
         done();

@@ -1,7 +1,7 @@
 import type { LeaderProtocol } from "../../consensus/leader_protocol.ts";
 import type { LearnerIntroduction } from "../../consensus/leader_protocol_host.ts";
 import type { LearnerProgress } from "../../consensus/learner_progress.ts";
-import { isTrial } from "../../protocol/port_trial.ts";
+import { isProbe } from "../../protocol/port_probe.ts";
 import {
   decodeLearnerInfo,
   isLearnerInfo,
@@ -118,8 +118,8 @@ export class LearnerLink implements QuorumLinkOwner {
     }
     const isObserver = packet.type === PacketType.observerInfo;
     const { serverId, configVersion, fieldBytesMax, features = 0 } = decodeLearnerInfo(packet);
-    // A port trial has its name where a learner has its features.
-    this.features = isTrial(packet.bytes.subarray(packet.dataStart, packet.dataEnd)) ? 0 : features;
+    // A port probe has its name where a learner has its features.
+    this.features = isProbe(packet.bytes.subarray(packet.dataStart, packet.dataEnd)) ? 0 : features;
     link.peer = serverId;
     if (fieldBytesMax !== undefined) link.peerFieldBytesMax = fieldBytesMax;
     const acceptedEpoch = Math.max(0, epochOf(packet.zxid));

@@ -13,7 +13,7 @@ import {
   writeLearnerInfo,
   writePacket,
 } from "../../../src/protocol/quorum_packet.ts";
-import { portTrials } from "../../../src/protocol/port_trial.ts";
+import { portProbes } from "../../../src/protocol/port_probe.ts";
 import { containerOwner, noSession } from "../../../src/protocol/session_id.ts";
 import { txnTypeOf, txnZxidOf } from "../../../src/protocol/txn.ts";
 import { Majority } from "../../../src/quorum/majority.ts";
@@ -88,11 +88,11 @@ class RawLearner {
   }
 }
 
-test("the name of a port trial is not read as features: the first answer is the one that it awaits", async () => {
+test("the name of a port probe is not read as features: the first answer is the one that it awaits", async () => {
   const { group } = await ensemble();
-  const trial = await new RawLearner(group).connect();
-  await trial.send((out) => out.raw(portTrials.quorum.request()));
-  expect(trial.received()).toEqual(["LEADERINFO 10.0"]);
+  const probe = await new RawLearner(group).connect();
+  await probe.send((out) => out.raw(portProbes.quorum.request()));
+  expect(probe.received()).toEqual(["LEADERINFO 10.0"]);
 });
 
 describe("a leader and a follower", () => {

@@ -221,7 +221,7 @@ describe("on the quorum port", () => {
     expect(server.lines).toHaveLength(1);
   });
 
-  test("a trial of the port, which ends without a word, is no failed login", async () => {
+  test("a probe of the port, which ends without a word, is no failed login", async () => {
     const server = logins(secured);
     await server.network.listen("", 2888, (socket) => new Raw(socket));
     (await world.raw(2888, new Uint8Array(0))).socket.destroy();

@@ -6,15 +6,15 @@ import { connect } from "node:net";
 import { hostAndPort } from "../../src/base/host.ts";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { dialProblem } from "../../src/client/dial_problem.ts";
-import { loginTrial, type PortTrial, portTrials, trialName } from "../../src/protocol/port_trial.ts";
+import { loginProbe, type PortProbe, portProbes, probeName } from "../../src/protocol/port_probe.ts";
 
 /** A port of a server. */
 export interface ServerPort extends ServerAddress {
-  readonly kind: keyof typeof portTrials;
+  readonly kind: keyof typeof portProbes;
 }
 
 export interface TriedPort extends ServerPort {
-  /** How the port answered; undefined if it answered no trial. */
+  /** How the port answered; undefined if it answered no probe. */
   readonly open?: "without TLS" | "without a certificate";
   /** Why nothing is known of the port. */
   readonly problem?: string;
@@ -42,18 +42,18 @@ export function tryPorts(
   { needsTls = false } = {},
 ): Promise<TriedPort[]> {
   return Promise.all(ports.map(async (port): Promise<TriedPort> => {
-    const send = (trial: PortTrial, byTls: boolean) => attempt(port, trial, byTls, timeoutMs);
-    const plain = await send(portTrials[port.kind], false);
+    const send = (probe: PortProbe, byTls: boolean) => attempt(port, probe, byTls, timeoutMs);
+    const plain = await send(portProbes[port.kind], false);
     // A server without TLS at its client port would log the handshake as a client's mistake.
     if (plain.isAnswered && port.kind === "client") return { ...port, open: "without TLS" };
     if (plain.problem !== undefined && !plain.nothingListens) return { ...port, problem: plain.problem };
-    const secure = await send(portTrials[port.kind], true);
+    const secure = await send(portProbes[port.kind], true);
     const { speaksTls } = secure;
     if (plain.isAnswered) return { ...port, speaksTls, open: "without TLS" };
     if (secure.isAnswered) return { ...port, speaksTls, open: "without a certificate" };
     // Each member that runs listens on its election port. Any other port may well be closed.
     if (plain.nothingListens && port.kind !== "election") return port;
-    if (needsTls && port.kind === "election" && (await send(loginTrial, false)).isAnswered) {
+    if (needsTls && port.kind === "election" && (await send(loginProbe, false)).isAnswered) {
       return { ...port, speaksTls, open: "without TLS" };
     }
     return { ...port, speaksTls, problem: plain.problem ?? (speaksTls ? secure.problem : undefined) };
@@ -62,7 +62,7 @@ export function tryPorts(
 
 function attempt(
   { host, port }: ServerAddress,
-  trial: PortTrial,
+  probe: PortProbe,
   byTls: boolean,
   timeoutMs: number,
 ): Promise<Attempt> {
@@ -72,7 +72,7 @@ function attempt(
       ? process.getBuiltinModule("node:tls").connect({
         host,
         port,
-        servername: trialName,
+        servername: probeName,
         rejectUnauthorized: false,
       })
       : connect({ host, port });
@@ -85,11 +85,11 @@ function attempt(
     socket.once("connect", () => isConnected = true);
     socket.once(byTls ? "secureConnect" : "connect", () => {
       speaksTls = byTls;
-      socket.write(trial.request());
+      socket.write(probe.request());
     });
     socket.on("data", (chunk: Buffer) => {
       received = Buffer.concat([received, chunk]).subarray(0, 4096);
-      if (trial.isAnswer(received)) settle({ isAnswered: true });
+      if (probe.isAnswer(received)) settle({ isAnswered: true });
     });
     socket.on("error", (error: NodeJS.ErrnoException) => {
       speaksTls ||= /alert/i.test(`${error.code} ${error.message}`);

@@ -1,6 +1,6 @@
 /**
- * The first bytes by which Zoon's commands try whether a port lets them in, and how to know the answer. None
- * of them changes anything on a server, Zoon's or Apache's: the sender is no member, and leaves after the
+ * The first bytes by which Zoon's commands test whether a port lets them in, and how to know the answer. None
+ * of them changes anything on a server, Zoon's or Apache's: the sender is a non-member, and leaves after the
  * first answer.
  */
 import { JuteWriter } from "../jute/writer.ts";
@@ -9,15 +9,15 @@ import { learnerProtocolVersion, PacketType, writePacket } from "./quorum_packet
 import { decodeQuorumAuth, encodeQuorumAuth, QuorumAuthStatus } from "./sasl/quorum_auth_packet.ts";
 
 /**
- * Each trial has this name in its first bytes; with TLS it is the server's name. If Zoon's server refuses a
- * trial for want of TLS or of a certificate, it neither logs nor counts that.
+ * Each probe has this name in its first bytes; with TLS it is the server's name. If Zoon's server refuses a
+ * probe for want of TLS or of a certificate, it neither logs nor counts that.
  */
-export const trialName = "trial.zoon.invalid";
+export const probeName = "trial.zoon.invalid";
 
 /** Above the id of every member, so that no server connects back. */
-const trialId = 2 ** 52;
+const probeId = 2 ** 52;
 
-export interface PortTrial {
+export interface PortProbe {
   request(): Uint8Array;
   /** True if the bytes received so far are the answer to somebody who is let in. */
   isAnswer(bytes: Uint8Array): boolean;
@@ -25,20 +25,20 @@ export interface PortTrial {
 
 const encode = (text: string) => new TextEncoder().encode(text);
 const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-const handshake = () => encodeHandshake(trialId, [{ host: trialName, port: 1 }]);
+const handshake = () => encodeHandshake(probeId, [{ host: probeName, port: 1 }]);
 const login = () => encodeQuorumAuth(QuorumAuthStatus.inProgress, new Uint8Array());
 const isLoginAnswer = (bytes: Uint8Array) => decodeQuorumAuth(bytes).kind === "packet";
 
-/** A trial for each kind of port. */
-export const portTrials = {
+/** A probe for each kind of port. */
+export const portProbes = {
   client: {
-    request: () => encode(`srvr${trialName}`),
+    request: () => encode(`srvr${probeName}`),
     isAnswer: (bytes) => /^(?:Zookeeper version|This ZooKeeper instance)/.test(decode(bytes)),
   },
   /** A server answers each vote of a non-member with its own. */
   election: {
     request() {
-      const vote = { leader: trialId, zxid: 0, electionEpoch: 0, peerEpoch: 0, version: 1, configText: null };
+      const vote = { leader: probeId, zxid: 0, electionEpoch: 0, peerEpoch: 0, version: 1, configText: null };
       const out = new JuteWriter(128);
       out.buffer(encodeNotification({ state: "LOOKING", ...vote }));
       return Uint8Array.of(...handshake(), ...out.view());
@@ -49,32 +49,32 @@ export const portTrials = {
   quorum: {
     request() {
       const info = new JuteWriter(64), out = new JuteWriter(128);
-      info.longNumber(trialId);
+      info.longNumber(probeId);
       info.int(learnerProtocolVersion);
       info.longNumber(0);
       info.int(0x7fffffff);
-      writePacket(out, PacketType.observerInfo, 0, Uint8Array.of(...info.view(), ...encode(trialName)));
+      writePacket(out, PacketType.observerInfo, 0, Uint8Array.of(...info.view(), ...encode(probeName)));
       return out.view();
     },
     isAnswer: (bytes) => bytes[0] === 0 && bytes[3] === PacketType.leaderInfo,
   },
   HTTP: {
-    request: () => encode(`GET /commands/ruok HTTP/1.1\r\nHost: ${trialName}\r\nConnection: close\r\n\r\n`),
+    request: () => encode(`GET /commands/ruok HTTP/1.1\r\nHost: ${probeName}\r\nConnection: close\r\n\r\n`),
     // Zoon gives the second answer if `admin.commandURL` has moved the commands.
     isAnswer: (bytes) => /"command" *: *"ruok"|There is nothing at \/commands/.test(decode(bytes)),
   },
-} as const satisfies Record<string, PortTrial>;
+} as const satisfies Record<string, PortProbe>;
 
 /**
- * A server that demands a password of other servers ends the trial above. It answers the start of a login on
+ * A server that demands a password of other servers ends the probe above. It answers the start of a login on
  * its election port.
  */
-export const loginTrial: PortTrial = {
+export const loginProbe: PortProbe = {
   request: () => Uint8Array.of(...handshake(), ...login()),
   isAnswer: isLoginAnswer,
 };
 
-/** True if the first bytes of a connection belong to a trial. */
-export function isTrial(bytes: Uint8Array): boolean {
-  return decode(bytes.subarray(0, 1024)).includes(trialName);
+/** True if the first bytes of a connection belong to a probe. */
+export function isProbe(bytes: Uint8Array): boolean {
+  return decode(bytes.subarray(0, 1024)).includes(probeName);
 }
