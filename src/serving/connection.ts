@@ -396,8 +396,8 @@ export class Connection
     if (this.#phase !== "connected") return;
     if (!this.access.allows(this.tree.acls.get(aclKey), Perms.read, this.authIds)) return;
     this.#sendEvent(type, path, zxid);
-    // One txn may fire a million events.
-    if (this.#output.isLarge) this.flush();
+    // One txn may fire a million events, for thousands of clients.
+    if (this.#output.hasManyEvents) this.flush();
   }
 
   tell(type: EventType, path: string): void {

@@ -8,6 +8,9 @@ import type { EventLoopTurn, Flushable } from "./event_loop_turn.ts";
 import type { OutBuffers } from "./out_buffers.ts";
 import type { TimeSlice } from "./time_slice.ts";
 
+/** Watch events of this size are sent at once, before the end of the event-loop turn. */
+const manyEventsBytes = 16 * 1024;
+
 /** Of a reply: length, xid, zxid, error. */
 const replyHeaderBytes = 20;
 
@@ -55,6 +58,10 @@ export class ConnectionOutput {
 
   get isLarge(): boolean {
     return this.#buffers.isLarge(this.length);
+  }
+
+  get hasManyEvents(): boolean {
+    return this.#eventBytes >= manyEventsBytes;
   }
 
   get hasBuffer(): boolean {
