@@ -32,15 +32,24 @@ export function countTraffic(bytes: number): void {
 }
 
 function check(): void {
-  const bytes = process.memoryUsage.rss();
+  const bytes = residentBytes();
   leastBytes = Math.min(leastBytes, bytes);
   let roomBytes = Math.max(fromBytes, leastBytes + stepBytes) - bytes;
   if (roomBytes < 0) {
     Bun.gc(true);
-    leastBytes = process.memoryUsage.rss();
+    leastBytes = residentBytes();
   }
   roomBytes = Math.max(roomBytes, stepBytes);
   trafficBytesLeft = roomBytes / growthPerTrafficByte;
   clearTimeout(timer);
   timer = setTimeout(check, roomBytes / growthPerMs).unref();
+}
+
+function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    // It reads /proc, which needs a free file descriptor.
+    return leastBytes;
+  }
 }
