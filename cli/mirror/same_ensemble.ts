@@ -19,7 +19,7 @@ export interface Witness extends History {
 const witnessesMax = 64;
 
 /** @returns The persistent znodes that have changed last. */
-export function witnessesOf({ store }: DataTree): Witness[] {
+export function evidenceOf({ store }: DataTree): Witness[] {
   const changeOf = (ref: ZnodeRef) => Math.max(store.mzxidOf(ref), store.pzxidOf(ref));
   let newest: ZnodeRef[] = [];
   let oldestChange = -1;

@@ -3,7 +3,7 @@ import { isWildcard, type Membership } from "../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../src/quorum/membership_text.ts";
 import type { DataTree } from "../../src/tree/data_tree.ts";
 import { failure } from "../kit/errors.ts";
-import { isSameEnsemble, witnessesOf } from "./same_ensemble.ts";
+import { evidenceOf, isSameEnsemble } from "./same_ensemble.ts";
 
 /**
  * Asks a server for the members of its ensemble: their quorum ports send the data.
@@ -49,7 +49,7 @@ export async function requireSameEnsemble(
 ): Promise<void> {
   // A follower may lag behind the copy.
   await client.sync("/");
-  const witnesses = witnessesOf(copy);
+  const witnesses = evidenceOf(copy);
   const found = await Promise.all(witnesses.map(({ path }) => client.exists(path)));
   if (isSameEnsemble(witnesses, found, copy.lastProcessedZxid) ?? isSameSource) return;
   throw failure(

@@ -20,7 +20,7 @@ export interface VoterHost extends ElectionEffects {
   /** The server as it is now. */
   self(): Self;
   /** This empty server has heard of a txn. {@link self} has it as `hadAtLeast` from now on. */
-  hearOf(zxid: Zxid): void;
+  noteZxidSeen(zxid: Zxid): void;
   isMember(server: ServerId): boolean;
   /** This server leads, and must not go on. */
   stepDown(candidacy: "forfeits" | "left behind"): void;
@@ -186,14 +186,14 @@ export class Voter {
 
   /** A client that was refused has seen this txn. */
   onClient(seenZxid: Zxid, nowMs: number): void {
-    if (this.#hearOf(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.review(nowMs);
+    if (this.#noteZxidSeen(Math.min(seenZxid, Number.MAX_SAFE_INTEGER), nowMs)) this.review(nowMs);
   }
 
   /** Acts on the eligibility. Call it if {@link VoterHost.self} has changed. @param from Has just voted. */
   review(nowMs: number, from?: ServerId): void {
     const eligibility = this.eligibility(nowMs);
     const { candidacy, votes, votesFor, highestZxidSeen } = eligibility;
-    this.#hearOf(highestZxidSeen, nowMs);
+    this.#noteZxidSeen(highestZxidSeen, nowMs);
     if (this.#phase === "looking") this.#follow(eligibility, nowMs);
     else if (
       this.#election.state === "LEADING" && (candidacy === "forfeits" || candidacy === "left behind")
@@ -208,11 +208,11 @@ export class Voter {
   }
 
   /** @returns True if this server is empty, and had not heard of any txn. */
-  #hearOf(zxid: Zxid, nowMs: number): boolean {
+  #noteZxidSeen(zxid: Zxid, nowMs: number): boolean {
     if (zxid <= 0) return false;
     const { state, hadAtLeast } = this.#host.self().data;
     if (state !== "empty" || hadAtLeast > 0) return false;
-    this.#host.hearOf(zxid);
+    this.#host.noteZxidSeen(zxid);
     this.#election.repeat(nowMs);
     return true;
   }

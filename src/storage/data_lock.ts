@@ -30,8 +30,8 @@ const lockName = ".zoon.lock";
 const systemLine = "locked by the system";
 
 /**
- * Prevents that two servers write to one data directory. The operating system's lock decides. Beside it there
- * is a file, which Apache ignores, with these lines:
+ * Prevents that two servers write to one data directory. The operating system's lock decides. In addition
+ * there is a file, which Apache ignores, with these lines:
  *
  * 1. the process that holds the directory, for messages
  * 2. the place: device, inode, host and boot

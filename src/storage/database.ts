@@ -9,9 +9,9 @@ import { txnHeaderBytes } from "../protocol/txn.ts";
 import { counterOf, epochOf, makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { DiskQueue, type DiskWork, runLater, runNow, type WorkDone } from "./disk_work.ts";
-import { truncatingLogs } from "./log/cut_logs.ts";
+import { truncatingData } from "./log/truncation.ts";
 import { DataRecord } from "./recovery/data_record.ts";
-import { removingDoubt, writingDoubt } from "./recovery/doubt.ts";
+import { removingSyncMarker, writingSyncMarker } from "./recovery/sync_marker.ts";
 import { type EpochName, raisingEpochs } from "./recovery/epoch_files.ts";
 import { CorruptLogError, isDamage, NoDatabaseError, RecoveryError } from "./errors.ts";
 import { fingerprintOf } from "./recovery/history_file.ts";
@@ -26,7 +26,7 @@ import { ServerLog, type ServerLogParts, type ServerLogUser } from "./log/server
 import type { SnapshotPacker } from "./snapshots/snapshot_file.ts";
 import { BackgroundSteps } from "./log/background_steps.ts";
 import { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
-import type { Verdict } from "./recovery/verdict.ts";
+import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
@@ -89,7 +89,7 @@ export class Database {
   readonly #parts: DatabaseParts;
   readonly #user: DatabaseUser;
   readonly #record: DataRecord;
-  #damage: Verdict | null = null;
+  #damage: DataVerdict | null = null;
   #isLoaded = false;
   #isServing = false;
   /** Why an epoch or a leader's data could not be written; null once clients are served. */
@@ -117,7 +117,7 @@ export class Database {
       compression,
       packer: parts.packerFor(compression),
       withLastZxid: storage.serializeLastProcessedZxid,
-      giveWay: (work) => steps.run(work),
+      schedule: (work) => steps.run(work),
       whenLogged: (onEnd) => {
         if (this.log.isBusy && tree.lastProcessedZxid > this.log.durableZxid) this.log.add({ onEnd });
         else onEnd(null);
@@ -160,7 +160,7 @@ export class Database {
   }
 
   /** The verdict on damaged data, until a leader's snapshot has replaced it; else null. */
-  get damage(): Verdict | null {
+  get damage(): DataVerdict | null {
     return this.#damage;
   }
 
@@ -372,13 +372,13 @@ export class Database {
     this.#record.isAcceptedSaved = false;
   }
 
-  /** See {@link DataRecord.heardOf}. */
-  get heardOf(): Zxid {
-    return this.#record.heardOf;
+  /** See {@link DataRecord.highestZxidSeen}. */
+  get highestZxidSeen(): Zxid {
+    return this.#record.highestZxidSeen;
   }
 
-  hearOf(zxid: Zxid): void {
-    this.#record.hearOf(zxid);
+  noteZxidSeen(zxid: Zxid): void {
+    this.#record.noteZxidSeen(zxid);
   }
 
   /**
@@ -489,14 +489,14 @@ export class Database {
     yield* this.#record.forgettingTxnsAfter(zxid);
     const moved = isSentAgain ? undefined : this.#moveReplaced();
     try {
-      if (!(yield* truncatingLogs(this.#parts, zxid, { entryBytesMax, moved }))) return false;
+      if (!(yield* truncatingData(this.#parts, zxid, { entryBytesMax, moved }))) return false;
       trace?.({ kind: "truncate", zxid });
       for (;;) {
         const loaded = this.#read();
         yield* this.#makingDurable(loaded);
         if (loaded.lastZxid <= zxid) return this.#damage === null;
         // Where logs overlap, as after a restored backup, others may have the same txns.
-        yield* this.log.cutting(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
+        yield* this.log.truncating(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
       }
     } catch (error) {
       if (!(error instanceof CorruptLogError)) throw error;
@@ -525,8 +525,8 @@ export class Database {
   /**
    * Replaces everything on disk by the tree, which came from a leader, durably. The old files are moved, not
    * deleted: if the ensemble has lost data, they may be the last copy. A crash leaves the new state or the
-   * old one, perhaps without txns that the leader lacks. It leaves a doubt (doubt.ts) instead if the old
-   * state does not lead to the new one: it is damaged, or a decision replaces it.
+   * old one, perhaps without txns that the leader lacks. It leaves an incomplete-sync marker (sync_marker.ts)
+   * instead if the old state does not lead to the new one: it is damaged, or a decision replaces it.
    */
   replaceByTree(leader: LeaderData, done: WorkDone): void {
     assert(this.tree.lastProcessedZxid >= 0, "the tree has come from a leader");
@@ -539,23 +539,23 @@ export class Database {
     const lost = data !== undefined && (replaces || this.#isDeclaredNew) ? givenUp(this.summary, data) : null;
     const moved = this.#moveReplaced(this.#isRedundant(leader));
     const damage = this.#damage;
-    const isDoubted = damage !== null || replaces;
+    const needsMarker = damage !== null || replaces;
     // If this fails, nothing has changed.
-    const received = yield* this.#completingReceived(isDoubted);
+    const received = yield* this.#completingReceived(needsMarker);
     if (received === null) this.#stopSnapshots();
     this.snapshots.stop();
     this.log.releaseFiles();
     yield* this.snapshots.draining();
-    if (isDoubted) yield* writingDoubt(dirs, !replaces && damage!.isExact ? damage!.had : null);
+    if (needsMarker) yield* writingSyncMarker(dirs, !replaces && damage!.isExact ? damage!.had : null);
     yield* settlingPendingLogs(dirs);
     const history = data === undefined ? [] : replaces ? data.history : undefined;
     yield* this.#record.forgettingTxnsAfter(zxid, history);
     const { zxid: snapshotZxid, txns } = received ?? { zxid, txns: [] };
-    if (!isDoubted && (yield* this.#cuttingForTree(snapshotZxid, moved))) {
+    if (!needsMarker && (yield* this.#truncatingForTree(snapshotZxid, moved))) {
       yield* this.#publishing(received);
       yield* movingAllBut(snapshotZxid, dirs, moved);
     } else {
-      if (!isDoubted) yield* writingDoubt(dirs, this.#lastZxid);
+      if (!needsMarker) yield* writingSyncMarker(dirs, this.#lastZxid);
       yield* movingAllBut(null, dirs, moved);
       yield* this.#publishing(received);
     }
@@ -596,7 +596,7 @@ export class Database {
 
   *#endingReplacement(moved: MovedFiles, lost: ReturnType<typeof givenUp>): DiskWork {
     const { dirs, tree: { lastProcessedZxid: zxid }, logger, trace } = this.#parts;
-    yield* removingDoubt(dirs);
+    yield* removingSyncMarker(dirs);
     this.#damage = null;
     trace?.({ kind: "durable", zxid });
     this.log.continueAfter(zxid);
@@ -614,9 +614,9 @@ export class Database {
    * Removes txns that the leader's tree lacks, as replay would apply them to it.
    * @returns False if the log is damaged.
    */
-  *#cuttingForTree(zxid: Zxid, moved: MovedFiles): DiskWork<boolean> {
+  *#truncatingForTree(zxid: Zxid, moved: MovedFiles): DiskWork<boolean> {
     try {
-      yield* this.log.cutting(zxid, { moved });
+      yield* this.log.truncating(zxid, { moved });
       this.#tellOfOldTxns(moved);
       return true;
     } catch (error) {

@@ -9,7 +9,7 @@ import { parentOf } from "./file_names.ts";
 import { readingBytes, removingIfThere, writingWhole } from "./small_files.ts";
 
 /**
- * Stores the members of an ensemble that can be reconfigured, in files beside zoo.cfg. A restarted server
+ * Stores the members of an ensemble that can be reconfigured, in files next to zoo.cfg. A restarted server
  * begins with them.
  *
  * - A proposed membership must be on disk before the server acknowledges it, as the acknowledgement must
@@ -27,7 +27,7 @@ export class DynamicConfig {
   readonly #ownId: ServerId;
 
   /**
-   * @param zooCfg Absolute path of zoo.cfg. The setting `dynamicConfigFile` in it gets a path beside it.
+   * @param zooCfg Absolute path of zoo.cfg. The setting `dynamicConfigFile` in it gets a path next to it.
    * @param ownId This server's id.
    */
   constructor(zooCfg: string, ownId: ServerId) {

@@ -46,11 +46,11 @@ export const nextLogName = ".log.next";
 export const historyName = ".zoon.epochs";
 export const historyCopyName = "epochHistory";
 
-/** See heard_of.ts. */
-export const heardOfName = ".zoon.heard";
+/** See zxid_seen.ts. */
+export const zxidSeenName = ".zoon.heard";
 
-/** See doubt.ts. */
-export const doubtName = ".zoon.doubt";
+/** See sync_marker.ts. */
+export const syncMarkerName = ".zoon.doubt";
 
 /** @returns The name of a file until it is complete. */
 export function partialName(name: string): string {

@@ -32,7 +32,7 @@ class Server {
   /** Changes with each process: what was meant for an older one never arrives. */
   process = 0;
   running = false;
-  heardOf = 0;
+  highestZxidSeen = 0;
   pausedUntilMs = 0;
   sought = new Set<ServerId>();
   last = new Map<ServerId, Uint8Array>();
@@ -104,8 +104,9 @@ export class ElectionWorld {
       },
       { notificationMsMin: 200, notificationMsMax: 60_000, startWaitMs: 0 },
       {
-        self: () => selfOf(server.disk, server.heardOf > 0 ? { hadAtLeast: server.heardOf } : {}),
-        hearOf: (zxid) => server.heardOf = zxid,
+        self: () =>
+          selfOf(server.disk, server.highestZxidSeen > 0 ? { hadAtLeast: server.highestZxidSeen } : {}),
+        noteZxidSeen: (zxid) => server.highestZxidSeen = zxid,
         isMember: () => true,
         stepDown: () => {},
         send: (to, notification) => {

@@ -9,7 +9,7 @@ import { LogReader } from "../../src/storage/log/log_reader.ts";
 import { type LogEffects, LogWriter, type LogWriterOptions } from "../../src/storage/log/log_writer.ts";
 import { RecoveryError } from "../../src/storage/errors.ts";
 import { inspect, type InspectOptions } from "../../src/storage/recovery/inspect.ts";
-import type { Verdict } from "../../src/storage/recovery/verdict.ts";
+import type { DataVerdict } from "../../src/storage/recovery/verdict.ts";
 import { prepareDataDirectory } from "../../src/storage/recovery/prepare.ts";
 import { RollPolicy } from "../../src/storage/log/roll_policy.ts";
 import { logEntryEnd, logHeader } from "../../src/storage/log/txn_log_format.ts";
@@ -165,7 +165,7 @@ export function readZxids(disk: Disk, fromZxid: Zxid = 0, logger: Logger = silen
 /** What {@link recoverFrom} found. */
 export interface Recovered {
   readonly tree: DataTree;
-  readonly verdict: Verdict;
+  readonly verdict: DataVerdict;
   readonly snapshotZxid: Zxid | null;
   readonly lastZxid: Zxid;
   readonly txnsReplayed: number;

@@ -163,7 +163,7 @@ export class MemoryDisk implements Disk {
   }
 
   /** Puts other work into the queue of those calls: the next step of a snapshot. */
-  readonly giveWay = (run: () => void): void => this.#startLater({ run, onCrash() {} });
+  readonly schedule = (run: () => void): void => this.#startLater({ run, onCrash() {} });
 
   /** Carries out the deferred call at `index` in the queue. */
   runLater(index = 0): void {

@@ -79,8 +79,8 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a crash while a leader's data arrives leaves files that look whole",
     file: database,
-    from: "if (isDoubted) yield* writingDoubt(",
-    to: "if (replaces) yield* writingDoubt(",
+    from: "if (needsMarker) yield* writingSyncMarker(",
+    to: "if (replaces) yield* writingSyncMarker(",
     noticedBy: [databaseTest],
   },
   {
@@ -93,15 +93,15 @@ export const damage: readonly Mutation[] = [
   {
     bug: "a healed server heals again at each start",
     file: database,
-    from: "    yield* removingDoubt(dirs);\n",
+    from: "    yield* removingSyncMarker(dirs);\n",
     to: "",
     noticedBy: [databaseTest],
   },
   {
     bug: "a server does not notice that its last log is lost",
     file: "src/storage/recovery/verdict.ts",
-    from: "witness.zxid > loadedZxid",
-    to: "witness.zxid < 0",
+    from: "newest.zxid > loadedZxid",
+    to: "newest.zxid < 0",
     noticedBy: [damagedTest],
   },
   {

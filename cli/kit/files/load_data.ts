@@ -4,7 +4,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import type { DataDirs } from "../../../src/storage/data_dirs.ts";
 import { joinPath } from "../../../src/storage/file_names.ts";
 import { inspect } from "../../../src/storage/recovery/inspect.ts";
-import type { HistoryVerdict, Verdict } from "../../../src/storage/recovery/verdict.ts";
+import type { DataVerdict, HistoryVerdict } from "../../../src/storage/recovery/verdict.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { newTree } from "../new_tree.ts";
 import { readDisk } from "../text/reading_progress.ts";
@@ -25,7 +25,7 @@ export function dataDirsOf({ storage: { dataDir, dataLogDir } }: ServerConfig): 
 export function loadData(
   config: ServerConfig,
   dirs = dataDirsOf(config),
-  onVerdict?: (verdict: Verdict, history: HistoryVerdict) => void,
+  onVerdict?: (verdict: DataVerdict, history: HistoryVerdict) => void,
 ): DataTree | { readonly problem: string } {
   for (let tries = 1;; tries++) {
     const tree = newTree();

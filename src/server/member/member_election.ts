@@ -20,7 +20,10 @@ import { ElectionPort, type ElectionPortWorld } from "../../replication/election
 import type { MembershipKeeper } from "../../replication/membership_keeper.ts";
 import type { Database } from "../../storage/database.ts";
 
-type Data = Pick<Database, "summary" | "damage" | "tree" | "recallAcceptedEpoch" | "heardOf" | "hearOf">;
+type Data = Pick<
+  Database,
+  "summary" | "damage" | "tree" | "recallAcceptedEpoch" | "highestZxidSeen" | "noteZxidSeen"
+>;
 
 export interface MemberElectionHost {
   /** This server cannot go on with its tree, and asks its next leader for a snapshot. */
@@ -167,7 +170,9 @@ export class MemberElection {
 
   /** A client was refused. If it has seen data, empty servers are no new ensemble. */
   onClient(seenZxid: Zxid): void {
-    if (seenZxid <= 0 || this.#database.heardOf > 0 || this.#database.summary.state !== "empty") return;
+    if (seenZxid <= 0 || this.#database.highestZxidSeen > 0 || this.#database.summary.state !== "empty") {
+      return;
+    }
     this.#step((nowMs) => this.#voter.onClient(seenZxid, nowMs));
   }
 
@@ -219,9 +224,9 @@ export class MemberElection {
   }
 
   #self(): Self {
-    const { summary: data, damage, tree, heardOf } = this.#database;
+    const { summary: data, damage, tree, highestZxidSeen } = this.#database;
     return {
-      data: data.state === "empty" ? { ...data, hadAtLeast: heardOf } : data,
+      data: data.state === "empty" ? { ...data, hadAtLeast: highestZxidSeen } : data,
       zxid: tree.lastProcessedZxid,
       acknowledgedMax: damage?.isExact ? damage.had : null,
       ineligibleReason: this.#ineligibleReason,
@@ -282,7 +287,7 @@ export class MemberElection {
   #voterHost(): VoterHost {
     return {
       self: () => this.#self(),
-      hearOf: (zxid) => this.#database.hearOf(zxid),
+      noteZxidSeen: (zxid) => this.#database.noteZxidSeen(zxid),
       isMember: (server) => this.#members.find(server) !== undefined,
       stepDown: (candidacy) =>
         this.#host.scheduleEnd(

@@ -8,7 +8,7 @@ import type { Trace } from "../../base/trace.ts";
 import type { ServerConfig } from "../../config/server_config.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { counterOf, type Zxid } from "../../protocol/zxid.ts";
-import { type CutOptions, cuttingLogs } from "./cut_logs.ts";
+import { type TruncateOptions, truncatingLogs } from "./truncation.ts";
 import type { DataFiles } from "../data_dirs.ts";
 import { DiskQueue, type DiskWork } from "../disk_work.ts";
 import { FsyncPacer } from "./fsync_pacer.ts";
@@ -201,10 +201,10 @@ export class ServerLog implements LogEffects {
     this.#writer.flush();
   }
 
-  /** See {@link cuttingLogs}. @throws {CorruptLogError | DiskError} */
-  cutting(afterZxid: Zxid, options: CutOptions = {}): DiskWork {
+  /** See {@link truncatingLogs}. @throws {CorruptLogError | DiskError} */
+  truncating(afterZxid: Zxid, options: TruncateOptions = {}): DiskWork {
     const entryBytesMax = this.#parts.config.limits.fieldBytesMax;
-    return cuttingLogs(this.#parts, afterZxid, { entryBytesMax, ...options });
+    return truncatingLogs(this.#parts, afterZxid, { entryBytesMax, ...options });
   }
 
   /** The data was loaded or replaced, and ends with this txn. */
@@ -253,7 +253,7 @@ export class ServerLog implements LogEffects {
    */
   onFatal(failure: DiskError): void {
     this.#failure = failure;
-    this.#cleanUp.add(this.cutting(this.durableZxid), (error) => {
+    this.#cleanUp.add(this.truncating(this.durableZxid), (error) => {
       if (error !== null) {
         this.#parts.logger.error("Txns that the failed disk may have lost could not be cut off the txn log", {
           error: error.message,

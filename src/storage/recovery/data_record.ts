@@ -23,11 +23,11 @@ import {
   writingHistory,
   writingHistoryCopy,
 } from "./history_file.ts";
-import { readHeardOf, removingHeardOf, writingHeardOf } from "./heard_of.ts";
+import { readZxidSeen, removingZxidSeen, writingZxidSeen } from "./zxid_seen.ts";
 import type { SmallFiles } from "./inspect.ts";
 import { removingLeftovers } from "./prepare.ts";
 import type { LogStep, ServerLogParts } from "../log/server_log.ts";
-import type { HistoryVerdict, Verdict } from "./verdict.ts";
+import type { DataVerdict, HistoryVerdict } from "./verdict.ts";
 
 /**
  * The history is written at most once in this time, ms. After `kill -9` the file lacks the commits of that
@@ -45,12 +45,12 @@ export class DataRecord {
   epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
   /** Epochs that wait for their turn on the disk, oldest first. The history is not written before them. */
   readonly #planned: Partial<Epochs>[] = [];
-  /** See {@link Verdict.isAcceptedKnown}. */
+  /** See {@link DataVerdict.isAcceptedKnown}. */
   isAcceptedKnown = true;
   /** False if the accepted epoch is a guess that its file does not have yet. */
   isAcceptedSaved = true;
-  /** For an empty server: a txn that it has heard of; 0 for none. */
-  heardOf: Zxid = 0;
+  /** For an empty server: the highest zxid seen from clients and members; 0 for none. */
+  highestZxidSeen: Zxid = 0;
   readonly #parts: ServerLogParts;
   readonly #committedZxid: () => Zxid;
   readonly #epochFiles: Record<EpochName, StagedFile<string>>;
@@ -87,7 +87,7 @@ export class DataRecord {
   }
 
   /** Begins with what the files have. {@link repairing} must follow. */
-  open(verdict: Verdict, { stored, problem, isLost, isCopied }: HistoryVerdict, small: SmallFiles): void {
+  open(verdict: DataVerdict, { stored, problem, isLost, isCopied }: HistoryVerdict, small: SmallFiles): void {
     const { disk, dirs, logger } = this.#parts;
     const { state, currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
     this.epochs = { currentEpoch, acceptedEpoch };
@@ -96,7 +96,7 @@ export class DataRecord {
     this.#copied = isCopied ? stored.history : null;
     this.#loggedZxid = small.current.loggedZxid;
     if (!small.hasFiles) this.#repair = "leftovers";
-    else if (state === "empty") this.heardOf = readHeardOf(disk, dirs);
+    else if (state === "empty") this.highestZxidSeen = readZxidSeen(disk, dirs);
     if (isLost) {
       logger.warn(
         "This server has lost the history of its data, so servers in an earlier epoch will not take that data",
@@ -121,10 +121,10 @@ export class DataRecord {
   }
 
   /** A client or a member has told this empty server of a txn. */
-  hearOf(zxid: Zxid): void {
-    this.heardOf = zxid;
+  noteZxidSeen(zxid: Zxid): void {
+    this.highestZxidSeen = zxid;
     this.#queue.add(
-      writingHeardOf(this.#parts.dirs, zxid),
+      writingZxidSeen(this.#parts.dirs, zxid),
       (error) => this.#warnOf(error, "That the ensemble has data could not be noted"),
     );
   }
@@ -192,7 +192,7 @@ export class DataRecord {
     this.isAcceptedKnown = this.isAcceptedSaved = true;
     if (isCurrent) this.#loggedZxid = loggedZxid;
     if (isCurrent) this.#isTruncating = false;
-    if (isCurrent && this.heardOf > 0) this.#forgetHeardOf();
+    if (isCurrent && this.highestZxidSeen > 0) this.#forgetZxidSeen();
     this.#parts.trace?.({ kind: name, epoch });
   }
 
@@ -258,9 +258,9 @@ export class DataRecord {
     if (error !== null) this.#parts.logger.warn(message, { error: error.message });
   }
 
-  #forgetHeardOf(): void {
-    this.heardOf = 0;
-    this.#queue.add(removingHeardOf(this.#parts.dirs));
+  #forgetZxidSeen(): void {
+    this.highestZxidSeen = 0;
+    this.#queue.add(removingZxidSeen(this.#parts.dirs));
   }
 
   /**

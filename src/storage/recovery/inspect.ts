@@ -8,7 +8,7 @@ import { upTo } from "../../consensus/history.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
 import { counterOf, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
-import { type Doubt, readDoubt } from "./doubt.ts";
+import { readSyncMarker, type SyncMarker } from "./sync_marker.ts";
 import { readEpoch } from "./epoch_files.ts";
 import { CorruptLogError, isDamage } from "../errors.ts";
 import { joinPath, listDated } from "../file_names.ts";
@@ -16,14 +16,14 @@ import { type HistoryFile, readHistoryFiles, type StoredHistory } from "./histor
 import { LogFileReader, logRemedy } from "../log/log_file_reader.ts";
 import { type LoadedSnapshot, recover, type RecoveryOptions } from "./recovery.ts";
 import {
+  type DataVerdict,
+  type Evidence,
+  historyEvidence,
   type HistoryFindings,
   historyOf,
   type HistoryVerdict,
-  historyWitnesses,
   type LogEnd,
-  type Verdict,
   verdictOf,
-  type Witness,
 } from "./verdict.ts";
 
 export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZxid"> {
@@ -34,8 +34,8 @@ export interface InspectOptions extends Omit<RecoveryOptions, "onDamage" | "hadZ
 }
 
 export interface Inspection {
-  readonly verdict: Verdict;
-  /** The errors behind {@link Verdict.problems}, if snapshots or logs are damaged. */
+  readonly verdict: DataVerdict;
+  /** The errors behind {@link DataVerdict.problems}, if snapshots or logs are damaged. */
   readonly damages: readonly Error[];
   /** The snapshot that was loaded; null if there is none. */
   readonly snapshot: LoadedSnapshot | null;
@@ -44,7 +44,7 @@ export interface Inspection {
 
 /** The small files of a data directory. A running server writes on, so they must be read before its logs. */
 export interface SmallFiles extends HistoryFindings {
-  readonly doubt: Doubt | null;
+  readonly marker: SyncMarker | null;
   /** False if the directories have no epoch file, snapshot or log. */
   readonly hasFiles: boolean;
 }
@@ -58,15 +58,15 @@ export function readSmallFiles(disk: DiskReader, dirs: DataDirs): SmallFiles {
   const hasFiles = [current, accepted].some(({ epoch, isDamaged }) => epoch !== null || isDamaged) ||
     snapshots.length + listDated(disk, dirs.logs, "log").length > 0;
   const common = { current, accepted, hasFiles, snapshotEpoch: epochOf(snapshots.at(-1)?.zxid ?? 0) };
-  if (hasFiles) return { ...common, doubt: readDoubt(disk, dirs), histories };
+  if (hasFiles) return { ...common, marker: readSyncMarker(disk, dirs), histories };
   // `rm version-2/*` leaves the hidden files.
   const ignored = ({ path }: HistoryFile): HistoryFile => ({ path, content: "missing" });
-  return { ...common, doubt: null, histories: [ignored(histories[0]), ignored(histories[1])] };
+  return { ...common, marker: null, histories: [ignored(histories[0]), ignored(histories[1])] };
 }
 
-export function witnessesOf(small: SmallFiles, dirs: DataDirs): Witness[] {
+export function evidenceOf(small: SmallFiles, dirs: DataDirs): Evidence[] {
   const current = { path: joinPath(dirs.snapshots, "currentEpoch"), zxid: small.current.loggedZxid };
-  return [current, ...historyWitnesses(small)];
+  return [current, ...historyEvidence(small)];
 }
 
 /** Loads the data into `options.tree`, and judges it. @throws {DiskError} Unless it shows damage. */
@@ -75,9 +75,9 @@ export function inspect(
   small = readSmallFiles(options.disk, options.dirs),
 ): Inspection {
   const { disk, dirs, tree, fieldBytesMax } = options;
-  const { doubt } = small;
-  const witnesses = witnessesOf(small, dirs);
-  const hadZxid = Math.max(...witnesses.map(({ zxid }) => zxid));
+  const { marker } = small;
+  const evidence = evidenceOf(small, dirs);
+  const hadZxid = Math.max(...evidence.map(({ zxid }) => zxid));
   const damages: Error[] = [];
   let snapshot = null as LoadedSnapshot | null;
   let loadedZxid = 0;
@@ -107,9 +107,9 @@ export function inspect(
       damage instanceof CorruptLogError && damage.remedy === logRemedy ? damage.what : damage.message
     ),
     loadedZxid,
-    witnesses,
+    evidence,
     snapshotEnd: snapshot === null ? undefined : { path: snapshot.path, zxid: snapshot.endZxid },
-    doubt,
+    marker,
     epochFiles: options.isMember ? small : null,
     logEnd: () => readLogEnd(disk, dirs, fieldBytesMax, hadZxid),
   });
@@ -118,7 +118,7 @@ export function inspect(
 
 /** @returns What a server with this data tells others. */
 export function summaryOf(
-  verdict: Pick<Verdict, "state" | "zxid" | "had" | "currentEpoch" | "acceptedEpoch" | "isAcceptedKnown">,
+  verdict: Pick<DataVerdict, "state" | "zxid" | "had" | "currentEpoch" | "acceptedEpoch" | "isAcceptedKnown">,
   stored: StoredHistory,
   isDeclaredNew = false,
 ): DataSummary {

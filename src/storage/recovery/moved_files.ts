@@ -7,7 +7,7 @@ import { discarding, renaming } from "../small_files.ts";
 
 /*
  * When new data replaces the files of a server, the old files are not deleted. They move to a directory
- * beside version-2:
+ * next to version-2:
  *
  *   version-2.before-<time>     files from before a backup was restored; the operator removes them
  *   version-2.replaced-<time>   files from before the data of a leader was taken over; removed after a week
@@ -33,7 +33,7 @@ export function movedName(reason: MoveReason, wallMs: number): string {
 }
 
 /**
- * Moves files of a data directory to a new directory beside it. If the data directory is the root of a file
+ * Moves files of a data directory to a new directory next to it. If the data directory is the root of a file
  * system, that is impossible (EXDEV), so the new directory is inside it. After each call, the file is durable
  * there.
  */

@@ -4,8 +4,6 @@ import type { DataDirs, DataFiles } from "../data_dirs.ts";
 import { calling, type DiskWork, namesIn, runNow } from "../disk_work.ts";
 import { removingIfThere } from "../small_files.ts";
 import {
-  doubtName,
-  heardOfName,
   historyCopyName,
   historyName,
   isPartialName,
@@ -14,7 +12,9 @@ import {
   listDated,
   nextLogName,
   parentOf,
+  syncMarkerName,
   zxidOfName,
+  zxidSeenName,
 } from "../file_names.ts";
 import { logsFrom } from "../log/log_reader.ts";
 
@@ -115,7 +115,7 @@ function takeUpFixedLog({ disk, dirs, logger, isMember }: PrepareOptions, path: 
  * @throws {DiskError}
  */
 export function* removingLeftovers(dirs: DataDirs): DiskWork {
-  const own = [doubtName, heardOfName, historyName, historyCopyName];
+  const own = [syncMarkerName, zxidSeenName, historyName, historyCopyName];
   const names = (yield* calling({ op: "list", path: dirs.snapshots })).filter((name) => own.includes(name));
   for (const name of names) yield { op: "remove", path: joinPath(dirs.snapshots, name) };
   if (names.length > 0) yield namesIn(dirs.snapshots);

@@ -7,22 +7,22 @@ import { epochsAhead, upTo, withEntries } from "../../consensus/history.ts";
 import type { Decision, History, HistoryEntry } from "../../protocol/data_summary.ts";
 import { epochMax, epochOf, type Zxid } from "../../protocol/zxid.ts";
 import type { DataTree } from "../../tree/data_tree.ts";
-import { beginAnew } from "../snapshots/backup.ts";
+import { bootstrapFrom } from "../snapshots/backup.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import { calling, type DiskWork, namesIn, runNow } from "../disk_work.ts";
 import { epochNames } from "./epoch_files.ts";
 import { RecoveryError } from "../errors.ts";
 import {
-  doubtName,
   historyCopyName,
   historyName,
   joinPath,
   listCopies,
   listDated,
   parentOf,
+  syncMarkerName,
 } from "../file_names.ts";
 import { fingerprintOf, writingHistory } from "./history_file.ts";
-import { readLogEnd, readSmallFiles, witnessesOf } from "./inspect.ts";
+import { evidenceOf, readLogEnd, readSmallFiles } from "./inspect.ts";
 import { MovedFiles } from "./moved_files.ts";
 import { removingLeftovers } from "./prepare.ts";
 import { SnapshotWriter } from "../snapshots/snapshot_writer.ts";
@@ -61,11 +61,11 @@ export function findOldData(disk: DiskReader, given: DataDirs): OldData {
     ...dated.flatMap(({ files, copies }) => [...files.map(({ path }) => path), ...copies]),
   ];
   const small = readSmallFiles(disk, dirs);
-  const { current, accepted, doubt } = small;
-  const zxid = newestNamed(readLogEnd(disk, dirs), doubt, witnessesOf(small, dirs));
+  const { current, accepted, marker } = small;
+  const zxid = newestNamed(readLogEnd(disk, dirs), marker, evidenceOf(small, dirs));
   const epochs = dated.flatMap(({ files }) => files.map(({ zxid }) => epochOf(zxid)));
   return {
-    files: files.length === 0 ? [] : [...existing([historyName, historyCopyName, doubtName]), ...files],
+    files: files.length === 0 ? [] : [...existing([historyName, historyCopyName, syncMarkerName]), ...files],
     epoch: Math.max(epochOf(zxid), current.epoch ?? 0, accepted.epoch ?? 0, ...epochs),
     zxid,
     history: historyOf(small, zxid).stored.history,
@@ -78,7 +78,7 @@ export interface DecisionOptions {
   /** All data that the operator has named. The decision covers it, and no newer txn. */
   readonly seen: readonly OldData[];
   readonly wallMs: number;
-  /** See `beginAnew`. */
+  /** See `bootstrapFrom`. */
   readonly keepsSessions?: boolean;
 }
 
@@ -99,7 +99,7 @@ export function decide(tree: DataTree, { kind, seen, wallMs, keepsSessions }: De
   const before = upTo(newest.history, newest.zxid);
   // The same on every machine, so that servers recognize the same backup.
   const fingerprint = fingerprintOf(new TextEncoder().encode(`${kind} ${from} ${tree.digest}`));
-  beginAnew(tree, epoch, wallMs, keepsSessions);
+  bootstrapFrom(tree, epoch, wallMs, keepsSessions);
   const decision = { kind, from: upTo(newest.history, from).zxid, begins: tree.lastProcessedZxid };
   assert(before.zxid < decision.begins, "a decision is newer than all that it covers");
   const entry: HistoryEntry = { epoch, fingerprint, follows: before.zxid, decision };
@@ -118,7 +118,7 @@ export interface NewData {
 }
 
 /**
- * Writes a tree as the only data of a server, and moves its old files to a directory beside them.
+ * Writes a tree as the only data of a server, and moves its old files to a directory next to them.
  *
  * The snapshot comes first: it is newer than all old files, so a server would begin with it. After a crash in
  * between, the next start finds the old data or the new. It never finds an empty directory.

@@ -2,17 +2,17 @@
  * The one verdict on a data directory. Servers and commands all judge by this table, from what `inspect.ts`
  * has read.
  *
- * A witness names a txn that the server once had: the end of a snapshot, the second line of `currentEpoch`,
- * and the two files of the history.
+ * Evidence is a file that names a txn that the server once had: the end of a snapshot, the second line of
+ * `currentEpoch`, and the two files of the history.
  *
  * | findings                                               | verdict                                     |
  * | ------------------------------------------------------ | ------------------------------------------- |
  * | no txn, no epoch of a leader, and no sign of one       | empty                                       |
  * | none                                                   | whole                                       |
- * | damage; the log's end is readable, no witness is newer | damaged; had exactly that txn               |
+ * | damage; the log's end is readable, no newer evidence   | damaged; had exactly that txn               |
  * | `.zoon.doubt` names a txn, and no small file is newer  | damaged; had exactly that txn               |
- * | other damage, or a witness that is newer than the data | damaged; had at least what witnesses name   |
- * | beside these: `acceptedEpoch` cannot be told           | the accepted epoch is unknown               |
+ * | other damage, or evidence that is newer than the data  | damaged; had at least what evidence names   |
+ * | in addition:  `acceptedEpoch` cannot be told           | the accepted epoch is unknown               |
  *
  * | the two files of the history                           | the history                                 |
  * | ------------------------------------------------------ | ------------------------------------------- |
@@ -24,12 +24,12 @@ import { assert } from "../../base/assert.ts";
 import { epochsAhead } from "../../consensus/history.ts";
 import type { DataState } from "../../protocol/data_summary.ts";
 import { epochOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
-import type { Doubt } from "./doubt.ts";
+import type { SyncMarker } from "./sync_marker.ts";
 import type { EpochFile, Epochs } from "./epoch_files.ts";
 import { type HistoryFile, noHistory, type StoredHistory } from "./history_file.ts";
 
 /** A file that names a txn which the server had. */
-export interface Witness {
+export interface Evidence {
   readonly path: string;
   readonly zxid: Zxid;
 }
@@ -44,10 +44,10 @@ export interface Findings {
   /** The newest txn that was loaded. */
   readonly loadedZxid: Zxid;
   /** The small files. */
-  readonly witnesses: readonly Witness[];
+  readonly evidence: readonly Evidence[];
   /** The end of the loaded snapshot. The log has each txn before the snapshot does. */
-  readonly snapshotEnd?: Witness;
-  readonly doubt: Doubt | null;
+  readonly snapshotEnd?: Evidence;
+  readonly marker: SyncMarker | null;
   /** Null for a standalone server, which needs no epochs. */
   readonly epochFiles: { readonly current: EpochFile; readonly accepted: EpochFile } | null;
   /** Called only for damaged data, as it reads the newest log again. */
@@ -63,7 +63,7 @@ export interface LogEnd {
   readonly namedZxid: Zxid;
 }
 
-export interface Verdict extends Epochs {
+export interface DataVerdict extends Epochs {
   readonly state: DataState;
   /** What is wrong and in which file, a sentence each. Empty unless the data is damaged. */
   readonly problems: readonly string[];
@@ -79,8 +79,8 @@ export interface Verdict extends Epochs {
   readonly epochsText: string;
 }
 
-export function verdictOf(findings: Findings): Verdict {
-  const { loadedZxid, doubt, witnesses, snapshotEnd } = findings;
+export function verdictOf(findings: Findings): DataVerdict {
+  const { loadedZxid, marker, evidence, snapshotEnd } = findings;
   const { isCurrentKnown, ...epochs } = epochsOf(findings, loadedZxid);
   const problems = problemsOf(findings, isCurrentKnown ? null : epochs.epochsText);
   if (problems.length === 0) {
@@ -88,13 +88,13 @@ export function verdictOf(findings: Findings): Verdict {
     return { state, problems, zxid: loadedZxid, had: loadedZxid, isExact: true, ...epochs };
   }
   const end = findings.logEnd();
-  const ending = doubt === null ? (end.isReadable ? end.zxid : null) : doubt.acknowledgedMax;
+  const ending = marker === null ? (end.isReadable ? end.zxid : null) : marker.acknowledgedMax;
   // Newer snapshots and logs are the leader's, and were not acknowledged. A newer small file shows that the
   // marker is out of date.
-  const isMarkerExact = doubt !== null && ending !== null && witnesses.every(({ zxid }) => zxid <= ending);
+  const isMarkerExact = marker !== null && ending !== null && evidence.every(({ zxid }) => zxid <= ending);
   const had = isMarkerExact
     ? ending
-    : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, newestNamed(end, doubt, witnesses));
+    : Math.max(loadedZxid, snapshotEnd?.zxid ?? 0, newestNamed(end, marker, evidence));
   const zxid = Math.min(had, Math.max(loadedZxid, end.zxid));
   const { isCurrentKnown: isKnown, ...lastEpochs } = epochsOf(findings, had);
   assert(epochOf(had) <= lastEpochs.currentEpoch, "a server has begun the epoch of each txn that it had");
@@ -104,8 +104,8 @@ export function verdictOf(findings: Findings): Verdict {
 }
 
 /** @returns The newest txn that any file names, without loading the data. */
-export function newestNamed(end: LogEnd, doubt: Doubt | null, witnesses: readonly Witness[]): Zxid {
-  return Math.max(end.zxid, end.namedZxid, doubt?.acknowledgedMax ?? 0, ...witnesses.map(({ zxid }) => zxid));
+export function newestNamed(end: LogEnd, marker: SyncMarker | null, evidence: readonly Evidence[]): Zxid {
+  return Math.max(end.zxid, end.namedZxid, marker?.acknowledgedMax ?? 0, ...evidence.map(({ zxid }) => zxid));
 }
 
 /** What the small files say about the history. */
@@ -127,8 +127,8 @@ export interface HistoryVerdict {
   readonly isCopied: boolean;
 }
 
-/** @returns The files of the history as witnesses, unless somebody has replaced the data since a stop. */
-export function historyWitnesses(findings: HistoryFindings): Witness[] {
+/** @returns The files of the history as evidence, unless somebody has replaced the data since a stop. */
+export function historyEvidence(findings: HistoryFindings): Evidence[] {
   const { histories, current, accepted } = findings;
   const isApache = isFromApache(findings);
   // The hidden file may be left over from replaced data, because `rm *` and `cp *` skip it.
@@ -151,7 +151,7 @@ function hasChecksum({ epoch, isPlain }: EpochFile): boolean {
   return epoch !== null && !isPlain;
 }
 
-/** @param had See {@link Verdict.had}. */
+/** @param had See {@link DataVerdict.had}. */
 export function historyOf(findings: HistoryFindings, had: Zxid): HistoryVerdict {
   const { histories, snapshotEpoch } = findings;
   const lastEpochOf = ({ history }: StoredHistory) => history.at(-1)?.epoch ?? 0;
@@ -193,7 +193,7 @@ export function historyOf(findings: HistoryFindings, had: Zxid): HistoryVerdict 
 /** @param epochProblem Null if the current epoch is known. */
 function problemsOf(findings: Findings, epochProblem: string | null): string[] {
   const { dirs, damages, loadedZxid, epochFiles } = findings;
-  if (findings.doubt !== null) {
+  if (findings.marker !== null) {
     return [
       `${dirs.snapshots}/.zoon.doubt says that a leader's data has not replaced all of the old data yet. Old files may be ` +
       "in version-2.replaced-<time> beside it",
@@ -201,15 +201,15 @@ function problemsOf(findings: Findings, epochProblem: string | null): string[] {
     ];
   }
   if (damages.length > 0) return [...damages];
-  const [witness] = findings.witnesses.concat(findings.snapshotEnd ?? []).sort((one, other) =>
+  const [newest] = findings.evidence.concat(findings.snapshotEnd ?? []).sort((one, other) =>
     other.zxid - one.zxid
   );
-  if (witness !== undefined && witness.zxid > loadedZxid) {
+  if (newest !== undefined && newest.zxid > loadedZxid) {
     return [
-      `This server had txns up to 0x${zxidToHex(witness.zxid)}, but the data in ${dirs.logs} ends at 0x${
+      `This server had txns up to 0x${zxidToHex(newest.zxid)}, but the data in ${dirs.logs} ends at 0x${
         zxidToHex(loadedZxid)
       }. ` +
-      `So txn logs are missing, as ${witness.path} shows. If another directory has them, set dataLogDir to it. ` +
+      `So txn logs are missing, as ${newest.path} shows. If another directory has them, set dataLogDir to it. ` +
       "If this is a copy of a running server, its logs were copied too early: copy dataDir first, and the logs last",
     ];
   }
@@ -244,7 +244,7 @@ function textOf(file: EpochFile | undefined): string {
  *   counts as damaged.
  * - A server that forgets an accepted epoch could accept it again, and two leaders could get the same one.
  */
-function epochsOf({ dirs, epochFiles, doubt }: Findings, zxid: Zxid) {
+function epochsOf({ dirs, epochFiles, marker }: Findings, zxid: Zxid) {
   const hasNoFiles = isMissing(epochFiles?.current) && isMissing(epochFiles?.accepted);
   const [current, accepted] = [epochFiles?.current.epoch ?? null, epochFiles?.accepted.epoch ?? null];
   // The server may have stopped after it had logged txns of a new leader, and before it wrote the leader's
@@ -262,6 +262,6 @@ function epochsOf({ dirs, epochFiles, doubt }: Findings, zxid: Zxid) {
     epochsText:
       `The epoch files do not fit the data: ${dirs.snapshots}/currentEpoch ${textOf(epochFiles?.current)}, ` +
       `acceptedEpoch ${textOf(epochFiles?.accepted)}, and the newest txn on disk is 0x${zxidToHex(zxid)}`,
-    isAcceptedKnown: (hasNoFiles || accepted === acceptedEpoch) && doubt?.isAcceptedKnown !== false,
+    isAcceptedKnown: (hasNoFiles || accepted === acceptedEpoch) && marker?.isAcceptedKnown !== false,
   };
 }

@@ -1,6 +1,6 @@
 /**
  * Backups. The snapshots of a server are fuzzy: writes go on while they are written, so they need the txn log
- * beside them. A backup is a snapshot file without that need. It is exact: it has all txns up to its zxid,
+ * next to them. A backup is a snapshot file without that need. It is exact: it has all txns up to its zxid,
  * and nothing of later ones.
  */
 import type { DiskReader } from "../../base/disk.ts";
@@ -62,7 +62,7 @@ export function certify(tree: DataTree): boolean {
  * - It forgets the members of the old ensemble. With `reconfigEnabled`, a server would prefer them to those
  *   in its zoo.cfg.
  */
-export function beginAnew(tree: DataTree, epoch: number, nowMs: number, keepsSessions = false): void {
+export function bootstrapFrom(tree: DataTree, epoch: number, nowMs: number, keepsSessions = false): void {
   let counter = 0;
   const ended = keepsSessions ? [] : new Set([...tree.sessions.keys(), ...tree.ephemerals.sessions()]);
   for (const session of ended) {

@@ -26,7 +26,7 @@ export interface SnapshotKeeperParts extends DataFiles {
   readonly packer: SnapshotPacker | null;
   readonly withLastZxid: boolean;
   /** See SnapshotWriterOptions. */
-  giveWay(work: () => void): void;
+  schedule(work: () => void): void;
   whenLogged?(done: (error: DiskError | null) => void): void;
 }
 

@@ -9,7 +9,7 @@ import { SnapshotFile, type SnapshotTarget } from "./snapshot_file.ts";
 export interface SnapshotWriterOptions extends SnapshotSource, SnapshotTarget {
   readonly disk: AsyncDisk;
   /** Runs `work` when the txn log has had its turn. Default: at once. */
-  giveWay?(work: () => void): void;
+  schedule?(work: () => void): void;
   /** Calls `done` when the log has all txns of the tree, durably. Default: at once. */
   whenLogged?(done: (error: DiskError | null) => void): void;
 }
@@ -30,7 +30,7 @@ export class SnapshotWriter {
   readonly #source: SnapshotBytes;
   readonly #file: SnapshotFile;
   readonly #queue: DiskQueue;
-  readonly #giveWay: (work: () => void) => void;
+  readonly #schedule: (work: () => void) => void;
   readonly #whenLogged: (done: (error: DiskError | null) => void) => void;
   readonly #onEnd: (error: DiskError | null) => void;
   #batchedBytes = 0;
@@ -48,7 +48,7 @@ export class SnapshotWriter {
   ) {
     this.#onEnd = onEnd;
     this.#queue = queue;
-    this.#giveWay = options.giveWay ?? ((work) => work());
+    this.#schedule = options.schedule ?? ((work) => work());
     this.#whenLogged = options.whenLogged ?? ((done) => done(null));
     this.#source = sourceOf(options);
     this.zxid = this.#source.zxid;
@@ -101,7 +101,7 @@ export class SnapshotWriter {
     const bytes = this.#source.next();
     this.#file.collect(bytes);
     this.#batchedBytes += bytes.length;
-    if (!this.#isBatchFull) this.#giveWay(this.#makeChunk);
+    if (!this.#isBatchFull) this.#schedule(this.#makeChunk);
     else if (!this.#isFlushing) this.#flush();
   };
 
@@ -113,7 +113,7 @@ export class SnapshotWriter {
     this.#batchedBytes = 0;
     this.#isFlushing = true;
     this.#run(this.#file.flushing(), this.#onFlushed);
-    if (!this.#source.isDone) this.#giveWay(this.#makeChunk);
+    if (!this.#source.isDone) this.#schedule(this.#makeChunk);
   }
 
   readonly #onFlushed = (): void => {

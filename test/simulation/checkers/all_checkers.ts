@@ -24,7 +24,7 @@ import { Leadership2 } from "./leadership2.ts";
 import { LinearizableWrites } from "./linearizable_writes.ts";
 import { LocalPrimaryOrder } from "./local_primary_order.ts";
 import { MirrorHasNoSay } from "./mirror_has_no_say.ts";
-import { type Disks, OnlyDamageIsDoubted } from "./only_damage_is_doubted.ts";
+import { type Disks, OnlyDamageIsDistrusted } from "./only_damage_is_distrusted.ts";
 import { OnlyContainersVanish } from "./only_containers_vanish.ts";
 import { OwnReplies } from "./own_replies.ts";
 import { PeersSpeakProtocol } from "./peers_speak_protocol.ts";
@@ -135,7 +135,7 @@ export function allCheckers(
   return [
     ...(isAlone ? [] : ofEpochs),
     make((fail) => new Epochs(fail)),
-    make((fail) => new OnlyDamageIsDoubted(ensemble.disks, fail)),
+    make((fail) => new OnlyDamageIsDistrusted(ensemble.disks, fail)),
     make((fail) => new PrefixConsistency(history, fail)),
     make((fail) => new Agreement(history, fail)),
     make((fail) => new TotalOrder(history, fail)),

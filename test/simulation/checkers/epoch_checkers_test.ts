@@ -4,7 +4,7 @@ import { EpochAckedOnce } from "./epoch_acked_once.ts";
 import { EpochHasHistory } from "./epoch_has_history.ts";
 import { EpochHasQuorum } from "./epoch_has_quorum.ts";
 import { LeaderHasNewestData } from "./leader_has_newest_data.ts";
-import { OnlyDamageIsDoubted } from "./only_damage_is_doubted.ts";
+import { OnlyDamageIsDistrusted } from "./only_damage_is_distrusted.ts";
 
 const twoOfThree = { isQuorum: (servers: ReadonlySet<number>) => servers.size >= 2 };
 
@@ -110,11 +110,11 @@ describe("LeaderHasNewestData", () => {
   });
 });
 
-describe("OnlyDamageIsDoubted", () => {
-  const failures = (prepare: (checker: OnlyDamageIsDoubted) => void) => {
+describe("OnlyDamageIsDistrusted", () => {
+  const failures = (prepare: (checker: OnlyDamageIsDistrusted) => void) => {
     const found: string[] = [];
     const disks = { mayBeDamaged: () => false };
-    const checker = new OnlyDamageIsDoubted(disks, (message) => found.push(message));
+    const checker = new OnlyDamageIsDistrusted(disks, (message) => found.push(message));
     prepare(checker);
     checker.onTrace(1, { kind: "load", zxid: -1, from: "disk", digest: 0n });
     return found;

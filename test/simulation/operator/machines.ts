@@ -7,7 +7,7 @@ import { latin1 } from "../../../src/base/text.ts";
 import type { Decision } from "../../../src/protocol/data_summary.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
 import { withOnlyMember } from "../../../src/quorum/only_member.ts";
-import { doubtName, zxidOfName } from "../../../src/storage/file_names.ts";
+import { syncMarkerName, zxidOfName } from "../../../src/storage/file_names.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survivor.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
@@ -57,7 +57,7 @@ export function hasSnapshot({ disk }: Machine): boolean {
 }
 
 export function hasSyncMarker({ disk }: Machine): boolean {
-  return disk.exists(`${directory}/${doubtName}`);
+  return disk.exists(`${directory}/${syncMarkerName}`);
 }
 
 /** Changes a byte of the txn that created a znode. @returns False if no log has it. */

@@ -84,7 +84,8 @@ export class ElectionScript {
           },
           {
             self: () => this.#self,
-            hearOf: (hadAtLeast) => this.#self = { ...this.#self, data: { ...this.#self.data, hadAtLeast } },
+            noteZxidSeen: (hadAtLeast) =>
+              this.#self = { ...this.#self, data: { ...this.#self.data, hadAtLeast } },
             isMember: () => true,
             stepDown: (candidacy) => this.#seen.push(`steps down: ${candidacy}`),
             send: (to, notification) => this.#sent(to, notification),

@@ -3,7 +3,7 @@ import { describe, expect, test } from "bun:test";
 import { packerFor } from "../../../src/io/packers.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { makeZxid } from "../../../src/protocol/zxid.ts";
-import { beginAnew, certify, loadBackup } from "../../../src/storage/snapshots/backup.ts";
+import { bootstrapFrom, certify, loadBackup } from "../../../src/storage/snapshots/backup.ts";
 import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
 import type { Compression } from "../../../src/storage/file_names.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
@@ -65,7 +65,7 @@ describe("a snapshot that was written while its tree changed", () => {
     }
     const disk = new MemoryDisk();
     disk.makeDirectory(dirs.snapshots);
-    const writer = new SnapshotWriter({ ...snapshotOptions(disk, tree), giveWay: disk.giveWay }, () => {});
+    const writer = new SnapshotWriter({ ...snapshotOptions(disk, tree), schedule: disk.schedule }, () => {});
     writer.start();
     for (let zxid = 301; disk.laterCount > 0; zxid++) {
       if (zxid <= 302) tree.apply(entryFor(zxid), 0, entryFor(zxid).length, null, null);
@@ -95,7 +95,7 @@ test("a new ensemble begins in a new epoch, without sessions, their znodes and t
   const applier = filledTree();
   const { tree } = applier;
   tree.setConfigData("server.1=old:2888:3888:participant\nversion=100000000", makeZxid(1, 0), 1);
-  beginAnew(tree, 1001, 9000);
+  bootstrapFrom(tree, 1001, 9000);
   const backup = backedUp(tree);
   expect(backup).toMatchObject({ zxid: makeZxid(1001, 1), isExact: true });
   const paths = ["/a", "/a/mine", "/b"].filter((path) => backup.tree.store.findPath(path) !== 0);
@@ -109,7 +109,7 @@ test("a new ensemble begins in a new epoch, without sessions, their znodes and t
 test("a new ensemble can keep the sessions", () => {
   const { tree } = filledTree();
   const before = [[...tree.sessions], tree.ephemerals.count];
-  beginAnew(tree, 1001, 9000, true);
+  bootstrapFrom(tree, 1001, 9000, true);
   const backup = backedUp(tree);
   expect(backup).toMatchObject({ zxid: makeZxid(1001, 0), isExact: true });
   expect([[...backup.tree.sessions], backup.tree.ephemerals.count]).toEqual(before);

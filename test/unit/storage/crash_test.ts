@@ -162,7 +162,7 @@ class Life implements LogEffects {
   onSnapshotWanted(): void {
     if (this.#snapshot !== null) return;
     const options = this.#snapshotOptions();
-    this.#snapshot = new SnapshotWriter({ ...options, giveWay: options.disk.giveWay }, (error) => {
+    this.#snapshot = new SnapshotWriter({ ...options, schedule: options.disk.schedule }, (error) => {
       this.#snapshot = null;
       expect(error?.code ?? "ENOSPC").toBe("ENOSPC");
     }, this.#snapshotQueue);

@@ -275,7 +275,7 @@ test("Apache's data has no history and has lost none, also at its second start",
 });
 
 test.each([["200000004", last, true], ["unknown epoch forgotten", null, false], ["?", null, false]])(
-  "a doubt that an earlier release left as %j is read",
+  "a marker that an earlier release left as %j is read",
   (content, exactly, isAcceptedKnown) => {
     const { verdict } = recoverFrom(diskWith({ ".zoon.doubt": content }), { isMember: true });
     expect([verdict.state, verdict.isExact ? verdict.had : null, verdict.isAcceptedKnown]).toEqual([

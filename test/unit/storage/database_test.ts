@@ -636,7 +636,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     (disk: MemoryDisk) => disk.remove(`${dirs.logs}/log.${own[3].toString(16)}`),
   ];
 
-  test("ends a doubt, and keeps all damaged files", () => {
+  test("ends a marker, and keeps all damaged files", () => {
     for (const damage of damages) {
       const { disk, open } = damagedDisk(damage)();
       expect(open.database.damage?.had).toBe(own.at(-1)!);
@@ -648,7 +648,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     }
   });
 
-  test("is complete, or the doubt remains, whichever disk call is the last before a crash", () => {
+  test("is complete, or the marker remains, whichever disk call is the last before a crash", () => {
     for (const damage of damages) {
       for (const txns of leadersToCrashWith) {
         const newState = statesOf(txns).at(-1)!;

@@ -40,7 +40,7 @@ class Server {
     const { disk, tree } = this;
     const packer = packerFor(compression);
     const options = { disk, directory: dirs.snapshots, tree, compression, packer, withLastZxid: true };
-    const writer = new SnapshotWriter({ ...options, giveWay: disk.giveWay }, () => {});
+    const writer = new SnapshotWriter({ ...options, schedule: disk.schedule }, () => {});
     writer.start();
     meanwhile();
     disk.settle();

@@ -242,7 +242,7 @@ describe("writing while the tree changes", () => {
   function begin(disk: MemoryDisk, tree: DataTree): { writer: SnapshotWriter; ends: (DiskError | null)[] } {
     const ends: (DiskError | null)[] = [];
     const writer = new SnapshotWriter(
-      { ...options(disk, tree), giveWay: disk.giveWay },
+      { ...options(disk, tree), schedule: disk.schedule },
       (error) => ends.push(error),
     );
     return { writer, ends };
@@ -253,8 +253,8 @@ describe("writing while the tree changes", () => {
     const tree = treeOf(900, 5000);
     const ends: (DiskError | null)[] = [];
     const steps: (() => void)[] = [];
-    const giveWay = (step: () => void) => steps.push(step);
-    new SnapshotWriter({ ...options(disk, tree), giveWay }, (error) => ends.push(error)).start();
+    const schedule = (step: () => void) => steps.push(step);
+    new SnapshotWriter({ ...options(disk, tree), schedule }, (error) => ends.push(error)).start();
     const later: Uint8Array[] = [];
     let pieces = 0;
     for (let zxid = 901; steps.length + disk.laterCount > 0; zxid++, pieces++) {

@@ -13,7 +13,7 @@ const table = `
 current=5 accepted=7                           | whole 4.5, epochs 5 7
 current=- accepted=-                           | whole 4.5, epochs 4 4
 current=3 accepted=6                           | whole 4.5, epochs 4 6
-witness=4.5                                    | whole 4.5, epochs 4 4
+evidence=4.5                                    | whole 4.5, epochs 4 4
 loaded=0                                       | whole 0.0, epochs 4 4
 
 loaded=0 current=- accepted=- nothing          | empty 0.0, epochs 0 0
@@ -29,21 +29,21 @@ accepted=3                                     | whole 4.5, epochs 4 4, accepted
 current=? accepted=? standalone                | whole 4.5, epochs 4 4
 
 damage loaded=4.2                              | damaged 4.5, had exactly 4.5, epochs 4 4
-damage loaded=4.2 witness=4.5                  | damaged 4.5, had exactly 4.5, epochs 4 4
-damage loaded=4.2 witness=4.6                  | damaged 4.5, had at least 4.6, epochs 4 4
+damage loaded=4.2 evidence=4.5                  | damaged 4.5, had exactly 4.5, epochs 4 4
+damage loaded=4.2 evidence=4.6                  | damaged 4.5, had at least 4.6, epochs 4 4
 damage loaded=4.2 named=4.7                    | damaged 4.5, had at least 4.7, epochs 4 4
 damage unreadable                              | damaged 4.5, had at least 4.5, epochs 4 4
 damage current=5 accepted=5                    | damaged 4.5, had at least 4.5, epochs 5 5
-witness=4.6                                    | damaged 4.5, had at least 4.6, epochs 4 4
-witness=4.6 standalone                         | damaged 4.5, had at least 4.6, epochs 4 4
+evidence=4.6                                    | damaged 4.5, had at least 4.6, epochs 4 4
+evidence=4.6 standalone                         | damaged 4.5, had at least 4.6, epochs 4 4
 loaded=0 end=0 unreadable nothing              | damaged 0.0, had at least 0.0, epochs 4 4
 
-doubt=4.9                                      | damaged 4.5, had exactly 4.9, epochs 4 4
-doubt=4.2                                      | damaged 4.2, had exactly 4.2, epochs 4 4
-doubt=4.2 loaded=5.3 end=5.3 accepted=5        | damaged 4.2, had exactly 4.2, epochs 4 5
-doubt=4.2 witness=4.3                          | damaged 4.5, had at least 4.5, epochs 4 4
-doubt=unknown                                  | damaged 4.5, had at least 4.5, epochs 4 4
-doubt=4.5 forgotten                            | damaged 4.5, had exactly 4.5, epochs 4 4, accepted unknown`;
+marker=4.9                                      | damaged 4.5, had exactly 4.9, epochs 4 4
+marker=4.2                                      | damaged 4.2, had exactly 4.2, epochs 4 4
+marker=4.2 loaded=5.3 end=5.3 accepted=5        | damaged 4.2, had exactly 4.2, epochs 4 5
+marker=4.2 evidence=4.3                          | damaged 4.5, had at least 4.5, epochs 4 4
+marker=unknown                                  | damaged 4.5, had at least 4.5, epochs 4 4
+marker=4.5 forgotten                            | damaged 4.5, had exactly 4.5, epochs 4 4, accepted unknown`;
 
 function findingsOf(text: string): Findings {
   const words = new Map(text.split(" ").map((word) => word.split("=") as [string, string]));
@@ -53,14 +53,14 @@ function findingsOf(text: string): Findings {
     loggedZxid: 0,
     isDamaged: word === "?",
   });
-  const acknowledgedMax = words.get("doubt") === "unknown" ? null : zxid("doubt", "0");
+  const acknowledgedMax = words.get("marker") === "unknown" ? null : zxid("marker", "0");
   return {
     dirs: { snapshots: "/data", logs: "/logs" },
     hasData: !words.has("nothing"),
     damages: words.has("damage") ? ["a log is damaged"] : [],
     loadedZxid: zxid("loaded", "4.5"),
-    witnesses: [{ path: "/older", zxid: 0 }, { path: "/witness", zxid: zxid("witness", "0") }],
-    doubt: words.has("doubt") ? { acknowledgedMax, isAcceptedKnown: !words.has("forgotten") } : null,
+    evidence: [{ path: "/older", zxid: 0 }, { path: "/evidence", zxid: zxid("evidence", "0") }],
+    marker: words.has("marker") ? { acknowledgedMax, isAcceptedKnown: !words.has("forgotten") } : null,
     epochFiles: words.has("standalone")
       ? null
       : { current: file(words.get("current")), accepted: file(words.get("accepted")) },
@@ -89,10 +89,10 @@ test.each(
 
 test("each problem names its file", () => {
   const problemOf = (text: string) => verdictOf(findingsOf(text)).problems[0];
-  expect(problemOf("witness=4.6")).toContain(
-    "had txns up to 0x400000006, but the data in /logs ends at 0x400000005. So txn logs are missing, as /witness shows",
+  expect(problemOf("evidence=4.6")).toContain(
+    "had txns up to 0x400000006, but the data in /logs ends at 0x400000005. So txn logs are missing, as /evidence shows",
   );
-  expect(problemOf("doubt=4.9")).toContain("/data/.zoon.doubt");
+  expect(problemOf("marker=4.9")).toContain("/data/.zoon.doubt");
   expect(problemOf("current=? accepted=-")).toContain(
     "/data/currentEpoch is damaged, acceptedEpoch is missing",
   );

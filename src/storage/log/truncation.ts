@@ -7,7 +7,7 @@ import { LogReader } from "./log_reader.ts";
 import type { MovedFiles } from "../recovery/moved_files.ts";
 import { logEntryContentOffset, logEntryOverhead, logHeader } from "./txn_log_format.ts";
 
-export interface CutOptions {
+export interface TruncateOptions {
   readonly entryBytesMax?: number;
   /** Search for the first txn to remove from this zxid on, for logs that overlap. Default: `afterZxid`. */
   readonly searchFrom?: Zxid;
@@ -27,23 +27,23 @@ export interface CutOptions {
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function* truncatingLogs(
+export function* truncatingData(
   files: DataFiles,
   afterZxid: Zxid,
-  options: CutOptions = {},
+  options: TruncateOptions = {},
 ): DiskWork<boolean> {
   const { dirs, logger } = files;
   const { moved } = options;
   const snapshots = yield* listingDated(dirs.snapshots, "snapshot");
   if (!snapshots.some((snapshot) => snapshot.zxid <= afterZxid)) return false;
-  const place = findCut(files, afterZxid, options);
+  const place = findTruncationPoint(files, afterZxid, options);
   if (place?.isAfterTxn !== true && !snapshots.some((snapshot) => snapshot.zxid === afterZxid)) return false;
 
   for (const snapshot of snapshots) {
     if (snapshot.zxid > afterZxid) yield* movingOrRemoving(snapshot.path, moved);
   }
   yield namesIn(dirs.snapshots);
-  yield* cuttingAt(files, afterZxid, place, moved);
+  yield* truncatingAt(files, afterZxid, place, moved);
   logger.info("Txn log truncated, as the leader ordered", { lastZxid: `0x${zxidToHex(afterZxid)}` });
   return true;
 }
@@ -54,12 +54,12 @@ export function* truncatingLogs(
  * @throws {DiskError} If a file cannot be cut, fsynced or removed.
  * @throws {CorruptLogError} If the log cannot be read up to there.
  */
-export function* cuttingLogs(files: DataFiles, afterZxid: Zxid, options: CutOptions): DiskWork {
-  yield* cuttingAt(files, afterZxid, findCut(files, afterZxid, options), options.moved);
+export function* truncatingLogs(files: DataFiles, afterZxid: Zxid, options: TruncateOptions): DiskWork {
+  yield* truncatingAt(files, afterZxid, findTruncationPoint(files, afterZxid, options), options.moved);
 }
 
 /** Where a file is to be cut. */
-interface CutPlace {
+interface TruncationPoint {
   readonly path: string;
   readonly bytes: number;
   /** The log has the last txn that stays. */
@@ -67,7 +67,11 @@ interface CutPlace {
 }
 
 /** @returns Null if the log ends before that zxid. */
-function findCut({ disk, dirs, logger }: DataFiles, afterZxid: Zxid, options: CutOptions): CutPlace | null {
+function findTruncationPoint(
+  { disk, dirs, logger }: DataFiles,
+  afterZxid: Zxid,
+  options: TruncateOptions,
+): TruncationPoint | null {
   const { entryBytesMax, searchFrom } = options;
   const fromZxid = searchFrom ?? afterZxid;
   using reader = new LogReader({ disk, directory: dirs.logs, logger, entryBytesMax, fromZxid });
@@ -81,10 +85,10 @@ function findCut({ disk, dirs, logger }: DataFiles, afterZxid: Zxid, options: Cu
   return null;
 }
 
-function* cuttingAt(
+function* truncatingAt(
   { disk, dirs }: DataFiles,
   afterZxid: Zxid,
-  place: CutPlace | null,
+  place: TruncationPoint | null,
   moved?: MovedFiles,
 ): DiskWork {
   let cut = place;
@@ -106,7 +110,7 @@ function* cuttingAt(
 }
 
 /** @returns Where the last txn ends, whole or not; `from` if none follows. */
-function endOfTxns(disk: DiskReader, { path, bytes: from }: CutPlace): number {
+function endOfTxns(disk: DiskReader, { path, bytes: from }: TruncationPoint): number {
   using file = disk.open(path, "read");
   const size = file.size();
   const bytes = new Uint8Array(logEntryContentOffset);

@@ -1,7 +1,7 @@
 /** Removing txns that the leader does not have (TRUNC). */
 import { describe, expect, test } from "bun:test";
 import { silentLogger } from "../../../src/base/log.ts";
-import { truncatingLogs } from "../../../src/storage/log/cut_logs.ts";
+import { truncatingData } from "../../../src/storage/log/truncation.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { dirs, logFile, namesIn, readZxids } from "../../kit/log_files.ts";
 import { runNow } from "../../../src/storage/disk_work.ts";
@@ -22,7 +22,7 @@ describe("truncating the log after a zxid", () => {
     "log.7": logFile([7, 8], 500),
   };
   const cut = (disk: MemoryDisk, afterZxid: number) =>
-    runNow(disk, truncatingLogs({ disk, dirs, logger: silentLogger }, afterZxid));
+    runNow(disk, truncatingData({ disk, dirs, logger: silentLogger }, afterZxid));
 
   for (let zxid = 2; zxid <= 8; zxid++) {
     test(`leaves every txn up to ${zxid} and nothing newer, in logs and snapshots`, () => {

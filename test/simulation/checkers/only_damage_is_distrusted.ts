@@ -12,8 +12,8 @@ export interface Disks {
  * A server trusts its data, unless its disk has changed or lost some. A server without trust takes the data
  * of its leader, which would hide that it had written wrong files itself.
  */
-export class OnlyDamageIsDoubted implements Checker {
-  readonly property = "OnlyDamageIsDoubted";
+export class OnlyDamageIsDistrusted implements Checker {
+  readonly property = "OnlyDamageIsDistrusted";
   readonly #disks: Disks;
   readonly #fail: Fail;
   readonly #damaged = new Set<number>();

@@ -6,12 +6,12 @@ import { type DiskReader, unlessDiskError } from "../../base/disk.ts";
 import { type Zxid, zxidToHex } from "../../protocol/zxid.ts";
 import type { DataDirs } from "../data_dirs.ts";
 import type { DiskWork } from "../disk_work.ts";
-import { heardOfName, joinPath } from "../file_names.ts";
+import { joinPath, zxidSeenName } from "../file_names.ts";
 import { discarding, readText, writingWhole } from "../small_files.ts";
 
 /** @returns 0 if there is no such file. A damaged one still shows that there was some txn. */
-export function readHeardOf(disk: DiskReader, dirs: DataDirs): Zxid {
-  const text = unlessDiskError(() => readText(disk, joinPath(dirs.snapshots, heardOfName)));
+export function readZxidSeen(disk: DiskReader, dirs: DataDirs): Zxid {
+  const text = unlessDiskError(() => readText(disk, joinPath(dirs.snapshots, zxidSeenName)));
   if (text === null) return 0;
   return /^[1-9a-f][0-9a-f]{0,13}$/.test(text ?? "")
     ? Math.min(Number.parseInt(text!, 16), Number.MAX_SAFE_INTEGER)
@@ -19,10 +19,10 @@ export function readHeardOf(disk: DiskReader, dirs: DataDirs): Zxid {
 }
 
 /** @throws {DiskError} */
-export function writingHeardOf(dirs: DataDirs, zxid: Zxid): DiskWork {
-  return writingWhole(joinPath(dirs.snapshots, heardOfName), zxidToHex(zxid));
+export function writingZxidSeen(dirs: DataDirs, zxid: Zxid): DiskWork {
+  return writingWhole(joinPath(dirs.snapshots, zxidSeenName), zxidToHex(zxid));
 }
 
-export function removingHeardOf(dirs: DataDirs): DiskWork {
-  return discarding(joinPath(dirs.snapshots, heardOfName));
+export function removingZxidSeen(dirs: DataDirs): DiskWork {
+  return discarding(joinPath(dirs.snapshots, zxidSeenName));
 }
