@@ -1,4 +1,4 @@
-import { type Disk, diskErrorOf } from "../base/disk.ts";
+import { diskErrorOf } from "../base/disk.ts";
 import type { Logger } from "../base/log.ts";
 import type { ElectionMembership } from "../consensus/election_host.ts";
 import type { EnsembleConfig } from "../config/server_config.ts";
@@ -19,7 +19,7 @@ import {
 } from "../quorum/membership.ts";
 import { MembershipTextError, parseMembershipText } from "../quorum/membership_text.ts";
 import type { Quorum, ServerId } from "../quorum/quorum.ts";
-import { type DiskWork, runNow, type WorkDone } from "../storage/disk_work.ts";
+import type { DiskWork, WorkDone } from "../storage/disk_work.ts";
 import { DynamicConfig } from "../storage/dynamic_config.ts";
 import type { LoggedEntry } from "../consensus/committed_log.ts";
 
@@ -28,8 +28,9 @@ export interface MembershipKeeperParts {
   readonly config: EnsembleConfig;
   /** Absolute path of zoo.cfg; undefined without one. Changes are then kept in memory only. */
   readonly zooCfg: string | undefined;
-  readonly disk: Disk;
   readonly logger: Logger;
+  /** Blocks. @throws {DiskError} */
+  writeAtStart(work: DiskWork): void;
   /** See `Database.writeOtherFiles`. */
   write(work: DiskWork, holdsLog: boolean, done: WorkDone): void;
   /** The disk did not take a proposed membership. It counts until the next start, but must not be acked. */
@@ -164,7 +165,7 @@ export class MembershipKeeper {
     if (isSetByOperator) return void (this.#remembered = membership);
     this.#lastSeen = membership;
     const error = diskErrorOf(() =>
-      this.#files && runNow(this.#parts.disk, this.#files.proposing(membership))
+      this.#files && this.#parts.writeAtStart(this.#files.proposing(membership))
     );
     this.#isLastSeenKept = error === null;
     this.#logError(error);
@@ -184,7 +185,7 @@ export class MembershipKeeper {
 
   /** Copies zoo.cfg before a reconfiguration rewrites it. @throws {DiskError} */
   backUp(): void {
-    if (this.#files !== null) runNow(this.#parts.disk, this.#files.backingUp());
+    if (this.#files !== null) this.#parts.writeAtStart(this.#files.backingUp());
   }
 
   /** A newer membership was proposed. It counts from now on, and is durable before the next txn. */

@@ -3,7 +3,6 @@ import { ServerMetrics } from "../metrics/server_metrics.ts";
 import { enabledFourLetterWords, FourLetterSettings } from "../admin/four_letter_words.ts";
 import type { EnsembleStatus } from "../admin/status_view.ts";
 import { tlsLines } from "../admin/words/tls_lines.ts";
-import type { Disk } from "../base/disk.ts";
 import { LimitedLog } from "../base/limited_log.ts";
 import type { Logger } from "../base/log.ts";
 import type { PortSharing } from "../base/network.ts";
@@ -30,6 +29,8 @@ import { type PeriodicTask, PeriodicTasks } from "./periodic/periodic_tasks.ts";
 import { ClientHub } from "../serving/client_hub.ts";
 import type { ServerEnvironment, ServingEnvironment } from "./environment.ts";
 import { RequestNumbers } from "../replication/request_numbers.ts";
+import { assert } from "../base/assert.ts";
+import { type DiskWork, runNow } from "../storage/disk_work.ts";
 
 /** What the kinds of server (standalone, member of an ensemble, worker) do differently. */
 export interface ServerCoreOptions {
@@ -66,8 +67,6 @@ export class ServerCore {
   readonly config: ServerConfig;
   readonly world: ServingEnvironment;
   readonly dirs: DataDirs;
-  /** Only for the start, before any port is open. */
-  readonly disk: Disk;
   readonly metrics = new ServerMetrics();
   readonly tree: DataTree;
   readonly budget: MemoryBudget;
@@ -130,7 +129,6 @@ export class ServerCore {
     const { tree, metrics, hub } = this;
     const { packerFor } = world;
     const fsyncs = new FsyncTimer(disk);
-    this.disk = disk;
     this.database = makeDatabase(
       {
         config,
@@ -191,9 +189,15 @@ export class ServerCore {
     });
   }
 
+  /** Changes files, and blocks. Only for the start. @throws {DiskError} */
+  writeAtStart(work: DiskWork): void {
+    assert(this.ports.port === undefined, "no file call blocks a server that has clients");
+    runNow(this.#options.world.disk, work);
+  }
+
   /** Loads the state from the disk. @throws {RecoveryError | CorruptLogError | DiskError} */
   load(beforeFirstSnapshot?: () => void): Recovered {
-    return this.#onLoaded(this.database.load(this.disk, beforeFirstSnapshot));
+    return this.#onLoaded(this.database.load(this.#options.world.disk, beforeFirstSnapshot));
   }
 
   /** See {@link Database.loadLater}. */

@@ -84,7 +84,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
       self,
       config: ensemble,
       zooCfg,
-      disk: core.disk,
+      writeAtStart: (work) => core.writeAtStart(work),
       logger: core.world.logger,
       write: (work, holdsLog, done) => core.database.writeOtherFiles(work, holdsLog, done),
       onRefused: () => this.reconfiguration.onRefused(),

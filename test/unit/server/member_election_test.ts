@@ -7,6 +7,7 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { emptyDisk, openDatabase } from "../../kit/databases.ts";
 import { load } from "../../kit/load_config.ts";
 import { World } from "../../kit/world.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
 
 const host: MemberElectionHost = {
   wantsSnapshot: false,
@@ -29,7 +30,7 @@ async function member(world: World, self: number, listed: readonly number[], war
     self,
     config,
     zooCfg: undefined,
-    disk,
+    writeAtStart: (work) => runNow(disk, work),
     logger: silentLogger,
     write() {},
     onRefused() {},
