@@ -22,11 +22,8 @@ const gainMin = 0.15;
 /** A session gains a point for each prompt write, and loses one for each other write. */
 const closedLoopScore = 2;
 const scoreMax = 3;
-/**
- * The last client of a batch is answered after all others. So each concurrent write extends the time for a
- * prompt write by an eighth of an fsync, and at most by this, ms.
- */
-const perWriteMsMax = 0.04;
+/** On a fast disk, a write that comes later than this after the commit is never prompt, ms. */
+const promptMsMax = 2;
 /** Longer fsyncs are a fault of the disk, and cause no longer waits, ms. */
 const fsyncMsMax = 50;
 
@@ -101,8 +98,12 @@ export class ProposalBatching {
     }
   }
 
-  /** 0 without fsyncs: then nothing waits. */
+  /**
+   * Half an fsync, and more with many writes, as the last client of a batch is answered after all others. On
+   * a slow disk at most one fsync: a longer wait would cost more than it saves. Without fsyncs nothing waits.
+   */
   get #promptMs(): number {
-    return this.#fsyncMs / 2 + this.#concurrent * Math.min(perWriteMsMax, this.#fsyncMs / 8);
+    const fsyncMs = this.#fsyncMs;
+    return Math.min(fsyncMs * (1 / 2 + this.#concurrent / 6), Math.max(fsyncMs, promptMsMax));
   }
 }

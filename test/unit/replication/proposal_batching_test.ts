@@ -71,9 +71,9 @@ test.each<[string, Client[], object]>([
   expect(run(clients, options).heldMs).toBe(0);
 });
 
-test("a client that stops delays the others once, by less than an fsync", () => {
+test("a client that stops delays the others once, by one fsync at most", () => {
   const { heldMs, meanMs } = run([...closedLoop(1), { thinkMs: 0.3, untilMs: 600 }]);
   expect(heldMs).toBeGreaterThan(0);
-  expect(heldMs).toBeLessThan(fsyncMs);
+  expect(heldMs).toBeLessThanOrEqual(fsyncMs);
   expect(meanMs).toBeCloseTo(fsyncMs, 1);
 });
