@@ -78,6 +78,7 @@ export class SimEnsemble {
   /** Text of the membership that the present event commits. */
   #committedMembership: string | null = null;
   #operator: ReturnType<SimEnsemble["addForeignMachine"]> | undefined;
+  #previousMembership: Membership | undefined;
   #fingerprint = 17;
   #watchedSteps = 0;
   #watchedMs = 0;
@@ -130,6 +131,13 @@ export class SimEnsemble {
   /** @returns True if these servers suffice in the membership at present. */
   isQuorum(servers: ReadonlySet<number>): boolean {
     return quorumOf(this.#membership).contains(servers);
+  }
+
+  /** A quorum of the previous membership, and a part of each quorum of the present one. */
+  sufficeDuringChange(servers: ReadonlySet<number>): boolean {
+    const quorum = quorumOf(this.#membership);
+    return quorumOf(this.#previousMembership ?? this.#membership).contains(servers) &&
+      !quorum.contains(new Set(quorum.voters).difference(servers));
   }
 
   /** @returns True if these servers suffice, should what is proposed be committed, too. */
@@ -400,6 +408,7 @@ export class SimEnsemble {
   #onMembership(text: string): void {
     const membership = parseMembershipText(text);
     if (membership.version <= this.#membership.version) return;
+    this.#previousMembership = this.#membership;
     this.#membership = membership;
     this.#proposedMemberships = this.#proposedMemberships.filter(({ version }) =>
       version > membership.version

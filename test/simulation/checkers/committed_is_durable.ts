@@ -6,6 +6,10 @@ import { type Checker, type EndOfProcess, type Fail, zxidText } from "./checker.
 export interface Voters {
   /** @returns True if these servers suffice. */
   isQuorum(servers: ReadonlySet<number>): boolean;
+  /**
+   * @returns True if they suffice to begin an epoch, for a leader that takes the last change for proposed.
+   */
+  sufficeDuringChange?(servers: ReadonlySet<number>): boolean;
 }
 
 /**

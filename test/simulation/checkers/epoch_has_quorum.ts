@@ -54,6 +54,7 @@ export class EpochHasQuorum implements Checker {
     if (leadership === undefined || epoch === undefined) return;
     this.#leaderships.delete(server);
     if (this.#isQuorum(server, leadership.acked)) return;
+    if (this.#voters.sufficeDuringChange?.(new Set(leadership.acked).add(server))) return;
     this.#fail(`server ${server} begins epoch ${epoch}, acked only by [${[...leadership.acked].join(", ")}]`);
   }
 

@@ -1,5 +1,6 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import { counterOf } from "../../../src/protocol/zxid.ts";
+import { begunEpoch } from "./_begun_epoch.ts";
 import { type Checker, type Fail, zxidText } from "./checker.ts";
 
 /** How new the data of a server is: its current epoch and its newest zxid. */
@@ -52,17 +53,17 @@ export class LeaderHasNewestData implements Checker {
         return;
       case "currentEpoch":
         data.epoch = event.epoch;
-        for (const [learner, { epoch, zxid }] of ahead ?? []) {
-          this.#fail(
-            `server ${server} begins epoch ${event.epoch} with ${
-              zxidText(data.zxid)
-            }, and server ${learner} ` +
-              `acked it with ${zxidText(zxid)} of epoch ${epoch}`,
-          );
-        }
-        // Later acks do not count, and the leader decides alone what a learner has to cut off.
-        this.#ahead.delete(server);
     }
+    const begun = begunEpoch(event);
+    if (begun === undefined) return;
+    for (const [learner, { epoch, zxid }] of ahead ?? []) {
+      this.#fail(
+        `server ${server} begins epoch ${begun} with ${zxidText(data.zxid)}, and server ${learner} ` +
+          `acked it with ${zxidText(zxid)} of epoch ${epoch}`,
+      );
+    }
+    // Later acks do not count, and the leader decides alone what a learner has to cut off.
+    this.#ahead.delete(server);
   }
 
   #dataOf(server: number): Data {

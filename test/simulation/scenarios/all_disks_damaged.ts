@@ -19,7 +19,7 @@ export const allDisksDamaged: Scenario = {
       const client = stage.client(stage.leader);
       for (let number = 0; number < writes; number++) client.create(`/${number}`);
       stage.pass(500);
-      damage.strikeAll(5);
+      damage.strikeAll(5 + seed % 8);
       ensemble.startAll();
       stage.pass(8000);
       const leader = ensemble.leader();
