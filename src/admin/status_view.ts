@@ -154,7 +154,7 @@ export interface DiskErrorStatus {
 }
 
 /**
- * A fault of this server that does not stop it: an fsync that takes over 1 s, a standstill of the process, or
+ * A fault of this server that does not stop it: an fsync that takes over 1 s, a pause of the process, or
  * a quorum port that too few followers reached. The last two are reported for about 30 s, or until disproved.
  */
 export interface SicknessStatus {

@@ -5,7 +5,7 @@ import { Deque } from "../base/deque.ts";
  * session lives at least for its timeout from then on.
  *
  * Of the requests in flight only one is timed. The next one is chosen when that one is answered: timing every
- * request would cost more and gain little. Counts begin anew with each connection:
+ * request would cost more and gain little. Counts begin again with each connection:
  * `answered <= taken <= submitted`.
  */
 export class ContactTimes {

@@ -104,7 +104,7 @@ export class FreezeCheck {
     if (silenceMs < this.#quietMs) return this.#arm(this.#quietMs - silenceMs);
     if (this.#leave !== null) return this.#leave(silenceMs);
     if (this.#own === null) this.#own = this.#host.askOwn(() => this.onAlive(this.#clock.monotonicMs()));
-    // After a standstill of this process the probe may not have been sent yet. Restart its timeout.
+    // After a pause of this process the probe may not have been sent yet. Restart its timeout.
     else if (nowMs - dueMs < this.#answerMs / 2) this.#askOther();
     this.#arm(this.#answerMs);
   }

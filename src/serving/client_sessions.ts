@@ -71,7 +71,7 @@ export class ClientSessions {
   }
 
   /**
-   * The server begins to serve clients. The timeouts of local sessions start anew, since their clients could
+   * The server begins to serve clients. The timeouts of local sessions start again, since their clients could
    * not reach it. When a server leaves read-only mode, its local sessions end, unless `localSessionsEnabled`
    * is set.
    */

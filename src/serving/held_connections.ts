@@ -14,7 +14,7 @@
  * 4. Now all in the buffers is committed, and a write without a reply is in no history. The buffers are sent,
  *    and so are those writes.
  *
- * If the tree is cut back or replaced, or no leader comes in time, the connections are closed without their
+ * If the tree is truncated or replaced, or no leader comes in time, the connections are closed without their
  * buffers.
  */
 import { assert } from "../base/assert.ts";

@@ -13,7 +13,7 @@
  * - heard: a time at or after which the leader is known to have heard of the session. That leader ends it no
  *   sooner than T later.
  * - followed: a time at or after which a quorum is known to have followed that leader. Every later leader
- *   begins after it, and starts all timeouts anew. No timer of any server is part of this argument, so
+ *   begins after it, and starts all timeouts again. No timer of any server is part of this argument, so
  *   `silentLeaderMs` and `syncLimit` may differ between servers.
  * - margin: T/30, for clocks whose rates are up to 2 % off, and for the way to the client.
  *

@@ -21,7 +21,7 @@ const headerLine = /(?:Proc-Type|DEK-Info):\s*[\w,-]+/g;
 /**
  * Finds the blocks of a PEM text, in their order, and ignores what is around them. A text that has been in an
  * environment variable, in JSON or in YAML may be indented, or have blanks or a written `\n` for its line
- * ends. OpenSSL refuses those, so each block is written anew.
+ * ends. OpenSSL refuses those, so each block is written again.
  */
 export function pemBlocks(file: string): PemBlock[] {
   return Array.from(file.replace(/\\+[rn]/g, "\n").matchAll(block), ([, label, body]) => {

@@ -13,7 +13,7 @@ export interface WorkerProcessesOptions {
 
 /**
  * Wait before a worker that has ended is started again, ms. It doubles with each restart up to
- * `longestWaitMs`, and begins anew after a worker that ran for `steadyMs`.
+ * `longestWaitMs`, and begins again after a worker that ran for `steadyMs`.
  */
 const firstWaitMs = 100;
 const longestWaitMs = 10_000;

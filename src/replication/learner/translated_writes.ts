@@ -45,7 +45,7 @@ interface Waiting {
  * 2. {@link PlainMulti} finds out what there is to do. If there is nothing, or the write fails, the client is
  *    answered now.
  * 3. The leader gets the plain multi.
- * 4. If that fails, another client has changed something since the sync. Then all begins anew, at most
+ * 4. If that fails, another client has changed something since the sync. Then all begins again, at most
  *    {@link roundsMax} times.
  *
  * Later writes of the same client wait here until then, as the leader would do them first.
@@ -71,7 +71,7 @@ export class TranslatedWrites {
     const line = this.#isUsed ? this.#lines.get(connection) : undefined;
     const types = keeperWritesIn(op, body);
     // No request of ZooKeeper tells a znode from another one that was created in its place. The error ends
-    // the connection, so that the client finds out anew what it may send.
+    // the connection, so that the client finds out again what it may send.
     if (types.includes(OpCode.checkStat)) return ErrorCode.unimplemented;
     const isTranslated = types.length > 0;
     if (line === undefined && !isTranslated) return null;
