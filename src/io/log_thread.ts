@@ -67,7 +67,7 @@ export class LogThread {
     };
     worker.onmessage = ({ data }) => {
       this.#running ??= { worker, shared };
-      answer(data);
+      answer(data || null);
     };
     worker.onerror = () => {
       this.#running = null;
@@ -77,10 +77,13 @@ export class LogThread {
   }
 }
 
-/** The thread runs the source of this function, so it uses nothing of this module. */
+/**
+ * The thread runs the source of this function, so it uses nothing of this module. It reports success as "",
+ * since the runtime passes a string faster than any other value.
+ */
 function takeOrders({ count, order, bytes }: Shared): void {
   const { fdatasyncSync, writeSync } = process.getBuiltinModule("node:fs");
-  postMessage(null);
+  postMessage("");
   for (let seen = 0;; seen = (seen + 1) | 0) {
     while (Atomics.load(count, 0) === seen) Atomics.wait(count, 0, seen);
     const descriptor = order[0], position = order[1], length = order[2];
@@ -90,7 +93,7 @@ function takeOrders({ count, order, bytes }: Shared): void {
         written += writeSync(descriptor, bytes, written, length - written, position + written);
       }
       fdatasyncSync(descriptor);
-      postMessage(null);
+      postMessage("");
     } catch (error) {
       postMessage({ code: (error as NodeJS.ErrnoException).code, isWritten: written === length });
     }
