@@ -93,11 +93,13 @@ export async function roundsOf(
     : `--duration 1s --warmup 100ms --rounds ${rounds}`;
   for (let attempt = 1;; attempt++) {
     try {
-      const results = await resultsOf(
-        rig.binary,
-        sides[0],
-        `${flags} --against ${hostsOf(sides[1])} ${times}`,
+      const both = `${flags} --against ${hostsOf(sides[1])} ${times}`;
+      const { results } = await startBench(rig.binary, sides[0], both).report();
+      // A pause at the end of a round is part of the result. Apache's collector causes some.
+      const broken = results.find(({ all, lostConnections }) =>
+        all.count === 0 || all.failed + lostConnections > 0
       );
+      if (broken !== undefined) throw new Error(broken.problem ?? broken.remarks.join(" "));
       return sides.map((_, side) => results.filter(({ clusterIndex }) => clusterIndex === side));
     } catch (error) {
       if (attempt === attemptsMax) throw error;
