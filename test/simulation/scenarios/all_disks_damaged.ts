@@ -2,7 +2,9 @@ import { DiskDamage } from "../disk_damage.ts";
 import { type Scenario, ScenarioFailure } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-const runs = 40;
+/** Random damage seldom takes the same txn from all disks. So the runs go on until it has. */
+const runsMin = 40;
+const runsMax = 200;
 const writes = 30;
 
 /** What is lost on one disk may be whole on another one. If it is lost on all, a person has to decide. */
@@ -11,7 +13,9 @@ export const allDisksDamaged: Scenario = {
   summary: "If all disks are damaged, the servers have all acknowledged writes, or they serve nobody",
   run(trace) {
     let served = 0;
-    for (let seed = 1; seed <= runs; seed++) {
+    let runs = 0;
+    while (runs < (served === runs ? runsMax : runsMin)) {
+      const seed = ++runs;
       // The checkers would report a server that does not start, or a lost txn. Here both are judged below.
       const stage = new Stage({ trace, seed, snapCount: 10, hasOneHistory: false }).start();
       const { ensemble } = stage;
