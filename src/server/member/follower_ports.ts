@@ -17,11 +17,13 @@ import { firstOpen, quorumAddresses, quorumAddressText } from "./port_probes.ts"
 
 export interface FollowerPortsParts {
   readonly clock: Pick<Clock, "monotonicMs">;
+  /** Without TLS and logins, and with them. */
   readonly network: Pick<Network, "dial">;
+  readonly peerNetwork: Pick<Network, "dial">;
   readonly logger: Logger;
   find(server: ServerId): EnsembleMember | undefined;
   /** The followers that could lead; none unless this server leads. */
-  followers(): readonly Pick<Follower, "id" | "sinceMs" | "heardMs">[];
+  followers(): readonly Pick<Follower, "id" | "sinceMs" | "heardMs" | "isSick">[];
 }
 
 interface Port {
@@ -69,6 +71,12 @@ export class FollowerPorts {
     const attempt = () => firstOpen(network, quorumAddresses(member), timeouts.report.followerDialMs);
     const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);
+    // The follower notices only a connection that has passed TLS and the login.
+    const mayBeIneligible = port.blocked !== undefined ||
+      followers().some(({ id, isSick }) => id === server && isSick);
+    if (isOpen && mayBeIneligible) {
+      void firstOpen(this.#parts.peerNetwork, quorumAddresses(member), timeouts.handOver.probeMs);
+    }
     // A follower that was silent during the last attempt may be cut off altogether.
     const isHeard = followers().some(({ id, sinceMs, heardMs }) =>
       id === server && sinceMs === port.sinceMs &&

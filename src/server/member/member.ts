@@ -75,6 +75,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#followerPorts = new FollowerPorts({
       clock,
       network: core.world.network,
+      peerNetwork: network.withLogins,
       logger,
       find: (id) => members.find(id),
       followers: () => this.leader?.followers?.all.filter(({ canTakeOver }) => canTakeOver) ?? [],

@@ -42,6 +42,7 @@ const unreachableWinner: Scenario = {
     for (const [silentLeaderMs, withinMs] of [[500, 2500], [0, 22_000]]) {
       const stage = new LedByFirst({
         trace,
+        hasHandshakes: true,
         tune: (id, config) =>
           id === 2 ? { ...config, ensemble: { ...config.ensemble!, silentLeaderMs } } : config,
       });
@@ -79,7 +80,14 @@ const distantWinner: Scenario = {
   name: "distant-winner",
   summary: "A round trip takes longer than learners first wait for a winner. They get a leader all the same",
   run(trace) {
-    new Stage({ ...usualTimes, trace, latencyMs: 600, silentLeaderMs: 3000 }).start().settle();
+    new Stage({
+      ...usualTimes,
+      trace,
+      latencyMs: 600,
+      hasHandshakes: false,
+      loginSteps: 0,
+      silentLeaderMs: 3000,
+    }).start().settle();
   },
 };
 
