@@ -23,7 +23,7 @@ export interface FollowerPortsParts {
   readonly logger: Logger;
   find(server: ServerId): EnsembleMember | undefined;
   /** The followers that could lead; none unless this server leads. */
-  followers(): readonly Pick<Follower, "id" | "sinceMs" | "heardMs" | "isSick">[];
+  followers(): readonly Pick<Follower, "id" | "sinceMs" | "heardMs">[];
 }
 
 interface Port {
@@ -31,6 +31,8 @@ interface Port {
   readonly sinceMs: number;
   /** Infinity during a probe. */
   dueMs: number;
+  /** The result of the last probe. */
+  isOpen?: boolean;
   /** Its addresses, if they took no connection. */
   blocked?: string;
 }
@@ -64,7 +66,7 @@ export class FollowerPorts {
   }
 
   async #probe(server: ServerId, port: Port, beganMs: number): Promise<void> {
-    const { clock, network, logger, find, followers } = this.#parts;
+    const { clock, network, peerNetwork, logger, find, followers } = this.#parts;
     port.dueMs = Infinity;
     const member = find(server);
     // One lost packet, or a pause of this process, is no firewall.
@@ -72,11 +74,10 @@ export class FollowerPorts {
     const isOpen = (await attempt() ?? await attempt()) !== null;
     port.dueMs = beganMs + (isOpen ? timeouts.report.openPortMs : timeouts.report.blockedPortMs);
     // The follower notices only a connection that has passed TLS and the login.
-    const mayBeIneligible = port.blocked !== undefined ||
-      followers().some(({ id, isSick }) => id === server && isSick);
-    if (isOpen && mayBeIneligible) {
-      void firstOpen(this.#parts.peerNetwork, quorumAddresses(member), timeouts.handOver.probeMs);
+    if (isOpen && !port.isOpen && peerNetwork !== network) {
+      void firstOpen(peerNetwork, quorumAddresses(member), timeouts.handOver.probeMs);
     }
+    port.isOpen = isOpen;
     // A follower that was silent during the last attempt may be cut off altogether.
     const isHeard = followers().some(({ id, sinceMs, heardMs }) =>
       id === server && sinceMs === port.sinceMs &&

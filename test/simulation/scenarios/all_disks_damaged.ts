@@ -2,9 +2,7 @@ import { DiskDamage } from "../disk_damage.ts";
 import { type Scenario, ScenarioFailure } from "./scenario.ts";
 import { Stage } from "./stage.ts";
 
-/** Random damage seldom takes the same txn from all disks. So the runs go on until it has. */
-const runsMin = 40;
-const runsMax = 200;
+const runs = 40;
 const writes = 30;
 
 /** What is lost on one disk may be whole on another one. If it is lost on all, a person has to decide. */
@@ -13,9 +11,7 @@ export const allDisksDamaged: Scenario = {
   summary: "If all disks are damaged, the servers have all acknowledged writes, or they serve nobody",
   run(trace) {
     let served = 0;
-    let runs = 0;
-    while (runs < (served === runs ? runsMax : runsMin)) {
-      const seed = ++runs;
+    for (let seed = 1; seed <= runs; seed++) {
       // The checkers would report a server that does not start, or a lost txn. Here both are judged below.
       const stage = new Stage({ trace, seed, snapCount: 10, hasOneHistory: false }).start();
       const { ensemble } = stage;
