@@ -282,7 +282,10 @@ function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots):
   if (hasQuorum(membership, able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;
   if (best !== null && compare(best, rankOf(data)) >= 0) return timeouts.election.ineligibleMs;
   // A sick leader is better than an outage, and better than one that nobody can reach.
-  if (ineligibleReason === "sick") return 0;
+  const isAnyAwaited = otherVoters(membership).some((voter) =>
+    !votes.has(voter) && input.heard.get(voter)?.isLinked !== false
+  );
+  if (ineligibleReason === "sick") return isAnyAwaited ? timeouts.election.finalizeMs : 0;
   // Voters that abstain or are silent may only be waiting for their disks.
   const linked = otherVoters(membership).filter((voter) => input.heard.get(voter)?.isLinked);
   return hasQuorum(membership, linked) ? timeouts.election.ineligibleMs : timeouts.election.graceMs;

@@ -78,8 +78,8 @@ export const health: readonly Mutation[] = [
   {
     bug: "an unreachable server does not wait for more votes",
     file: "src/consensus/eligibility.ts",
-    from: 'if (ineligibleReason === "sick") return 0;',
-    to: "return 0;",
+    from: 'if (ineligibleReason === "sick") return',
+    to: "return",
     noticedBy: ["blocked-quorum-port"],
   },
   {

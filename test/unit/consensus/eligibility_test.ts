@@ -167,7 +167,7 @@ const table: Row[] = [
   ["all are sick", whole, [ineligible(2), ineligible(3)], "last resort; election", sick],
   ["a sick server goes before one that nobody could follow", whole, [ineligible(2), ineligible(3)], "ineligible; until 6000; election", unreachable],
   ["it was needed, and stays a candidate", whole, beside(whole, whole), "last resort; election", { ...sick, candidacy: "last resort" }],
-  ["it is sick, and does not wait for the third", ahead, beside(whole), "last resort; missing servers: start 3", { ineligibleReason: "sick" }],
+  ["it is sick, and waits for the third as any election does", ahead, beside(whole), "ineligible; until 1200; missing servers: start 3", { ineligibleReason: "sick" }],
   ["its disk is busy, so it votes for nobody", whole, beside(whole, whole), "ineligible; election", { ineligibleReason: "disk busy" }],
   ["its disk is busy, and all others are sick", whole, [ineligible(2), ineligible(3)], "ineligible; election", { ineligibleReason: "disk busy" }],
   ["its tree is wrong", whole, beside(whole), "ineligible; votes for 2; until 6000; missing servers: start 3", { ineligibleReason: "wrong tree" }],

@@ -126,7 +126,11 @@ describe("servers that cannot lead", () => {
       const world = new ElectionWorld(random, voters, [], calm);
       for (const sid of voters.keys()) world.start(sid);
       world.linkAll();
-      world.run(1500);
+      // An unreachable server is the last resort only after 5 s.
+      const isAnyUnreachable = voters.values().some(({ ineligibleReason }) =>
+        ineligibleReason === "unreachable"
+      );
+      world.run(isAnyUnreachable && healthy.length * 2 <= voters.size ? 6000 : 1500);
       expect(healthy.length * 2 > voters.size ? healthy : [...voters.keys()]).toContain(world.leader()!);
     });
   });
