@@ -132,6 +132,7 @@ export class LearnerBench {
   /** Hands on what the follower asked for. @returns What the leader made of it, proposed to nobody yet. */
   relay(): LoggedEntry[] {
     this.follower.endTurn();
+    this.leader.hub.turn.begin();
     for (const run of this.#requests.splice(0)) run();
     this.leader.settle();
     return this.#proposed.splice(0);
@@ -148,6 +149,7 @@ export class LearnerBench {
   /** What the follower sent reaches the leader; what comes of it has yet to reach the follower. */
   deliver(): void {
     this.follower.settle();
+    this.leader.hub.turn.begin();
     for (const run of this.#requests.splice(0)) run();
     this.leader.settle();
   }

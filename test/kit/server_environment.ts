@@ -5,9 +5,10 @@ import type { Network } from "../../src/base/network.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import { packerFor } from "../../src/io/packers.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
-import type { ServerEnvironment } from "../../src/server/server.ts";
+import type { RunningServer, ServerEnvironment } from "../../src/server/server.ts";
 import { ZnodeStore } from "../../src/tree/znode_store.ts";
 import { stillClock } from "./manual_clock.ts";
+import type { MemoryDisk } from "./memory_disk.ts";
 
 /**
  * @returns The environment of a server under test, with the test's clock, disk and network in place of the
@@ -36,6 +37,18 @@ export function makeEnvironment(
     makeStore: (ownerRules) => new ZnodeStore({ ownerRules, random }),
     packerFor,
   };
+}
+
+/** Lets the disk finish its work until the promise has ended. */
+export async function workUntil<T>(disk: MemoryDisk, promise: Promise<T>): Promise<T> {
+  let hasEnded = false;
+  void Promise.allSettled([promise]).then(() => hasEnded = true);
+  for (; !hasEnded; await Bun.sleep(0)) disk.settle();
+  return promise;
+}
+
+export function stopOn(disk: MemoryDisk, server: RunningServer): Promise<void> {
+  return workUntil(disk, server.stop());
 }
 
 /** A network without other machines. */

@@ -121,12 +121,16 @@ test("a learner that lacks more than fits into one DIFF gets a snapshot", () => 
       committedLog.append(zxid(`5.${counter}`), entry, 0, entry.length);
     }
     const queue = new JuteWriter(16);
-    const { how } = planSync({
-      learnerZxid: zxid("5.0"),
-      lastCommitted: committedLog.max,
-      committedLog,
-      openHistory: () => null,
-    }, queue);
+    const { how } = planSync(
+      {
+        learnerZxid: zxid("5.0"),
+        lastCommitted: committedLog.max,
+        committedLog,
+        openHistory: () => null,
+      },
+      queue,
+      64 * entry.length,
+    );
     return [how, queue.length > 0];
   };
   expect([plan(63), plan(64)]).toEqual([["DIFF", true], ["SNAP", false]]);

@@ -6,8 +6,8 @@ import { MemoryDisk } from "../../kit/memory_disk.ts";
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 const bytes = (value: string) => new TextEncoder().encode(value);
 
-function deferringDisk(): MemoryDisk {
-  const disk = new MemoryDisk();
+function deferringDisk(seed?: number): MemoryDisk {
+  const disk = new MemoryDisk(seed);
   disk.defers = "all";
   return disk;
 }
@@ -27,13 +27,13 @@ testDisk("the disk in memory", () => {
 
 /** What may be left after a crash, over many seeds. */
 function leftovers(
-  prepare: () => MemoryDisk,
+  prepare: (seed: number) => MemoryDisk,
   look: (disk: MemoryDisk) => string,
   loss?: "sectors",
 ): string[] {
   const seen = new Set<string>();
   for (let seed = 0; seed < 200; seed++) {
-    const disk = prepare();
+    const disk = prepare(seed);
     disk.crash(seededRandom(seed), loss);
     seen.add(look(disk));
   }
@@ -115,8 +115,8 @@ describe("a crash", () => {
   });
 
   test("interrupts pending calls: a write may have happened, a sync covers nothing", () => {
-    const left = leftovers(() => {
-      const disk = deferringDisk();
+    const left = leftovers((seed) => {
+      const disk = deferringDisk(seed + 1000);
       disk.put("/a", bytes(""));
       const file = disk.open("/a", "write");
       disk.start({ op: "write", file, chunks: [bytes("x")], position: 0 }, () => {});

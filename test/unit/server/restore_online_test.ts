@@ -5,7 +5,7 @@ import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
 import { load } from "../../kit/load_config.ts";
 import { entryFor, join, record } from "../../kit/log_files.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
-import { environmentWithDisk } from "../../kit/server_environment.ts";
+import { environmentWithDisk, stopOn } from "../../kit/server_environment.ts";
 import { viewOf } from "../../kit/status.ts";
 
 const start = (disk: MemoryDisk) =>
@@ -14,7 +14,7 @@ const start = (disk: MemoryDisk) =>
 /** Starts a server with three txns, and sends it a backup of the empty tree. Its first fsync is pending. */
 async function beginRestore(prepare: (disk: MemoryDisk) => void = () => {}) {
   const disk = new MemoryDisk();
-  await (await start(disk)).stop();
+  await stopOn(disk, await start(disk));
   const backup = disk.bytesOf("/data/version-2/snapshot.0");
   disk.put("/data/version-2/log.1", join(logHeader, ...[1, 2, 3].map((zxid) => record(entryFor(zxid)))));
   const server = await start(disk);
@@ -45,9 +45,7 @@ test("no fsync blocks, and the server says meanwhile that it does not serve", as
 
 test("a stop waits for the restore", async () => {
   const { disk, server, outcome } = await beginRestore();
-  const stopped = server.stop();
-  disk.settle();
-  await stopped;
+  await stopOn(disk, server);
   disk.settle();
   expect(disk.openFiles).toBe(0);
   expect(viewOf(await start(disk)).lastZxid).toBe(await outcome);
@@ -71,7 +69,7 @@ test("if the server cannot start again, its stop leaves the new data alone", asy
   expect(await outcome).toMatchObject({ message: expect.stringContaining("could not start again") });
   disk.fault = null;
   const before = disk.files();
-  await server.stop();
+  await stopOn(disk, server);
   before.delete("/data/.zoon.lock");
   expect(disk.files()).toEqual(before);
 });

@@ -169,6 +169,7 @@ describe("a write for a session that the leader does not know", () => {
       authIds: [],
       body: new JuteReader(body.copy()),
     });
+    bench.hub.turn.begin();
     bench.settle();
     return bench.tree.store.size - leaderBench().tree.store.size;
   }

@@ -520,7 +520,7 @@ describe("replacing all data by the leader's tree (SNAP)", () => {
     database.beginReceiving();
     const received = database.receiveTree(leaders[3].at(-1)!)!;
     const bytes = new Uint8Array(1024 * 1024);
-    for (let count = 0; count < 200; count++) received.push(bytes, 0, bytes.length);
+    for (let count = 0; count < 300; count++) received.push(bytes, 0, bytes.length);
     expect(received.isDiscarded).toBe(true);
     tree.clear();
     fill(tree, leaders[3]);

@@ -8,7 +8,7 @@ import { viewOf } from "../../kit/status.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryFor, join, record, RecordedLogger } from "../../kit/log_files.ts";
 import { ManualClock } from "../../kit/manual_clock.ts";
-import { environmentWithDisk } from "../../kit/server_environment.ts";
+import { environmentWithDisk, stopOn, workUntil } from "../../kit/server_environment.ts";
 
 function start(
   disk: MemoryDisk,
@@ -36,7 +36,7 @@ const namesIn = (disk: MemoryDisk) =>
 /** A server made its database and was killed after this number of txns. */
 async function usedDisk(txns: number): Promise<MemoryDisk> {
   const disk = new MemoryDisk();
-  await (await start(disk)).stop();
+  await stopOn(disk, await start(disk));
   const entries = Array.from({ length: txns }, (_, at) => record(entryFor(at + 1)));
   disk.put("/data/version-2/log.1", join(logHeader, ...entries));
   return disk;
@@ -48,7 +48,7 @@ describe("a server that starts", () => {
     const server = await start(disk);
     expect(namesIn(disk)).toEqual(["snapshot.0"]);
     expect(disk.list("/data").sort()).toEqual([".zoon.lock", "version-2"]);
-    await server.stop();
+    await stopOn(disk, server);
     expect(disk.list("/data")).toEqual(["version-2"]);
     expect(disk.openFiles).toBe(0);
   });
@@ -62,7 +62,7 @@ describe("a server that starts", () => {
     expect(many.laterCount).toBe(1);
     many.settle();
     expect(namesIn(many)).toEqual(["log.1", "snapshot.0", "snapshot.a"]);
-    await server.stop();
+    await stopOn(many, server);
     const again = await start(many, ["snapCount=20"]);
     expect(viewOf(again).lastZxid).toBe(10);
     expect(many.laterCount).toBe(0);
@@ -71,7 +71,7 @@ describe("a server that starts", () => {
   test("and stops while it writes a snapshot leaves no part of it", async () => {
     const disk = await usedDisk(10);
     const server = await start(disk, ["snapCount=20"]);
-    await server.stop();
+    await stopOn(disk, server);
     disk.settle();
     expect(namesIn(disk)).toEqual(["acceptedEpoch", "currentEpoch", "log.1", "snapshot.0"]);
     expect(disk.openFiles).toBe(0);
@@ -80,7 +80,7 @@ describe("a server that starts", () => {
   test("refuses data without the end that they had when it stopped", async () => {
     const disk = await usedDisk(3);
     const whole = disk.bytesOf("/data/version-2/log.1");
-    await (await start(disk)).stop();
+    await stopOn(disk, await start(disk));
     disk.put("/data/version-2/log.1", whole.slice(0, -1));
     expect(start(disk)).rejects.toThrow("had txns up to 0x3, but the data in /data/version-2 ends at 0x2");
     disk.put("/data/version-2/log.1", whole);
@@ -115,10 +115,10 @@ describe("a server that starts", () => {
     runTo(startMs + 3_610_000);
     expect(namesIn(disk)).toEqual(["log.1", "snapshot.3", "snapshot.5", "snapshot.7"]);
     expect(logger.infos.at(-1)).toBe("Old snapshots and txn logs removed");
-    await server.stop();
+    await stopOn(disk, server);
   });
 
-  test("removes old files in portions, also while it writes a snapshot", async () => {
+  test("removes old files in the background, also while it writes a snapshot", async () => {
     const disk = await usedDisk(300);
     const snapshot = disk.bytesOf("/data/version-2/snapshot.0");
     for (let zxid = 1; zxid < 253; zxid++) {
@@ -129,14 +129,14 @@ describe("a server that starts", () => {
     // It begins a snapshot, which does not end before the disk is settled.
     const server = await start(disk, ["snapCount=20"], "10 a", { clock });
     const startMs = clock.nowMs;
-    const left = [3_599_000, 3_605_000, 3_615_000, 3_625_000].map((ms) => {
+    const left = [3_599_000, 3_605_000].map((ms) => {
       while (clock.fireNext(startMs + ms));
       return snapshots();
     });
-    expect([disk.laterCount, left]).toEqual([1, [253, 153, 53, 3]]);
+    expect([disk.laterCount, left]).toEqual([1, [253, 3]]);
     disk.settle();
     expect(namesIn(disk)).toContain("snapshot.12c");
-    await server.stop();
+    await stopOn(disk, server);
   });
 
   test("with an empty database names data that lies nearby", async () => {
@@ -153,29 +153,29 @@ describe("a server that starts", () => {
       disk.put(file, new Uint8Array(9));
       const warnings: unknown[] = [];
       const warn = (_message: string, fields?: LogFields) => warnings.push(fields?.found);
-      await (await start(disk, [], "10 a", { logger: { ...silentLogger, warn } })).stop();
+      await stopOn(disk, await start(disk, [], "10 a", { logger: { ...silentLogger, warn } }));
       expect([file, warnings.filter((each) => each !== undefined)]).toEqual([file, found]);
     }
     // Other servers' data, a member's own id, and a database that is there are no reason.
     const logger = new RecordedLogger();
     const disk = new MemoryDisk();
     for (const path of ["/other/version-2/snapshot.5", "/data/myid"]) disk.put(path, new Uint8Array(9));
-    await (await start(disk, [], "10 a", { logger })).stop();
+    await stopOn(disk, await start(disk, [], "10 a", { logger }));
     const used = await usedDisk(1);
     used.put("/version-2/log.5", new Uint8Array(9));
-    await (await start(used, [], "10 a", { logger })).stop();
+    await stopOn(used, await start(used, [], "10 a", { logger }));
     expect(logger.lines).toEqual([]);
   });
 
   test("without a txn log names those that a forgotten dataLogDir may have had", async () => {
     const disk = new MemoryDisk();
-    await (await start(disk)).stop();
+    await stopOn(disk, await start(disk));
     for (const file of ["/logs/version-2/log.1", "/other/version-2/log.1", "/other/version-2/snapshot.0"]) {
       disk.put(file, new Uint8Array(9));
     }
     const found: unknown[] = [];
     const warn = (_message: string, fields?: LogFields) => found.push(fields?.found);
-    await (await start(disk, [], "10 a", { logger: { ...silentLogger, warn } })).stop();
+    await stopOn(disk, await start(disk, [], "10 a", { logger: { ...silentLogger, warn } }));
     expect(found).toEqual(["/logs"]);
   });
 
@@ -193,7 +193,7 @@ describe("a server that starts", () => {
     );
     // Apache's first snapshot is empty.
     const disk = new MemoryDisk();
-    await (await start(disk)).stop();
+    await stopOn(disk, await start(disk));
     disk.put("/data/log.1", new Uint8Array(9));
     await expect(start(disk)).rejects.toThrow("run: mv /data/log.* /data/version-2/. If not");
   });
@@ -204,7 +204,7 @@ describe("a server that starts", () => {
       disk.fault = ({ operation }) => operation === "fsyncDirectory" ? code : null;
       const logger = new RecordedLogger();
       const server = await start(disk, ["dataLogDir=/logs"], "10 a", { logger });
-      await server.stop();
+      await stopOn(disk, server);
       expect(logger.lines).toEqual([expect.stringContaining("cannot fsync a directory")]);
     }
     const disk = new MemoryDisk();
@@ -217,6 +217,7 @@ describe("a server that starts", () => {
     disk.remove("/data/version-2/snapshot.0");
     await expect(start(disk)).rejects.toThrow("no snapshot");
     expect(disk.list("/data")).toEqual(["version-2"]);
-    await expect(start(await usedDisk(1), ["clientPort=2181"])).rejects.toThrow("no port");
+    const other = await usedDisk(1);
+    await expect(workUntil(other, start(other, ["clientPort=2181"]))).rejects.toThrow("no port");
   });
 });
