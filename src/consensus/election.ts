@@ -246,6 +246,11 @@ export class Election {
     this.#evaluate(nowMs);
   }
 
+  /** See {@link onSilent}. */
+  get silentLeader(): ServerId | undefined {
+    return this.#links.silent;
+  }
+
   /** The leader has fallen silent: nobody waits for its vote. */
   onSilent(sid: ServerId): void {
     this.#links.silent = sid;

@@ -36,6 +36,8 @@ export interface ElectionInput extends Self {
   readonly state: PeerState;
   readonly heard: ReadonlyMap<ServerId, Heard>;
   readonly elsewhere: Elsewhere | null;
+  /** The last leader, if it has fallen silent. Nobody waits for its vote. */
+  readonly silentLeader?: ServerId;
   readonly nowMs: number;
   /** Until then the other voters may be starting together with this one. */
   readonly startEndsMs: number;

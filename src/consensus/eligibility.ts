@@ -283,7 +283,7 @@ function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots):
   if (best !== null && compare(best, rankOf(data)) >= 0) return timeouts.election.ineligibleMs;
   // A sick leader is better than an outage, and better than one that nobody can reach.
   const isAnyAwaited = otherVoters(membership).some((voter) =>
-    !votes.has(voter) && input.heard.get(voter)?.isLinked !== false
+    !votes.has(voter) && voter !== input.silentLeader && input.heard.get(voter)?.isLinked !== false
   );
   if (ineligibleReason === "sick") return isAnyAwaited ? timeouts.election.finalizeMs : 0;
   // Voters that abstain or are silent may only be waiting for their disks.

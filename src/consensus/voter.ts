@@ -265,6 +265,7 @@ export class Voter {
       state: this.#election.state,
       heard,
       elsewhere,
+      silentLeader: this.#election.silentLeader,
       nowMs,
       startEndsMs: this.#startEndsMs,
       idleSinceMs: this.#idleSinceMs,
