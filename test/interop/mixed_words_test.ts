@@ -153,8 +153,9 @@ test(`a follower and a leader reply in the format of ${apache}'s`, async () => {
     }
     const [our, their] = [ours.answers.mntr, theirs.answers.mntr];
     const known = new Set([...keysOf(their), ...ownKeys]);
-    // On a busy machine a server may report a standstill.
-    expect(keysOf(our).filter((key) => !known.has(key) && !key.startsWith("zk_sick_"))).toEqual([]);
+    // On a busy machine a server may report a pause. A leader explains its election.
+    expect(keysOf(our).filter((key) => !known.has(key) && !/^zk_(sick|elected_by|vote_of)_/.test(key)))
+      .toEqual([]);
     for (const key of ensembleKeys[mode]) {
       expect([key, valueOf(our, key)?.replace(/\d+/g, "#")]).toEqual([
         key,
@@ -190,8 +191,11 @@ test(`a server without a leader answers as ${apache} does`, async () => {
     await member.logs(isLooking);
   }
   for (const word of [...words, "mntr", "crst", "srst"]) {
-    // Zoon adds for whom a server without data waits, and the newest txn, for `zoon recover-quorum`.
-    const answer = (await ours.word(word)).replace(/^zk_(healing_|waiting_|last_zxid\t).*\n/gm, "");
+    // Zoon adds for whom a server waits, who votes, and the newest txn, for `zoon recover-quorum`.
+    const answer = (await ours.word(word)).replace(
+      /^zk_(healing_|waiting_|(last_zxid|voters|is_voter)\t).*\n/gm,
+      "",
+    );
     for (const other of others) expect([word, await other.word(word)]).toEqual([word, answer]);
   }
 });

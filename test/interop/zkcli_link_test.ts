@@ -104,7 +104,9 @@ async function takeTree(zk: ZooKeeper): Promise<string[]> {
 }
 
 async function runOn({ program, server, zk }: Side, words: readonly string[], lines: readonly string[]) {
-  const args = ["-timeout", "3600000", ...words.map((word) => word.replace("SERVER", server.address))];
+  // Zoon warns of a flag that is given twice.
+  const timeout = words.includes("-timeout") ? [] : ["-timeout", "3600000"];
+  const args = [...timeout, ...words.map((word) => word.replace("SERVER", server.address))];
   const { stdout, stderr, code } = await runProgram(program, args, {
     input: lines.map((line) => `${line}\n`).join(""),
   });
