@@ -8,7 +8,7 @@
  *     growth > 0  and  size + growth > limit  and  session's use of the reserve + growth > share
  *
  * The size includes pending txns. A multi counts as a whole, so it may replace data in a full tree. The share
- * is a fraction of what is left of the reserve, so that many leaking sessions still leave some.
+ * is a fraction of the unused reserve, so that many leaking sessions still leave some.
  */
 import { Deque } from "../base/deque.ts";
 import { limits } from "../base/limits.ts";
