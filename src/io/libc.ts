@@ -4,18 +4,27 @@
 export const libraries = process.platform === "darwin" ? ["libSystem.B.dylib"] : ["libc.so.6", "libc.so"];
 const errnoFunction = process.platform === "darwin" ? "__error" : "__errno_location";
 
-/** A C function of a descriptor and a number. @returns 0, or errno. */
-export type DescriptorCall = (descriptor: number, argument: number) => number;
+const argumentsOf = {
+  flock: ["i32", "i32"],
+  fcntl: ["i32", "i32"],
+  sem_init: ["ptr", "i32", "i32"],
+  sem_post: ["ptr"],
+  sem_wait: ["ptr"],
+} as const;
+
+/** A C function. @returns 0, or errno. */
+export type LibcCall = (...values: (number | Uint8Array)[]) => number;
 
 /** What {@link loadCall} needs to know, as plain data that can be sent to another thread. */
 export interface CallName {
   readonly libraries: readonly string[];
   readonly errnoFunction: string;
   readonly name: string;
+  readonly args: readonly ("i32" | "ptr")[];
 }
 
-export function callName(name: "flock" | "fcntl"): CallName {
-  return { libraries, errnoFunction, name };
+export function callName(name: keyof typeof argumentsOf): CallName {
+  return { libraries, errnoFunction, name, args: argumentsOf[name] };
 }
 
 /**
@@ -23,16 +32,17 @@ export function callName(name: "flock" | "fcntl"): CallName {
  *
  * @returns Undefined if the library cannot be loaded.
  */
-export function loadCall({ libraries, errnoFunction, name }: CallName): DescriptorCall | undefined {
+export function loadCall({ libraries, errnoFunction, name, args }: CallName): LibcCall | undefined {
   const { dlopen, read } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
   for (const library of libraries) {
     try {
       const symbols: Record<string, CallableFunction> = dlopen(library, {
-        [name]: { args: ["i32", "i32"], returns: "i32" },
+        [name]: { args, returns: "i32" },
         [errnoFunction]: { args: [], returns: "ptr" },
       }).symbols;
       const errno = symbols[errnoFunction]();
-      return (descriptor, argument) => symbols[name](descriptor, argument) === -1 ? read.i32(errno) : 0;
+      const call = symbols[name];
+      return (...values) => call(...values) === -1 ? read.i32(errno) : 0;
     } catch {
       // This system has the next one.
     }

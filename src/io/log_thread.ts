@@ -1,7 +1,8 @@
 /**
- * A thread for the txn log. It makes a write and its fsync with one wake-up. As two calls in the runtime's
- * pool they take half as much CPU time again, which a lone writer would notice.
+ * A thread for the txn log, on Linux. It makes a write and its fsync with one wake-up. As two calls in the
+ * runtime's pool they take half as much CPU time again, which a lone writer would notice.
  */
+import { callName, type LibcCall, loadCall } from "./libc.ts";
 
 /** Bytes reach the thread by copy. For a larger write the second wake-up is cheaper than that. */
 const bytesMax = 256 * 1024;
@@ -9,8 +10,8 @@ const bytesMax = 256 * 1024;
 const startsAfterWrites = 100;
 
 interface Shared {
-  /** Counts the orders. */
-  readonly count: Int32Array;
+  /** A `sem_t`. `Atomics.notify` would wake the thread twice, as it holds a lock that the thread needs. */
+  readonly semaphore: Uint8Array;
   /** Descriptor, position and length. */
   readonly order: Float64Array;
   readonly bytes: Uint8Array;
@@ -22,7 +23,9 @@ export type WriteFailure = { readonly code?: string; readonly isWritten: boolean
 export class LogThread {
   #writes = 0;
   /** Null until the thread runs. */
-  #running: { readonly worker: Worker; readonly shared: Shared } | null = null;
+  #running: { readonly worker: Worker; readonly shared: Shared; readonly post: LibcCall } | null = null;
+  /** The thread keeps the process alive until this file is closed. To do so for each write is too slow. */
+  #descriptor = -1;
   #done: ((failure: WriteFailure) => void) | null = null;
 
   /** @returns False, with nothing done, if the caller has to make the two calls itself. */
@@ -32,10 +35,10 @@ export class LogThread {
     position: number,
     done: (failure: WriteFailure) => void,
   ): boolean {
-    if (++this.#writes === startsAfterWrites) this.#start();
+    if (++this.#writes === startsAfterWrites && process.platform === "linux") this.#start();
     if (this.#running === null || this.#done !== null) return false;
     if (chunks.reduce((sum, chunk) => sum + chunk.length, 0) > bytesMax) return false;
-    const { worker, shared: { count, order, bytes } } = this.#running;
+    const { worker, post, shared: { semaphore, order, bytes } } = this.#running;
     let length = 0;
     for (const chunk of chunks) {
       bytes.set(chunk, length);
@@ -45,29 +48,39 @@ export class LogThread {
     order[1] = position;
     order[2] = length;
     this.#done = done;
-    worker.ref();
-    Atomics.add(count, 0, 1);
-    Atomics.notify(count, 0);
+    if (this.#descriptor === -1) worker.ref();
+    this.#descriptor = descriptor;
+    post(semaphore);
     return true;
+  }
+
+  /** A file is closed. It has no call in flight. */
+  onClose(descriptor: number): void {
+    if (descriptor !== this.#descriptor) return;
+    this.#descriptor = -1;
+    this.#running?.worker.unref();
   }
 
   #start(): void {
     const shared: Shared = {
-      count: new Int32Array(new SharedArrayBuffer(4)),
+      semaphore: new Uint8Array(new SharedArrayBuffer(32)),
       order: new Float64Array(new SharedArrayBuffer(24)),
       bytes: new Uint8Array(new SharedArrayBuffer(bytesMax)),
     };
-    const source = `self.onmessage = ({ data }) => (${takeOrders})(data);`;
+    const post = loadCall(callName("sem_post"));
+    if (post === undefined || loadCall(callName("sem_init"))?.(shared.semaphore, 0, 0) !== 0) return;
+    const source = `const wait = (${loadCall})(${JSON.stringify(callName("sem_wait"))});
+      self.onmessage = ({ data }) => (${takeOrders})(data, wait);`;
     const worker = new Worker(URL.createObjectURL(new Blob([source])), { smol: true });
     const answer = (failure: WriteFailure) => {
       const done = this.#done;
       this.#done = null;
-      worker.unref();
       done?.(failure);
     };
     worker.onmessage = ({ data }) => {
-      this.#running ??= { worker, shared };
-      answer(data || null);
+      if (this.#running !== null) return answer(data || null);
+      this.#running = { worker, shared, post };
+      worker.unref();
     };
     worker.onerror = () => {
       this.#running = null;
@@ -81,11 +94,12 @@ export class LogThread {
  * The thread runs the source of this function, so it uses nothing of this module. It reports success as "",
  * since the runtime passes a string faster than any other value.
  */
-function takeOrders({ count, order, bytes }: Shared): void {
+function takeOrders({ semaphore, order, bytes }: Shared, wait: LibcCall): void {
   const { fdatasyncSync, writeSync } = process.getBuiltinModule("node:fs");
   postMessage("");
-  for (let seen = 0;; seen = (seen + 1) | 0) {
-    while (Atomics.load(count, 0) === seen) Atomics.wait(count, 0, seen);
+  while (true) {
+    // A signal interrupts the wait.
+    if (wait(semaphore) !== 0) continue;
     const descriptor = order[0], position = order[1], length = order[2];
     let written = 0;
     try {

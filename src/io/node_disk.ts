@@ -228,6 +228,7 @@ class NodeFile implements DiskFile {
     if (call.op === "close") {
       assert(this.#pending === 0, "work closes a file after its calls");
       this.#closed = true;
+      logThread.onClose(descriptor);
       return close(descriptor, done);
     }
     this.#pending++;
@@ -254,7 +255,7 @@ class NodeFile implements DiskFile {
       this.#onCallEnd();
       done(failure && diskError(failure, this.path, failure.isWritten ? verbs.fsync : verbs.write));
     };
-    const isTaken = driveFlush === null && !this.#closed &&
+    const isTaken = !this.#closed &&
       logThread.writeAndFsync(this.#descriptor, call.chunks, call.position, end);
     if (isTaken) this.#pending++;
     else writeThenFsync(nodeDisk, call, done);
@@ -277,6 +278,7 @@ class NodeFile implements DiskFile {
 
   #closeIfUnused(): void {
     if (!this.#closed || this.#pending > 0) return;
+    logThread.onClose(this.#descriptor);
     if (this.#closes === "blocking") closeSync(this.#descriptor);
     else close(this.#descriptor, () => {});
   }

@@ -6,7 +6,7 @@ import { closeSync, openSync, readdirSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { join, toNamespacedPath } from "node:path";
 import type { SystemLock } from "../storage/data_lock.ts";
-import { callName, type DescriptorCall, loadCall } from "./libc.ts";
+import { callName, type LibcCall, loadCall } from "./libc.ts";
 
 /**
  * On Windows a directory cannot be locked. This file in it is held open, and the system deletes it
@@ -45,7 +45,7 @@ export function takeSystemLock(directory: string): SystemLock {
 
 /** LOCK_EX and LOCK_NB. */
 const exclusiveAtOnce = 2 | 4;
-let flock: DescriptorCall | undefined;
+let flock: LibcCall | undefined;
 
 /** Needs no file, so it works on a full disk, too. */
 function flockDirectory(directory: string): SystemLock {

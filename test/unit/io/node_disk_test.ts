@@ -51,7 +51,10 @@ describe("the machine's disk", () => {
         const { promise, resolve } = Promise.withResolvers<WriteFailure>();
         const chunks = [Uint8Array.of(1, 2), Uint8Array.of(3)];
         while (!thread.writeAndFsync(descriptor, chunks, 1, resolve)) await Bun.sleep(0);
-        return await promise.finally(() => closeSync(descriptor));
+        return await promise.finally(() => {
+          thread.onClose(descriptor);
+          closeSync(descriptor);
+        });
       };
       const path = `${freshDirectory()}/a`;
       expect([await write(path), ...readFileSync(path)]).toEqual([null, 0, 1, 2, 3]);
