@@ -8,8 +8,8 @@
  * pace.
  *
  * The rule: a batch waits for the closed-loop sessions of the batch before it, and for nobody else. A session
- * counts as closed-loop if its last writes each came promptly after the commit of the one
- * before. The groups then merge, and share one packet and one fsync. A lone writer never waits.
+ * counts as closed-loop if nearly all of its writes come promptly after the commit of the one before. The
+ * groups then merge, and share one packet and one fsync. A lone writer never waits.
  */
 import { Deque } from "../../base/deque.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -19,9 +19,13 @@ const writesMax = 256;
 const bytesMax = 256 * 1024;
 /** A batch does not wait for sessions that would add less than this share to it. */
 const gainMin = 0.15;
-/** A session gains a point for each prompt write, and loses one for each other write. */
-const closedLoopScore = 2;
-const scoreMax = 3;
+/**
+ * A session gains a point for each prompt write, and loses several for each other write. Clients with a fixed
+ * rate are often prompt by chance. A wait for them would delay their replies, and make them seem prompter.
+ */
+const closedLoopScore = 12;
+const scoreMax = 24;
+const latePoints = 3;
 /** On a fast disk, a write that comes later than this after the commit is never prompt, ms. */
 const promptMsMax = 2;
 /** Longer fsyncs are a fault of the disk, and cause no longer waits, ms. */
@@ -34,8 +38,9 @@ class Batch {
   awaited = 0;
   lastZxid: Zxid = -1;
   sentMs = 0;
-  isCommitted = false;
-  /** The next batch waits until then at most. After the commit, a write that comes earlier is prompt. */
+  /** Set by the commit. A session that writes again before then is prompt. */
+  promptUntilMs = 0;
+  /** The next batch waits until then at most. */
   deadlineMs = 0;
 }
 
@@ -60,8 +65,8 @@ export class ProposalBatching {
     const { batch: last, score } = writer;
     if (last === batch) return;
     if (score >= closedLoopScore) last.awaited--;
-    const isPrompt = last.isCommitted && nowMs < last.deadlineMs;
-    writer.score = isPrompt ? Math.min(score + 1, scoreMax) : Math.max(score - 1, 0);
+    const isPrompt = nowMs < last.promptUntilMs;
+    writer.score = isPrompt ? Math.min(score + 1, scoreMax) : Math.max(score - latePoints, 0);
     writer.batch = batch;
     if (writer.score >= closedLoopScore) batch.awaited++;
   }
@@ -93,8 +98,9 @@ export class ProposalBatching {
       // The disks of the quorum may be faster than this one. A single spike counts little.
       const sampleMs = Math.min(ownFsyncMs, nowMs - batch.sentMs, 2 * this.#fsyncMs + 1, fsyncMsMax);
       this.#fsyncMs += (sampleMs - this.#fsyncMs) / 8;
-      batch.isCommitted = true;
-      batch.deadlineMs = nowMs + this.#promptMs;
+      batch.promptUntilMs = nowMs + this.#promptMs;
+      // Where commits are quick, it is better to have one run while the other clients write.
+      batch.deadlineMs = Math.min(batch.promptUntilMs, nowMs + 2 * (nowMs - batch.sentMs));
     }
   }
 

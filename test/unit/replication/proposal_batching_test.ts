@@ -71,6 +71,14 @@ test.each<[string, Client[], object]>([
   expect(run(clients, options).heldMs).toBe(0);
 });
 
+test.each([4.1, 4.7])(
+  "clients that write every %d ms are often prompt, and lose no time",
+  (periodMs) => {
+    const clients = new Array(12).fill({ periodMs });
+    expect(run(clients).meanMs).toBeLessThan(1.01 * run(clients, { ownFsyncMs: 0 }).meanMs);
+  },
+);
+
 test("a client that stops delays the others once, by one fsync at most", () => {
   const { heldMs, meanMs } = run([...closedLoop(1), { thinkMs: 0.3, untilMs: 600 }]);
   expect(heldMs).toBeGreaterThan(0);
