@@ -48,9 +48,7 @@ export const timeouts = {
     startWaitMs: 1000,
     /** A quorum of empty servers waits this long for the other voters. */
     bootstrapMs: 5000,
-    /** An ineligible server waits this long to hear more voters. */
-    graceMs: 500,
-    /** It becomes a candidate after this time, even though the others could elect a leader. */
+    /** An ineligible server becomes a candidate after this time, even if the others could elect a leader. */
     ineligibleMs: 5000,
     /** Interval at which a leader sends its vote to voters that do not follow it. */
     announceMs: 2000,
@@ -185,7 +183,6 @@ assertOrder(
   "an election waits longer for each less likely source of a leader",
   election.firstDialMs,
   election.finalizeMs,
-  election.graceMs,
   election.neededAfterMs,
   election.ineligibleMs,
 );

@@ -281,14 +281,13 @@ function ineligibleForMs(input: ElectionInput, votes: Votes, { best }: Ballots):
   const able = [...votes].filter(([, vote]) => data.state === "empty" ? vote.zxid >= 0 : !abstains(vote));
   if (hasQuorum(membership, able.map(([voter]) => voter))) return timeouts.election.ineligibleMs;
   if (best !== null && compare(best, rankOf(data)) >= 0) return timeouts.election.ineligibleMs;
-  // A sick leader is better than an outage, and better than one that nobody can reach.
+  // Voters that abstain may be sick, or waiting for their disks. They would still be better leaders.
+  const linked = otherVoters(membership).filter((voter) => input.heard.get(voter)?.isLinked);
+  if (ineligibleReason !== "sick" && hasQuorum(membership, linked)) return timeouts.election.ineligibleMs;
   const isAnyAwaited = otherVoters(membership).some((voter) =>
     !votes.has(voter) && voter !== input.silentLeader && input.heard.get(voter)?.isLinked !== false
   );
-  if (ineligibleReason === "sick") return isAnyAwaited ? timeouts.election.finalizeMs : 0;
-  // Voters that abstain or are silent may only be waiting for their disks.
-  const linked = otherVoters(membership).filter((voter) => input.heard.get(voter)?.isLinked);
-  return hasQuorum(membership, linked) ? timeouts.election.ineligibleMs : timeouts.election.graceMs;
+  return isAnyAwaited ? timeouts.election.finalizeMs : 0;
 }
 
 function ownVoteOf(

@@ -76,11 +76,11 @@ export const health: readonly Mutation[] = [
     noticedBy: ["test/unit/consensus/eligibility_test.ts"],
   },
   {
-    bug: "an unreachable server does not wait for more votes",
+    bug: "an unreachable server runs against sick ones",
     file: "src/consensus/eligibility.ts",
-    from: 'if (ineligibleReason === "sick") return',
-    to: "return",
-    noticedBy: ["blocked-quorum-port"],
+    from: 'ineligibleReason !== "sick" && hasQuorum(membership, linked)',
+    to: "false",
+    noticedBy: ["unreachable-among-sick"],
   },
   {
     bug: "a leader that hears no quorum tells voters to follow it",

@@ -55,6 +55,24 @@ const unreachableWinner: Scenario = {
   },
 };
 
+const unreachableAmongSick: Scenario = {
+  name: "unreachable-among-sick",
+  summary: "One server has a blocked quorum port, and the two others were paused. One of these two leads",
+  run(trace) {
+    const stage = new LedByFirst({ trace, hasHandshakes: true });
+    stage.ensemble.network.blockPort(stage.unfit.host, ports.quorum, "drops");
+    stage.failOver(2500).expectWins(1);
+    const { leader } = stage;
+    for (const server of [stage.server(leader.id === 1 ? 2 : 1), leader]) {
+      server.process!.pause();
+      stage.pass(700);
+      server.process!.resume();
+      stage.pass(1500);
+    }
+    stage.expectWins(1).settle();
+  },
+};
+
 const frozenWinner: Scenario = {
   name: "frozen-winner",
   summary: "The winner freezes in the middle of discovery. The others do not wait for initLimit",
@@ -93,6 +111,7 @@ const distantWinner: Scenario = {
 
 export const unfitWinners: readonly Scenario[] = [
   unreachableWinner,
+  unreachableAmongSick,
   frozenWinner,
   pausedCandidate,
   distantWinner,

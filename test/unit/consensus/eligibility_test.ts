@@ -161,7 +161,7 @@ const table: Row[] = [
   ["one other has them", whole, beside(whole), "ineligible; votes for 2; until 6000; missing servers: start 3", unreachable],
   ["the others have less, and are a quorum", ahead, beside(whole, whole), "ineligible; until 6000; election", sick],
   ["they have elected nobody in 5 s", ahead, beside(whole, whole), "last resort; election", { ...sick, nowMs: 5000, waitsSinceMs: 0 }],
-  ["one other has less, and the third may come", ahead, beside(whole), "ineligible; until 1500; missing servers: start 3", unreachable],
+  ["one other has less, and the third may come", ahead, beside(whole), "ineligible; until 1200; missing servers: start 3", unreachable],
   ["it does not come", ahead, beside(whole), "last resort; missing servers: start 3", { ...unreachable, waitsSinceMs: 500 }],
   ["the others lack a committed txn", whole, beside(setBack, setBack), "last resort; refuses 2,3; election", { ...sick, nowMs: 0 }],
   ["all are sick", whole, [ineligible(2), ineligible(3)], "last resort; election", sick],
