@@ -27,6 +27,7 @@ const basicLoads: Loads = {
 const allLoads: Loads = {
   ...basicLoads,
   "set, 12 clients": "--mix set --connections 12",
+  "set, 3 clients": "--mix set --connections 3",
   "set, 1 client": "--mix set --connections 1",
   "get, 1 client": "--mix get --connections 1",
   "10 gets to 1 set, 48 clients": "--mix get=10,set=1 --connections 48",

@@ -64,6 +64,10 @@ export class Rig {
   copyOf(binary: string): string {
     const copy = join(this.directory("bin"), "zoon");
     copyFileSync(binary, copy);
+    // Otherwise the kernel writes it during a measurement, and stalls all fsyncs for some tenths of a second.
+    const descriptor = openSync(copy, "r+");
+    fdatasyncSync(descriptor);
+    closeSync(descriptor);
     return copy;
   }
 

@@ -226,9 +226,8 @@ function endOf(child: ChildProcess): Promise<number | null> {
 /** Waits until the server serves: `srvr` then names a mode. */
 async function ready(server: RunningServer, child: ChildProcess, timeoutMs: number): Promise<void> {
   const deadline = Date.now() + timeoutMs;
-  // Apache never closes a connection that asks while it is still starting, so give up on it quickly. A busy
-  // machine may need longer for any answer.
-  for (let askMs = 300;; askMs = Math.min(askMs * 1.2, 5_000)) {
+  let serves = false;
+  while (!serves) {
     const ended = child.exitCode !== null || child.signalCode !== null;
     if (ended || Date.now() > deadline) {
       const log = server.log();
@@ -238,8 +237,10 @@ async function ready(server: RunningServer, child: ChildProcess, timeoutMs: numb
         : `is silent for ${timeoutMs} ms`;
       throw new Error(`${server.flavor} on port ${server.port} ${what}; its log:\n${log.slice(-4000)}`);
     }
-    const answer = await fourLetterWord(server, "srvr", askMs).catch(() => "");
-    if (answer.includes("Mode:")) return;
-    await Promise.race([server.exited, Bun.sleep(25)]);
+    // Apache never answers a question that comes while it starts, so the next one does not wait for it.
+    const answered = fourLetterWord(server, "srvr", 2000)
+      .then((answer) => serves ||= answer.includes("Mode:"), () => {});
+    await Promise.race([answered, Bun.sleep(100)]);
+    if (!serves) await Promise.race([server.exited, Bun.sleep(25)]);
   }
 }
