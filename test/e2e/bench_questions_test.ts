@@ -144,7 +144,8 @@ describe.concurrent("questions", () => {
     await server.stop();
   });
 
-  test("a slower server fails a comparison, in turns and in saved runs", async () => {
+  // Not with the other tests: on a saturated machine both servers are equally slow.
+  test.serial("a slower server fails a comparison, in turns and in saved runs", async () => {
     const [fast, slow] = [await startMock(1000), await startMock(50)];
     const words = "--warmup 100ms --connections 10 --keys 1 --mix set --duration 600ms";
     const { code, out } = await bench(
