@@ -31,7 +31,7 @@ export function benchCommand(
 ) {
   const command = new Command(name).usage("[-- options]").description(about)
     .option("--quick", "short measurements and fewer of them")
-    .option("--binary <file>", "Zoon's executable, which is not built anew", binary)
+    .option("--binary <file>", "Zoon's executable, which is not built again", binary)
     .option("--dir <dir>", "parent of the data directories; it should be on a real disk", tmpdir())
     .option("--json", "print one JSON object; progress goes to stderr")
     .option("--write", "also update the tables of this command in docs/ and README.md, if it has any");

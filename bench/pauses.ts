@@ -102,7 +102,7 @@ const disturbances: readonly Disturbance[] = [
     },
   },
   {
-    what: "watches of one client, set anew at once",
+    what: "watches of one client, set again at once",
     sizes: [15_000],
     async prepare(server, size) {
       const session = await WireSession.open(server);

@@ -59,7 +59,7 @@ export function refusalOf({ method, headers }: GuardedRequest, settings: GuardSe
     return { status: 403, message: "Changes are taken from the console's own page only." };
   }
   if (!isSame(headers.get(tokenHeader) ?? "", settings.token)) {
-    return { status: 403, message: "The console was started anew. Reload the page." };
+    return { status: 403, message: "The console was restarted. Reload the page." };
   }
   return null;
 }

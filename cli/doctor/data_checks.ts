@@ -62,7 +62,7 @@ function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefin
     add(
       "error",
       `this server may have forgotten an epoch, so it votes only when all voters are there. ${epochsText}`,
-      "start it together with the other members: it writes the file anew",
+      "start it together with the other members: it writes the file again",
       dataDir,
     );
   });

@@ -11,7 +11,7 @@ const countedElectionsMin = 10;
 
 /** Finds an ensemble that elects a leader again and again. */
 export function checkElections(servers: readonly ServerEvidence[]): Finding[] {
-  // Apache's `uptime` begins anew at each election, and so does `leader_uptime` at every leader.
+  // Apache's `uptime` begins again at each election, and so does `leader_uptime` at every leader.
   const times = servers.flatMap(({ figures }) =>
     figures?.get("leader_uptime") ?? figures?.get("uptime") ?? []
   );

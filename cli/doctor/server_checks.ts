@@ -158,7 +158,7 @@ const serverChecks: readonly ServerCheck[] = [
       severity: "error",
       seen: `its tree differed from the leader's at ${mismatches} txns`,
       advice:
-        "if the others agree, stop it, move its version-2 directories away and start it: it copies the tree anew",
+        "if the others agree, stop it, move its version-2 directories away and start it: it copies the tree again",
     };
   },
   ({ figures }) => {

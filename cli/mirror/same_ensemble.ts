@@ -12,14 +12,14 @@ import { noZnode, type ZnodeRef } from "../../src/tree/znode_store.ts";
 export type History = Pick<Stat, "czxid" | "ctime" | "mzxid" | "pzxid">;
 
 /** A znode of the copy. */
-export interface Witness extends History {
+export interface Evidence extends History {
   readonly path: string;
 }
 
-const witnessesMax = 64;
+const evidenceMax = 64;
 
 /** @returns The persistent znodes that have changed last. */
-export function evidenceOf({ store }: DataTree): Witness[] {
+export function evidenceOf({ store }: DataTree): Evidence[] {
   const changeOf = (ref: ZnodeRef) => Math.max(store.mzxidOf(ref), store.pzxidOf(ref));
   let newest: ZnodeRef[] = [];
   let oldestChange = -1;
@@ -30,9 +30,9 @@ export function evidenceOf({ store }: DataTree): Witness[] {
     }
     if (store.ownerOf(ref) !== 0n || changeOf(ref) <= oldestChange) continue;
     newest.push(ref);
-    if (newest.length < 2 * witnessesMax) continue;
-    newest = newest.sort((one, other) => changeOf(other) - changeOf(one)).slice(0, witnessesMax);
-    oldestChange = changeOf(newest[witnessesMax - 1]);
+    if (newest.length < 2 * evidenceMax) continue;
+    newest = newest.sort((one, other) => changeOf(other) - changeOf(one)).slice(0, evidenceMax);
+    oldestChange = changeOf(newest[evidenceMax - 1]);
   }
   return newest.map((ref) => ({
     path: store.pathOf(ref),
@@ -46,14 +46,14 @@ export function evidenceOf({ store }: DataTree): Witness[] {
 /**
  * @param found The same znodes in the running ensemble; null where there is none.
  * @param newest Newest txn of the copy.
- * @returns Undefined if all of them were deleted or created anew since, so that nobody can tell.
+ * @returns Undefined if all of them were deleted or created again since, so that nobody can tell.
  */
 export function isSameEnsemble(
-  witnesses: readonly Witness[],
+  evidence: readonly Evidence[],
   found: readonly (History | null)[],
   newest: Zxid,
 ): boolean | undefined {
-  const pairs = witnesses.flatMap((copy, at) => found[at] === null ? [] : [[copy, found[at]] as const]);
+  const pairs = evidence.flatMap((copy, at) => found[at] === null ? [] : [[copy, found[at]] as const]);
   // The copy has all txns up to its newest one. So an older change must be the same there and here.
   const isOther = pairs.some(([copy, source]) =>
     (source.czxid <= newest && (source.czxid !== copy.czxid || source.ctime !== copy.ctime)) ||

@@ -49,9 +49,9 @@ export async function requireSameEnsemble(
 ): Promise<void> {
   // A follower may lag behind the copy.
   await client.sync("/");
-  const witnesses = evidenceOf(copy);
-  const found = await Promise.all(witnesses.map(({ path }) => client.exists(path)));
-  if (isSameEnsemble(witnesses, found, copy.lastProcessedZxid) ?? isSameSource) return;
+  const evidence = evidenceOf(copy);
+  const found = await Promise.all(evidence.map(({ path }) => client.exists(path)));
+  if (isSameEnsemble(evidence, found, copy.lastProcessedZxid) ?? isSameSource) return;
   throw failure(
     `${directory} has a copy of another ensemble, or of this one before it lost data: its znodes have another history ` +
       `than those at ${client.server}. Name another directory`,

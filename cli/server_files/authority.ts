@@ -92,8 +92,8 @@ export class Authority {
   }
 
   /**
-   * Signs the authority's own certificate anew. Key and name stay, so certificates that it signed before stay
-   * valid.
+   * Signs the authority's own certificate again. Key and name stay, so certificates that it signed before
+   * stay valid.
    *
    * @returns undefined if another authority has signed it.
    */

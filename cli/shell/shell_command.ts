@@ -207,7 +207,7 @@ export interface Shell {
 }
 
 /** The shell that checks a script. It has no server, and writes nothing. */
-export interface Rehearsal extends Shell {
+export interface DryRun extends Shell {
   /**
    * @returns What a line will read from a local file; null if that is not known before it runs.
    * @throws {CliError} The file cannot be read.
@@ -262,7 +262,7 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
    * What the check of a script does in place of `run`. "runs" is `run` itself, for a command that needs no
    * server. Absent: nothing.
    */
-  readonly rehearse?: "runs" | ((call: Call<F>, shell: Rehearsal) => Promise<void> | void);
+  readonly dryRun?: "runs" | ((call: Call<F>, shell: DryRun) => Promise<void> | void);
   /**
    * True if `run` sends all its requests at once and prints nothing itself. The next line may then be sent
    * before the replies come.

@@ -89,7 +89,7 @@ export class FreezeCheck {
   #arm(delayMs: number): void {
     this.#timer?.cancel();
     const dueMs = this.#clock.monotonicMs() + delayMs;
-    // If this process stood still, answers wait in its sockets. They are read first.
+    // If this process was paused, answers wait in its sockets. They are read first.
     const timer = this.#timer = this.#clock.setTimer(Math.ceil(delayMs), () =>
       this.#clock.endOfTurn(() => {
         if (this.#timer === timer) this.#onTime(dueMs);

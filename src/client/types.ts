@@ -11,7 +11,7 @@ import type { Zxid } from "../protocol/zxid.ts";
  * - `connected`, `connectedReadOnly`: the session is served.
  * - `disconnected`: the session may live on. The client looks for a server, and new requests wait.
  * - `expired`, `authFailed`, `closed`: the session has ended, and its ephemeral znodes are deleted. Connect
- *   anew.
+ *   again.
  */
 export type ClientState =
   | "connecting"

@@ -100,7 +100,7 @@ export class EventLoopTurn {
       this.#links = [];
       for (let index = 0; index < links.length; index++) links[index].flush();
     }
-    // Leases are judged by the time of sending. The process may have stood still since it read the requests.
+    // Leases are judged by the time of sending. The process may have been paused since it read the requests.
     if (this.#connections.length + this.#watchers.length > 0) this.readClock();
     while (this.#connections.length > 0) {
       const connections = this.#connections;

@@ -303,7 +303,7 @@ export class Database {
       if (!isMember) throw damages[0] ?? new RecoveryError(reason);
       this.#damage = verdict;
       logger.error(
-        "The data of this server cannot be trusted: it is no candidate, and takes the data of a leader",
+        "The data of this server cannot be trusted: it is not a candidate, and takes the data of a leader",
         { reason },
       );
       return noData;

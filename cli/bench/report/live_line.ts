@@ -64,7 +64,7 @@ export class LiveLine {
     });
   }
 
-  /** Wipes the line, and starts anew for the next load. */
+  /** Wipes the line, and starts again for the next load. */
   end(): void {
     this.#progress.clear();
     this.#recent = [];

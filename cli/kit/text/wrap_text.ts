@@ -14,7 +14,7 @@ export function wrapText(text: string, width: number): string[] {
 }
 
 /**
- * Fits help to a terminal: breaks paragraphs anew if a line is too long, and indents the rest of a long line
+ * Fits help to a terminal: breaks paragraphs again if a line is too long, and indents the rest of a long line
  * below an option.
  */
 export function fitText(text: string, width: number): string {

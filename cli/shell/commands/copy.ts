@@ -64,7 +64,7 @@ export const moveCommand = defineCommand({
   details:
     "The destination must not exist, its parent must. Up to 500 znodes and 512 KB move in one transaction. Larger " +
     "subtrees are copied and then deleted; if another client has changed a znode meanwhile, the deletion stops. " +
-    "Sequence counters and quotas move along. A TTL begins anew. Apache's servers do not report containers and TTL znodes as such, so there they become persistent.",
+    "Sequence counters and quotas move along. A TTL begins again. Apache's servers do not report containers and TTL znodes as such, so there they become persistent.",
   examples: ["mv /app /app-old"],
   check(call) {
     const [from, to] = [call.text(0), call.text(1)];

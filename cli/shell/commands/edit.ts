@@ -21,7 +21,7 @@ export const editCommand = defineCommand({
     "somebody else changed the znode meanwhile: then your text stays in a file. If the data did not end with a " +
     "line feed, the one that editors add is left out.",
   examples: ["edit /app/config"],
-  rehearse: (_call, shell) => shell.willWait(),
+  dryRun: (_call, shell) => shell.willWait(),
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);
     const { client } = shell;

@@ -104,7 +104,7 @@ export const reconfigCommand = defineCommand({
   details: "Needs the super user, or a server that skips ACLs.",
   examples: ["reconfig -remove 3", 'reconfig -add "server.4=zk4:2888:3888;2181"'],
   check: ({ flags }) => checkReconfig(flags),
-  async rehearse({ flags: { file } }, shell) {
+  async dryRun({ flags: { file } }, shell) {
     if (file !== undefined) await shell.peekInput(file);
   },
   async run(call, shell) {

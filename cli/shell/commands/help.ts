@@ -14,7 +14,7 @@ export const helpCommand = defineCommand({
   examples: ["help", "help create"],
   needsSession: false,
   inTransaction: "runs",
-  rehearse(call, { commands }) {
+  dryRun(call, { commands }) {
     if (call.operands.length > 0 && call.pending.length === 0) commandNamed(call.text(0), commands);
   },
   run(call, shell): Answer {
@@ -42,7 +42,7 @@ export const quitCommand = defineCommand({
   examples: ["quit"],
   needsSession: false,
   inTransaction: "runs",
-  rehearse: "runs",
+  dryRun: "runs",
   run(_call, shell): Answer {
     shell.quit();
     return ({ text: null, json: () => ({ quit: true }) });

@@ -13,7 +13,7 @@ export const cdCommand = defineCommand({
   details:
     "Without a path it goes to /, and with - back to the place before. In a script, paths are absolute until the first cd.",
   examples: ["cd /app", "cd ..", "cd -"],
-  rehearse: (call, shell) => goTo(targetOf(call, shell), shell),
+  dryRun: (call, shell) => goTo(targetOf(call, shell), shell),
   async run(call, shell) {
     const path = targetOf(call, shell);
     if (await shell.client.exists(path) === null) throw noNode(path);

@@ -109,7 +109,7 @@ export const sleepCommand = defineCommand({
   details: "A time is such as 500ms, 5s or 2m. A number alone means seconds.",
   examples: ["sleep 5s"],
   needsSession: false,
-  rehearse: (_call, shell) => shell.willWait(),
+  dryRun: (_call, shell) => shell.willWait(),
   async run({ operands }, shell) {
     const ms = waitMs(operands[0]);
     await Bun.sleep(ms);
@@ -129,7 +129,7 @@ export const echoCommand = defineCommand({
   needsSession: false,
   literal: true,
   keeps: "text",
-  rehearse: "runs",
+  dryRun: "runs",
   inTransaction: "runs",
   sendsAtOnce: () => true,
   run({ operands }, { screen }) {

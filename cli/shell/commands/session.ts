@@ -55,7 +55,7 @@ export const connectCommand = defineCommand({
   operands: [{ name: "host:port", kind: "servers", optional: true }],
   examples: ["connect", "connect zk1:2181,zk2:2181/chroot"],
   needsSession: false,
-  rehearse(call, shell) {
+  dryRun(call, shell) {
     if (call.operands.length > 0 && call.pending.length === 0) readConnectionString(call.text(0));
     return connect(call, shell);
   },
@@ -79,7 +79,7 @@ export const closeCommand = defineCommand({
   about: "End the session; connect opens another",
   examples: ["close"],
   needsSession: false,
-  rehearse: "runs",
+  dryRun: "runs",
   async run(_call, shell) {
     if (shell.session.closed) throw failure("Not connected", { code: "NOTCONNECTED" });
     await shell.session.close();

@@ -26,7 +26,7 @@ export const exportCommand = defineCommand({
     "Without a file it goes to standard output. Ephemeral znodes and quotas are left out. Apache's servers do not report " +
     "which znodes are containers or have a TTL, so that is missing in exports from them.",
   examples: ["export /app app.json"],
-  rehearse(call, shell) {
+  dryRun(call, shell) {
     if (!["", "-"].includes(call.text(1))) shell.willWrite(call.text(1));
   },
   async run(call, shell): Promise<Answer> {
@@ -78,7 +78,7 @@ export const importCommand = defineCommand({
   },
   // It connects after it has read the file, which may take long.
   needsSession: false,
-  async rehearse(call, shell) {
+  async dryRun(call, shell) {
     const bytes = await shell.peekInput(call.text(1) || "-");
     if (bytes !== null) (await subtreeJson()).subtreeFromJson(decodeText(bytes));
   },

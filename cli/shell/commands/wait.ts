@@ -65,7 +65,7 @@ export const waitCommand = defineCommand({
       throw wrongUsage("--gone and --change cannot be combined with another condition");
     }
   },
-  rehearse: (_call, shell) => shell.willWait(),
+  dryRun: (_call, shell) => shell.willWait(),
   async run(call, shell) {
     const path = call.text(0);
     const lacking = await new Waiting(path, call.flags, shell).untilTimeout();

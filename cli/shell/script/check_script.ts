@@ -4,7 +4,7 @@
  */
 import type { ShellCommand } from "../shell_command.ts";
 import { Interpreter } from "./interpreter.ts";
-import { RehearsalShell } from "./rehearsal.ts";
+import { DryRunShell } from "./dry_run.ts";
 
 /** Something about a script. */
 export interface Finding {
@@ -29,7 +29,7 @@ export async function checkScripts(
   const all: Finding[][] = [];
   const add = (message: string, line: number | null, isMistake = false) =>
     void all.at(-1)!.push({ line, message, isMistake });
-  const shell = new RehearsalShell(commands, source);
+  const shell = new DryRunShell(commands, source);
   const interpreter = new Interpreter(shell, { variables, onWarning: add });
   for (const lines of scripts) {
     all.push([]);

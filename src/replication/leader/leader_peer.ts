@@ -376,7 +376,9 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
     return this.#protocol.check.start();
   }
 
-  /** @returns True if the server would lose an election: it is no candidate, or this leader has its txns. */
+  /**
+   * @returns True if the server would lose an election: it is not a candidate, or this leader has its txns.
+   */
   #isBehind(server: ServerId): boolean {
     const vote = this.#ownVotes.get(server);
     if (vote === undefined) return false;

@@ -125,7 +125,7 @@ export class MemberElection {
     return this.#voter.eligibility(this.#clock.monotonicMs()).advice();
   }
 
-  /** True if this server has usable data, and is no candidate all the same. */
+  /** True if this server has usable data, and is not a candidate all the same. */
   get withholdsData(): boolean {
     return withholdsData(this.#voter.candidacy);
   }

@@ -1,23 +1,23 @@
 import { expect, test } from "bun:test";
-import { type History, isSameEnsemble, type Witness } from "../../../../cli/mirror/same_ensemble.ts";
+import { type Evidence, type History, isSameEnsemble } from "../../../../cli/mirror/same_ensemble.ts";
 
 /** The copy ends here. */
 const newest = 0x200000009;
-const app: Witness = {
+const app: Evidence = {
   path: "/app",
   czxid: 0x100000002,
   ctime: 1000,
   mzxid: 0x200000003,
   pzxid: 0x200000007,
 };
-const other: Witness = {
+const other: Evidence = {
   path: "/b",
   czxid: 0x200000005,
   ctime: 2000,
   mzxid: 0x200000005,
   pzxid: 0x200000005,
 };
-const root: Witness = { path: "/", czxid: 0, ctime: 0, mzxid: 0, pzxid: 0x200000005 };
+const root: Evidence = { path: "/", czxid: 0, ctime: 0, mzxid: 0, pzxid: 0x200000005 };
 const judge = (...found: (History | null)[]) => isSameEnsemble([app, other, root], found, newest);
 
 test("a znode with the same creation proves that the history is the same, whatever came later", () => {

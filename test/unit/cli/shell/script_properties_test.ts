@@ -153,7 +153,7 @@ describe("whatever a line holds", () => {
         expect([result.error instanceof CliError, mistakes], line).toEqual([true, 1]);
       } // The check also finds what a line needs beyond its words, such as a file.
       else if (
-        command.rehearse === undefined && result.call.flags.file === undefined && command.name !== "redo"
+        command.dryRun === undefined && result.call.flags.file === undefined && command.name !== "redo"
       ) {
         expect(mistakes, line).toBe(0);
       }

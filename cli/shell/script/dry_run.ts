@@ -8,13 +8,13 @@ import { dirname, resolve } from "node:path";
 import { failure, wrongUsage } from "../../kit/errors.ts";
 import { fileReason } from "../../kit/files/file_reason.ts";
 import { withFileData } from "../parse_call.ts";
-import type { Answer, Call, Kept, Rehearsal, RunnerSession, ShellCommand } from "../shell_command.ts";
+import type { Answer, Call, DryRun, Kept, RunnerSession, ShellCommand } from "../shell_command.ts";
 import { type ShellHost, ShellState } from "../shell_state.ts";
 import type { Step } from "./transaction.ts";
 
 const noOutput = { isLost: false, problem: null, print() {}, warn() {}, keepUp() {} };
 
-export class RehearsalShell extends ShellState implements Rehearsal {
+export class DryRunShell extends ShellState implements DryRun {
   /** Warnings of the line that runs. The caller takes them out. */
   readonly warnings: string[] = [];
   /** Local files that earlier lines write. */
@@ -38,8 +38,8 @@ export class RehearsalShell extends ShellState implements Rehearsal {
     if (command.needsSession && this.session.closed) {
       throw failure("Not connected: an earlier line closes the session, and connect opens another");
     }
-    if (command.rehearse === "runs") return await command.run!(call, this);
-    await command.rehearse?.(call, this);
+    if (command.dryRun === "runs") return await command.run!(call, this);
+    await command.dryRun?.(call, this);
     return this.#answer(command, call);
   }
 
