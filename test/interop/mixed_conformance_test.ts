@@ -2,6 +2,7 @@
  * Runs the conformance suite against a follower of a mixed ensemble, whose leader is the other
  * implementation. Long form only.
  */
+import { failuresIn } from "../../scripts/suites.ts";
 import { afterEach, expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { environment, suiteCfg, suiteJvmProps } from "../conformance/settings.ts";
@@ -33,7 +34,11 @@ const notThroughApache = [
   "of TTL flags",
   "that are not TTL",
   "timeout is renegotiated",
+  // Its digest of such a txn matches no tree, not even its own. Zoon's follower then takes a snapshot.
+  "comes from the opcode",
 ];
+/** Zoon's leader writes a txn for each reconnect: see docs/guide/failover.md. */
+const notThroughZoon = ["reattaching one is not"];
 /** Apache 3.8 acknowledges a create2 in a multi and then drops it. */
 const notThroughApache38 = ["create2"];
 
@@ -41,7 +46,7 @@ function leftOut(leader: Flavor): string[] {
   return [
     ...standaloneOnly,
     ...late,
-    ...(leader === "zoon" ? [] : notThroughApache),
+    ...(leader === "zoon" ? notThroughZoon : notThroughApache),
     ...(leader === "apache-3.8" ? notThroughApache38 : []),
   ];
 }
@@ -77,7 +82,7 @@ for (const { judged, leader } of pairs) {
         },
       },
     );
-    if (output.code !== 0) console.error(output.stdout, output.stderr);
+    if (output.code !== 0) console.error(failuresIn(output.stderr));
     expect(output.code).toBe(0);
   });
 }
