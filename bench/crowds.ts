@@ -115,7 +115,7 @@ function firing(
 
 export const crowds: readonly Disturbance[] = [
   {
-    what: "sessions that connect again, and set a million watches of different znodes again",
+    what: "sessions that reconnect, and set a million watches of different znodes again",
     sizes: [100, sessionsMax],
     async prepare(server, size) {
       const crowd = await openCrowd(server, size);
