@@ -16,7 +16,7 @@ export interface LearnerProtocolOptions {
   /** Newest zxid in the log. All txns up to it are applied. */
   readonly lastZxid: Zxid;
   /**
-   * Asks for a snapshot by claiming to have no data, for example because the disk could not cut its log back
+   * Asks for a snapshot by claiming to have no data, for example because the disk could not truncate its log
    * as a leader ordered.
    */
   readonly wantsSnapshot: boolean;

@@ -5,9 +5,9 @@ import type { CommittedLog, LoggedEntry } from "./committed_log.ts";
 
 /** How a learner is synchronized. */
 export interface SyncPlan {
-  /** It gets the txns that it lacks; it cuts its log back first; or it gets the whole tree. */
+  /** It gets the txns that it lacks; it truncates its log first; or it gets the whole tree. */
   readonly how: "DIFF" | "TRUNC" | "SNAP";
-  /** Zxid of the packet. TRUNC cuts the log back to it. */
+  /** Zxid of the packet. TRUNC truncates the log to it. */
   readonly zxid: Zxid;
   /** The learner has all txns up to here, or they are queued. Not used for SNAP. */
   readonly queuedUpTo: Zxid;
@@ -45,7 +45,7 @@ export interface SyncState {
  * Chooses how to synchronize a learner, and writes the txns that it lacks into `queue`, each as PROPOSAL and
  * COMMIT. For SNAP nothing is written (LearnerHandler.syncFollower, queueCommittedProposals).
  *
- * - A learner with txns that this server never had cuts its log back to the newest txn that both have. That
+ * - A learner with txns that this server never had truncates its log to the newest txn that both have. That
  *   txn is known if this server has one of the learner's newest epoch, or nothing newer than the learner.
  *   Otherwise it gets a snapshot.
  * - Counter 0 marks the start of an epoch and is no txn. A learner there has nothing to cut, and none is cut

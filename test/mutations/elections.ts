@@ -76,9 +76,9 @@ export const elections: readonly Mutation[] = [
     noticedBy: ["held-through-truncation", "seeds"],
   },
   {
-    bug: "clients are held although the log is cut back",
+    bug: "clients are held although the log is truncated",
     file: followerPeer,
-    from: '    host.held.closeAll("the leader has this server cut its log back");\n',
+    from: '    host.held.closeAll("this server must truncate its log");\n',
     to: "",
     noticedBy: ["held-through-truncation", "seeds"],
   },

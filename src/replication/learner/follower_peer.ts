@@ -326,7 +326,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   truncate(zxid: Zxid, then: (isCut: boolean) => void): void {
     const { host, database, membership } = this.#parts;
-    host.held.closeAll("the leader has this server cut its log back");
+    host.held.closeAll("this server must truncate its log");
     this.#awaitDisk<boolean>((done) => database.truncate(zxid, this.#protocol.leader.data, done), (isCut) => {
       if (isCut) membership.onTreeLoaded();
       then(isCut);
