@@ -30,7 +30,7 @@ TLC and ClickHouse by pip.
 
   --target FLAVOR   server to test: ${flavors.join(", ")} (default zoon, from dist/, built first)
   --long            also every way to migrate, the conformance suite through members of mixed ensembles, and
-                    random sequences of faults and migrations: about half an hour
+                    random sequences of faults and migrations: about an hour
   --no-build        use dist/zoon as it is
   WORD              only suites whose name contains one of these words
 

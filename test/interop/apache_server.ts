@@ -43,7 +43,7 @@ export interface ApacheOptions extends ServerOptions {
   jvmProps?: Record<string, string | undefined>;
   /** `-Xmx` in MiB; 256 by default. */
   heapMb?: number;
-  /** Use only the fast JIT compiler: the server starts sooner and needs less CPU time for compiling. */
+  /** Use only the fast JIT compiler, which starts sooner. Default: true, unless `heapMb` is given. */
   quickJvm?: boolean;
 }
 
@@ -121,7 +121,7 @@ export function apacheCommand(options: ApacheOptions, cfgFile: string): string[]
   const jvm = [
     `-Xmx${options.heapMb ?? 256}m`,
     "-XX:+UseSerialGC",
-    `-XX:TieredStopAtLevel=${options.quickJvm === true ? 1 : 4}`,
+    `-XX:TieredStopAtLevel=${options.quickJvm ?? options.heapMb === undefined ? 1 : 4}`,
     "-Xshare:auto",
   ];
   return [

@@ -112,7 +112,6 @@ export async function startLoginServers(
   const start = (cfg: Record<string, string>, jaas: string): Promise<RunningServer> =>
     flavor === "Zoon" ? startZoon({ cfg: { ...cfg, [login]: jaas }, env: kdc.env }) : startApache({
       version: "3.9.5",
-      quickJvm: true,
       cfg: {
         ...cfg,
         serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",

@@ -8,7 +8,7 @@ import { startApache } from "./apache_server.ts";
 
 test("a lock on an Apache server whose counter ends has one holder, and Zoon opens the data", async () => {
   const dataDir = writeAgedData(freshPath(), { counter: 0x7ffffffe });
-  const apache = await startApache({ version: "3.8", dataDir, quickJvm: true });
+  const apache = await startApache({ version: "3.8", dataDir });
   try {
     await using zk = await connect(apache.address);
     const last = await new Mutex(zk, "/old").acquire();
