@@ -52,7 +52,7 @@ export const elections: readonly Mutation[] = [
     file: "src/replication/learner/txn_delivery.ts",
     from: "    if (request !== null) connection!.requests.answerBefore(request, zxid);\n",
     to: "",
-    noticedBy: ["seeds"],
+    noticedBy: ["test/unit/replication/learner_role_test.ts"],
   },
   {
     bug: "a held connection keeps the session object of the last role",
@@ -87,7 +87,7 @@ export const elections: readonly Mutation[] = [
     file: followerPeer,
     from: '    this.#parts.host.held.closeAll("this server takes all data from the leader");\n',
     to: "",
-    noticedBy: ["seeds"],
+    noticedBy: ["held-through-truncation"],
   },
   {
     bug: "a leader holds its clients although its disk has refused txns that followers have",
@@ -157,7 +157,7 @@ export const elections: readonly Mutation[] = [
     file: "src/server/periodic/pause_detector.ts",
     from: "ms - Math.max(0, elapsedMs - usedMs)",
     to: "ms",
-    noticedBy: ["frozen-leader"],
+    noticedBy: ["test/unit/server/pause_detector_test.ts"],
   },
   {
     bug: "an election waits for the vote of the silent leader",

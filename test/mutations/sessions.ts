@@ -31,7 +31,7 @@ export const sessions: readonly Mutation[] = [
     file: leases,
     from: "const leasePart = 0.3;",
     to: "const leasePart = 0.5;",
-    noticedBy: ["cut-off-learner"],
+    noticedBy: ["cut-off-and-frozen"],
   },
   {
     bug: "a connection without a lease stays open until its session has expired",

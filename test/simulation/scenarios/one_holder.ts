@@ -71,6 +71,20 @@ const cutOffLearner: Scenario = {
   },
 };
 
+const cutOffAndFrozen: Scenario = {
+  name: "cut-off-and-frozen",
+  summary:
+    "A follower is cut off, and freezes before it closes its connections. It has stopped replying in time",
+  run(trace) {
+    const stage = new Stage({ trace, ...withoutHeartbeats }).start().pass(500);
+    const [follower] = stage.others;
+    expectLocksToPass(stage, [follower], () => {
+      stage.cut(follower);
+      stage.ensemble.scheduler.after(2000, () => follower.process!.pause());
+    });
+  },
+};
+
 const heldAfterOneWayCut: Scenario = {
   name: "held-after-a-one-way-cut",
   summary:
@@ -165,6 +179,7 @@ const readsDoNotWait: Scenario = {
 export const oneHolder: readonly Scenario[] = [
   patientFollower,
   cutOffLearner,
+  cutOffAndFrozen,
   heldAfterOneWayCut,
   upgradedSession,
   twoOfFive,

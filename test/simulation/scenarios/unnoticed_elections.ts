@@ -118,17 +118,21 @@ const heldThroughTruncation: Scenario = {
   name: "held-through-truncation",
   summary: "A deposed leader has applied a write that its successor lacks; the client never gets the reply",
   run(trace) {
-    const stage = new Stage({ trace, ...usualTimes }).start().pass(200);
-    const { leader } = stage;
-    const client = stage.client(leader);
-    client.create("/a");
-    stage.cut(leader);
-    const write = set(client.session);
-    stage.until("another leader", () => stage.ensemble.leader() !== leader && !leader.isServing, 1500);
-    // What the old links still have must not arrive.
-    for (const other of stage.ensemble.servers) if (other !== leader) stage.resetLink(leader, other);
-    stage.heal(leader).until("the write's end", () => write.outcome !== "pending", 800);
-    stage.expect(write.outcome === "lost", "a write that was cut off is answered").settle();
+    // The second time, the successor has to send a snapshot.
+    for (const history of [{}, { committedTxnsKept: 1, snapshotSizeFactor: -1 }]) {
+      const stage = new Stage({ trace, ...usualTimes, ...history }).start().pass(200);
+      const { leader } = stage;
+      const client = stage.client(leader);
+      client.create("/a");
+      stage.cut(leader);
+      const write = set(client.session);
+      stage.until("another leader", () => stage.ensemble.leader() !== leader && !leader.isServing, 1500);
+      for (const path of ["/b", "/c"]) stage.client(stage.leader).create(path);
+      // What the old links still have must not arrive.
+      for (const other of stage.ensemble.servers) if (other !== leader) stage.resetLink(leader, other);
+      stage.heal(leader).until("the write's end", () => write.outcome !== "pending", 800);
+      stage.expect(write.outcome === "lost", "a write that was cut off is answered").settle();
+    }
   },
 };
 

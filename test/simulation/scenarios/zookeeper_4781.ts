@@ -16,9 +16,10 @@ export const zookeeper4781: Scenario = {
       stage.client(stage.leader).create("/a", "1");
       for (const server of stage.ensemble.servers) server.kill();
       let failures = 0;
+      // A failed write of the temporary file would just be repeated.
       const fail = (server: SimServer) => {
         server.diskFault = ({ operation, path }) =>
-          operation === "write" && path.includes("acceptedEpoch") && failures++ === 0 ? "EIO" : null;
+          operation === "rename" && path.includes("acceptedEpoch") && failures++ === 0 ? "EIO" : null;
       };
       for (const server of stage.ensemble.servers) {
         stage.at(
@@ -30,6 +31,10 @@ export const zookeeper4781: Scenario = {
       }
       stage.start();
       stage.expect(failures > 0, "no epoch was written");
+      for (const { id, disk, currentEpoch } of stage.ensemble.servers) {
+        const accepted = parseInt(new TextDecoder().decode(disk.bytesOf("/data/version-2/acceptedEpoch")));
+        stage.expect(accepted >= currentEpoch, `server ${id} serves in an epoch that it has not accepted`);
+      }
       stage.client(stage.leader).create("/b", "2");
       for (const server of stage.ensemble.servers) server.kill();
       stage.settle();

@@ -146,6 +146,17 @@ describe("a client's write at a follower", () => {
 });
 
 describe("a sync", () => {
+  test("is answered by the txn of a later write, if the leader's answer is lost", () => {
+    const desk = new LearnerDesk();
+    const client = desk.client(session);
+    client.request(1, OpCode.sync, (body) => body.string("/"));
+    client.request(2, OpCode.create, createBody("/a"));
+    desk.packets();
+    desk.role.onCommit(desk.propose(create("/a"), session, desk.forwardedAs.at(-1)));
+    desk.bench.endTurn();
+    expect(answers(client)).toEqual(["1 5.0 0", "2 5.1 0"]);
+  });
+
   test("is answered when all txns committed before the leader's answer are applied", () => {
     const desk = new LearnerDesk();
     const client = desk.client(session);
@@ -268,10 +279,13 @@ describe("a full disk", () => {
 test("the mark of a move closes the session's old connection, and not the one for which it was made", () => {
   const desk = new LearnerDesk();
   const [old, next] = [desk.client(session), desk.takeUp(session)];
+  // Applying is paused before the mark, as after long work.
+  desk.bench.hub.mustStopApplying = () => true;
+  desk.role.onCommit(desk.propose(large("/a")));
   const mark = desk.propose({ type: OpCode.error, code: ErrorCode.sessionMoved }, session, moveMarkCxid);
   desk.role.onCommit(mark);
   desk.role.onRevalidated(session, true);
-  desk.role.onDurable(mark);
+  desk.role.onTurnEnd();
   desk.bench.endTurn();
   expect([old.ended, next.ended, next.takeFrames().length]).toEqual([true, false, 1]);
 });
