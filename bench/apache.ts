@@ -63,7 +63,7 @@ const heapMb = 3000;
 
 const about =
   `Compares dist/zoon with Apache ZooKeeper ${apacheVersion}, which it installs if it is missing. ` +
-  "Takes about 11 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
+  "Takes about 15 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
 const options = benchCommand("bench:apache", about, ["three", "one", "starts", "memory", "failover"])
   .option("--rounds <n>", "rounds of each load", whole(1, 1000), 3)
   .option("--kills <n>", "leaders that are killed on each side", whole(1, 1000), 5).parse().opts();
