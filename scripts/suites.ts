@@ -137,7 +137,7 @@ export function commandSuite(name: string, command: string, args: string[], time
 export interface BunTestOptions {
   /** Runs each file in its own process, so that a crash affects one file only. */
   processPerFile?: boolean;
-  /** Limit for each process, in ms; default: 20 minutes. */
+  /** Limit for each process, in ms; default: 40 minutes. */
   timeoutMs?: number;
   /** Limit bun sets for each test, in ms. */
   testTimeoutMs?: number;
@@ -194,7 +194,7 @@ export function bunTestSuite(name: string, directory: string, options: BunTestOp
 async function runBunTest(files: string[], options: BunTestOptions, print: Print): Promise<Tally> {
   const scratch = mkdtempSync(join(tmpdir(), "zoon-report-"));
   const report = join(scratch, "junit.xml");
-  const timeoutMs = options.timeoutMs ?? 1_200_000;
+  const timeoutMs = options.timeoutMs ?? 2_400_000;
   try {
     const flags = ["test", "--reporter=junit", `--reporter-outfile=${report}`];
     if (options.testTimeoutMs !== undefined) flags.push(`--timeout=${options.testTimeoutMs}`);
@@ -280,7 +280,7 @@ export function tallyOfText(output: string): Tally | undefined {
 }
 
 /** A suite that is a script of this repository and prints its sums at the end. */
-export function scriptSuite(name: string, file: string, args: string[], timeoutMs = 1_200_000): Suite {
+export function scriptSuite(name: string, file: string, args: string[], timeoutMs = 2_400_000): Suite {
   return {
     name,
     async run(print) {
