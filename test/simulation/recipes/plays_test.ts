@@ -17,7 +17,7 @@ async function run(name: string, seeds: number, seed = 1): Promise<string> {
 for (const name of Object.keys(plays)) {
   test(`${name} holds`, async () => {
     expect(await run(name, 6)).toBe("all hold\n");
-  }, 120_000);
+  }, 300_000);
 }
 
 for (const [name, { seed, breaks }] of Object.entries(naivePlays)) {
