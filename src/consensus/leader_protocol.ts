@@ -18,14 +18,13 @@ export type { LeaderProtocolEffects } from "./leader_protocol_host.ts";
  * that a quorum still follows (Leader.lead, LearnerHandler.run). Proposals and their acks are the
  * CommitTracker's part.
  *
- * 1. W1: a quorum has told its accepted epochs. The new epoch is above them all, and durable here before any
- *    learner hears of it.
- * 2. W2: a quorum has accepted the new epoch, and none of them has newer data than this leader. The epoch is
- *    current now.
+ * 1. W1: a quorum has told its accepted epochs. The new epoch is above them all.
+ * 2. W2: a quorum has accepted the new epoch on disk, and none of them has newer data than this leader. The
+ *    epoch is current now.
  * 3. W3: a quorum has this leader's whole history and the epoch on disk. Only now may it serve.
  *
- * The leader is part of each quorum. Each step has to end within initLimit, or the leader steps
- * down.
+ * The leader is part of each quorum, and writes each epoch file while its followers do. Each step has to end
+ * within initLimit, or the leader steps down.
  */
 export class LeaderProtocol {
   /** Asks whether a quorum still follows, and reports that by {@link LeaderProtocolEffects.confirmed}. */
@@ -41,8 +40,8 @@ export class LeaderProtocol {
   #quorums: readonly Quorum[];
   #configVersion: Zxid;
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
-  /** The file that is being written. The leader counts in W2 and W3 only afterwards. */
-  #writing: "acceptedEpoch" | "currentEpoch" | null = null;
+  /** The leader counts in W2 and W3 only when its epoch file is written. */
+  #isWriting = false;
   /** When the current step has to be done; in broadcast: when the quorum is checked next. */
   #dueMs: number;
   #pingMs: number;
@@ -429,38 +428,34 @@ export class LeaderProtocol {
     this.#choice.accept();
     this.#phase = "history";
     this.#dueMs = nowMs + this.#initMs;
-    this.#writing = "acceptedEpoch";
+    this.#isWriting = true;
     this.#effects.acceptEpoch(this.epoch, (nowMs) => {
-      this.#writing = null;
-      if (this.#isOver) return;
-      for (const learner of this.#learners.all()) if (learner.phase === "waitEpoch") this.#sendEpoch(learner);
-      this.#maybeBeginEpoch(nowMs);
+      this.#isWriting = false;
+      if (!this.#isOver) this.#maybeBeginEpoch(nowMs);
     });
+    for (const learner of this.#learners.all()) if (learner.phase === "waitEpoch") this.#sendEpoch(learner);
   }
 
-  /** An epoch is durable before a learner hears of it. */
   #sendEpoch(learner: LearnerProgress): void {
-    if (this.#writing === "acceptedEpoch") return;
     learner.phase = "ackEpoch";
     assert(this.#phase !== "epoch", "an epoch is chosen before a learner hears of it");
     this.#effects.sendLeaderInfo(learner, this.epoch);
   }
 
   #maybeBeginEpoch(nowMs: number): void {
-    if (this.#phase !== "history" || this.#writing !== null || !this.#mayBeginWith(this.#accepted)) return;
+    if (this.#phase !== "history" || this.#isWriting || !this.#mayBeginWith(this.#accepted)) return;
     this.#dueMs = nowMs + this.#initMs;
-    this.#writing = "currentEpoch";
+    this.#isWriting = true;
     this.#phase = "newLeader";
     this.#effects.beginEpoch(this.epoch, (nowMs) => {
-      this.#writing = null;
+      this.#isWriting = false;
       if (!this.#isOver) this.#maybeEstablish(nowMs);
     });
-    // The learners write the epoch at the same time, as with Apache.
     for (const learner of this.#learners.all()) this.#maybeSynchronize(learner, nowMs);
   }
 
   #maybeEstablish(nowMs: number): void {
-    if (this.#phase !== "newLeader" || this.#writing !== null || !this.#isQuorum(this.#synced)) return;
+    if (this.#phase !== "newLeader" || this.#isWriting || !this.#isQuorum(this.#synced)) return;
     this.#phase = "broadcast";
     this.#dueMs = nowMs + this.#options.tickMs;
     this.#effects.establish(this.epoch);

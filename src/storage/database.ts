@@ -363,7 +363,7 @@ export class Database {
 
   /**
    * Another server has accepted this epoch. This one has forgotten its own, which may have been the same: a
-   * leader accepts its epoch before it asks others to.
+   * leader reports its epoch as accepted from the moment that it asks others to accept it.
    */
   recallAcceptedEpoch(epoch: number): void {
     const { epochs } = this.#record;

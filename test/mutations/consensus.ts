@@ -126,4 +126,11 @@ export const consensus: readonly Mutation[] = [
     to: "onApplied(zxid, undefined)",
     noticedBy: ["test/unit/replication/leader_peer_test.ts"],
   },
+  {
+    bug: "a leader begins an epoch that its own disk has not accepted",
+    file: "src/consensus/leader_protocol.ts",
+    from: '"history" || this.#isWriting ||',
+    to: '"history" ||',
+    noticedBy: ["test/unit/consensus/leader_protocol_test.ts", "seeds"],
+  },
 ];

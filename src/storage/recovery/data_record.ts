@@ -135,8 +135,8 @@ export class DataRecord {
   }
 
   /**
-   * Prepares the files for an epoch that will probably begin soon. A change of leader writes four epoch
-   * files, one after the other, and this halves the fsyncs that it waits for.
+   * Prepares the files for an epoch that will probably begin soon. That halves the fsyncs that a change of
+   * leader waits for.
    *
    * @param loggedZxid The newest txn that the log will have by then.
    */

@@ -1,4 +1,5 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
+import { epochOf } from "../../../src/protocol/zxid.ts";
 import { begunEpoch } from "./_begun_epoch.ts";
 import type { Checker, Fail } from "./checker.ts";
 import type { Voters } from "./committed_is_durable.ts";
@@ -44,7 +45,7 @@ export class EpochHasQuorum implements Checker {
         return;
       case "send":
         if (event.packet === "LEADERINFO" && leadership?.isChosen === false) {
-          this.#onChosen(server, leadership);
+          this.#onChosen(server, leadership, epochOf(event.zxid));
         }
         break;
       case "ackEpoch":
@@ -53,14 +54,16 @@ export class EpochHasQuorum implements Checker {
     const epoch = begunEpoch(event);
     if (leadership === undefined || epoch === undefined) return;
     this.#leaderships.delete(server);
+    if ((this.#accepted.get(server) ?? 0) < epoch) {
+      return this.#fail(`server ${server} begins epoch ${epoch}, which its own disk has not accepted`);
+    }
     if (this.#isQuorum(server, leadership.acked)) return;
     if (this.#voters.sufficeDuringChange?.(new Set(leadership.acked).add(server))) return;
     this.#fail(`server ${server} begins epoch ${epoch}, acked only by [${[...leadership.acked].join(", ")}]`);
   }
 
-  #onChosen(server: number, leadership: Leadership): void {
+  #onChosen(server: number, leadership: Leadership, epoch: number): void {
     leadership.isChosen = true;
-    const epoch = this.#accepted.get(server) ?? 0;
     const below = [...leadership.accepted].filter(([, accepted]) => accepted < epoch).map(([id]) => id);
     if (this.#isQuorum(server, new Set(below))) return;
     this.#fail(

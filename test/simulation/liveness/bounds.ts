@@ -12,8 +12,8 @@ const electionMs = 3000;
 /** Longest pause of the client between two rounds of attempts to connect. */
 const backOffMs = 1000;
 
-/** Fsyncs in a row that a server needs to join a new leader: two for its log, and three for the new epoch. */
-const fsyncsToJoin = 5;
+/** Fsyncs in a row that a server needs to join a new leader: two for its log, and two for the new epoch. */
+const fsyncsToJoin = 4;
 /** A disk counts as sick from this time for an fsync on. Then nobody waits for it. */
 const sickFsyncMs = 1000;
 

@@ -58,18 +58,22 @@ class ScriptedLeader implements LeaderProtocolEffects {
 
   acceptEpoch(epoch: number, then: (nowMs: number) => void): void {
     this.#lines.push(`accept epoch ${epoch}`);
-    then(this.nowMs);
+    this.#write(then);
   }
 
   skipToEpoch(epoch: number): void {
     this.#lines.push(`skip to epoch ${epoch}`);
   }
 
-  /** With a slow disk: ends the write of the current epoch. */
+  /** With a slow disk: ends the write of an epoch. */
   unwritten: ((nowMs: number) => void) | null = null;
 
   beginEpoch(epoch: number, then: (nowMs: number) => void): void {
     this.#lines.push(`begin epoch ${epoch}`);
+    this.#write(then);
+  }
+
+  #write(then: (nowMs: number) => void): void {
     if (this.unwritten === null) then(this.nowMs);
     else this.unwritten = then;
   }
