@@ -19,6 +19,7 @@ Puts small, wrong changes (test/mutations/) into a copy of the sources, one at a
 each, and after how long. Fails if nothing notices one, or if one does not apply to the present sources.
 
   --all      run all tests named for a change, not only up to the first that notices it
+  --by TEST  run this test instead of those, such as "seeds" or "liveness"
   --seeds N  most seeds of the simulator for one change (default: 200)
   --jobs J   changes at once (default: 1)
   --draw N   N mechanical mutants instead: a condition is negated, or a statement is dropped
@@ -32,6 +33,7 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     all: { type: "boolean", default: false },
+    by: { type: "string" },
     seeds: { type: "string", default: "200" },
     jobs: { type: "string", default: "1" },
     draw: { type: "string" },
@@ -57,7 +59,7 @@ const chosen = Object.entries(areas).flatMap(([area, list]) =>
   list.filter(({ file, bug }) =>
     positionals.length === 0 || positionals.some((word) => `${area} ${file} ${bug}`.includes(word))
   )
-);
+).map((mutation) => values.by === undefined ? mutation : { ...mutation, noticedBy: [values.by] });
 process.exit(await main());
 
 async function main(): Promise<number> {
@@ -100,7 +102,7 @@ function problemOf(mutation: Mutation): string | null {
 /** A test that does not exist would fail, and so seem to notice every change. */
 function exists(test: string): boolean {
   if (!test.startsWith("test/")) {
-    return ["seeds", "operator", ...scenarios.map(({ name }) => name)].includes(test);
+    return ["seeds", "liveness", "operator", ...scenarios.map(({ name }) => name)].includes(test);
   }
   const [file, title] = test.split("#");
   const path = join(root, file);
@@ -137,8 +139,9 @@ async function isNoticed(mutation: Mutation, copy: string): Promise<boolean> {
 
 /** @returns What a test says about the change; null if it passes. */
 function noticedBy(name: string, copy: string): Promise<string | null> {
-  if (name === "seeds") {
-    const share = { first: 1, step: 1, count: seedsMax, untilMs: Date.now() + seedsMsMax, changes: {} };
+  if (name === "seeds" || name === "liveness") {
+    const options = { isLiveness: name === "liveness" };
+    const share = { first: 1, step: 1, count: seedsMax, untilMs: Date.now() + seedsMsMax, options };
     return firstProblem(copy, ["scripts/sim.ts", "--worker", JSON.stringify(share)], (line) => {
       if (!line.startsWith("{")) return null;
       const { seed, violation } = JSON.parse(line) as SeedReport;

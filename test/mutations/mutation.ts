@@ -8,7 +8,7 @@ export interface Mutation {
   readonly to: string;
   /**
    * What must notice it, the quickest first: a test file (with `#` and a part of a title, only such tests),
-   * the name of a scenario or "all" of them, "operator", or "seeds".
+   * the name of a scenario or "all" of them, "operator", "seeds" or "liveness".
    */
   readonly noticedBy: readonly string[];
 }
