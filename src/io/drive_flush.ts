@@ -4,7 +4,7 @@
  * the C library.
  */
 import { constants } from "node:os";
-import { callName, loadCall } from "./libc.ts";
+import { loadCall, loadCallSource } from "./libc.ts";
 
 /** The command of macOS. */
 export const fullFsync = 51;
@@ -22,7 +22,7 @@ const unsupported: readonly number[] = [
 /** Calls `fcntl` with one command. */
 export class DriveFlush {
   readonly #command: number;
-  readonly #call = loadCall(callName("fcntl"));
+  readonly #call = loadCall("fcntl");
   #thread: Worker | null = null;
   /** The thread answers in this order. */
   readonly #waiting: ((error: Error | null) => void)[] = [];
@@ -45,7 +45,7 @@ export class DriveFlush {
   }
 
   #startThread(): Worker {
-    const source = `const call = (${loadCall})(${JSON.stringify(callName("fcntl"))});
+    const source = `const call = ${loadCallSource("fcntl")};
       self.onmessage = ({ data }) => postMessage(call?.(data, ${this.#command}));`;
     const thread = new Worker(URL.createObjectURL(new Blob([source])));
     thread.onmessage = ({ data: errno }) => {

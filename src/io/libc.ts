@@ -1,7 +1,7 @@
 /** Calls of the C library that the runtime does not offer. The library is loaded at the first use. */
 
 /** The library of Linux, of Linux with musl, and of macOS. */
-export const libraries = process.platform === "darwin" ? ["libSystem.B.dylib"] : ["libc.so.6", "libc.so"];
+const libraries = process.platform === "darwin" ? ["libSystem.B.dylib"] : ["libc.so.6", "libc.so"];
 const errnoFunction = process.platform === "darwin" ? "__error" : "__errno_location";
 
 const argumentsOf = {
@@ -10,29 +10,30 @@ const argumentsOf = {
   sem_init: ["ptr", "i32", "i32"],
   sem_post: ["ptr"],
   sem_wait: ["ptr"],
+  setenv: ["ptr", "ptr", "i32"],
 } as const;
 
 /** A C function. @returns 0, or errno. */
 export type LibcCall = (...values: (number | Uint8Array)[]) => number;
 
-/** What {@link loadCall} needs to know, as plain data that can be sent to another thread. */
-export interface CallName {
-  readonly libraries: readonly string[];
-  readonly errnoFunction: string;
-  readonly name: string;
-  readonly args: readonly ("i32" | "ptr")[];
+type CallName = keyof typeof argumentsOf;
+
+/** @returns Undefined if the library cannot be loaded. */
+export function loadCall(name: CallName): LibcCall | undefined {
+  return load(describe(name));
 }
 
-export function callName(name: keyof typeof argumentsOf): CallName {
+/** @returns An expression that does {@link loadCall} in another thread. */
+export function loadCallSource(name: CallName): string {
+  return `(${load})(${JSON.stringify(describe(name))})`;
+}
+
+function describe(name: CallName) {
   return { libraries, errnoFunction, name, args: argumentsOf[name] };
 }
 
-/**
- * Uses nothing of this module, so that another thread can run its source.
- *
- * @returns Undefined if the library cannot be loaded.
- */
-export function loadCall({ libraries, errnoFunction, name, args }: CallName): LibcCall | undefined {
+/** Uses nothing of this module, so that another thread can run its source. */
+function load({ libraries, errnoFunction, name, args }: ReturnType<typeof describe>): LibcCall | undefined {
   const { dlopen, read } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
   for (const library of libraries) {
     try {

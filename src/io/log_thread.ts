@@ -2,7 +2,7 @@
  * A thread for the txn log, on Linux. It makes a write and its fsync with one wake-up. As two calls in the
  * runtime's pool they take half as much CPU time again, which a lone writer would notice.
  */
-import { callName, type LibcCall, loadCall } from "./libc.ts";
+import { type LibcCall, loadCall, loadCallSource } from "./libc.ts";
 
 /** Bytes reach the thread by copy. For a larger write the second wake-up is cheaper than that. */
 const bytesMax = 256 * 1024;
@@ -67,9 +67,9 @@ export class LogThread {
       order: new Float64Array(new SharedArrayBuffer(24)),
       bytes: new Uint8Array(new SharedArrayBuffer(bytesMax)),
     };
-    const post = loadCall(callName("sem_post"));
-    if (post === undefined || loadCall(callName("sem_init"))?.(shared.semaphore, 0, 0) !== 0) return;
-    const source = `const wait = (${loadCall})(${JSON.stringify(callName("sem_wait"))});
+    const post = loadCall("sem_post");
+    if (post === undefined || loadCall("sem_init")?.(shared.semaphore, 0, 0) !== 0) return;
+    const source = `const wait = ${loadCallSource("sem_wait")};
       self.onmessage = ({ data }) => (${takeOrders})(data, wait);`;
     const worker = new Worker(URL.createObjectURL(new Blob([source])), { smol: true });
     const answer = (failure: WriteFailure) => {

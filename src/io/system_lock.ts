@@ -6,7 +6,7 @@ import { closeSync, openSync, readdirSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { join, toNamespacedPath } from "node:path";
 import type { SystemLock } from "../storage/data_lock.ts";
-import { callName, type LibcCall, loadCall } from "./libc.ts";
+import { type LibcCall, loadCall } from "./libc.ts";
 
 /**
  * On Windows a directory cannot be locked. This file in it is held open, and the system deletes it
@@ -49,7 +49,7 @@ let flock: LibcCall | undefined;
 
 /** Needs no file, so it works on a full disk, too. */
 function flockDirectory(directory: string): SystemLock {
-  flock ??= loadCall(callName("flock"));
+  flock ??= loadCall("flock");
   if (flock === undefined) return "unsupported";
   let descriptor: number;
   try {

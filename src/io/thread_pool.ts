@@ -6,7 +6,7 @@
  * write of log lines, and one call for each of a dozen queues of file work. A thread starts only when it is
  * needed.
  */
-import { libraries } from "./libc.ts";
+import { loadCall } from "./libc.ts";
 
 const threads = 40;
 
@@ -17,13 +17,6 @@ const threads = 40;
  */
 export function enlargeThreadPool(): void {
   if (Number(process.env.UV_THREADPOOL_SIZE) >= threads) return;
-  const { dlopen } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
-  for (const library of libraries) {
-    try {
-      const { setenv } = dlopen(library, { setenv: { args: ["ptr", "ptr", "i32"] } }).symbols;
-      return setenv(Buffer.from("UV_THREADPOOL_SIZE\0"), Buffer.from(`${threads}\0`), 1);
-    } catch {
-      // This system has the next one. Windows has none, and keeps its pool.
-    }
-  }
+  // Windows has no such library, and keeps its pool.
+  loadCall("setenv")?.(Buffer.from("UV_THREADPOOL_SIZE\0"), Buffer.from(`${threads}\0`), 1);
 }
