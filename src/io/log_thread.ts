@@ -2,6 +2,7 @@
  * A thread for the txn log, on Linux. It makes a write and its fsync with one wake-up. As two calls in the
  * runtime's pool they take half as much CPU time again, which a lone writer would notice.
  */
+import type { JSCallback, Pointer } from "bun:ffi";
 import { type LibcCall, loadCall, loadCallSource } from "./libc.ts";
 
 /** Bytes reach the thread by copy. For a larger write the second wake-up is cheaper than that. */
@@ -15,6 +16,8 @@ interface Shared {
   /** Descriptor, position and length. */
   readonly order: Float64Array;
   readonly bytes: Uint8Array;
+  /** Reports a success to the event loop. `postMessage` would take a tenth more CPU time for each fsync. */
+  readonly onSuccess: Pointer;
 }
 
 /** Null for success. */
@@ -27,6 +30,8 @@ export class LogThread {
   /** The thread keeps the process alive until this file is closed. To do so for each write is too slow. */
   #descriptor = -1;
   #done: ((failure: WriteFailure) => void) | null = null;
+  /** Kept alive, as the thread has only its address. */
+  #onSuccess: JSCallback | null = null;
 
   /** @returns False, with nothing done, if the caller has to make the two calls itself. */
   writeAndFsync(
@@ -62,41 +67,46 @@ export class LogThread {
   }
 
   #start(): void {
-    const shared: Shared = {
-      semaphore: new Uint8Array(new SharedArrayBuffer(32)),
-      order: new Float64Array(new SharedArrayBuffer(24)),
-      bytes: new Uint8Array(new SharedArrayBuffer(bytesMax)),
-    };
+    const semaphore = new Uint8Array(new SharedArrayBuffer(32));
     const post = loadCall("sem_post");
-    if (post === undefined || loadCall("sem_init")?.(shared.semaphore, 0, 0) !== 0) return;
+    if (post === undefined || loadCall("sem_init")?.(semaphore, 0, 0) !== 0) return;
     const source = `const wait = ${loadCallSource("sem_wait")};
       self.onmessage = ({ data }) => (${takeOrders})(data, wait);`;
     const worker = new Worker(URL.createObjectURL(new Blob([source])), { smol: true });
-    const answer = (failure: WriteFailure) => {
-      const done = this.#done;
-      this.#done = null;
-      done?.(failure);
-    };
-    worker.onmessage = ({ data }) => {
-      if (this.#running !== null) return answer(data || null);
+    const { JSCallback } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
+    this.#onSuccess = new JSCallback(() => {
+      if (this.#running !== null) return this.#answer(null);
       this.#running = { worker, shared, post };
       worker.unref();
+    }, { threadsafe: true });
+    const shared: Shared = {
+      semaphore,
+      order: new Float64Array(new SharedArrayBuffer(24)),
+      bytes: new Uint8Array(new SharedArrayBuffer(bytesMax)),
+      onSuccess: this.#onSuccess.ptr!,
     };
+    worker.onmessage = ({ data }) => this.#answer(data);
     worker.onerror = () => {
       this.#running = null;
-      answer({ isWritten: true });
+      this.#answer({ isWritten: true });
     };
     worker.postMessage(shared);
   }
+
+  #answer(failure: WriteFailure): void {
+    const done = this.#done;
+    this.#done = null;
+    done?.(failure);
+  }
 }
 
-/**
- * The thread runs the source of this function, so it uses nothing of this module. It reports success as "",
- * since the runtime passes a string faster than any other value.
- */
-function takeOrders({ semaphore, order, bytes }: Shared, wait: LibcCall): void {
+/** The thread runs the source of this function, so it uses nothing of this module. */
+function takeOrders({ semaphore, order, bytes, onSuccess }: Shared, wait: LibcCall): void {
   const { fdatasyncSync, writeSync } = process.getBuiltinModule("node:fs");
-  postMessage("");
+  const { CFunction } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
+  const reportSuccess = CFunction({ ptr: onSuccess });
+  // The first report says that the thread is ready.
+  reportSuccess();
   while (true) {
     // A signal interrupts the wait.
     if (wait(semaphore) !== 0) continue;
@@ -107,7 +117,7 @@ function takeOrders({ semaphore, order, bytes }: Shared, wait: LibcCall): void {
         written += writeSync(descriptor, bytes, written, length - written, position + written);
       }
       fdatasyncSync(descriptor);
-      postMessage("");
+      reportSuccess();
     } catch (error) {
       postMessage({ code: (error as NodeJS.ErrnoException).code, isWritten: written === length });
     }
