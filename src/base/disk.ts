@@ -151,6 +151,8 @@ export type FileCall =
   | Readonly<
     | { op: "makeDirectory" | "remove" | "removeDirectory" | "fsyncDirectory"; path: string }
     | { op: "open"; path: string; mode: OpenMode }
+    /** Opens, writes and closes a file that has this length already. */
+    | { op: "overwrite"; path: string; bytes: Uint8Array }
     | { op: "rename"; path: string; to: string }
     | { op: "truncate"; file: FileHandle; bytes: number }
     | { op: "fsync"; file: FileHandle }

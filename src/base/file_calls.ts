@@ -30,6 +30,10 @@ export function callNow(disk: Disk, call: FileCall): unknown {
     case "removeDirectory":
     case "fsyncDirectory":
       return disk[call.op](call.path);
+    case "overwrite": {
+      using file = disk.open(call.path, "write");
+      return file.writeAt(call.bytes, 0);
+    }
     case "rename":
       return disk.rename(call.path, call.to);
     case "truncate":

@@ -27,6 +27,7 @@ import {
   statSync,
   unlink,
   unlinkSync,
+  writeFile,
   writeSync,
   writev,
 } from "node:fs";
@@ -70,6 +71,7 @@ const verbs: Readonly<Record<FileCall["op"], string>> = {
   read: "reading",
   write: "writing",
   writeAndFsync: "writing",
+  overwrite: "writing",
   truncate: "truncating",
   fsync: "fsync of",
   fsyncDirectory: "fsync of",
@@ -140,6 +142,8 @@ function startOnPath(call: Extract<FileCall, { path: string }>, done: Done): voi
       );
     case "makeDirectory":
       return mkdir(path, { recursive: true }, done);
+    case "overwrite":
+      return writeFile(path, call.bytes, { flag: openFlags.write }, done);
     case "rename":
       return rename(path, call.to, done);
     case "remove":

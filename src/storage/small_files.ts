@@ -67,16 +67,20 @@ export function* renaming(path: string, to: string): DiskWork {
 /**
  * Writes over a file without an fsync. It does not empty the file first, as that would wait for the disk.
  *
- * @param oldLength What the last call has returned, if nothing has written the file since. That saves two
- *   calls.
+ * @param oldLength What the last call has returned, if nothing has written the file since. If the length
+ *   stays the same, one call does it.
  * @returns The length of the file.
  */
 export function* overwriting(path: string, text: string, oldLength?: number): DiskWork<number> {
   const bytes = new TextEncoder().encode(text);
-  const exists = oldLength !== undefined || (yield* calling({ op: "exists", path }));
+  if (oldLength === bytes.length) {
+    yield { op: "overwrite", path, bytes };
+    return oldLength;
+  }
+  const exists = yield* calling({ op: "exists", path });
   using file = yield* calling({ op: "open", path, mode: exists ? "write" : "create" });
   yield { op: "write", file, chunks: [bytes], position: 0 };
-  const length = oldLength ?? (yield* calling({ op: "size", file }));
+  const length = yield* calling({ op: "size", file });
   if (length > bytes.length) yield { op: "truncate", file, bytes: bytes.length };
   return bytes.length;
 }

@@ -163,7 +163,10 @@ export function testDisk(name: string, make: () => DiskFixture): void {
         yield { op: "truncate", file, bytes: 4 };
         yield { op: "close", file };
         yield { op: "rename", path, to };
-        const seen = [size, yield { op: "list", path: below }, yield* readingText(to)];
+        const before = yield* readingText(to);
+        yield { op: "overwrite", path: to, bytes: bytesOf("same") };
+        expect((yield* trying({ op: "overwrite", path, bytes: bytesOf("none") }))?.code).toBe("ENOENT");
+        const seen = [size, yield { op: "list", path: below }, before, yield* readingText(to)];
         yield { op: "remove", path: to };
         yield { op: "removeDirectory", path: below };
         return [...seen, yield { op: "exists", path: below }, (yield* trying({ op: "remove", path }))?.code];
@@ -171,7 +174,7 @@ export function testDisk(name: string, make: () => DiskFixture): void {
       let outcome: unknown;
       runLater(disk, working(), (error, result) => outcome = error ?? result);
       await settle(() => outcome !== undefined);
-      expect(outcome).toEqual([3001, ["b"], "\0aba", false, "ENOENT"]);
+      expect(outcome).toEqual([3001, ["b"], "\0aba", "same", false, "ENOENT"]);
     });
 
     test("a file keeps its content under a new name while it is open", () => {
