@@ -63,18 +63,22 @@ export function isSameRun(one: DataView, start: number, other: DataView, at: num
 const nothing = new Uint8Array(0);
 
 /**
- * Remembers the DataView of the last buffer. Successive calls usually need the same one, and creating a view
- * is slow.
+ * Remembers the DataViews of the last two buffers, as creating a view is slow. Successive calls usually need
+ * the same one, or alternate between a request and its txn.
  */
 export class LastView {
-  #bytes: Uint8Array = nothing;
-  #view: DataView = new DataView(nothing.buffer);
+  #last = viewed(nothing);
+  #before = this.#last;
 
   of(bytes: Uint8Array): DataView {
-    if (bytes !== this.#bytes) {
-      this.#bytes = bytes;
-      this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    }
-    return this.#view;
+    const last = this.#last;
+    if (bytes === last.bytes) return last.view;
+    this.#last = bytes === this.#before.bytes ? this.#before : viewed(bytes);
+    this.#before = last;
+    return this.#last.view;
   }
+}
+
+function viewed(bytes: Uint8Array) {
+  return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength) };
 }

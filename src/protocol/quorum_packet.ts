@@ -1,4 +1,5 @@
 import { limits } from "../base/limits.ts";
+import { ChunkIntake } from "../jute/frame.ts";
 import { HeldBytes } from "../jute/held_bytes.ts";
 import { int32At } from "../jute/int_at.ts";
 import { JuteError, JuteReader } from "../jute/reader.ts";
@@ -166,6 +167,8 @@ export interface PacketHandler {
   onBadPacket(reason: string): void;
 }
 
+const intake = new ChunkIntake();
+
 /** Cuts the stream of a quorum connection into packets. */
 export class PacketSplitter {
   /** Largest size of a packet in bytes. A larger one ends the stream. */
@@ -201,7 +204,9 @@ export class PacketSplitter {
     if (this.#stopped) return;
     const held = this.#held;
     if (held.length === 0) {
-      const rest = this.#split(chunk, 0, chunk.length, handler);
+      const taken = intake.take(chunk);
+      const rest = this.#split(taken, 0, chunk.length, handler);
+      intake.give(taken);
       if (rest < chunk.length && !this.#stopped) held.add(chunk, rest);
       return;
     }
