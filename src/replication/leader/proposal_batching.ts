@@ -7,9 +7,12 @@
  * own. But a wait for a fixed time, or for a number of writes, would delay clients that write at their own
  * pace.
  *
- * The rule: a batch waits for the closed-loop sessions of the batch before it, and for nobody else. A session
+ * The rule: a batch waits for the closed-loop sessions of the batch before it. A session
  * counts as closed-loop if nearly all of its writes come promptly after the commit of the one before. The
- * groups then merge, and share one packet and one fsync. A lone writer never waits.
+ * groups then merge, and share one packet and one fsync. A lone writer has nobody to wait for.
+ *
+ * On a fast disk the CPU is the limit, and that rule misses clients that pipeline or wait for the CPU. So
+ * there, with many concurrent writes, a batch also waits briefly for most of them, whoever sends them.
  */
 import { Deque } from "../../base/deque.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
@@ -28,6 +31,12 @@ const scoreMax = 24;
 const latePoints = 3;
 /** On a fast disk, a write that comes later than this after the commit is never prompt, ms. */
 const promptMsMax = 2;
+/** A disk is fast if its fsyncs take less than this, ms. The time includes the wait for the event loop. */
+const fastDiskMs = 1.9;
+/** There a batch waits for most of the concurrent writes, if they are at least this many. */
+const concurrentMin = 8;
+/** Longest wait for them, ms, unless the batch before has shown that they come. */
+const briefMs = 0.8;
 /** Longer fsyncs are a fault of the disk, and cause no longer waits, ms. */
 const fsyncMsMax = 50;
 
@@ -37,6 +46,7 @@ class Batch {
   /** Its closed-loop sessions that have not written again. */
   awaited = 0;
   lastZxid: Zxid = -1;
+  firstWriteMs = 0;
   sentMs = 0;
   /** Set by the commit. A session that writes again before then is prompt. */
   promptUntilMs = 0;
@@ -58,6 +68,7 @@ export class ProposalBatching {
   /** A write joins the open batch. @param session Null if no known session waits for it. */
   add(session: object | null, bytes: number, nowMs: number): void {
     const batch = this.#open;
+    if (batch.writes === 0) batch.firstWriteMs = nowMs;
     batch.bytes += bytes;
     if (++batch.writes > writesMax || session === null) return;
     const writer = this.#writers.get(session);
@@ -75,7 +86,17 @@ export class ProposalBatching {
   waits(nowMs: number): boolean {
     const { writes, bytes } = this.#open;
     const { awaited, deadlineMs } = this.#previous;
-    return awaited > gainMin * writes && nowMs < deadlineMs && writes < writesMax && bytes < bytesMax;
+    if (writes >= writesMax || bytes >= bytesMax) return false;
+    return (awaited > gainMin * writes && nowMs < deadlineMs) || this.#waitsForConcurrent(nowMs);
+  }
+
+  #waitsForConcurrent(nowMs: number): boolean {
+    const { writes, firstWriteMs } = this.#open;
+    const concurrent = this.#concurrent;
+    if (this.#fsyncMs >= fastDiskMs || concurrent < concurrentMin || concurrent === writesMax) return false;
+    const wanted = (1 - gainMin) * concurrent;
+    const waitMs = Math.min(this.#promptMs, this.#previous.writes >= wanted ? promptMsMax : briefMs);
+    return writes < wanted && nowMs < firstWriteMs + waitMs;
   }
 
   /** The open batch was sent. @param inFlight All writes that are not committed. */

@@ -9,13 +9,13 @@ type Client = { thinkMs?: number; periodMs?: number; untilMs?: number };
 
 /**
  * Runs clients against one disk for a second of virtual time.
- * @returns Of its second half: the mean latency, and the longest time that a write was held back.
+ * @returns Of its second half: the mean latency, the longest time that a write was held, and the batches.
  */
-function run(clients: readonly Client[], { bytes = 100, ownFsyncMs = fsyncMs } = {}) {
+function run(clients: readonly Client[], { bytes = 100, diskMs = fsyncMs, ownFsyncMs = diskMs } = {}) {
   const [time, batching] = [new Scheduler(), new ProposalBatching()];
   const writes: { client: Client; atMs: number }[] = [];
   const latencies: number[] = [];
-  let [sent, durable, isBusy, heldMs] = [0, 0, false, 0];
+  let [sent, durable, isBusy, heldMs, batches] = [0, 0, false, 0, 0];
   let timer: SimEvent | undefined;
   function write(client: Client): void {
     if (time.nowMs > (client.untilMs ?? Infinity)) return;
@@ -29,6 +29,7 @@ function run(clients: readonly Client[], { bytes = 100, ownFsyncMs = fsyncMs } =
     if (sent === writes.length) return;
     if (batching.waits(time.nowMs)) return void (timer = time.after(1, endTurn));
     if (time.nowMs > 500) heldMs = Math.max(heldMs, time.nowMs - writes[sent].atMs);
+    if (time.nowMs > 500) batches++;
     sent = writes.length;
     batching.onSent(sent, sent - durable, time.nowMs);
     fsync(sent);
@@ -36,7 +37,7 @@ function run(clients: readonly Client[], { bytes = 100, ownFsyncMs = fsyncMs } =
   function fsync(upTo: number): void {
     if (isBusy || upTo === durable) return;
     isBusy = true;
-    time.after(fsyncMs, () => {
+    time.after(diskMs, () => {
       batching.onCommitted(upTo, ownFsyncMs, time.nowMs);
       for (const { client, atMs } of writes.slice(durable, upTo)) {
         if (atMs > 500) latencies.push(time.nowMs - atMs);
@@ -48,7 +49,7 @@ function run(clients: readonly Client[], { bytes = 100, ownFsyncMs = fsyncMs } =
   }
   clients.forEach((client, at) => time.at(at * 0.7, () => write({ ...client })));
   time.run(1000);
-  return { meanMs: latencies.reduce((sum, ms) => sum + ms) / latencies.length, heldMs };
+  return { meanMs: latencies.reduce((sum, ms) => sum + ms) / latencies.length, heldMs, batches };
 }
 
 const closedLoop = (count: number): Client[] => new Array(count).fill({ thinkMs: 0.3 });
@@ -78,6 +79,13 @@ test.each([4.1, 4.7])(
     expect(run(clients).meanMs).toBeLessThan(1.01 * run(clients, { ownFsyncMs: 0 }).meanMs);
   },
 );
+
+test("on a faster disk, many pipelined writes share batches, and wait only briefly", () => {
+  const clients = new Array(6).fill({ periodMs: 0.5 });
+  const { batches, heldMs } = run(clients, { diskMs: 1 });
+  expect(batches).toBeLessThan(run(clients, { diskMs: 1, ownFsyncMs: 0 }).batches / 4);
+  expect(heldMs).toBeLessThan(1);
+});
 
 test("a client that stops delays the others once, by one fsync at most", () => {
   const { heldMs, meanMs } = run([...closedLoop(1), { thinkMs: 0.3, untilMs: 600 }]);
