@@ -42,6 +42,8 @@ export class LeaderProtocol {
   #phase: "epoch" | "history" | "newLeader" | "broadcast" = "epoch";
   /** The leader counts in W2 and W3 only when its epoch file is written. */
   #isWriting = false;
+  /** Learners hear of the epoch only then. Otherwise a winner with a full disk would use it up. */
+  #isEpochStaged = false;
   /** When the current step has to be done; in broadcast: when the quorum is checked next. */
   #dueMs: number;
   #pingMs: number;
@@ -429,14 +431,20 @@ export class LeaderProtocol {
     this.#phase = "history";
     this.#dueMs = nowMs + this.#initMs;
     this.#isWriting = true;
-    this.#effects.acceptEpoch(this.epoch, (nowMs) => {
+    this.#effects.acceptEpoch(this.epoch, () => this.#onEpochStaged(), (nowMs) => {
       this.#isWriting = false;
       if (!this.#isOver) this.#maybeBeginEpoch(nowMs);
     });
+  }
+
+  #onEpochStaged(): void {
+    if (this.#isOver) return;
+    this.#isEpochStaged = true;
     for (const learner of this.#learners.all()) if (learner.phase === "waitEpoch") this.#sendEpoch(learner);
   }
 
   #sendEpoch(learner: LearnerProgress): void {
+    if (!this.#isEpochStaged) return;
     learner.phase = "ackEpoch";
     assert(this.#phase !== "epoch", "an epoch is chosen before a learner hears of it");
     this.#effects.sendLeaderInfo(learner, this.epoch);

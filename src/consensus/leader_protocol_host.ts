@@ -42,11 +42,14 @@ export interface LearnerIntroduction {
 
 /** What a `LeaderProtocol` asks of its host. Calls only queue work. If a write fails, the host steps down. */
 export interface LeaderProtocolEffects {
-  /** Writes the accepted epoch, and calls `then` with the time when it is durable. */
-  acceptEpoch(epoch: number, then: (nowMs: number) => void): void;
+  /**
+   * Writes the accepted epoch. Calls `onStaged` when its temporary file is written, and `then` with the time
+   * when it is durable.
+   */
+  acceptEpoch(epoch: number, onStaged: () => void, then: (nowMs: number) => void): void;
   /** Makes it durable that this server follows no leader below `epoch`: the next leader starts above. */
   skipToEpoch(epoch: number): void;
-  /** Writes the current epoch, as {@link acceptEpoch} does. */
+  /** Writes the current epoch, and calls `then` with the time when it is durable. */
   beginEpoch(epoch: number, then: (nowMs: number) => void): void;
   sendLeaderInfo(learner: LearnerProgress, epoch: number): void;
   /**

@@ -340,6 +340,11 @@ export class Database {
     if (endsNew) this.#addStep(this.#endingNew(), (error) => done(error as DiskError | null));
   }
 
+  /** Tests that the disk takes this accepted epoch. An error goes to the {@link saveEpochLater} behind it. */
+  stageAcceptedEpoch(epoch: number, onStaged: () => void): void {
+    this.#addStep(this.#record.stagingAcceptedEpoch(epoch), (error) => error === null && onStaged());
+  }
+
   /** See {@link DataRecord.expectEpoch}. */
   expectEpoch(epoch: number): void {
     this.#record.expectEpoch(epoch, this.#parts.config.storage.forceSync ? this.#lastZxid : 0);

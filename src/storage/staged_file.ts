@@ -31,6 +31,12 @@ export class StagedFile<Content> {
     this.#queue.add(this.#stagingIfWanted(content));
   }
 
+  /** Like {@link stage}, and waits for it. @throws {DiskError} */
+  staging(content: Content): DiskWork {
+    this.#wanted = content;
+    return this.#queue.running(this.#staging(content));
+  }
+
   /** Puts a file with this content at `to`. Its name is not durable yet. @throws {DiskError} */
   renaming(to: string, content: Content): DiskWork {
     this.#wanted = content;

@@ -259,7 +259,8 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
 
   // LeaderProtocolEffects: what the quorum protocol demands.
 
-  acceptEpoch(epoch: number, then: (nowMs: number) => void): void {
+  acceptEpoch(epoch: number, onStaged: () => void, then: (nowMs: number) => void): void {
+    this.#parts.database.stageAcceptedEpoch(epoch, () => this.hasEnded || onStaged());
     this.#saveEpoch("acceptedEpoch", epoch, (nowMs) => {
       this.#parts.onEpochAccepted(epoch);
       then(nowMs);

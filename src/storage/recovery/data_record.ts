@@ -150,6 +150,11 @@ export class DataRecord {
     for (const file of Object.values(this.#epochFiles)) yield* file.draining();
   }
 
+  /** Prepares the file for this accepted epoch, unless that is done. @throws {DiskError} */
+  *stagingAcceptedEpoch(epoch: number): DiskWork {
+    yield* this.#epochFiles.acceptedEpoch.staging(epochText(epoch, 0));
+  }
+
   /**
    * @param loggedZxid For the current epoch: this server has all txns up to this one, and they are durable; 0
    *   if that is not sure.

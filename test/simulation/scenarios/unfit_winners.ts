@@ -83,6 +83,20 @@ const frozenWinner: Scenario = {
   },
 };
 
+const winnerWithFullDisk: Scenario = {
+  name: "winner-with-a-full-disk",
+  summary: "The winner has a full disk. It uses up no epoch, as the others would then drop their clients",
+  run(trace) {
+    const stage = new LedByFirst({ trace });
+    const { currentEpoch } = stage.leader;
+    stage.unfit.diskFault = ({ operation }) => operation === "write" ? "ENOSPC" : null;
+    stage.failOver(2500).expectWins(1);
+    stage.expect(stage.leader.currentEpoch === currentEpoch + 1, "an epoch was used up");
+    stage.unfit.diskFault = null;
+    stage.settle();
+  },
+};
+
 const pausedCandidate: Scenario = {
   name: "paused-candidate",
   summary: "A server that was paused a moment ago does not win, as its next pause would stop all clients",
@@ -113,6 +127,7 @@ export const unfitWinners: readonly Scenario[] = [
   unreachableWinner,
   unreachableAmongSick,
   frozenWinner,
+  winnerWithFullDisk,
   pausedCandidate,
   distantWinner,
 ];

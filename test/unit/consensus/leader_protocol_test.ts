@@ -56,8 +56,9 @@ class ScriptedLeader implements LeaderProtocolEffects {
     return learner;
   }
 
-  acceptEpoch(epoch: number, then: (nowMs: number) => void): void {
+  acceptEpoch(epoch: number, onStaged: () => void, then: (nowMs: number) => void): void {
     this.#lines.push(`accept epoch ${epoch}`);
+    onStaged();
     this.#write(then);
   }
 
@@ -286,11 +287,12 @@ test("each step of a protocol waits for its quorum and for nothing else, whateve
       isMember: (id) => id !== 8,
       mayLead: (id) => voters.includes(id),
     }, {
-      acceptEpoch: (epoch, then) => {
+      acceptEpoch: (epoch, onStaged, then) => {
         expect(chosen).toBe(false);
         expect(majority(new Set(told.keys()))).toBe(true);
         expect(epoch).toBe(Math.max(3, ...told.values()) + 1);
         chosen = true;
+        onStaged();
         then(0);
       },
       skipToEpoch: (epoch) => expect(epoch).toBeGreaterThan(leader.epoch),

@@ -934,7 +934,7 @@ describe("a leader's disk", () => {
     server.disk.fault = (call) => call.operation !== "read" && call.path.includes(path) ? "ENOSPC" : null;
   };
 
-  test("that does not take an epoch file ends the leadership before the next step", async () => {
+  test("that does not take the accepted epoch ends the leadership before a learner hears of that epoch", async () => {
     for (const path of ["acceptedEpoch", "currentEpoch"]) {
       const group = new PeerGroup();
       const leader = group.server(1);
@@ -944,7 +944,7 @@ describe("a leader's disk", () => {
       await learner.join(2);
       expect(leader.take().map((line) => line.split(":")[0])).toEqual(["the disk failed", "over"]);
       expect(learner.received()).toEqual(
-        path === "acceptedEpoch" ? ["LEADERINFO 10.0"] : ["LEADERINFO 10.0", "DIFF 0.0", "NEWLEADER 10.0"],
+        path === "acceptedEpoch" ? [] : ["LEADERINFO 10.0", "DIFF 0.0", "NEWLEADER 10.0"],
       );
     }
   });
