@@ -6,12 +6,16 @@ const fsyncMs = 2;
 
 /** A client writes `thinkMs` after each reply, or once in `periodMs`. It stops at `untilMs`. */
 type Client = { thinkMs?: number; periodMs?: number; untilMs?: number };
+type Options = { bytes?: number; diskMs?: number; ownFsyncMs?: number };
 
 /**
  * Runs clients against one disk for a second of virtual time.
  * @returns Of its second half: the mean latency, the longest time that a write was held, and the batches.
  */
-function run(clients: readonly Client[], { bytes = 100, diskMs = fsyncMs, ownFsyncMs = diskMs } = {}) {
+function run(
+  clients: readonly Client[],
+  { bytes = 100, diskMs = fsyncMs, ownFsyncMs = diskMs }: Options = {},
+) {
   const [time, batching] = [new Scheduler(), new ProposalBatching()];
   const writes: { client: Client; atMs: number }[] = [];
   const latencies: number[] = [];
