@@ -100,6 +100,21 @@ export const failures: Record<string, Failure> = {
       return await after(40_000, scene, othersThan(scene.ensemble, scene.leader));
     },
   },
+  "blocked-winner": {
+    text: "the leader restarts, and a server with such a port wins; the other two are Apache servers",
+    leader: "not server 3",
+    prepare(ensemble) {
+      for (const id of [1, 2]) ensemble.member(id).flavor = "apache-3.8";
+    },
+    async play(scene) {
+      const winner = scene.ensemble.member(3);
+      using _rule = blockQuorumPort(winner);
+      await scene.leader.kill();
+      await Bun.sleep(1000);
+      scene.leader.start();
+      return await after(45_000, scene, othersThan(scene.ensemble, winner));
+    },
+  },
   "rqld-blocked": {
     text: "`rqld` to a follower with such a port",
     isZoonOnly: true,

@@ -72,7 +72,7 @@ export const health: readonly Mutation[] = [
     file: "src/consensus/eligibility.ts",
     from: " && isFollowed",
     to: " && false",
-    // Only Apache's followers stay that long.
+    // Only Apache's followers stay that long: `bench:sick --only blocked-winner` shows it.
     noticedBy: ["test/unit/consensus/eligibility_test.ts"],
   },
   {
