@@ -162,11 +162,13 @@ export class CellPages {
   }
 
   #growClass(index: number, sizeClass: SizeClass): void {
-    const most = sizeClass.cellBytes <= smallCellMax ? pageBytesMax : largePageBytes;
-    const eighth = Math.max(sizeClass.cells * sizeClass.cellBytes / 8, firstPageBytes);
-    const wanted = Math.min(2 ** Math.floor(Math.log2(eighth)), most);
-    const cells = Math.min(Math.max(Math.floor(wanted / sizeClass.cellBytes), 1), cellsPerPageMax);
-    const page = this.#addPage(index, sizeClass.cellBytes, cells, Math.max(wanted, sizeClass.cellBytes));
+    const { cellBytes } = sizeClass;
+    const most = cellBytes <= smallCellMax ? pageBytesMax : largePageBytes;
+    const eighth = Math.max(sizeClass.cells * cellBytes / 8, firstPageBytes);
+    const wanted = 2 ** Math.floor(Math.log2(Math.min(eighth, most, cellsPerPageMax * cellBytes)));
+    const pageBytes = Math.max(wanted, cellBytes);
+    const cells = Math.floor(pageBytes / cellBytes);
+    const page = this.#addPage(index, cellBytes, cells, pageBytes);
     sizeClass.pages.push(page);
     sizeClass.cells += cells;
     this.#open(sizeClass, page);

@@ -7,6 +7,7 @@ import { ttlOwner } from "../../../src/protocol/create_mode.ts";
 import { nodeName, parentPath } from "../../../src/protocol/path.ts";
 import { containerOwner } from "../../../src/protocol/session_id.ts";
 import { decodeStat, statPersistedBytes } from "../../../src/protocol/stat.ts";
+import { znodeBytes } from "../../../src/tree/tree_bytes.ts";
 import { noZnode, type ZnodeRef, ZnodeStore } from "../../../src/tree/znode_store.ts";
 import { ownerRules, pick, utf8 } from "../../kit/txns.ts";
 
@@ -310,6 +311,13 @@ test("the digest leaves out what is below /zookeeper", () => {
 describe("memory", () => {
   test("a new store takes less than 32 KB", () => {
     expect(makeStore().totalBytes).toBeLessThan(32 * 1024);
+  });
+
+  test("many empty znodes take about what they count", () => {
+    const store = makeStore();
+    const count = 100_000;
+    for (let index = 0; index < count; index++) put(store, `/${index}`);
+    expect(store.totalBytes / count).toBeLessThan(znodeBytes("/99999".length, 0));
   });
 
   test("the table has room at once for the znodes that are expected, and finds all if there are fewer or more", () => {
