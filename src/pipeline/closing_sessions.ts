@@ -1,6 +1,7 @@
 import { Deque } from "../base/deque.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import { ZnodeNumbers } from "../tree/znode_numbers.ts";
 import type { ZnodeRef } from "../tree/znode_store.ts";
 
 /** What pending closeSession txns change in the parent of their ephemerals. */
@@ -11,13 +12,20 @@ interface LostChildren {
 
 /**
  * Sessions that pending txns close. Their ephemerals are still in the tree. One session may own most of the
- * tree, so there is no memory for a `PendingZnode` for each ephemeral, or for each parent.
+ * tree, so there is no memory for an object for each ephemeral, or for each parent.
  */
 export class ClosingSessions {
   readonly #sessions = new Set<SessionId>();
   /** Oldest first. A parent is listed once for each child that it loses. */
   readonly #txns = new Deque<{ zxid: Zxid; session: SessionId; parents: readonly ZnodeRef[] }>();
-  readonly #parents = new Map<ZnodeRef, LostChildren>();
+  /** The children that each parent loses, and their sum. */
+  readonly #counts = new ZnodeNumbers();
+  #total = 0;
+  /**
+   * The low 32 bits of each parent's pzxid. The rest follows from the newest one, which is never far ahead.
+   */
+  readonly #pzxids = new ZnodeNumbers();
+  #newestZxid: Zxid = 0;
 
   get isEmpty(): boolean {
     return this.#txns.length === 0;
@@ -28,14 +36,17 @@ export class ClosingSessions {
   }
 
   lostChildrenOf(parent: ZnodeRef): Readonly<LostChildren> | undefined {
-    return this.#parents.size === 0 ? undefined : this.#parents.get(parent);
+    const count = this.#total === 0 ? 0 : this.#counts.of(parent);
+    if (count === 0) return undefined;
+    const age = ((this.#newestZxid | 0) - this.#pzxids.of(parent)) >>> 0;
+    return { count, pzxid: this.#newestZxid - age };
   }
 
   loseChild(parent: ZnodeRef, zxid: Zxid): void {
-    let lost = this.#parents.get(parent);
-    if (lost === undefined) this.#parents.set(parent, lost = { count: 0, pzxid: zxid });
-    lost.count++;
-    lost.pzxid = zxid;
+    this.#counts.set(parent, this.#counts.of(parent) + 1);
+    this.#total++;
+    this.#pzxids.set(parent, zxid | 0);
+    this.#newestZxid = zxid;
   }
 
   /** Txn `zxid` closes the session. @param parents Those of its calls of {@link loseChild}. */
@@ -49,9 +60,8 @@ export class ClosingSessions {
     while (this.#txns.length > 0 && this.#txns.peek()!.zxid <= zxid) {
       const { session, parents } = this.#txns.shift()!;
       this.#sessions.delete(session);
-      for (const parent of parents) {
-        if (--this.#parents.get(parent)!.count === 0) this.#parents.delete(parent);
-      }
+      for (const parent of parents) this.#counts.set(parent, this.#counts.of(parent) - 1);
+      this.#total -= parents.length;
     }
   }
 }

@@ -65,6 +65,24 @@ export class EphemeralIndex {
     if (refs.size === 0) this.#bySession.delete(session);
   }
 
+  /**
+   * Calls `deleteZnode` for each ephemeral of a session. The set counts in {@link bytes} until the end, as it
+   * holds its memory that long: else the watch events of these deletes would borrow memory that is not free.
+   */
+  removeAll(session: SessionId, deleteZnode: (ref: ZnodeRef) => void): void {
+    const refs = this.#bySession.get(session);
+    if (refs === undefined) return;
+    this.#bySession.delete(session);
+    let bytes = 0;
+    for (const ref of refs) bytes += ephemeralBytes(this.#store.pathLengthOf(ref));
+    // In a replay, one may have been deleted with its parent.
+    for (const ref of refs) if (this.#store.has(ref)) deleteZnode(ref);
+    this.#count -= refs.size;
+    this.#bytes -= bytes;
+    // A `dump` may still be reading it.
+    refs.clear();
+  }
+
   clear(): void {
     // A `dump` may still be reading a set.
     for (const refs of this.#bySession.values()) refs.clear();

@@ -356,11 +356,11 @@ export class TxnApplier {
     }
     // The list may be absent, or end where the txn was full.
     const path = this.#path;
-    for (const ref of this.#derived.ephemerals.refsOf(session)) {
+    this.#derived.ephemerals.removeAll(session, (ref) => {
       path.reset();
       this.#store.writePath(ref, path);
       this.#delete(path.bytes, 4, path.length - 4);
-    }
+    });
   }
 
   /** Raises the parent's cversion and pzxid after a create. @param parentCversion From the txn; -1 adds 1. */

@@ -146,6 +146,19 @@ describe("creates", () => {
 });
 
 describe("deletes", () => {
+  test("the list of a session's ephemerals counts until the last one is deleted", () => {
+    const at = make();
+    const { ephemerals } = at.tree;
+    // The replay onto a fuzzy snapshot can find children below an ephemeral.
+    for (const path of ["/a", "/a/child", "/b"]) at.apply(create(path, { ephemeral: true }), 77n);
+    const { bytes } = ephemerals;
+    const counted: number[] = [];
+    at.onDeleted = () => void counted.push(ephemerals.bytes);
+    at.apply({ type: OpCode.closeSession, paths: null }, 77n);
+    expect(counted).toEqual([bytes, bytes]);
+    expect([ephemerals.bytes, ephemerals.count, [...ephemerals.sessions()]]).toEqual([0, 0, []]);
+  });
+
   test("a deleted znode's ACL can still be read during onDeleted", () => {
     const at = make();
     at.apply(create("/a", { acl: ipAcl }));
