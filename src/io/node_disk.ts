@@ -45,6 +45,7 @@ import { DriveFlush, fullFsync } from "./drive_flush.ts";
 import { assert } from "../base/assert.ts";
 import { pathOf, writeThenFsync } from "../base/file_calls.ts";
 import { LogThread, type WriteFailure } from "./log_thread.ts";
+import { countTraffic } from "./process/garbage.ts";
 
 const openFlags: Readonly<Record<OpenMode, string>> = {
   read: "r",
@@ -199,6 +200,7 @@ class NodeFile implements DiskFile {
   }
 
   readAt(target: Uint8Array, position: number): number {
+    countTraffic(target.length);
     return attempt(
       this.path,
       verbs.read,

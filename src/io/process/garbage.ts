@@ -26,7 +26,10 @@ export function limitGarbage({ memoryBytes, garbageBytesMax }: MemoryBudget): vo
   check();
 }
 
-/** A socket has read or written bytes. One event-loop turn can fill the memory before any timer runs. */
+/**
+ * Bytes pass a socket, or are read from a file. One event-loop turn, or the replay of the logs, can fill the
+ * memory before any timer runs.
+ */
 export function countTraffic(bytes: number): void {
   if ((trafficBytesLeft -= bytes) < 0) check();
 }
