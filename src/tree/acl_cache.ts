@@ -19,13 +19,14 @@ export const unknownAclKey = -2;
 
 const nobodyAcl: readonly Acl[] = [{ perms: 0, scheme: "world", id: "anyone" }];
 
+/** Encoded bytes of the ACLs that are also kept as objects, which take several times as much. */
+const decodedBytesMax = 4 * 2 ** 20;
+
 interface AclEntry {
   readonly key: number;
   /** The ACL as a jute vector. ACLs with equal bytes share one entry. */
   readonly bytes: Uint8Array;
   readonly hash: number;
-  /** Decoded when it is first read. */
-  acls: readonly Acl[] | null;
   /** Number of znodes with this ACL. */
   references: number;
 }
@@ -39,6 +40,9 @@ interface AclEntry {
 export class AclCache {
   readonly #byKey = new Map<number, AclEntry>();
   readonly #byHash = new Map<number, AclEntry[]>();
+  /** ACLs that were read, by key. It is emptied when it is full. */
+  readonly #decoded = new Map<number, readonly Acl[]>();
+  #decodedBytes = 0;
   readonly #reader = new JuteReader();
   readonly #writer = new JuteWriter(256);
   readonly #lists = new LastView();
@@ -112,13 +116,24 @@ export class AclCache {
   get(key: number): readonly Acl[] {
     if (key === openAclKey) return openAcl;
     if (key === unknownAclKey) return nobodyAcl;
+    return this.#decoded.get(key) ?? this.#decode(key);
+  }
+
+  #decode(key: number): readonly Acl[] {
     const entry = this.#byKey.get(key);
     assert(entry !== undefined, "the key of a znode has an ACL");
-    if (entry.acls === null) {
-      this.#reader.reset(entry.bytes);
-      entry.acls = this.#reader.vector(decodeAcl) ?? openAcl;
-    }
-    return entry.acls;
+    if (this.#decodedBytes > decodedBytesMax) this.#clearDecoded();
+    // A copy, since a small array keeps an ArrayBuffer of its own once a DataView has asked for one.
+    this.#reader.reset(entry.bytes.slice());
+    const acl = this.#reader.vector(decodeAcl) ?? openAcl;
+    this.#decoded.set(key, acl);
+    this.#decodedBytes += entry.bytes.length;
+    return acl;
+  }
+
+  #clearDecoded(): void {
+    this.#decoded.clear();
+    this.#decodedBytes = 0;
   }
 
   /** Finds or adds an ACL of a snapshot, which no znode has yet. @returns Its key here, not in the file. */
@@ -144,6 +159,7 @@ export class AclCache {
   clear(): void {
     this.#byKey.clear();
     this.#byHash.clear();
+    this.#clearDecoded();
     this.#bytes = 0;
   }
 
@@ -160,7 +176,7 @@ export class AclCache {
     const known = this.#find(hash, bytes, start, end);
     if (known !== undefined) return known;
     this.#lastKey++;
-    const entry = { key: this.#lastKey, bytes: bytes.slice(start, end), hash, acls: null, references: 0 };
+    const entry = { key: this.#lastKey, bytes: bytes.slice(start, end), hash, references: 0 };
     this.#byHash.set(hash, [...this.#byHash.get(hash) ?? [], entry]);
     this.#bytes += aclBytes(end - start);
     this.#byKey.set(entry.key, entry);
@@ -169,6 +185,7 @@ export class AclCache {
 
   #forget(entry: AclEntry): void {
     this.#byKey.delete(entry.key);
+    if (this.#decoded.delete(entry.key)) this.#decodedBytes -= entry.bytes.length;
     this.#bytes -= aclBytes(entry.bytes.length);
     const sameHash = this.#byHash.get(entry.hash);
     if (sameHash === undefined) return;

@@ -39,3 +39,15 @@ test("a list's bytes and the list itself lead to one key", () => {
   const none = encoded(null);
   expect(acls.keyOfBytes(none.bytes, none.start, none.end)).toBe(openAclKey);
 });
+
+test("an ACL is decoded once, and again after very many others were read", () => {
+  const acls = new AclCache();
+  const key = acls.keyOf(ipAcl);
+  const first = acls.get(key);
+  expect(acls.get(key)).toBe(first);
+  for (let index = 0; index < 500; index++) {
+    acls.get(acls.keyOf([{ perms: 1, scheme: "digest", id: `${index}:`.padEnd(10_000, "x") }]));
+  }
+  expect(acls.get(key)).not.toBe(first);
+  expect(acls.get(key)).toEqual(ipAcl);
+});
