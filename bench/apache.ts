@@ -2,7 +2,7 @@
 /** `npm run bench:apache`: Zoon compared with Apache ZooKeeper on this machine, under each kind of load. */
 import type { Result } from "../cli/bench/result.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { whole } from "../cli/kit/flags.ts";
+import { whole } from "../cli/lib/kit/flags.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";

@@ -1,5 +1,5 @@
 /** Disturbances by very many sessions or watches, for pauses.ts. */
-import { forEachPipelined } from "../cli/znodes/subtree.ts";
+import { forEachPipelined } from "../cli/lib/subtrees/subtree.ts";
 import type { ServerAddress as Address } from "../src/client/connection_string.ts";
 import { createFlags, opcode } from "../test/wire/codes.ts";
 import { WireConnection } from "../test/wire/connection.ts";

@@ -1,6 +1,6 @@
 /** How long one client's small reads wait while other clients ask for much. */
-import { askWord } from "../cli/kit/connect/four_letter_word.ts";
-import { forEachPipelined } from "../cli/znodes/subtree.ts";
+import { askWord } from "../cli/lib/kit/connect/four_letter_word.ts";
+import { forEachPipelined } from "../cli/lib/subtrees/subtree.ts";
 import type { ServerAddress as Address } from "../src/client/connection_string.ts";
 import { createFlags, opcode } from "../test/wire/codes.ts";
 import { WireConnection } from "../test/wire/connection.ts";

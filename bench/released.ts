@@ -3,7 +3,7 @@
  * `npm run bench:released`: compares this build with a release, to show whether a feature costs speed.
  */
 import { existsSync } from "node:fs";
-import { whole } from "../cli/kit/flags.ts";
+import { whole } from "../cli/lib/kit/flags.ts";
 import { buildRelease } from "../scripts/build_release.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";

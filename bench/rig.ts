@@ -16,7 +16,7 @@ import {
 import { join } from "node:path";
 import { thisMachine, watchCpu } from "../cli/bench/machine.ts";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { linesOf } from "../cli/kit/text/lines.ts";
+import { linesOf } from "../cli/lib/kit/text/lines.ts";
 import manifest from "../package.json";
 
 export interface RigOptions {

@@ -1,6 +1,6 @@
 /** Servers to measure: Zoon's and Apache's, with the same zoo.cfg, one or an ensemble. */
 import { spawnSync } from "node:child_process";
-import { textOf } from "../cli/kit/process/port_owner.ts";
+import { textOf } from "../cli/lib/kit/process/port_owner.ts";
 import { type ApacheVersion, startApache, startZoon } from "../test/interop/apache_server.ts";
 import { alike, createEnsemble, sampleCfg } from "../test/kit/ensemble.ts";
 import { type Rig, startChild } from "./rig.ts";

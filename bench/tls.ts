@@ -2,8 +2,8 @@
 /** `npm run bench:tls`: what mutual TLS costs, compared with Apache ZooKeeper with the same certificates. */
 import { join } from "node:path";
 import { medianOf } from "../cli/bench/statistics.ts";
-import { whole } from "../cli/kit/flags.ts";
-import { CertificateFiles } from "../cli/server_files/certificate_files.ts";
+import { whole } from "../cli/lib/kit/flags.ts";
+import { CertificateFiles } from "../cli/lib/server_files/certificate_files.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { against, resultsOf, startBench, warmUp } from "./load.ts";

@@ -13,57 +13,55 @@ const shown: Readonly<Record<string, Definitions>> = {
     ensemble: async () => (await import("./ensemble/command.ts")).defineEnsembleCommand(),
     shell: async () => (await import("./shell/command.ts")).defineShellCommand(),
     bench: async () => (await import("./bench/command.ts")).defineBenchCommand(),
-  },
-  "Copy and secure an ensemble:": {
-    mirror: async () => (await import("./mirror/command.ts")).defineMirrorCommand(),
-    certificates: async () => (await import("./certificates/command.ts")).defineCertificatesCommand(),
-    secure: async () => (await import("./secure/command.ts")).defineSecureCommand(),
-  },
-  "Work with znodes:": {
     console: async () => (await import("./console/command.ts")).defineConsoleCommand(),
-    watch: async () => (await import("./watch/command.ts")).defineWatchCommand(),
-    lock: async () => (await import("./lock/command.ts")).defineLockCommand(),
-    elect: async () => (await import("./elect/command.ts")).defineElectCommand(),
-    barrier: async () => (await import("./barrier/command.ts")).defineBarrierCommand(),
-    discover: async () => (await import("./discover/command.ts")).defineDiscoverCommand(),
+  },
+  "Coordinate programs:": {
+    lock: async () => (await import("./coordinate/lock/command.ts")).defineLockCommand(),
+    elect: async () => (await import("./coordinate/elect/command.ts")).defineElectCommand(),
+    barrier: async () => (await import("./coordinate/barrier/command.ts")).defineBarrierCommand(),
+    watch: async () => (await import("./coordinate/watch/command.ts")).defineWatchCommand(),
+    discover: async () => (await import("./coordinate/discover/command.ts")).defineDiscoverCommand(),
   },
   "Monitor servers:": {
-    status: async () => (await import("./status/command.ts")).defineStatusCommand(),
-    top: async () => (await import("./top/command.ts")).defineTopCommand(),
-    health: async () => (await import("./health/command.ts")).defineHealthCommand(),
-    doctor: async () => (await import("./doctor/command.ts")).defineDoctorCommand(),
+    status: async () => (await import("./monitor/status/command.ts")).defineStatusCommand(),
+    top: async () => (await import("./monitor/top/command.ts")).defineTopCommand(),
+    health: async () => (await import("./monitor/health/command.ts")).defineHealthCommand(),
+    doctor: async () => (await import("./monitor/doctor/command.ts")).defineDoctorCommand(),
     "upgrade-check": async () =>
-      (await import("./doctor/upgrade_check/command.ts")).defineUpgradeCheckCommand(),
+      (await import("./monitor/upgrade_check/command.ts")).defineUpgradeCheckCommand(),
   },
-  "Backups and earlier states:": {
-    backup: async () => (await import("./backup/command.ts")).defineBackupCommand(),
-    restore: async () => (await import("./restore/command.ts")).defineRestoreCommand(),
-    "recover-quorum": async () => (await import("./recover_quorum/command.ts")).defineRecoverQuorumCommand(),
-    history: async () => (await import("./history/command.ts")).defineHistoryCommand(),
-    at: async () => (await import("./shell/at/command.ts")).defineAtCommand(),
-    diff: async () => (await import("./diff/command.ts")).defineDiffCommand(),
-    undelete: async () => (await import("./undelete/command.ts")).defineUndeleteCommand(),
+  "Backups, earlier states and files:": {
+    backup: async () => (await import("./data/backup/command.ts")).defineBackupCommand(),
+    restore: async () => (await import("./data/restore/command.ts")).defineRestoreCommand(),
+    history: async () => (await import("./data/history/command.ts")).defineHistoryCommand(),
+    at: async () => (await import("./data/at/command.ts")).defineAtCommand(),
+    diff: async () => (await import("./data/diff/command.ts")).defineDiffCommand(),
+    undelete: async () => (await import("./data/undelete/command.ts")).defineUndeleteCommand(),
+    snapshot: async () => (await import("./data/snapshot/command.ts")).defineSnapshotCommand(),
+    "txn-log": async () => (await import("./data/txn_log/command.ts")).defineTxnLogCommand(),
+    purge: async () => (await import("./data/purge/command.ts")).definePurgeCommand(),
+    mirror: async () => (await import("./data/mirror/command.ts")).defineMirrorCommand(),
+    "recover-quorum": async () =>
+      (await import("./data/recover_quorum/command.ts")).defineRecoverQuorumCommand(),
   },
-  "Files of a server:": {
-    "txn-log": async () => (await import("./txn_log/command.ts")).defineTxnLogCommand(),
-    snapshot: async () => (await import("./snapshot/command.ts")).defineSnapshotCommand(),
-    purge: async () => (await import("./zk_scripts/purge/command.ts")).definePurgeCommand(),
-  },
-  "Other:": {
-    "install-links": async () => (await import("./zk_scripts/command.ts")).defineInstallLinksCommand(),
-    completion: async () => (await import("./completion/command.ts")).defineCompletionCommand(),
+  "Set up:": {
+    certificates: async () => (await import("./setup/certificates/command.ts")).defineCertificatesCommand(),
+    secure: async () => (await import("./setup/secure/command.ts")).defineSecureCommand(),
+    "install-links": async () => (await import("./setup/zk_scripts/command.ts")).defineInstallLinksCommand(),
+    completion: async () => (await import("./setup/completion/command.ts")).defineCompletionCommand(),
   },
 };
 
 /** Commands that the help does not list. */
 const hidden: Definitions = {
-  complete: async () => (await import("./completion/command.ts")).defineCompleteCommand(),
-  "server-worker": async () => (await import("./server_worker/command.ts")).defineServerWorkerCommand(),
-  "kerberos-ticket": async () => (await import("./kerberos_ticket/command.ts")).defineKerberosTicketCommand(),
-  foreground: async () => (await import("./foreground/command.ts")).defineForegroundCommand(),
-  container: async () => (await import("./container/command.ts")).defineContainerCommand(),
-  "zk-server": async () => (await import("./zk_scripts/command.ts")).defineZkServerCommand(),
-  "zk-server-initialize": async () => (await import("./zk_scripts/command.ts")).defineInitializeCommand(),
+  complete: async () => (await import("./setup/completion/command.ts")).defineCompleteCommand(),
+  "server-worker": async () => (await import("./server/worker/command.ts")).defineServerWorkerCommand(),
+  "kerberos-ticket": async () => (await import("./server/kerberos_ticket.ts")).defineKerberosTicketCommand(),
+  foreground: async () => (await import("./coordinate/foreground.ts")).defineForegroundCommand(),
+  container: async () => (await import("./setup/container/command.ts")).defineContainerCommand(),
+  "zk-server": async () => (await import("./setup/zk_scripts/command.ts")).defineZkServerCommand(),
+  "zk-server-initialize": async () =>
+    (await import("./setup/zk_scripts/command.ts")).defineInitializeCommand(),
 };
 
 /**

@@ -1,5 +1,5 @@
 /** Advice for a first word that is no command of `zoon`, but is what a new user would try. */
-import { shellWord } from "./kit/text/shell_word.ts";
+import { shellWord } from "./lib/kit/text/shell_word.ts";
 import { commandTable } from "./shell/command_table.ts";
 import { findCommand } from "./shell/find_command.ts";
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bun
 import { changingCommands, isUnknown, loadCommands } from "./command_table.ts";
-import { ExitCode } from "./kit/errors.ts";
-import { hasOutputFailed, outputIsOnlyReport, printedWarnings, writeErr } from "./kit/output.ts";
-import { buildProgram, runProgram } from "./kit/program.ts";
-import { scriptFlag, sourcesEnvFiles, wordsOfScript } from "./zk_scripts/names.ts";
+import { ExitCode } from "./lib/kit/errors.ts";
+import { hasOutputFailed, outputIsOnlyReport, printedWarnings, writeErr } from "./lib/kit/output.ts";
+import { buildProgram, runProgram } from "./lib/kit/program.ts";
+import { scriptFlag, sourcesEnvFiles, wordsOfScript } from "./setup/zk_scripts/names.ts";
 
 // The runtime would add its process id and a hint for developers to the client's warnings.
 process.removeAllListeners("warning");
@@ -15,7 +15,7 @@ process.on("warning", ({ name, message }) => {
 async function readWords(calledAs: string, given: readonly string[]): Promise<string[]> {
   if (given[0] === scriptFlag && given.length > 1) return wordsOfScript(given[1], given.slice(2));
   if (!sourcesEnvFiles(calledAs)) return wordsOfScript(calledAs, given);
-  return wordsOfScript(calledAs, (await import("./zk_scripts/link.ts")).enterByLink(calledAs, given));
+  return wordsOfScript(calledAs, (await import("./setup/zk_scripts/link.ts")).enterByLink(calledAs, given));
 }
 
 async function main(): Promise<void> {

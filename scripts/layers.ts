@@ -45,13 +45,17 @@ export const layers: Readonly<Record<string, number>> = {
   cli: 14,
 };
 
-/** Modules that commands share → layer inside cli/. All other folders of cli/ are commands, above them. */
-export const sharedModules: Readonly<Record<string, number>> = {
-  kit: 1,
-  server_files: 2,
-  servers: 3,
-  znodes: 3,
+/** Modules of cli/lib/ → their layer. The commands are above all of them. */
+const sharedModules: Readonly<Record<string, number>> = {
+  "lib/kit": 1,
+  "lib/server_files": 2,
+  "lib/servers": 3,
+  "lib/subtrees": 3,
+  "lib/checks": 4,
 };
+
+/** Folders of cli/ that hold several commands or modules. */
+const cliGroups = ["coordinate", "monitor", "data", "setup", "lib"];
 
 /** A broken rule. */
 export interface Violation {
@@ -126,14 +130,20 @@ function checkRelative(
   return `${place(folder)} imports ${place(other)}: imports point down`;
 }
 
+/** The command or shared module that a file of cli/ belongs to, such as "shell" or "monitor/top". */
+function cliModuleOf(file: string): string {
+  const [, first, second] = file.split("/");
+  return cliGroups.includes(first) ? `${first}/${second}` : first;
+}
+
 /** Checks an import inside cli/. Files directly in cli/ may import every command. */
 function checkCommandImport(file: string, target: string): string | undefined {
-  const [, from, inFolder] = file.split("/");
-  const to = target.split("/")[1];
-  const layerOf = (folder: string) => sharedModules[folder] ?? 4;
-  if (inFolder === undefined || from === to || layerOf(to) < layerOf(from)) return undefined;
-  return `cli/${from} imports cli/${to}: move what both need into one of the shared modules below them ` +
-    `(${Object.keys(sharedModules).join(", ")})`;
+  const [from, to] = [file, target].map(cliModuleOf);
+  const layerOf = (module: string) => sharedModules[module] ?? Infinity;
+  if (posix.dirname(file) === "cli" || from === to || layerOf(to) < layerOf(from)) return undefined;
+  // `zoon at` is the shell, run on the data of an earlier time.
+  if (from === "data/at" && to === "shell") return undefined;
+  return `cli/${from} imports cli/${to}: move what both need into a module of cli/lib/ below them`;
 }
 
 /** Reports each group of files that import each other in a cycle, at its first file. Types count, too. */

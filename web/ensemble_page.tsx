@@ -9,7 +9,7 @@ import type {
 } from "../cli/console/ensemble_messages.ts";
 import { post } from "./api.ts";
 import { Chart, type ChartFrame } from "./chart.tsx";
-import { timeSpanOf } from "../cli/kit/text/chart_lines.ts";
+import { timeSpanOf } from "../cli/lib/kit/text/chart_lines.ts";
 import { ClientStrip } from "./client_strip.tsx";
 import {
   inQuorum,

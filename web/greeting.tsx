@@ -7,7 +7,7 @@ import { quorumText, summaryOf } from "./ensemble_state.ts";
 import { hrefOf } from "./place.ts";
 import { ago, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
-import { counted } from "../cli/kit/text/quantities.ts";
+import { counted } from "../cli/lib/kit/text/quantities.ts";
 
 const refreshMs = 10_000;
 /** The tree comes first. */

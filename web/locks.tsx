@@ -4,7 +4,7 @@ import { hrefOf } from "./place.ts";
 import { Session } from "./session.tsx";
 import { amount, duration, visible } from "./text.ts";
 import { useRecipes } from "./use_recipes.ts";
-import { counted } from "../cli/kit/text/quantities.ts";
+import { counted } from "../cli/lib/kit/text/quantities.ts";
 
 const refreshMs = 2_000;
 

@@ -1,8 +1,8 @@
-import { nothingListensThere } from "../kit/connect/connection_problem.ts";
-import { CliError, failure } from "../kit/errors.ts";
-import { writeAll, writeErr } from "../kit/output.ts";
-import { selfName } from "../kit/self.ts";
-import { durationText } from "../kit/text/quantities.ts";
+import { nothingListensThere } from "../lib/kit/connect/connection_problem.ts";
+import { CliError, failure } from "../lib/kit/errors.ts";
+import { writeAll, writeErr } from "../lib/kit/output.ts";
+import { selfName } from "../lib/kit/self.ts";
+import { durationText } from "../lib/kit/text/quantities.ts";
 import { BenchTree } from "./bench_tree.ts";
 import type { Interruption } from "./interruption.ts";
 import type { LoadPlan } from "./load/plan.ts";

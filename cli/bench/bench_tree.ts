@@ -5,16 +5,16 @@
 import { NoNodeError } from "../../mod.ts";
 import { seededRandom } from "../../src/base/random.ts";
 import { systemRandom } from "../../src/io/system_random.ts";
-import { failure } from "../kit/errors.ts";
-import { openSession } from "../kit/connect/session.ts";
-import { selfName } from "../kit/self.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
-import { forEachPipelined, walkRequestsMax } from "../znodes/subtree.ts";
-import { deleteSubtree } from "../znodes/subtree_delete.ts";
+import { failure } from "../lib/kit/errors.ts";
+import { openSession } from "../lib/kit/connect/session.ts";
+import { selfName } from "../lib/kit/self.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
+import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import { directoriesFor, keyPath, needsKeys } from "./load/layout.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { bareBytes, type Written } from "./load/written.ts";
-import { checkDataSize, writesInFlight } from "../kit/connect/large_requests.ts";
+import { checkDataSize, writesInFlight } from "../lib/kit/connect/large_requests.ts";
 
 /** Attempts to delete the parent. Requests of broken connections may still create znodes meanwhile. */
 const removalsMax = 5;

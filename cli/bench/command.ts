@@ -1,8 +1,8 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { collect, durationMs, whole } from "../kit/flags.ts";
-import { defaultDataDir } from "../kit/local_ensemble.ts";
-import { withTlsFlags } from "../kit/connect/tls_flags.ts";
-import { basePortMax } from "../servers/ensemble_limits.ts";
+import { collect, durationMs, whole } from "../lib/kit/flags.ts";
+import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
+import { basePortMax } from "../lib/servers/ensemble_limits.ts";
 import { CommandWithHints } from "./first_guesses.ts";
 import {
   checkRates,

@@ -1,14 +1,14 @@
 /** Causes faults while a load runs, undoes them, and reports what clients suffered. */
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
-import { failure, wrongUsage } from "../kit/errors.ts";
-import { writeErr } from "../kit/output.ts";
-import { selfName } from "../kit/self.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
-import { within } from "../kit/within.ts";
-import { askLauncher } from "../servers/control_client.ts";
-import type { NodeAction } from "../servers/control_protocol.ts";
-import { controlPath } from "../servers/ensemble_directory.ts";
-import { isLeading, type NodeView } from "../servers/node_view.ts";
+import { failure, wrongUsage } from "../lib/kit/errors.ts";
+import { writeErr } from "../lib/kit/output.ts";
+import { selfName } from "../lib/kit/self.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { within } from "../lib/kit/within.ts";
+import { askLauncher } from "../lib/servers/control_client.ts";
+import type { NodeAction } from "../lib/servers/control_protocol.ts";
+import { controlPath } from "../lib/servers/ensemble_directory.ts";
+import { isLeading, type NodeView } from "../lib/servers/node_view.ts";
 import type { Bench, Round } from "./bench.ts";
 import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
 import type { Fault } from "./flags.ts";

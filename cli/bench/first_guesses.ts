@@ -1,8 +1,8 @@
 /** Answers flags that people often guess with a pointer to the real ones. */
 import { Command } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
-import { selfName } from "../kit/self.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
+import { selfName } from "../lib/kit/self.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
 
 const printers = ["--json", "--csv", "--markdown"];
 

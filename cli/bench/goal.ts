@@ -5,7 +5,7 @@ import { type Outcome, rounded } from "./outcome.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
 import { maxOf } from "./statistics.ts";
-import { counted } from "../kit/text/quantities.ts";
+import { counted } from "../lib/kit/text/quantities.ts";
 
 /**
  * Limits for latencies. Beside them a goal demands that the rate is kept, and that no request or connection

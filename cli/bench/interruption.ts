@@ -1,4 +1,4 @@
-import { writeErr } from "../kit/output.ts";
+import { writeErr } from "../lib/kit/output.ts";
 import { exitCodes } from "./decision.ts";
 
 /** The first SIGINT, SIGTERM or SIGHUP aborts the run, which then cleans up. The second ends the process. */

@@ -2,8 +2,8 @@
 import { arch, cpus, loadavg, networkInterfaces, release, totalmem, type } from "node:os";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
-import { findPortOwner, textOf } from "../kit/process/port_owner.ts";
-import { versionText } from "../kit/version.ts";
+import { findPortOwner, textOf } from "../lib/kit/process/port_owner.ts";
+import { versionText } from "../lib/kit/version.ts";
 
 export function thisMachine() {
   const cores = cpus();

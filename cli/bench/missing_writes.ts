@@ -1,8 +1,8 @@
 /** Looks for the acknowledged writes of a run on each server. `load/ledger.ts` tells how they are counted. */
 import type { Stat, ZooKeeper } from "../../mod.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
-import { openSession } from "../kit/connect/session.ts";
-import { forEachPipelined, walkRequestsMax } from "../znodes/subtree.ts";
+import { openSession } from "../lib/kit/connect/session.ts";
+import { forEachPipelined, walkRequestsMax } from "../lib/subtrees/subtree.ts";
 import type { Bench } from "./bench.ts";
 import { createDirectory, keyPath } from "./load/layout.ts";
 import { CounterKind } from "./load/ledger.ts";

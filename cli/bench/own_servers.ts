@@ -1,6 +1,6 @@
 /** The temporary ensemble of `--servers`. */
-import { ChildEnsemble, makeTemporaryDirectory } from "../servers/child_ensemble.ts";
-import { makeDirectory } from "../servers/ensemble_directory.ts";
+import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
+import { makeDirectory } from "../lib/servers/ensemble_directory.ts";
 import type { EnsemblePlan } from "./load/plan.ts";
 import type { BenchFlags } from "./question.ts";
 

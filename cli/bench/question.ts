@@ -1,6 +1,6 @@
 /** Turns the flags of `zoon bench` into loads and what to do with them. */
 import { systemRandom } from "../../src/io/system_random.ts";
-import { wrongUsage } from "../kit/errors.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
 import { type Condition, type Fault, fault, type SizeRange } from "./flags.ts";
 import { covers, type Goal, inFlightFor } from "./goal.ts";
 import { defaultMix, isLone, mixOfReadRatio, type MixPart } from "./load/operations.ts";

@@ -4,7 +4,7 @@ import { type Outcome, rounded, type Tally } from "./outcome.ts";
 import { countText, secondsText } from "./report/numbers.ts";
 import { sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
-import { counted } from "../kit/text/quantities.ts";
+import { counted } from "../lib/kit/text/quantities.ts";
 
 /** If a worker uses this share of a core, it may have been the limit. */
 const saturatedShare = 0.9;

@@ -1,9 +1,9 @@
 import { dirname } from "node:path";
-import { defaultServers } from "../kit/connect/default_servers.ts";
-import { CliError } from "../kit/errors.ts";
-import { defaultDataDir, hostsOfEnsemble } from "../kit/local_ensemble.ts";
-import { writeErr } from "../kit/output.ts";
-import { isInMemory } from "../server_files/emptied_directory.ts";
+import { defaultServers } from "../lib/kit/connect/default_servers.ts";
+import { CliError } from "../lib/kit/errors.ts";
+import { defaultDataDir, hostsOfEnsemble } from "../lib/kit/local_ensemble.ts";
+import { writeErr } from "../lib/kit/output.ts";
+import { isInMemory } from "../lib/server_files/emptied_directory.ts";
 import { Bench } from "./bench.ts";
 import { compare, isSettled } from "./comparison.ts";
 import { type Decision, exitCodes } from "./decision.ts";

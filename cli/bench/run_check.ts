@@ -1,4 +1,4 @@
-import { wrongUsage } from "../kit/errors.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
 import { checkRates, goal } from "./flags.ts";
 import { type BenchFlags, questionOf } from "./question.ts";
 import { lengthText } from "./report/presentation.ts";

@@ -1,4 +1,4 @@
-import { wrongUsage } from "../kit/errors.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
 import { compare } from "./comparison.ts";
 import { exitCodes } from "./decision.ts";
 import { checkPage, output, type OutputFlags } from "./report/output.ts";

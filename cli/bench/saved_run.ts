@@ -1,9 +1,9 @@
 /** Reads what `zoon bench --json` has printed, in this release or an earlier one. */
 import { z } from "zod";
 import { decodeText } from "../../src/base/text.ts";
-import { wrongUsage } from "../kit/errors.ts";
-import { readNamedFile } from "../kit/files/read_named_file.ts";
-import { showText } from "../kit/text/show.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
+import { showText } from "../lib/kit/text/show.ts";
 
 const amount = z.number().nonnegative();
 const latency = amount.nullable();

@@ -1,6 +1,6 @@
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { distinctServers, readConnectionString } from "../kit/connect/server_addresses.ts";
-import { examineServer } from "../servers/server_evidence.ts";
+import { distinctServers, readConnectionString } from "../lib/kit/connect/server_addresses.ts";
+import { examineServer } from "../lib/servers/server_evidence.ts";
 
 /** The ensemble that is loaded. */
 export interface Target {

@@ -1,7 +1,7 @@
 import { Option } from "@commander-js/extra-typings";
-import { clientCommand, serversHelp } from "../kit/connect/client_flags.ts";
-import { collect, whole } from "../kit/flags.ts";
-import { defaultDataDir } from "../kit/local_ensemble.ts";
+import { clientCommand, serversHelp } from "../lib/kit/connect/client_flags.ts";
+import { collect, whole } from "../lib/kit/flags.ts";
+import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 
 const more = `
 It prints the address of a page and serves it until Ctrl-C. The page loads nothing from other sites. The console sends requests to

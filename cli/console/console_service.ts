@@ -2,9 +2,9 @@
 import { z } from "zod";
 import { type ClientOptions, NoAuthError, ZkError } from "../../mod.ts";
 import { type ConnectionTarget, withChroot } from "../../src/client/connection_string.ts";
-import { askLauncher } from "../servers/control_client.ts";
-import type { askWord } from "../kit/connect/four_letter_word.ts";
-import { CliError } from "../kit/errors.ts";
+import { askLauncher } from "../lib/servers/control_client.ts";
+import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
+import { CliError } from "../lib/kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
@@ -20,7 +20,7 @@ import { pathsLike } from "./path_completion.ts";
 import { readRows } from "./tree_rows.ts";
 import { planUndelete } from "./undelete.ts";
 import { sizeOf, write, writeRequest, znodePath } from "./write_requests.ts";
-import { hex } from "../kit/text/hex.ts";
+import { hex } from "../lib/kit/text/hex.ts";
 import { readDetails } from "./znode_details.ts";
 import { type LogPlace, readDeleted, readHistory, type ServerFiles } from "./znode_history.ts";
 

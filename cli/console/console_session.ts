@@ -4,7 +4,7 @@
 import { type ClientOptions, openClient, type ZooKeeper } from "../../mod.ts";
 import { ChildLists } from "./child_lists.ts";
 import type { ConnectionView } from "./messages.ts";
-import { anyRequestSize } from "../kit/connect/large_requests.ts";
+import { anyRequestSize } from "../lib/kit/connect/large_requests.ts";
 
 export interface SessionEvents {
   /** The state, the server or the reason has changed. */

@@ -6,8 +6,8 @@ import {
   type ServerAddress,
 } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
-import type { askWord } from "../kit/connect/four_letter_word.ts";
-import { versionText } from "../kit/version.ts";
+import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
+import { versionText } from "../lib/kit/version.ts";
 import { ClientProbe } from "./client_probe.ts";
 import { ConsoleService } from "./console_service.ts";
 import { ConsoleSession } from "./console_session.ts";

@@ -4,15 +4,15 @@
  */
 import { z } from "zod";
 import { nodeDisk } from "../../src/io/node_disk.ts";
-import { storageOf } from "../server_files/server_storage.ts";
-import { failure } from "../kit/errors.ts";
-import { LineOutput } from "../kit/output.ts";
-import { selfCommand } from "../kit/self.ts";
-import { loadBeforeDeletion } from "../znodes/before_deletion.ts";
-import { znodesOf } from "../znodes/tree_znodes.ts";
+import { storageOf } from "../lib/server_files/server_storage.ts";
+import { failure } from "../lib/kit/errors.ts";
+import { LineOutput } from "../lib/kit/output.ts";
+import { selfCommand } from "../lib/kit/self.ts";
+import { loadBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
+import { znodesOf } from "../lib/subtrees/tree_znodes.ts";
 import { messagesOf } from "./log_search.ts";
 import type { ServerFiles } from "./znode_history.ts";
-import type { ZnodeContent } from "../znodes/subtree_copy.ts";
+import type { ZnodeContent } from "../lib/subtrees/subtree_copy.ts";
 
 const timeMaxMs = 60_000;
 /** Largest subtree: all its znodes are in memory at once. */

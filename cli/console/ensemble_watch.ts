@@ -1,15 +1,15 @@
 /** Asks all servers for their state and figures again and again while a page is open. */
 import { electionText, readElection } from "../../src/admin/election_text.ts";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { askLauncher } from "../servers/control_client.ts";
-import type { NodeView } from "../servers/node_view.ts";
-import type { askWord } from "../kit/connect/four_letter_word.ts";
-import { examineServer, type ServerEvidence } from "../servers/server_evidence.ts";
-import { lagTxnsOf, ratesBetween } from "../servers/server_rates.ts";
-import { epochIn, findingOf, lookingFindingOf } from "../servers/server_report.ts";
-import { problemOf, sicknessAdvice, sicknessOf } from "../servers/server_status.ts";
-import { stateOf } from "../servers/status_text.ts";
-import { type Answered, type Waiting, waitingAmong, waitingOf, waitingText } from "../servers/waiting.ts";
+import { askLauncher } from "../lib/servers/control_client.ts";
+import type { NodeView } from "../lib/servers/node_view.ts";
+import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
+import { examineServer, type ServerEvidence } from "../lib/servers/server_evidence.ts";
+import { lagTxnsOf, ratesBetween } from "../lib/servers/server_rates.ts";
+import { epochIn, findingOf, lookingFindingOf } from "../lib/servers/server_report.ts";
+import { problemOf, sicknessAdvice, sicknessOf } from "../lib/servers/server_status.ts";
+import { stateOf } from "../lib/servers/status_text.ts";
+import { type Answered, type Waiting, waitingAmong, waitingOf, waitingText } from "../lib/servers/waiting.ts";
 import type { EnsembleView, Figures, Happening, Sample, ServerView } from "./ensemble_messages.ts";
 import type { Member, Members } from "./members.ts";
 

@@ -1,12 +1,12 @@
 /** Finds the locks, elections, groups and services in a tree. */
 import { z } from "zod";
 import { type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
-import { isServersOwn } from "../kit/explain_refusal.ts";
+import { isServersOwn } from "../lib/kit/explain_refusal.ts";
 import type { RecentChange, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";
 import { type RecipeLine, recipeOf, semaphoreOf, semaphoreParts } from "./recipe_layouts.ts";
 import { childPath } from "../../src/protocol/path.ts";
 import { walk, WalkTime } from "./walk.ts";
-import { hex } from "../kit/text/hex.ts";
+import { hex } from "../lib/kit/text/hex.ts";
 
 const readsMax = 20_000;
 const timeMaxMs = 5_000;

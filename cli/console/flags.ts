@@ -1,10 +1,10 @@
 /** Reads the flags of `zoon console`. */
 import { existsSync, readFileSync } from "node:fs";
-import type { ClientFlags } from "../kit/connect/client_flags.ts";
-import { wrongUsage } from "../kit/errors.ts";
+import type { ClientFlags } from "../lib/kit/connect/client_flags.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
 import { isLoopback } from "./guard.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
-import { checkedPath } from "../kit/znode_path.ts";
+import { fileReason } from "../lib/kit/files/file_reason.ts";
+import { checkedPath } from "../lib/kit/znode_path.ts";
 import { plainText } from "../../src/base/text.ts";
 
 export interface ConsoleFlags extends ClientFlags {

@@ -1,6 +1,6 @@
 /** Searches the txn logs of a server on this machine. Logs can have gigabytes, so another process does it. */
 import { z } from "zod";
-import { selfCommand } from "../kit/self.ts";
+import { selfCommand } from "../lib/kit/self.ts";
 
 const change = z.object({
   time: z.string(),

@@ -6,7 +6,7 @@
  */
 import { createHash } from "node:crypto";
 import { NoAuthError, NoNodeError, type ZooKeeper } from "../../mod.ts";
-import { failure } from "../kit/errors.ts";
+import { failure } from "../lib/kit/errors.ts";
 import type { ConsoleSite } from "./console_site.ts";
 import { letsEverybodyRead } from "./past_rights.ts";
 import type { Login } from "./guard.ts";

@@ -1,7 +1,7 @@
 /** Sends four-letter words to the server that started this console. On this socket it answers all words. */
 import { connect } from "node:net";
 import { formatServer, type ServerAddress } from "../../src/client/connection_string.ts";
-import { askWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
+import { askWord, type WordAnswer } from "../lib/kit/connect/four_letter_word.ts";
 
 /**
  * @param own The server, as it stands in the connection string.

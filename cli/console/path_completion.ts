@@ -1,7 +1,7 @@
 /** Completes a path that somebody types. */
 import { ZkError } from "../../mod.ts";
-import { CliError } from "../kit/errors.ts";
-import { checkPath } from "../kit/path_check.ts";
+import { CliError } from "../lib/kit/errors.ts";
+import { checkPath } from "../lib/kit/path_check.ts";
 import type { ChildLists } from "./child_lists.ts";
 import { placeOf } from "./visible_rows.ts";
 import { childPath } from "../../src/protocol/path.ts";

@@ -1,8 +1,8 @@
 /** What the page says if the servers refuse a request: the shell's sentences, with remedies for the page. */
 import { BadVersionError, ErrorCode, MultiError, type ZkError, type ZooKeeper } from "../../mod.ts";
-import { zkErrorSentence } from "../kit/error_text.ts";
-import { CliError } from "../kit/errors.ts";
-import { explainRefusal, forbiddenText } from "../kit/explain_refusal.ts";
+import { zkErrorSentence } from "../lib/kit/error_text.ts";
+import { CliError } from "../lib/kit/errors.ts";
+import { explainRefusal, forbiddenText } from "../lib/kit/explain_refusal.ts";
 import { parentPath } from "../../src/protocol/path.ts";
 
 /** Codes whose sentence names the path and says all. */

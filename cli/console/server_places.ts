@@ -2,13 +2,13 @@
  * Where the console finds the servers, the launcher of a local ensemble, and the logs that hold the history.
  */
 import { formatServer } from "../../src/client/connection_string.ts";
-import { askLauncher } from "../servers/control_client.ts";
-import { controlPath, nodePaths } from "../servers/ensemble_directory.ts";
-import { isServing, leaderOf } from "../servers/node_view.ts";
-import { defaultServers } from "../kit/connect/default_servers.ts";
-import { failure } from "../kit/errors.ts";
-import { defaultDataDir } from "../kit/local_ensemble.ts";
-import { readConnectionString } from "../kit/connect/server_addresses.ts";
+import { askLauncher } from "../lib/servers/control_client.ts";
+import { controlPath, nodePaths } from "../lib/servers/ensemble_directory.ts";
+import { isServing, leaderOf } from "../lib/servers/node_view.ts";
+import { defaultServers } from "../lib/kit/connect/default_servers.ts";
+import { failure } from "../lib/kit/errors.ts";
+import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { readConnectionString } from "../lib/kit/connect/server_addresses.ts";
 import type { ConsoleFlags } from "./flags.ts";
 import type { ServerFiles } from "./znode_history.ts";
 

@@ -1,7 +1,7 @@
 /** Finds a session's client, time of expiry and watches in the replies to four-letter words. */
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { formatServer } from "../../src/client/connection_string.ts";
-import type { askWord } from "../kit/connect/four_letter_word.ts";
+import type { askWord } from "../lib/kit/connect/four_letter_word.ts";
 import type { SessionView, Watcher, WatchersReply } from "./messages.ts";
 
 const answerMaxMs = 2_000;

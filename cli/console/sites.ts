@@ -1,7 +1,7 @@
 /** What the console shows to whom: one site for everybody, or one for each user who logs in. */
 import { openClient } from "../../mod.ts";
-import { CliError } from "../kit/errors.ts";
-import { openSession } from "../kit/connect/session.ts";
+import { CliError } from "../lib/kit/errors.ts";
+import { openSession } from "../lib/kit/connect/session.ts";
 import { ConsoleSite, type SiteOptions } from "./console_site.ts";
 import type { ConsoleFlags } from "./flags.ts";
 import { loginOf } from "./guard.ts";

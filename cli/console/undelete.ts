@@ -4,12 +4,12 @@
  */
 import type { ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
-import { CliError, failure } from "../kit/errors.ts";
-import { type RestoreStep, restoreSubtree } from "../znodes/restore_subtree.ts";
+import { CliError, failure } from "../lib/kit/errors.ts";
+import { type RestoreStep, restoreSubtree } from "../lib/subtrees/restore_subtree.ts";
 import { readDeletedSubtree } from "./deleted_subtree.ts";
 import type { UndeletePlan } from "./messages.ts";
 import type { LogPlace } from "./znode_history.ts";
-import type { ZnodeContent } from "../znodes/subtree_copy.ts";
+import type { ZnodeContent } from "../lib/subtrees/subtree_copy.ts";
 
 const shownMax = 12;
 

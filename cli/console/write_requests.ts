@@ -1,15 +1,15 @@
 /** Carries out the changes that the page asks for. */
 import { z } from "zod";
 import type { Acl, ZooKeeper } from "../../mod.ts";
-import { parseAclEntry } from "../kit/text/acl_text.ts";
-import { failure } from "../kit/errors.ts";
-import { checkPath } from "../kit/path_check.ts";
-import { createSubtree, lastingZnodes, moveSubtree, readSubtree } from "../znodes/subtree_copy.ts";
-import { deleteSubtree } from "../znodes/subtree_delete.ts";
+import { parseAclEntry } from "../lib/kit/text/acl_text.ts";
+import { failure } from "../lib/kit/errors.ts";
+import { checkPath } from "../lib/kit/path_check.ts";
+import { createSubtree, lastingZnodes, moveSubtree, readSubtree } from "../lib/subtrees/subtree_copy.ts";
+import { deleteSubtree } from "../lib/subtrees/subtree_delete.ts";
 import type { SubtreeSize } from "./messages.ts";
 import { undelete } from "./undelete.ts";
 import type { LogPlace } from "./znode_history.ts";
-import { checkDataSize } from "../kit/connect/large_requests.ts";
+import { checkDataSize } from "../lib/kit/connect/large_requests.ts";
 
 /** Znodes of one copy: all of them are in memory at once. */
 const copyMax = 100_000;

@@ -1,8 +1,8 @@
 /** Reads everything about one znode. */
 import { type Stat, type WatchListener, ZkError, type ZooKeeper } from "../../mod.ts";
-import { hex } from "../kit/text/hex.ts";
-import { permsText } from "../kit/text/acl_text.ts";
-import { kindOf } from "../znodes/znode_kind.ts";
+import { hex } from "../lib/kit/text/hex.ts";
+import { permsText } from "../lib/kit/text/acl_text.ts";
+import { kindOf } from "../lib/subtrees/znode_kind.ts";
 import { refusalText } from "./refusal_text.ts";
 import type { ZnodeDetails, ZnodeStat } from "./messages.ts";
 

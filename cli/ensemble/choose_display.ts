@@ -1,10 +1,10 @@
-import { selfName } from "../kit/self.ts";
-import { isScreen, paintOf } from "../kit/text/style.ts";
+import { selfName } from "../lib/kit/self.ts";
+import { isScreen, paintOf } from "../lib/kit/text/style.ts";
 import { tlsFlags } from "./ensemble_certificates.ts";
 import type { Hints } from "./event_text.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, type Layout, votersOf } from "../servers/layout.ts";
+import { connectionString, type Layout, votersOf } from "../lib/servers/layout.ts";
 import { LiveDisplay } from "./live_display.ts";
 import { nextSteps } from "./next_steps.ts";
 import { jsonDisplay, plainDisplay } from "./line_displays.ts";

@@ -1,9 +1,9 @@
 /** Chooses the size and the ports of a local ensemble from the flags and the existing ensemble. */
 import { reserveBlocks } from "../../testing/free_port.ts";
-import { failure } from "../kit/errors.ts";
-import { selfName } from "../kit/self.ts";
+import { failure } from "../lib/kit/errors.ts";
+import { selfName } from "../lib/kit/self.ts";
 import type { EnsembleFlags } from "./flags.ts";
-import { type Layout, movedLayout, planLayout, sizeText, votersOf } from "../servers/layout.ts";
+import { type Layout, movedLayout, planLayout, sizeText, votersOf } from "../lib/servers/layout.ts";
 import { dataDirFlag } from "./next_steps.ts";
 import { busyPorts, busyPortsText, freeBasePort, nextBasePorts, randomBasePorts } from "./ports.ts";
 

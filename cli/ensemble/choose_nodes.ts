@@ -1,4 +1,4 @@
-import { leaderOf, type NodeView } from "../servers/node_view.ts";
+import { leaderOf, type NodeView } from "../lib/servers/node_view.ts";
 
 /**
  * Finds the nodes for words on the command line: ids, or `leader`.

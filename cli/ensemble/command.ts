@@ -1,14 +1,14 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
-import { wrongUsage } from "../kit/errors.ts";
-import { collect, milliseconds, whole } from "../kit/flags.ts";
-import { defaultDataDir } from "../kit/local_ensemble.ts";
-import { selfName } from "../kit/self.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { collect, milliseconds, whole } from "../lib/kit/flags.ts";
+import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { selfName } from "../lib/kit/self.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
 import type { OrderFlags } from "./run_orders.ts";
-import type { NodeAction } from "../servers/control_protocol.ts";
-import { basePortMax, observersMax, votersMax } from "../servers/ensemble_limits.ts";
+import type { NodeAction } from "../lib/servers/control_protocol.ts";
+import { basePortMax, observersMax, votersMax } from "../lib/servers/ensemble_limits.ts";
 
 const more = `
 With a command after --, it starts the servers, runs the command with ZOON_SERVER set, and stops them.

@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { createServer, type Server, type Socket } from "node:net";
-import { readLine, socketAddress } from "../kit/launcher_socket.ts";
-import { type ControlReply, type ControlRequest, controlRequest } from "../servers/control_protocol.ts";
+import { readLine, socketAddress } from "../lib/kit/launcher_socket.ts";
+import { type ControlReply, type ControlRequest, controlRequest } from "../lib/servers/control_protocol.ts";
 
 /** When the launcher ends, it waits this long for pending answers, in ms. */
 const lastAnswersMs = 1_000;

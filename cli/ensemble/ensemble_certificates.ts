@@ -2,8 +2,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { parseProperties } from "../../src/quorum/properties.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
-import type { Setting } from "../servers/node_config.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
+import type { Setting } from "../lib/servers/node_config.ts";
 
 /** Their directory, in that of the ensemble. */
 const certificatesName = "certificates";
@@ -13,7 +13,7 @@ const leftDaysMin = 30;
 
 /** Makes missing certificates, and renews those that expire soon. @throws {CliError} */
 export async function ensureCertificates(directory: string): Promise<void> {
-  const { CertificateFiles } = await import("../server_files/certificate_files.ts");
+  const { CertificateFiles } = await import("../lib/server_files/certificate_files.ts");
   const files = await CertificateFiles.open(join(directory, certificatesName), { days, renew: true });
   for (const owner of [{ name: "server", hosts: ["localhost", "127.0.0.1", "::1"] }, { name: "client" }]) {
     const { expires } = await files.ensure(owner, { days, renew: false });

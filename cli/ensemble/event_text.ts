@@ -1,10 +1,10 @@
 import { electionText } from "../../src/admin/election_text.ts";
-import { showText } from "../kit/text/show.ts";
-import { type Paint, plain } from "../kit/text/style.ts";
+import { showText } from "../lib/kit/text/show.ts";
+import { type Paint, plain } from "../lib/kit/text/style.ts";
 import type { LauncherEvent } from "./launcher_event.ts";
-import { connectionString, sizeText } from "../servers/layout.ts";
+import { connectionString, sizeText } from "../lib/servers/layout.ts";
 import { planTable, stateStyles } from "./node_table.ts";
-import type { NodeView } from "../servers/node_view.ts";
+import type { NodeView } from "../lib/servers/node_view.ts";
 
 /** @returns Example commands for a new user. */
 export type Hints = (leader: number) => readonly string[];

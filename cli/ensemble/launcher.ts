@@ -1,16 +1,21 @@
 import { readElection } from "../../src/admin/election_text.ts";
 import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
 import { LocalEnsemble } from "../../testing/local_ensemble.ts";
-import type { ControlReply, ControlRequest, NodeAction, NodeResult } from "../servers/control_protocol.ts";
-import { nodePaths } from "../servers/ensemble_directory.ts";
+import type {
+  ControlReply,
+  ControlRequest,
+  NodeAction,
+  NodeResult,
+} from "../lib/servers/control_protocol.ts";
+import { nodePaths } from "../lib/servers/ensemble_directory.ts";
 import type { Display } from "./launcher_event.ts";
-import { connectionString, type Layout } from "../servers/layout.ts";
-import { within } from "../kit/within.ts";
+import { connectionString, type Layout } from "../lib/servers/layout.ts";
+import { within } from "../lib/kit/within.ts";
 import { Monitor } from "./monitor.ts";
 import { Node } from "./node.ts";
 import { busyPorts, busyPortText } from "./ports.ts";
-import { isServing, leaderOf, type NodeView } from "../servers/node_view.ts";
-import { epochIn, figuresOf } from "../servers/server_report.ts";
+import { isServing, leaderOf, type NodeView } from "../lib/servers/node_view.ts";
+import { epochIn, figuresOf } from "../lib/servers/server_report.ts";
 import { chooseNodes } from "./choose_nodes.ts";
 
 /**

@@ -1,6 +1,6 @@
 import type { ElectionStatus } from "../../src/admin/status_view.ts";
-import type { Layout } from "../servers/layout.ts";
-import type { NodeView } from "../servers/node_view.ts";
+import type { Layout } from "../lib/servers/layout.ts";
+import type { NodeView } from "../lib/servers/node_view.ts";
 
 export type LauncherEvent =
   /** The launcher is about to start the nodes. */

@@ -1,6 +1,6 @@
 import { rmSync } from "node:fs";
-import { nodePaths, readPid } from "../servers/ensemble_directory.ts";
-import type { Layout } from "../servers/layout.ts";
+import { nodePaths, readPid } from "../lib/servers/ensemble_directory.ts";
+import type { Layout } from "../lib/servers/layout.ts";
 import { runsNode } from "./process_table.ts";
 
 /** Time for nodes without a launcher to stop by themselves, and then after a signal, in ms. */

@@ -1,8 +1,8 @@
-import type { Paint } from "../kit/text/style.ts";
+import type { Paint } from "../lib/kit/text/style.ts";
 import { eventLines, type Hints } from "./event_text.ts";
 import type { Display, LauncherEvent } from "./launcher_event.ts";
 import { nodeTable } from "./node_table.ts";
-import type { NodeView } from "../servers/node_view.ts";
+import type { NodeView } from "../lib/servers/node_view.ts";
 
 /** A terminal that shows a live table. */
 export interface Terminal {

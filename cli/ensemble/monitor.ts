@@ -1,6 +1,6 @@
-import { askServer, type ServerFinding } from "../servers/server_report.ts";
+import { askServer, type ServerFinding } from "../lib/servers/server_report.ts";
 import type { Node } from "./node.ts";
-import { isServing, type NodeView, stateOfFinding } from "../servers/node_view.ts";
+import { isServing, type NodeView, stateOfFinding } from "../lib/servers/node_view.ts";
 import { rssBytesOf } from "./process_table.ts";
 
 /** A node that does not answer in this time counts as silent, in ms. */

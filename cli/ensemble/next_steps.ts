@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
-import { defaultDataDir } from "../kit/local_ensemble.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
+import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
 
 /** @returns Example commands for another terminal in the same directory. */
 export function nextSteps(

@@ -1,8 +1,8 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";
 import { type EndSignal, LocalServer } from "../../testing/local_server.ts";
-import type { NodePaths } from "../servers/ensemble_directory.ts";
-import type { NodePlan } from "../servers/layout.ts";
+import type { NodePaths } from "../lib/servers/ensemble_directory.ts";
+import type { NodePlan } from "../lib/servers/layout.ts";
 import { lastReason } from "./log_reason.ts";
 
 /** The reason for an end is looked for in this many bytes at the end of the log. */

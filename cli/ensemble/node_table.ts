@@ -1,9 +1,9 @@
-import { showText } from "../kit/text/show.ts";
-import type { Style } from "../kit/text/style.ts";
-import { type Cell, type Column, tableLines, type TableOptions } from "../kit/text/table.ts";
-import type { Layout } from "../servers/layout.ts";
-import { nodeHost } from "../servers/layout.ts";
-import type { NodeState, NodeView } from "../servers/node_view.ts";
+import { showText } from "../lib/kit/text/show.ts";
+import type { Style } from "../lib/kit/text/style.ts";
+import { type Cell, type Column, tableLines, type TableOptions } from "../lib/kit/text/table.ts";
+import type { Layout } from "../lib/servers/layout.ts";
+import { nodeHost } from "../lib/servers/layout.ts";
+import type { NodeState, NodeView } from "../lib/servers/node_view.ts";
 
 export const stateStyles: Readonly<Record<NodeState, Style>> = {
   starting: "yellow",

@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { textOf } from "../kit/process/port_owner.ts";
-import { isEnsemble } from "../servers/ensemble_directory.ts";
+import { textOf } from "../lib/kit/process/port_owner.ts";
+import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
 
 /**
  * @returns The command line of a process, with a blank after each word; empty if it has ended or the system

@@ -1,4 +1,4 @@
-import { onStopAsked } from "../kit/process/stop_signals.ts";
+import { onStopAsked } from "../lib/kit/process/stop_signals.ts";
 import { rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { DiskError } from "../../src/base/disk.ts";
@@ -7,14 +7,14 @@ import { nodeDisk } from "../../src/io/node_disk.ts";
 import { processIdentity } from "../../src/io/process/process_identity.ts";
 import { type DataLock, lockDataDir } from "../../src/storage/data_lock.ts";
 import { DataDirectoryError } from "../../src/storage/errors.ts";
-import { openBuiltInConsole } from "../kit/built_in_console.ts";
-import { CliError, ExitCode, failure } from "../kit/errors.ts";
-import { hasOutputFailed, noteLostOutput } from "../kit/output.ts";
-import { selfCommand, selfName } from "../kit/self.ts";
-import { defaultDataDir } from "../kit/local_ensemble.ts";
+import { openBuiltInConsole } from "../lib/kit/built_in_console.ts";
+import { CliError, ExitCode, failure } from "../lib/kit/errors.ts";
+import { hasOutputFailed, noteLostOutput } from "../lib/kit/output.ts";
+import { selfCommand, selfName } from "../lib/kit/self.ts";
+import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { displayFor } from "./choose_display.ts";
 import { chooseLayout, sizeNotices } from "./choose_layout.ts";
-import { askLauncher } from "../servers/control_client.ts";
+import { askLauncher } from "../lib/servers/control_client.ts";
 import { serveControl } from "./control_server.ts";
 import {
   controlPath,
@@ -25,11 +25,11 @@ import {
   readPid,
   wipeEnsemble,
   writeEnsemble,
-} from "../servers/ensemble_directory.ts";
+} from "../lib/servers/ensemble_directory.ts";
 import { ensureCertificates, tlsSettings, usedCertificates } from "./ensemble_certificates.ts";
 import type { EnsembleFlags } from "./flags.ts";
 import { Launcher } from "./launcher.ts";
-import { consolePortOf, type Layout } from "../servers/layout.ts";
+import { consolePortOf, type Layout } from "../lib/servers/layout.ts";
 import { endLeftovers } from "./leftovers.ts";
 import { dataDirFlag } from "./next_steps.ts";
 import { checkSettings, settingsOf } from "./settings.ts";

@@ -1,15 +1,15 @@
 import { delimiter, dirname } from "node:path";
 import { onParentEnd } from "../../src/io/process/parent_process.ts";
-import { CliError, ExitCode } from "../kit/errors.ts";
-import { writeErr } from "../kit/output.ts";
+import { CliError, ExitCode } from "../lib/kit/errors.ts";
+import { writeErr } from "../lib/kit/output.ts";
 import {
   asksToEnd,
   ChildCommand,
   type CommandSignal,
   exitCodeOf,
   SignalListener,
-} from "../kit/process/child_command.ts";
-import { ChildEnsemble, makeTemporaryDirectory } from "../servers/child_ensemble.ts";
+} from "../lib/kit/process/child_command.ts";
+import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
 import type { EnsembleFlags } from "./flags.ts";
 
 /** Time from TERM to KILL for processes that the command leaves behind. */

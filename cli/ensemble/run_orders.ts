@@ -1,15 +1,15 @@
 /** Commands for a running ensemble, from another terminal. */
-import { CliError, ExitCode, failure } from "../kit/errors.ts";
-import { writeErr, writeOut } from "../kit/output.ts";
-import { selfName } from "../kit/self.ts";
-import { isScreen, paintOf } from "../kit/text/style.ts";
-import { durationText } from "../kit/text/quantities.ts";
-import { askLauncher } from "../servers/control_client.ts";
-import type { ControlReply, ControlRequest, NodeAction } from "../servers/control_protocol.ts";
-import { controlPath, readLayout } from "../servers/ensemble_directory.ts";
+import { CliError, ExitCode, failure } from "../lib/kit/errors.ts";
+import { writeErr, writeOut } from "../lib/kit/output.ts";
+import { selfName } from "../lib/kit/self.ts";
+import { isScreen, paintOf } from "../lib/kit/text/style.ts";
+import { durationText } from "../lib/kit/text/quantities.ts";
+import { askLauncher } from "../lib/servers/control_client.ts";
+import type { ControlReply, ControlRequest, NodeAction } from "../lib/servers/control_protocol.ts";
+import { controlPath, readLayout } from "../lib/servers/ensemble_directory.ts";
 import { dataDirFlag } from "./next_steps.ts";
 import { nodeTable } from "./node_table.ts";
-import { leaderOf, type NodeView } from "../servers/node_view.ts";
+import { leaderOf, type NodeView } from "../lib/servers/node_view.ts";
 
 /** Flags of every command for a running ensemble. */
 export interface OrderFlags {

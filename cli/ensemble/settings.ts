@@ -1,10 +1,10 @@
 import { ConfigError } from "../../src/config/config_error.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
-import { wrongUsage } from "../kit/errors.ts";
-import { readFile } from "../kit/files/read_file.ts";
-import { nodePaths, plannedConfig } from "../servers/ensemble_directory.ts";
-import type { Layout } from "../servers/layout.ts";
-import { isOwnKey, newNodeConfig, type Setting } from "../servers/node_config.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { readFile } from "../lib/kit/files/read_file.ts";
+import { nodePaths, plannedConfig } from "../lib/servers/ensemble_directory.ts";
+import type { Layout } from "../lib/servers/layout.ts";
+import { isOwnKey, newNodeConfig, type Setting } from "../lib/servers/node_config.ts";
 
 /**
  * Reads the keys of zoo.cfg that flags set.

@@ -1,5 +1,5 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { collect, whole } from "../kit/flags.ts";
+import { collect, whole } from "../lib/kit/flags.ts";
 
 const more = `
 Without ZOO_CFG it runs standalone on 127.0.0.1:2181 with its data in ./zoon-data. Flags override
@@ -61,7 +61,7 @@ export function defineServerCommand() {
     .addHelpText("after", more)
     .action(async (file, flags) => {
       if (flags.sampleConfig) return (await import("./print_sample.ts")).printSample();
-      const { runServer } = await import("../servers/run_server.ts");
+      const { runServer } = await import("../lib/servers/run_server.ts");
       await runServer(file, flags);
     });
 }

@@ -1,6 +1,6 @@
 /** What all shells without a prompt share: their output, and their end by a signal. */
 import { isatty } from "node:tty";
-import { within } from "../kit/within.ts";
+import { within } from "../lib/kit/within.ts";
 import { Output } from "./output.ts";
 import { currentScreen } from "./screen.ts";
 import type { RunnerSession } from "./shell_command.ts";

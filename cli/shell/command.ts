@@ -1,11 +1,11 @@
 import { readFileSync } from "node:fs";
 import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typings";
 import { decodeText } from "../../src/base/text.ts";
-import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../kit/connect/client_flags.ts";
-import { wrongUsage } from "../kit/errors.ts";
-import { collect, milliseconds } from "../kit/flags.ts";
-import { withTlsFlags } from "../kit/connect/tls_flags.ts";
-import { namedServers, serversVariable } from "../kit/connect/named_servers.ts";
+import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/kit/connect/client_flags.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { collect, milliseconds } from "../lib/kit/flags.ts";
+import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
+import { namedServers, serversVariable } from "../lib/kit/connect/named_servers.ts";
 import { clientConfigurationProblem, fromApacheFlags } from "./shell_options.ts";
 
 const more = `
@@ -124,7 +124,7 @@ export function defineShellCommand() {
     .addHelpText("after", more)
     .action(async (words, flags) => {
       const { runShell } = await import("./run.ts");
-      const { readCredentials } = await import("../kit/connect/credentials.ts");
+      const { readCredentials } = await import("../lib/kit/connect/credentials.ts");
       const isScript = flags.file !== undefined || flags.check === true || flags.var !== undefined;
       if (isScript && words.length > 0) {
         throw wrongUsage(
@@ -133,7 +133,9 @@ export function defineShellCommand() {
       }
       const named = namedServers();
       const server = flags.server ??
-        await (await import("../kit/connect/default_servers.ts")).defaultServers({ localHost: "localhost" });
+        await (await import("../lib/kit/connect/default_servers.ts")).defaultServers({
+          localHost: "localhost",
+        });
       try {
         process.exitCode = await runShell({
           server,

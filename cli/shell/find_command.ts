@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { nearest } from "../../src/base/nearest.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import { splitLine } from "./words.ts";
 

@@ -1,6 +1,6 @@
 import type { FlagSpec, ShellCommand } from "./shell_command.ts";
 import { flagsOf, usageLine } from "./parse_call.ts";
-import { wrapText } from "../kit/text/wrap_text.ts";
+import { wrapText } from "../lib/kit/text/wrap_text.ts";
 
 /** Width of paragraphs. */
 const columns = 88;

@@ -1,4 +1,4 @@
-import type { Failure } from "../kit/error_text.ts";
+import type { Failure } from "../lib/kit/error_text.ts";
 
 /** A line of a script, or one that was typed. */
 export interface Line {

@@ -1,6 +1,6 @@
 /** Finds words in a single command that probably do not mean what the user intended. */
-import { wrongUsage } from "../kit/errors.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
 import { flagOf, parseCall } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import type { ShellOptions } from "./shell_options.ts";

@@ -1,9 +1,9 @@
 /** Flags and operands that several commands share, and the readers of their values. */
-import type { Json } from "../kit/text/json.ts";
+import type { Json } from "../lib/kit/text/json.ts";
 import type { FlagSpec, FlagTable } from "./shell_command.ts";
-import { wrongUsage } from "../kit/errors.ts";
-import { parseDuration } from "../kit/flags.ts";
-import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { parseDuration } from "../lib/kit/flags.ts";
+import { fromBase64, toBase64, utf8Text } from "../lib/kit/text/show.ts";
 import type { Word } from "./words.ts";
 
 /** The longest time that a timer takes: 24 days, in ms. */

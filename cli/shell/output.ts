@@ -1,5 +1,5 @@
 import { fstatSync, write, writeSync } from "node:fs";
-import { isClosedPipe, outputProblem } from "../kit/output.ts";
+import { isClosedPipe, outputProblem } from "../lib/kit/output.ts";
 
 /** Output of a shell: results go to stdout, everything else to stderr, both in the order of the calls. */
 export interface ShellOutput {

@@ -1,5 +1,5 @@
 import { nearest } from "../../src/base/nearest.ts";
-import { type CliError, wrongUsage } from "../kit/errors.ts";
+import { type CliError, wrongUsage } from "../lib/kit/errors.ts";
 import { decodeBase64 } from "./operands.ts";
 import { pathWarnings, refuseEmptyPart, resolvePath } from "./place.ts";
 import type { Call, FlagSpec, FlagTable, OperandSpec, ShellCommand } from "./shell_command.ts";

@@ -1,6 +1,6 @@
 import { childPath, parentPath } from "../../src/protocol/path.ts";
-import { wrongUsage } from "../kit/errors.ts";
-import { checkPath } from "../kit/path_check.ts";
+import { wrongUsage } from "../lib/kit/errors.ts";
+import { checkPath } from "../lib/kit/path_check.ts";
 import type { Use, Word } from "./words.ts";
 
 /**

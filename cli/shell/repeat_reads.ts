@@ -22,7 +22,7 @@ const reads: ReadonlySet<PropertyKey> = new Set<keyof ZooKeeper>([
   "whoAmI",
 ]);
 
-/** The reads that `cli/znodes/` sends as raw requests. */
+/** The reads that `cli/lib/subtrees/` sends as raw requests. */
 const rawReads: ReadonlySet<unknown> = new Set([
   OpCode.getChildren2,
   OpCode.getChildrenRecursive,

@@ -1,9 +1,9 @@
 import { isatty } from "node:tty";
-import { ExitCode, wrongUsage } from "../kit/errors.ts";
-import { failureOf } from "../kit/error_text.ts";
-import { linesOf } from "../kit/text/lines.ts";
-import { printedWarnings, writeErr, writeOut } from "../kit/output.ts";
-import { readNamedFile } from "../kit/files/read_named_file.ts";
+import { ExitCode, wrongUsage } from "../lib/kit/errors.ts";
+import { failureOf } from "../lib/kit/error_text.ts";
+import { linesOf } from "../lib/kit/text/lines.ts";
+import { printedWarnings, writeErr, writeOut } from "../lib/kit/output.ts";
+import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { type BatchHost, batchHost, runBatch } from "./batch.ts";
 import { commandTable } from "./command_table.ts";
 import { findCommand } from "./find_command.ts";

@@ -1,4 +1,4 @@
-import { isScreen, paintOf } from "../kit/text/style.ts";
+import { isScreen, paintOf } from "../lib/kit/text/style.ts";
 import type { Screen } from "./shell_command.ts";
 
 /** @returns The terminal at stdout; null if the results go to a pipe or file. */

@@ -6,9 +6,9 @@ import type {
   WatchListener,
   ZooKeeper,
 } from "../../mod.ts";
-import type { Json } from "../kit/text/json.ts";
-import type { Progress } from "../kit/text/progress.ts";
-import type { Paint } from "../kit/text/style.ts";
+import type { Json } from "../lib/kit/text/json.ts";
+import type { Progress } from "../lib/kit/text/progress.ts";
+import type { Paint } from "../lib/kit/text/style.ts";
 import type { Word } from "./words.ts";
 
 /** One flag. Its key in {@linkcode ShellCommand} is the long name: `stat` means `--stat`. */

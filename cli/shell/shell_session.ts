@@ -7,14 +7,14 @@ import {
   type StateChange,
   type ZooKeeper,
 } from "../../mod.ts";
-import { failure, isWrongUsage, wrongUsage } from "../kit/errors.ts";
-import { clientByteLimits } from "../kit/connect/apache_client_settings.ts";
-import { clientTls } from "../kit/connect/client_tls.ts";
-import { diagnose } from "../kit/connect/diagnosis.ts";
-import { hex } from "../kit/text/hex.ts";
-import { noSessionText, waitForSession } from "../kit/connect/session.ts";
+import { failure, isWrongUsage, wrongUsage } from "../lib/kit/errors.ts";
+import { clientByteLimits } from "../lib/kit/connect/apache_client_settings.ts";
+import { clientTls } from "../lib/kit/connect/client_tls.ts";
+import { diagnose } from "../lib/kit/connect/diagnosis.ts";
+import { hex } from "../lib/kit/text/hex.ts";
+import { noSessionText, waitForSession } from "../lib/kit/connect/session.ts";
 import type { ShellOptions } from "./shell_options.ts";
-import { anyRequestSize } from "../kit/connect/large_requests.ts";
+import { anyRequestSize } from "../lib/kit/connect/large_requests.ts";
 
 /** How long a command waits for a connection without `--wait-for-connection`, in ms. */
 const connectTimeoutMs = 5_000;

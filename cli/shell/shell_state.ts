@@ -1,17 +1,17 @@
 import type { AddWatchMode, WatchEvent, WatchListener, ZooKeeper } from "../../mod.ts";
-import { ExitCode, failure, interrupted, wrongUsage } from "../kit/errors.ts";
-import type { Failure } from "../kit/error_text.ts";
-import { explainRefusal } from "../kit/explain_refusal.ts";
-import { fileReason } from "../kit/files/file_reason.ts";
-import { pause } from "../kit/pause.ts";
-import { Progress } from "../kit/text/progress.ts";
+import { ExitCode, failure, interrupted, wrongUsage } from "../lib/kit/errors.ts";
+import type { Failure } from "../lib/kit/error_text.ts";
+import { explainRefusal } from "../lib/kit/explain_refusal.ts";
+import { fileReason } from "../lib/kit/files/file_reason.ts";
+import { pause } from "../lib/kit/pause.ts";
+import { Progress } from "../lib/kit/text/progress.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
 import { repeatingReads } from "./repeat_reads.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
 import { watchEndsText, watchJson, watchLine, watchText } from "./watch_text.ts";
-import { checkDataSize, isLarge } from "../kit/connect/large_requests.ts";
+import { checkDataSize, isLarge } from "../lib/kit/connect/large_requests.ts";
 
 /** A long result is written in pieces of this number of characters. */
 const chunkChars = 64 * 1024;

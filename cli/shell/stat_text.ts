@@ -1,6 +1,6 @@
 import type { Stat } from "../../mod.ts";
-import { hex } from "../kit/text/hex.ts";
-import { javaDate } from "../kit/text/java_date.ts";
+import { hex } from "../lib/kit/text/hex.ts";
+import { javaDate } from "../lib/kit/text/java_date.ts";
 
 /**
  * Formats a Stat as zkCli does: eleven lines.

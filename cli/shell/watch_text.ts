@@ -1,8 +1,8 @@
 import type { ClientState, WatchEvent } from "../../mod.ts";
-import type { Json } from "../kit/text/json.ts";
-import { showText } from "../kit/text/show.ts";
-import { shellWord } from "../kit/text/shell_word.ts";
-import type { Paint } from "../kit/text/style.ts";
+import type { Json } from "../lib/kit/text/json.ts";
+import { showText } from "../lib/kit/text/show.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
+import type { Paint } from "../lib/kit/text/style.ts";
 
 /** Names of the states in events (Watcher.Event.KeeperState). */
 const keeperStates: Readonly<Record<ClientState, string>> = {

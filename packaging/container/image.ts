@@ -21,8 +21,8 @@ import {
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { scriptNames } from "../../cli/zk_scripts/names.ts";
-import { scriptText } from "../../cli/zk_scripts/script_text.ts";
+import { scriptNames } from "../../cli/setup/zk_scripts/names.ts";
+import { scriptText } from "../../cli/setup/zk_scripts/script_text.ts";
 import manifest from "../../package.json";
 import { root } from "../../scripts/suites.ts";
 import { noticesName, noticesText } from "../notices.ts";

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "bun:test";
-import { scriptNames } from "../../cli/zk_scripts/names.ts";
+import { scriptNames } from "../../cli/setup/zk_scripts/names.ts";
 import { buildDebianPackage } from "../../packaging/debian/build.ts";
 import { freshPath } from "./process.ts";
 

@@ -4,7 +4,7 @@ import { chmodSync, chownSync, mkdirSync, readdirSync, truncateSync, writeFileSy
 import { type AddressInfo, createServer } from "node:net";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
-import { checkLog } from "../../cli/doctor/log_checks.ts";
+import { checkLog } from "../../cli/lib/checks/log_checks.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../testing/free_port.ts";
 import { until } from "../wire/until.ts";

@@ -7,7 +7,7 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { checkLog } from "../../cli/doctor/log_checks.ts";
+import { checkLog } from "../../cli/lib/checks/log_checks.ts";
 import { fourLetterWord } from "../interop/apache_server.ts";
 import { WireSession } from "../wire/session.ts";
 import { freshPath, startServer } from "./process.ts";

@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { connectionProblem } from "../../cli/kit/connect/connection_problem.ts";
+import { connectionProblem } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { freePort } from "../../testing/free_port.ts";
 import { until } from "../wire/until.ts";
 import { freshPath, readyPattern, runZoon } from "./process.ts";

@@ -1,10 +1,10 @@
 /** Writes subtrees into a running server, as `zoon undelete` and `zoon restore` do. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
-import { type RestoreOptions, restoreSubtree } from "../../cli/znodes/restore_subtree.ts";
-import { createSubtree, readSubtree } from "../../cli/znodes/subtree_copy.ts";
+import { type RestoreOptions, restoreSubtree } from "../../cli/lib/subtrees/restore_subtree.ts";
+import { createSubtree, readSubtree } from "../../cli/lib/subtrees/subtree_copy.ts";
 import { connect, openAcl, type ZooKeeper } from "../../mod.ts";
 import { type TestServer, testServer } from "./shell_harness.ts";
-import type { ZnodeContent } from "../../cli/znodes/subtree_copy.ts";
+import type { ZnodeContent } from "../../cli/lib/subtrees/subtree_copy.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;

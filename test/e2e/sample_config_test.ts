@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { checkConfig } from "../../cli/doctor/file_checks.ts";
+import { checkConfig } from "../../cli/lib/checks/file_checks.ts";
 import { connect } from "../../mod.ts";
 import { root } from "../../scripts/suites.ts";
 import { freshPath, startServerWith } from "./process.ts";

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { shellWord } from "../../cli/kit/text/shell_word.ts";
+import { shellWord } from "../../cli/lib/kit/text/shell_word.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../testing/free_port.ts";
 import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts";

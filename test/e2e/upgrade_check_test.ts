@@ -2,8 +2,8 @@
 import { mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import type { ServerEvidence } from "../../cli/servers/server_evidence.ts";
-import { changesFromApache, planUpgrade } from "../../cli/doctor/upgrade_check/plan.ts";
+import type { ServerEvidence } from "../../cli/lib/servers/server_evidence.ts";
+import { changesFromApache, planUpgrade } from "../../cli/monitor/upgrade_check/plan.ts";
 import { WireSession } from "../wire/session.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
 

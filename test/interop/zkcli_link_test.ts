@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import { listSubtree } from "../../cli/znodes/subtree.ts";
+import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
 import { freePort } from "../../testing/free_port.ts";
 import { Chance } from "../kit/chance.ts";
 import { ensureApache, type RunningServer, zoonBinary } from "./apache_server.ts";

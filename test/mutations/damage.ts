@@ -149,14 +149,14 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "recover-quorum goes on although other members may be alive",
-    file: "cli/recover_quorum/run.ts",
+    file: "cli/data/recover_quorum/run.ts",
     from: "  if (alive.length === 0) return;\n",
     to: "  if (alive.length >= 0) return;\n",
     noticedBy: [recoveryTest],
   },
   {
     bug: "recover-quorum makes a new ensemble although a quorum is left",
-    file: "cli/recover_quorum/run.ts",
+    file: "cli/data/recover_quorum/run.ts",
     from: "  if (!quorumOf(membership).contains(new Set(whole))) return;\n",
     to: "  if (whole.length >= 0) return;\n",
     noticedBy: [recoveryTest],
@@ -226,9 +226,9 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a mirror replaces its copy by the data of another ensemble",
-    file: "cli/mirror/same_ensemble.ts",
+    file: "cli/data/mirror/same_ensemble.ts",
     from: "    (source.mzxid <= newest && source.mzxid !== copy.mzxid) ||\n",
     to: "",
-    noticedBy: ["test/unit/cli/mirror/same_ensemble_test.ts"],
+    noticedBy: ["test/unit/cli/data/mirror/same_ensemble_test.ts"],
   },
 ];

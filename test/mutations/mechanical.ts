@@ -15,9 +15,9 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
   "src/consensus": ["test/unit/consensus", "test/unit/replication", ...simulator],
   "src/replication": ["test/unit/replication", ...simulator, "test/unit/serving"],
   "src/server": ["test/unit/server", "test/unit/workers", ...simulator, "test/unit/serving"],
-  "cli/backup": ["test/unit/cli/backup", "test/e2e/backup_test.ts", "test/e2e/recovery_test.ts"],
-  "cli/mirror": ["test/unit/cli/mirror", "test/e2e/recovery_test.ts"],
-  "cli/recover_quorum": ["test/e2e/recover_quorum_test.ts", "test/e2e/recovery_test.ts"],
+  "cli/data/backup": ["test/unit/cli/data/backup", "test/e2e/backup_test.ts", "test/e2e/recovery_test.ts"],
+  "cli/data/mirror": ["test/unit/cli/data/mirror", "test/e2e/recovery_test.ts"],
+  "cli/data/recover_quorum": ["test/e2e/recover_quorum_test.ts", "test/e2e/recovery_test.ts"],
 };
 
 const condition = /^(\s*(?:\} else )?if )\((.+?)\)( \{| (?:return|throw|continue|break|this\.)\b.*)$/;

@@ -9,7 +9,7 @@ import type { FormProps } from "./change.ts";
 import { useDraft } from "./drafts.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../cli/kit/text/quantities.ts";
+import { counted } from "../../cli/lib/kit/text/quantities.ts";
 
 const listed = 12;
 

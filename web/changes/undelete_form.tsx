@@ -6,7 +6,7 @@ import { amount } from "../text.ts";
 import type { FormProps } from "./change.ts";
 import { PathList } from "./path_list.tsx";
 import { Steps } from "./steps.tsx";
-import { counted } from "../../cli/kit/text/quantities.ts";
+import { counted } from "../../cli/lib/kit/text/quantities.ts";
 
 export function UndeleteForm({ change: { path }, onDone, onRefused }: FormProps<"undelete">) {
   const [refusals, setRefusals] = useState(0);

@@ -1,6 +1,6 @@
 import { processStatus } from "../../../src/io/process_info.ts";
 import { BenchConnection, type ConnectionHost, type ConnectionOptions } from "./bench_connection.ts";
-import { within } from "../../kit/within.ts";
+import { within } from "../../lib/kit/within.ts";
 
 /** How often connections check their timeouts. */
 const sweepMs = 100;

@@ -1,10 +1,10 @@
-import { linesOf } from "../../kit/text/lines.ts";
-import { selfCommand } from "../../kit/self.ts";
+import { linesOf } from "../../lib/kit/text/lines.ts";
+import { selfCommand } from "../../lib/kit/self.ts";
 import type { Cue } from "./cue.ts";
 import type { Worker } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import type { Tick, WorkerEnd } from "./tick.ts";
-import { within } from "../../kit/within.ts";
+import { within } from "../../lib/kit/within.ts";
 
 /** A message from a worker: one JSON object per line on its stdout. */
 export type WorkerMessage =

@@ -1,5 +1,5 @@
-import { linesOf } from "../../kit/text/lines.ts";
-import { writeOut } from "../../kit/output.ts";
+import { linesOf } from "../../lib/kit/text/lines.ts";
+import { writeOut } from "../../lib/kit/output.ts";
 import type { Cue } from "./cue.ts";
 import { loadOf } from "./choose_load.ts";
 import type { WorkerMessage, WorkerTask } from "./remote_load.ts";

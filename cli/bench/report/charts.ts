@@ -1,5 +1,5 @@
 /** Chooses the charts of a page, and draws them as SVG with the lines of the console's charts. */
-import { linePath, niceMax } from "../../kit/text/chart_lines.ts";
+import { linePath, niceMax } from "../../lib/kit/text/chart_lines.ts";
 import { tickMs } from "../load/tick.ts";
 import type { SavedResult } from "../saved_run.ts";
 import { maxOf, meanOf, medianOf, partsOf, sumOf } from "../statistics.ts";

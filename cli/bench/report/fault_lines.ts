@@ -4,7 +4,7 @@ import type { Writes } from "../missing_writes.ts";
 import type { LoadParameters } from "../result.ts";
 import { countText, secondsText } from "./numbers.ts";
 import type { Line } from "./presentation.ts";
-import { counted } from "../../kit/text/quantities.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 const pastTense = {
   kill: "killed",

@@ -2,9 +2,9 @@
  * A report as text for a terminal, as Markdown and as CSV. Names from servers, files and flags stay text in
  * each.
  */
-import { showText } from "../../kit/text/show.ts";
-import { plain } from "../../kit/text/style.ts";
-import { type Cell, type Column, tableLines, type TableOptions } from "../../kit/text/table.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { plain } from "../../lib/kit/text/style.ts";
+import { type Cell, type Column, tableLines, type TableOptions } from "../../lib/kit/text/table.ts";
 import { maxOf } from "../statistics.ts";
 import type { Presentation } from "./presentation.ts";
 import { errorsText, type Report, stepOf } from "./report.ts";

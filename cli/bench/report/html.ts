@@ -1,5 +1,5 @@
 /** A report as one page: no script, and nothing to fetch. */
-import type { Cell } from "../../kit/text/table.ts";
+import type { Cell } from "../../lib/kit/text/table.ts";
 import { chartHtml } from "./charts.ts";
 import { cellText, oneLine } from "./formats.ts";
 import type { Line, Presentation, Table } from "./presentation.ts";

@@ -1,12 +1,12 @@
 import { isatty } from "node:tty";
-import { writeErr } from "../../kit/output.ts";
-import { Progress } from "../../kit/text/progress.ts";
-import { cut } from "../../kit/text/table.ts";
+import { writeErr } from "../../lib/kit/output.ts";
+import { Progress } from "../../lib/kit/text/progress.ts";
+import { cut } from "../../lib/kit/text/table.ts";
 import type { LoadPlan } from "../load/plan.ts";
 import { type Interval, Tally } from "../outcome.ts";
 import { countText, milliseconds, secondsText } from "./numbers.ts";
 import { bar } from "./plots.ts";
-import { counted } from "../../kit/text/quantities.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 const barRoom = 20;
 /** Rate and percentile cover this time. A request that has waited longer is shown. */

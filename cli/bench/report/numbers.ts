@@ -1,5 +1,5 @@
 /** Numbers in reports. */
-import { grouped } from "../../kit/text/quantities.ts";
+import { grouped } from "../../lib/kit/text/quantities.ts";
 
 /** @returns A whole number with its thousands in groups. */
 export function countText(value: number): string {

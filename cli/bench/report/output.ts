@@ -1,9 +1,9 @@
 import { accessSync, constants, existsSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { failure, wrongUsage } from "../../kit/errors.ts";
-import { fileReason } from "../../kit/files/file_reason.ts";
-import { writeAll, writeErr } from "../../kit/output.ts";
-import { isScreen, paintOf } from "../../kit/text/style.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { writeAll, writeErr } from "../../lib/kit/output.ts";
+import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
 import { markdownOf, oneLine, textOf } from "./formats.ts";
 import { htmlOf } from "./html.ts";
 import type { Presentation } from "./presentation.ts";

@@ -1,4 +1,4 @@
-import type { Column } from "../../kit/text/table.ts";
+import type { Column } from "../../lib/kit/text/table.ts";
 import {
   type Comparison,
   type Figure,
@@ -28,7 +28,7 @@ import {
   writtenFacts,
 } from "./presentation.ts";
 import { errorsText } from "./report.ts";
-import { counted } from "../../kit/text/quantities.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 /** An interval that is wider than this factor on each side may hide that B is 20 % slower. */
 const hidingFactor = 1.2;

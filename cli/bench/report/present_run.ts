@@ -1,4 +1,4 @@
-import type { Cell, Column } from "../../kit/text/table.ts";
+import type { Cell, Column } from "../../lib/kit/text/table.ts";
 import type { Comparison } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
 import { type FaultReport, wentWell } from "../faults.ts";
@@ -25,7 +25,7 @@ import {
   writtenFacts,
 } from "./presentation.ts";
 import { errorsText, type Report, type ReportedResult, stepOf } from "./report.ts";
-import { counted } from "../../kit/text/quantities.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 /** @param slowerMax The value of `--fail-if-slower`. */
 export function present(report: Report, slowerMax?: number): Presentation {

@@ -1,6 +1,6 @@
 /** What a report means, in parts that text, Markdown and HTML all can show. */
-import { bytesText, counted } from "../../kit/text/quantities.ts";
-import type { Cell, Column } from "../../kit/text/table.ts";
+import { bytesText, counted } from "../../lib/kit/text/quantities.ts";
+import type { Cell, Column } from "../../lib/kit/text/table.ts";
 import type { Decision } from "../decision.ts";
 import type { Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";

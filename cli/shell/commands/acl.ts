@@ -1,13 +1,13 @@
 import { ConnectionLossError, ZkError } from "../../../mod.ts";
-import { aclJson, aclText, parseAcl } from "../../kit/text/acl_text.ts";
+import { aclJson, aclText, parseAcl } from "../../lib/kit/text/acl_text.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
-import { failure } from "../../kit/errors.ts";
+import { failure } from "../../lib/kit/errors.ts";
 import { versionFlag } from "../operands.ts";
 import { statJson, statText } from "../stat_text.ts";
-import { keeperSentence } from "../../kit/error_text.ts";
-import { forEachPipelined, listSubtree, walkRequestsMax } from "../../znodes/subtree.ts";
+import { keeperSentence } from "../../lib/kit/error_text.ts";
+import { forEachPipelined, listSubtree, walkRequestsMax } from "../../lib/subtrees/subtree.ts";
 import { aclOperand } from "./acl_operand.ts";
-import { grouped } from "../../kit/text/quantities.ts";
+import { grouped } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's GetAclCommand */
 export const getAclCommand = defineCommand({

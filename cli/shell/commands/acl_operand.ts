@@ -1,6 +1,6 @@
 import { impossibleId } from "../../../src/protocol/acl.ts";
-import { wrongUsage } from "../../kit/errors.ts";
-import { parseAcl } from "../../kit/text/acl_text.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
+import { parseAcl } from "../../lib/kit/text/acl_text.ts";
 import type { OperandSpec } from "../shell_command.ts";
 
 /**

@@ -1,7 +1,7 @@
 import { ConnectionLossError, ZkError, type ZooKeeper } from "../../../mod.ts";
-import { CliError, failure, wrongUsage } from "../../kit/errors.ts";
+import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
-import { findQuotas } from "../../znodes/find_quotas.ts";
+import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
 import {
   createSubtree,
   lastingZnodes,
@@ -11,9 +11,9 @@ import {
   readSubtree,
   type ZnodeContent,
   type ZnodeCopy,
-} from "../../znodes/subtree_copy.ts";
+} from "../../lib/subtrees/subtree_copy.ts";
 import { moveQuota } from "./quota.ts";
-import { grouped } from "../../kit/text/quantities.ts";
+import { grouped } from "../../lib/kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
 export const copyCommand = defineCommand({

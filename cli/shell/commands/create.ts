@@ -6,10 +6,10 @@ import {
   UnimplementedError,
 } from "../../../mod.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
-import { parseAcl } from "../../kit/text/acl_text.ts";
-import { type CliError, failure, wrongUsage } from "../../kit/errors.ts";
-import { zkErrorSentence } from "../../kit/error_text.ts";
-import { parseDuration } from "../../kit/flags.ts";
+import { parseAcl } from "../../lib/kit/text/acl_text.ts";
+import { type CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { parseDuration } from "../../lib/kit/flags.ts";
 import { dataFlags } from "../operands.ts";
 import { hashHint } from "../parse_call.ts";
 import { type Answer, type Call, defineCommand, type FlagTable, type Shell } from "../shell_command.ts";

@@ -1,13 +1,13 @@
 import { NoNodeError } from "../../../mod.ts";
 import { parentPath } from "../../../src/protocol/path.ts";
-import { type CliError, failure, interrupted } from "../../kit/errors.ts";
-import { zkErrorSentence } from "../../kit/error_text.ts";
-import { shellWord } from "../../kit/text/shell_word.ts";
-import { deleteSubtree } from "../../znodes/subtree_delete.ts";
-import { walk } from "../../znodes/walk.ts";
+import { type CliError, failure, interrupted } from "../../lib/kit/errors.ts";
+import { zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { deleteSubtree } from "../../lib/subtrees/subtree_delete.ts";
+import { walk } from "../../lib/subtrees/walk.ts";
 import { ifExistsFlag, wholeNumber } from "../operands.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
-import { counted, grouped } from "../../kit/text/quantities.ts";
+import { counted, grouped } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's DeleteAllCommand, ZKUtil.deleteRecursive */
 export const deleteAllCommand = defineCommand({

@@ -1,4 +1,4 @@
-import { wrongUsage } from "../../kit/errors.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
 import { defineCommand } from "../shell_command.ts";
 
 /** Not in Apache's shell, which has a Java class for it (DigestAuthenticationProvider.main). */

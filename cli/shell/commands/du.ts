@@ -1,7 +1,7 @@
-import { bytesText, grouped } from "../../kit/text/quantities.ts";
-import { showText } from "../../kit/text/show.ts";
-import { tableLines } from "../../kit/text/table.ts";
-import { walk } from "../../znodes/walk.ts";
+import { bytesText, grouped } from "../../lib/kit/text/quantities.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { tableLines } from "../../lib/kit/text/table.ts";
+import { walk } from "../../lib/subtrees/walk.ts";
 import { wholeNumber } from "../operands.ts";
 import { defineCommand, type Screen } from "../shell_command.ts";
 import { forbiddenText } from "./ls.ts";

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { BadVersionError } from "../../../mod.ts";
 import { nodeName } from "../../../src/protocol/path.ts";
-import { failure } from "../../kit/errors.ts";
-import { failureOf } from "../../kit/error_text.ts";
+import { failure } from "../../lib/kit/errors.ts";
+import { failureOf } from "../../lib/kit/error_text.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
 

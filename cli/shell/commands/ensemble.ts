@@ -12,13 +12,13 @@ import { zoonVersion } from "../../../src/admin/version.ts";
 import { decodeText } from "../../../src/base/text.ts";
 import { plainAmongProtected, plainPortWarning } from "../../../src/quorum/membership.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { clientTls } from "../../kit/connect/client_tls.ts";
+import { clientTls } from "../../lib/kit/connect/client_tls.ts";
 import { clientConfigText, membersOf, reconfigProblem } from "../config_text.ts";
 import { defineCommand } from "../shell_command.ts";
-import { failure, wrongUsage } from "../../kit/errors.ts";
-import { zkErrorSentence } from "../../kit/error_text.ts";
-import { showText } from "../../kit/text/show.ts";
-import { within } from "../../kit/within.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { zkErrorSentence } from "../../lib/kit/error_text.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { within } from "../../lib/kit/within.ts";
 import { statJson, statText } from "../stat_text.ts";
 
 /** Time limit of `sync` in ms (SyncCommand). */

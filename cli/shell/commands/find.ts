@@ -1,8 +1,8 @@
 import { NoAuthError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
-import { showText, utf8Text } from "../../kit/text/show.ts";
-import { forEachPipelined } from "../../znodes/subtree.ts";
-import { walk, walkRequestsMax } from "../../znodes/walk.ts";
+import { showText, utf8Text } from "../../lib/kit/text/show.ts";
+import { forEachPipelined } from "../../lib/subtrees/subtree.ts";
+import { walk, walkRequestsMax } from "../../lib/subtrees/walk.ts";
 
 const flags = {
   name: {

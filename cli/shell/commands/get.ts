@@ -1,6 +1,6 @@
 import { type Answer, defineCommand } from "../shell_command.ts";
 import { dataJson } from "../operands.ts";
-import { hexDump, showData, toBase64 } from "../../kit/text/show.ts";
+import { hexDump, showData, toBase64 } from "../../lib/kit/text/show.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { oldWatchOperand, setsWatch, watchOf } from "./old_watch.ts";
 

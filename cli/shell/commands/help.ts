@@ -1,5 +1,5 @@
 import { type Answer, defineCommand, families, type ShellCommand } from "../shell_command.ts";
-import { wrongUsage } from "../../kit/errors.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
 import { findCommand, unknownCommand } from "../find_command.ts";
 import { commandHelp } from "../help_text.ts";
 

@@ -1,6 +1,6 @@
 import { defineCommand } from "../shell_command.ts";
 import { withoutSecret } from "../find_command.ts";
-import { wrongUsage } from "../../kit/errors.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
 
 /** Lines that `history` prints, including its own. */
 const shownLines = 11;

@@ -1,6 +1,6 @@
 /** Formats lists that may have millions of names, piece by piece. */
-import { showText } from "../../kit/text/show.ts";
-import type { ChildList } from "../../znodes/child_list.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import type { ChildList } from "../../lib/subtrees/child_list.ts";
 
 /** Characters in a piece. */
 const pieceChars = 16 * 1024;

@@ -1,16 +1,16 @@
 import type { WatchListener } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { wrongUsage } from "../../kit/errors.ts";
-import { pause } from "../../kit/pause.ts";
-import { showText } from "../../kit/text/show.ts";
-import { ChildList } from "../../znodes/child_list.ts";
-import { childrenWithStatsMax, type Visited, walk, type WalkOptions } from "../../znodes/walk.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
+import { pause } from "../../lib/kit/pause.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { ChildList } from "../../lib/subtrees/child_list.ts";
+import { childrenWithStatsMax, type Visited, walk, type WalkOptions } from "../../lib/subtrees/walk.ts";
 import { defineCommand, type Shell } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { inColumns, joined } from "./list_text.ts";
 import { longList } from "./ls_long.ts";
 import { oldWatchOperand, watchOf } from "./old_watch.ts";
-import { grouped } from "../../kit/text/quantities.ts";
+import { grouped } from "../../lib/kit/text/quantities.ts";
 
 /** @see Apache's LsCommand */
 export const lsCommand = defineCommand({

@@ -1,9 +1,9 @@
 /** The lines of `ls -l`. */
 import { NoAuthError, type Stat, type ZooKeeper } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { durationText } from "../../kit/text/quantities.ts";
-import type { ChildList } from "../../znodes/child_list.ts";
-import { kindOf } from "../../znodes/znode_kind.ts";
+import { durationText } from "../../lib/kit/text/quantities.ts";
+import type { ChildList } from "../../lib/subtrees/child_list.ts";
+import { kindOf } from "../../lib/subtrees/znode_kind.ts";
 import type { Shell } from "../shell_command.ts";
 import { statJson } from "../stat_text.ts";
 import { shownName } from "./list_text.ts";

@@ -1,5 +1,5 @@
-import { wrongUsage } from "../../kit/errors.ts";
-import { noNode } from "../../kit/error_text.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
+import { noNode } from "../../lib/kit/error_text.ts";
 import { resolvePath } from "../place.ts";
 import { type Call, defineCommand, type Shell } from "../shell_command.ts";
 

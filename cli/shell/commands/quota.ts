@@ -1,9 +1,9 @@
 import { NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { type Answer, defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
-import { failure, wrongUsage } from "../../kit/errors.ts";
-import { checkPath } from "../../kit/path_check.ts";
-import { limitsName, limitsOf, quotaRoot } from "../../kit/explain_refusal.ts";
-import { listSubtree } from "../../znodes/subtree.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { checkPath } from "../../lib/kit/path_check.ts";
+import { limitsName, limitsOf, quotaRoot } from "../../lib/kit/explain_refusal.ts";
+import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
 
 const statsName = "zookeeper_stats";

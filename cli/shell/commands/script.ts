@@ -1,7 +1,7 @@
 /** Commands for scripts. Apache's shell has none of them. */
 import { MultiError, NoNodeError } from "../../../mod.ts";
-import { dataExcerpt } from "../../kit/text/data_excerpt.ts";
-import { showData } from "../../kit/text/show.ts";
+import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
+import { showData } from "../../lib/kit/text/show.ts";
 import { dataFlags, dataJson, sameData, waitMs, wholeNumber } from "../operands.ts";
 import { repeatRead } from "../repeat_reads.ts";
 import { type Answer, type Call, defineCommand } from "../shell_command.ts";

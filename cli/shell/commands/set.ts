@@ -1,6 +1,6 @@
 import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
-import { wrongUsage } from "../../kit/errors.ts";
-import { hasData } from "../../znodes/has_data.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
+import { hasData } from "../../lib/subtrees/has_data.ts";
 import { dataFlags, ifDifferentFlag, versionFlag } from "../operands.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";

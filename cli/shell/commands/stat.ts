@@ -1,5 +1,5 @@
 import { defineCommand } from "../shell_command.ts";
-import { noNode } from "../../kit/error_text.ts";
+import { noNode } from "../../lib/kit/error_text.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { oldWatchOperand, setsWatch, watchOf } from "./old_watch.ts";
 

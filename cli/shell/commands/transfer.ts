@@ -1,16 +1,16 @@
 import { decodeText } from "../../../src/base/text.ts";
-import { failure, wrongUsage } from "../../kit/errors.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { type Answer, defineCommand } from "../shell_command.ts";
-import { findQuotas } from "../../znodes/find_quotas.ts";
-import { lastingZnodes } from "../../znodes/subtree_copy.ts";
-import { mergeSubtree } from "../../znodes/subtree_merge.ts";
+import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
+import { lastingZnodes } from "../../lib/subtrees/subtree_copy.ts";
+import { mergeSubtree } from "../../lib/subtrees/subtree_merge.ts";
 import { ifDifferentFlag } from "../operands.ts";
 import { createWithProgress, hiddenAclText, noteEphemerals, noteQuotas, readWithProgress } from "./copy.ts";
-import { replaceFile } from "../../kit/files/replace_file.ts";
-import { fileReason } from "../../kit/files/file_reason.ts";
+import { replaceFile } from "../../lib/kit/files/replace_file.ts";
+import { fileReason } from "../../lib/kit/files/file_reason.ts";
 
 /** Loaded at the first use, as its schemas make the start of every command slower. */
-const subtreeJson = () => import("../../znodes/subtree_json.ts");
+const subtreeJson = () => import("../../lib/subtrees/subtree_json.ts");
 
 /** Not in Apache's shell. */
 export const exportCommand = defineCommand({

@@ -1,10 +1,10 @@
 import { childPath } from "../../../src/protocol/path.ts";
 import { wholeNumber } from "../operands.ts";
 import { defineCommand } from "../shell_command.ts";
-import { showText } from "../../kit/text/show.ts";
+import { showText } from "../../lib/kit/text/show.ts";
 import { forbiddenText } from "./ls.ts";
-import { listSubtree } from "../../znodes/subtree.ts";
-import { counted } from "../../kit/text/quantities.ts";
+import { listSubtree } from "../../lib/subtrees/subtree.ts";
+import { counted } from "../../lib/kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
 export const treeCommand = defineCommand({

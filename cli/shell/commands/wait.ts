@@ -11,13 +11,13 @@ import {
   type WatchEvent,
   type ZooKeeper,
 } from "../../../mod.ts";
-import { CliError, failure, wrongUsage } from "../../kit/errors.ts";
-import { dataExcerpt } from "../../kit/text/data_excerpt.ts";
-import { within } from "../../kit/within.ts";
+import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
+import { within } from "../../lib/kit/within.ts";
 import { sameData, waitMs, wholeNumber } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";
-import { nounFor } from "../../kit/text/quantities.ts";
+import { nounFor } from "../../lib/kit/text/quantities.ts";
 
 /** At the timeout, the server has this long to confirm that the answer is no, in ms. */
 const lastLookMs = 1_000;

@@ -1,6 +1,6 @@
 import type { AddWatchMode, WatcherType } from "../../../mod.ts";
 import { defineCommand } from "../shell_command.ts";
-import { wrongUsage } from "../../kit/errors.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
 import type { Word } from "../words.ts";
 
 /** Apache's names of the modes. */

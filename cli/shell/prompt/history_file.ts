@@ -1,6 +1,6 @@
 import { appendFileSync, chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { statePath } from "../../kit/files/state_path.ts";
+import { statePath } from "../../lib/kit/files/state_path.ts";
 
 /** Lines kept. A file with twice this number is cut to the newest lines. */
 export const historyLinesMax = 1000;

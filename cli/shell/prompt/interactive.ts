@@ -1,9 +1,9 @@
 import { clearScreenDown, createInterface, cursorTo, type Interface, moveCursor } from "node:readline";
 import { isatty } from "node:tty";
-import { failureOf } from "../../kit/error_text.ts";
-import { isInForeground } from "../../kit/process/job_control.ts";
-import { showText } from "../../kit/text/show.ts";
-import { within } from "../../kit/within.ts";
+import { failureOf } from "../../lib/kit/error_text.ts";
+import { isInForeground } from "../../lib/kit/process/job_control.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { within } from "../../lib/kit/within.ts";
 import { commandTable } from "../command_table.ts";
 import { withoutSecret } from "../find_command.ts";
 import type { LineRunner } from "../line_runner.ts";
@@ -17,7 +17,7 @@ import { ZkCli } from "../zkcli/zkcli.ts";
 import { complete, type Completion } from "./completion.ts";
 import { ExtraKeys, setRowsAbove } from "./extra_keys.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "./history_file.ts";
-import { grouped } from "../../kit/text/quantities.ts";
+import { grouped } from "../../lib/kit/text/quantities.ts";
 
 /** How long Tab waits for a reply, in ms. */
 const completionTimeoutMs = 2_000;

@@ -5,8 +5,8 @@
  */
 import { accessSync, constants, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { failure, wrongUsage } from "../../kit/errors.ts";
-import { fileReason } from "../../kit/files/file_reason.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { withFileData } from "../parse_call.ts";
 import type { Answer, Call, DryRun, Kept, RunnerSession, ShellCommand } from "../shell_command.ts";
 import { type ShellHost, ShellState } from "../shell_state.ts";

@@ -1,6 +1,6 @@
-import { ExitCode, failure, wrongUsage } from "../../kit/errors.ts";
-import { failureOf } from "../../kit/error_text.ts";
-import { printedWarnings } from "../../kit/output.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { failureOf } from "../../lib/kit/error_text.ts";
+import { printedWarnings } from "../../lib/kit/output.ts";
 import { commandHelp } from "../help_text.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer, Kept } from "../shell_command.ts";
@@ -9,8 +9,8 @@ import { Word } from "../words.ts";
 import { type Mistake, readLine, readWords, type Scope, type Statement } from "./statement.ts";
 import { OpenTransaction, StepError } from "./transaction.ts";
 import { Variables } from "./variables.ts";
-import { nounFor } from "../../kit/text/quantities.ts";
-import { isLarge } from "../../kit/connect/large_requests.ts";
+import { nounFor } from "../../lib/kit/text/quantities.ts";
+import { isLarge } from "../../lib/kit/connect/large_requests.ts";
 
 export interface InterpreterOptions {
   /** The values of `--var`. */

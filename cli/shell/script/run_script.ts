@@ -1,4 +1,4 @@
-import { cut } from "../../kit/text/table.ts";
+import { cut } from "../../lib/kit/text/table.ts";
 import { withoutSecret } from "../find_command.ts";
 import type { Outcome } from "../line_runner.ts";
 import type { Interpreter, Report } from "./interpreter.ts";

@@ -2,7 +2,7 @@
  * A line of a script: `[name =] command [word…] [# comment]`. Checking a script and running it read its lines
  * by this same code.
  */
-import { type CliError, wrongUsage } from "../../kit/errors.ts";
+import { type CliError, wrongUsage } from "../../lib/kit/errors.ts";
 import { findCommand, unknownCommand } from "../find_command.ts";
 import { type CallContext, parseCall } from "../parse_call.ts";
 import type { Call, ShellCommand } from "../shell_command.ts";

@@ -1,10 +1,10 @@
 import { ErrorCode, MultiError } from "../../../mod.ts";
-import { failure } from "../../kit/errors.ts";
-import { explainRefusal } from "../../kit/explain_refusal.ts";
+import { failure } from "../../lib/kit/errors.ts";
+import { explainRefusal } from "../../lib/kit/explain_refusal.ts";
 import type { Line } from "../line_runner.ts";
 import type { Answer, FlagTable, Shell, StepSpec } from "../shell_command.ts";
 import type { Statement } from "./statement.ts";
-import { checkDataSize } from "../../kit/connect/large_requests.ts";
+import { checkDataSize } from "../../lib/kit/connect/large_requests.ts";
 
 /** A line between `begin` and `commit`. */
 export interface Step extends Statement {

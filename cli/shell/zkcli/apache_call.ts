@@ -1,8 +1,8 @@
 /** Turns the words of a line for Apache's shell into a call of our command of the same name. */
-import { parseAcl, permsText } from "../../kit/text/acl_text.ts";
-import { CliError, ExitCode, failure, wrongUsage } from "../../kit/errors.ts";
-import { checkPath } from "../../kit/path_check.ts";
-import { fromBase64 } from "../../kit/text/show.ts";
+import { parseAcl, permsText } from "../../lib/kit/text/acl_text.ts";
+import { CliError, ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { checkPath } from "../../lib/kit/path_check.ts";
+import { fromBase64 } from "../../lib/kit/text/show.ts";
 import { oldVersionWarning } from "../commands/delete.ts";
 import { oldWatchWarning } from "../commands/old_watch.ts";
 import { flagOf, parseCall } from "../parse_call.ts";

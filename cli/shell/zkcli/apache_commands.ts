@@ -1,10 +1,10 @@
 /** The commands of Apache's shell 3.9, as far as their syntax and messages differ from ours. */
 import { NoNodeError, ZkError } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { parseAcl } from "../../kit/text/acl_text.ts";
-import { failure } from "../../kit/errors.ts";
-import { keeperSentence } from "../../kit/error_text.ts";
-import { listSubtree } from "../../znodes/subtree.ts";
+import { parseAcl } from "../../lib/kit/text/acl_text.ts";
+import { failure } from "../../lib/kit/errors.ts";
+import { keeperSentence } from "../../lib/kit/error_text.ts";
+import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { deleteAllCommand } from "../commands/delete_all.ts";
 import { subtreeText } from "../commands/ls.ts";
 import type { Answer, Call, Shell } from "../shell_command.ts";

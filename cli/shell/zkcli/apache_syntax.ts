@@ -4,7 +4,7 @@
  *
  * @see Apache's ZooKeeperMain.MyCommandOptions.parseCommand; DefaultParser of Commons CLI
  */
-import { CliError, ExitCode, wrongUsage } from "../../kit/errors.ts";
+import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 
 /**
  * A word is in quotes, or runs from a character that is no quote to the next blank. A quote that is not

@@ -1,4 +1,4 @@
-import { linesOf } from "../../kit/text/lines.ts";
+import { linesOf } from "../../lib/kit/text/lines.ts";
 import { batchHost, runBatch } from "../batch.ts";
 import { commandTable } from "../command_table.ts";
 import type { ShellOptions } from "../shell_options.ts";

@@ -5,8 +5,8 @@
  * ours has still work, except those of the script language.
  */
 import type { ClientState } from "../../../mod.ts";
-import { CliError, failure, isWrongUsage, wrongUsage } from "../../kit/errors.ts";
-import { failureOf } from "../../kit/error_text.ts";
+import { CliError, failure, isWrongUsage, wrongUsage } from "../../lib/kit/errors.ts";
+import { failureOf } from "../../lib/kit/error_text.ts";
 import { findCommand } from "../find_command.ts";
 import type { Line, LineRunner, Outcome } from "../line_runner.ts";
 import type { Answer, Call, ShellCommand } from "../shell_command.ts";

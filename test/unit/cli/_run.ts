@@ -1,5 +1,5 @@
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
-import { buildProgram, runProgram } from "../../../cli/kit/program.ts";
+import { buildProgram, runProgram } from "../../../cli/lib/kit/program.ts";
 
 /** What a run of the program printed, and its exit code. */
 export interface RunResult {

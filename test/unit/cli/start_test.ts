@@ -38,7 +38,7 @@ test("a start loads only the command that it runs; help and completion load all"
 
 test("a command loads the client, TLS and the server only when it runs", async () => {
   const definitions = await importsOf("cli/command_table.ts", "dynamic-import");
-  expect(definitions).toContain("cli/lock/command.ts");
+  expect(definitions).toContain("cli/coordinate/lock/command.ts");
   const loaded = new Set<string>();
   for (const file of definitions) await loadedWith(file, loaded);
   const rooms = /^(mod\.ts|src\/(client|tls|server|storage|serving|replication)\/|src\/io\/gssapi)/;

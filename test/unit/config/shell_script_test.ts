@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
-import { configSources } from "../../../cli/server_files/config_sources.ts";
+import { configSources } from "../../../cli/lib/server_files/config_sources.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
 
 const [certain, uncertain] = readFileSync(join(import.meta.dir, "shell_samples.txt"), "utf8").trim().split(

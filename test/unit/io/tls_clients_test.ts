@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CertificateFiles } from "../../../cli/server_files/certificate_files.ts";
+import { CertificateFiles } from "../../../cli/lib/server_files/certificate_files.ts";
 import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import type { TlsSettings } from "../../../src/config/tls_config.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";

@@ -33,16 +33,18 @@ describe("imports", () => {
 
   test("of a command lead to the shared modules of cli/, and to no other command", () => {
     const refusal = (from: string, to: string) => [
-      `cli/${from} imports cli/${to}: move what both need into one of the shared modules below them ` +
-      "(kit, server_files, servers, znodes)",
+      `cli/${from} imports cli/${to}: move what both need into a module of cli/lib/ below them`,
     ];
-    expect(found({ "cli/top/run.ts": ["../servers/a.ts", "./load.ts"] })).toEqual([]);
-    expect(refused("cli/main.ts", "./top/command.ts")).toEqual([]);
-    expect(refused("cli/top/run.ts", "../status/run.ts")).toEqual(refusal("top", "status"));
-    expect(refused("cli/shell/commands/ls.ts", "../../top/run.ts")).toEqual(refusal("shell", "top"));
-    expect(refused("cli/znodes/a.ts", "../server_files/a.ts")).toEqual([]);
-    expect(refused("cli/znodes/a.ts", "../status/run.ts")).toEqual(refusal("znodes", "status"));
-    expect(refused("cli/kit/a.ts", "../servers/a.ts")).toEqual(refusal("kit", "servers"));
+    const top = "cli/monitor/top/run.ts";
+    expect(found({ [top]: ["../../lib/servers/a.ts", "./load.ts"] })).toEqual([]);
+    expect(refused("cli/main.ts", "./monitor/top/command.ts")).toEqual([]);
+    expect(refused(top, "../status/run.ts")).toEqual(refusal("monitor/top", "monitor/status"));
+    expect(refused(top, "../../shell/batch.ts")).toEqual(refusal("monitor/top", "shell"));
+    expect(refused("cli/data/at/run.ts", "../../shell/batch.ts")).toEqual([]);
+    expect(refused("cli/shell/commands/ls.ts", "../../bench/run.ts")).toEqual(refusal("shell", "bench"));
+    expect(refused("cli/lib/subtrees/a.ts", "../server_files/a.ts")).toEqual([]);
+    expect(refused("cli/lib/subtrees/a.ts", "../../bench/run.ts")).toEqual(refusal("lib/subtrees", "bench"));
+    expect(refused("cli/lib/kit/a.ts", "../servers/a.ts")).toEqual(refusal("lib/kit", "lib/servers"));
   });
 
   test("of src/ lead neither to tests nor to scripts, and a file outside any layer is named", () => {

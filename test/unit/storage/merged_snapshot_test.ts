@@ -7,7 +7,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { TxnBody } from "../../../src/protocol/txn.ts";
 import { loadBackup } from "../../../src/storage/snapshots/backup.ts";
 import type { Compression } from "../../../src/storage/file_names.ts";
-import { mergeSnapshot } from "../../../cli/backup/merged_snapshot.ts";
+import { mergeSnapshot } from "../../../cli/data/backup/merged_snapshot.ts";
 import { partsAfterTree, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
 import { SnapshotWriter } from "../../../src/storage/snapshots/snapshot_writer.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";

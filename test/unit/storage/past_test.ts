@@ -1,6 +1,6 @@
 /** The tree as it was: from the right snapshot, and no txn too many. */
 import { expect, test } from "bun:test";
-import { loadPast, reachOf, zxidAt } from "../../../cli/server_files/look_back/past.ts";
+import { loadPast, reachOf, zxidAt } from "../../../cli/lib/server_files/look_back/past.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { makeTree } from "../../kit/txns.ts";

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import { mixOfReadRatio, parseMix } from "../../../../cli/bench/load/operations.ts";
 import { count, fault, goal, list, percent, range } from "../../../../cli/bench/flags.ts";
-import { durationMs, whole } from "../../../../cli/kit/flags.ts";
+import { durationMs, whole } from "../../../../cli/lib/kit/flags.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
 import { run } from "../_run.ts";
 

@@ -1,7 +1,7 @@
 /** What the page makes of the servers' figures. */
 import { describe, expect, test } from "bun:test";
 import type { Probe, Sample, ServerView } from "../../../../cli/console/ensemble_messages.ts";
-import { linePath, niceMax, timeSpanOf, valueAt } from "../../../../cli/kit/text/chart_lines.ts";
+import { linePath, niceMax, timeSpanOf, valueAt } from "../../../../cli/lib/kit/text/chart_lines.ts";
 import { longestOf, pausesOf } from "../../../../web/client_pauses.ts";
 import { runsOf } from "../../../../web/runs.ts";
 import {

@@ -1,4 +1,4 @@
-import type { NodeState, NodeView } from "../../../../cli/servers/node_view.ts";
+import type { NodeState, NodeView } from "../../../../cli/lib/servers/node_view.ts";
 
 /** A node for tests. */
 export function view(id: number, state: NodeState, more: Partial<NodeView> = {}): NodeView {

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { askLauncher } from "../../../../cli/servers/control_client.ts";
-import type { ControlReply, ControlRequest } from "../../../../cli/servers/control_protocol.ts";
+import { askLauncher } from "../../../../cli/lib/servers/control_client.ts";
+import type { ControlReply, ControlRequest } from "../../../../cli/lib/servers/control_protocol.ts";
 import { serveControl } from "../../../../cli/ensemble/control_server.ts";
 import { view } from "./_view.ts";
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from "bun:test";
-import { colored } from "../../../../cli/kit/text/style.ts";
+import { colored } from "../../../../cli/lib/kit/text/style.ts";
 import { eventLines } from "../../../../cli/ensemble/event_text.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
-import { planLayout } from "../../../../cli/servers/layout.ts";
+import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import { dataDirFlag, nextSteps } from "../../../../cli/ensemble/next_steps.ts";
 import { jsonDisplay, plainDisplay } from "../../../../cli/ensemble/line_displays.ts";
 import { view } from "./_view.ts";

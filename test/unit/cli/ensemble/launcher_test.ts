@@ -4,11 +4,11 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { nodePaths, readPid, writeEnsemble } from "../../../../cli/servers/ensemble_directory.ts";
+import { nodePaths, readPid, writeEnsemble } from "../../../../cli/lib/servers/ensemble_directory.ts";
 import { Launcher } from "../../../../cli/ensemble/launcher.ts";
 import type { LauncherEvent } from "../../../../cli/ensemble/launcher_event.ts";
-import { type Layout, planLayout } from "../../../../cli/servers/layout.ts";
-import type { NodeState } from "../../../../cli/servers/node_view.ts";
+import { type Layout, planLayout } from "../../../../cli/lib/servers/layout.ts";
+import type { NodeState } from "../../../../cli/lib/servers/node_view.ts";
 import { freeBasePort, randomBasePorts } from "../../../../cli/ensemble/ports.ts";
 
 const stub = new URL("./_stub_server.ts", import.meta.url).pathname;

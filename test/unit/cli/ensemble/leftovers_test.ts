@@ -2,8 +2,8 @@ import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { nodePaths } from "../../../../cli/servers/ensemble_directory.ts";
-import { planLayout } from "../../../../cli/servers/layout.ts";
+import { nodePaths } from "../../../../cli/lib/servers/ensemble_directory.ts";
+import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import { endLeftovers } from "../../../../cli/ensemble/leftovers.ts";
 
 const layout = planLayout({ voters: 1, observers: 0, basePort: 2181 });

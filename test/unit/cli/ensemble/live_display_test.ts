@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
-import { plain } from "../../../../cli/kit/text/style.ts";
-import { planLayout } from "../../../../cli/servers/layout.ts";
+import { plain } from "../../../../cli/lib/kit/text/style.ts";
+import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import { LiveDisplay } from "../../../../cli/ensemble/live_display.ts";
 import { Screen } from "../../../e2e/screen.ts";
 import { view } from "./_view.ts";

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { basePortMax } from "../../../../cli/servers/ensemble_limits.ts";
-import { planLayout } from "../../../../cli/servers/layout.ts";
+import { basePortMax } from "../../../../cli/lib/servers/ensemble_limits.ts";
+import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import {
   busyPorts,
   busyPortsText,

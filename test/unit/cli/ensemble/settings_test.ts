@@ -2,7 +2,7 @@ import { afterAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { planLayout } from "../../../../cli/servers/layout.ts";
+import { planLayout } from "../../../../cli/lib/servers/layout.ts";
 import { checkSettings, settingsOf } from "../../../../cli/ensemble/settings.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "zoon-settings-"));

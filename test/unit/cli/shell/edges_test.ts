@@ -2,12 +2,12 @@ import { describe, expect, test } from "bun:test";
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { isWrongUsage } from "../../../../cli/kit/errors.ts";
+import { isWrongUsage } from "../../../../cli/lib/kit/errors.ts";
 import { HistoryFile, historyLinesMax, historyPath } from "../../../../cli/shell/prompt/history_file.ts";
-import { linesOf } from "../../../../cli/kit/text/lines.ts";
+import { linesOf } from "../../../../cli/lib/kit/text/lines.ts";
 import { Output } from "../../../../cli/shell/output.ts";
-import { checkPath } from "../../../../cli/kit/path_check.ts";
-import { Progress } from "../../../../cli/kit/text/progress.ts";
+import { checkPath } from "../../../../cli/lib/kit/path_check.ts";
+import { Progress } from "../../../../cli/lib/kit/text/progress.ts";
 import { clientConfigurationProblem, fromApacheFlags } from "../../../../cli/shell/shell_options.ts";
 
 describe("checkPath()", () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { AuthFailedError, ConnectionLossError, ErrorCode, NoAuthError, ZkError } from "../../../../mod.ts";
-import { zkErrorSentence } from "../../../../cli/kit/error_text.ts";
+import { zkErrorSentence } from "../../../../cli/lib/kit/error_text.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { withoutSecret } from "../../../../cli/shell/find_command.ts";
 import type { ShellHost } from "../../../../cli/shell/shell_state.ts";

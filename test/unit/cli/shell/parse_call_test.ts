@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
-import { ExitCode } from "../../../../cli/kit/errors.ts";
+import { ExitCode } from "../../../../cli/lib/kit/errors.ts";
 import { findCommand, unknownCommand } from "../../../../cli/shell/find_command.ts";
 import { commandHelp } from "../../../../cli/shell/help_text.ts";
 import { nearest } from "../../../../src/base/nearest.ts";

@@ -1,6 +1,6 @@
 /** Seeded properties of the shell's parser. A failure names its seed. */
 import { describe, expect, test } from "bun:test";
-import { CliError } from "../../../../cli/kit/errors.ts";
+import { CliError } from "../../../../cli/lib/kit/errors.ts";
 import { commandTable } from "../../../../cli/shell/command_table.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { readLine, type Statement } from "../../../../cli/shell/script/statement.ts";

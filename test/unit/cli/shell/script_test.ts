@@ -5,7 +5,7 @@ import { zoonCommands } from "../../../../cli/shell/find_command.ts";
 import { inColumns } from "../../../../cli/shell/commands/list_text.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
-import { ChildList } from "../../../../cli/znodes/child_list.ts";
+import { ChildList } from "../../../../cli/lib/subtrees/child_list.ts";
 import { isUnknown } from "../../../../cli/command_table.ts";
 import { FakeTree, fakeZooKeeper } from "./fake_zookeeper.ts";
 import { shellOn } from "./shell_on.ts";

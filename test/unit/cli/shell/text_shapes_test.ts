@@ -1,10 +1,10 @@
 import { describe, expect, test } from "bun:test";
-import { aclText, parseAcl, permsText } from "../../../../cli/kit/text/acl_text.ts";
+import { aclText, parseAcl, permsText } from "../../../../cli/lib/kit/text/acl_text.ts";
 import { clientConfigText } from "../../../../cli/shell/config_text.ts";
-import { javaDate } from "../../../../cli/kit/text/java_date.ts";
+import { javaDate } from "../../../../cli/lib/kit/text/java_date.ts";
 import { statJson, statText } from "../../../../cli/shell/stat_text.ts";
 import { watchJson, watchText } from "../../../../cli/shell/watch_text.ts";
-import { grouped } from "../../../../cli/kit/text/quantities.ts";
+import { grouped } from "../../../../cli/lib/kit/text/quantities.ts";
 
 const stat = {
   czxid: 2,
@@ -53,7 +53,7 @@ test("statJson() holds nothing that JSON cannot", () => {
 describe("javaDate()", () => {
   /** Runs in a process of its own, as a time zone is fixed at the start. */
   function inZone(zone: string, ms: number): string {
-    const module = new URL("../../../../cli/kit/text/java_date.ts", import.meta.url).pathname;
+    const module = new URL("../../../../cli/lib/kit/text/java_date.ts", import.meta.url).pathname;
     const script = `import { javaDate } from ${JSON.stringify(module)}; console.log(javaDate(${ms}));`;
     const { stdout } = Bun.spawnSync([process.execPath, "-e", script], { env: { ...process.env, TZ: zone } });
     return stdout.toString().trim();

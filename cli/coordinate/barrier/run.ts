@@ -1,0 +1,76 @@
+import { ZkError, type ZooKeeper } from "../../../mod.ts";
+import { Barrier, DoubleBarrier, WaitTimeoutError } from "../../../src/recipes/mod.ts";
+import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
+import { HeldRun } from "../../lib/kit/process/held_command.ts";
+import { writeErr } from "../../lib/kit/output.ts";
+import { checkedPath } from "../../lib/kit/znode_path.ts";
+
+/** Values of the flags of `zoon barrier`. */
+export interface BarrierFlags extends ClientFlags {
+  readonly set?: true;
+  readonly remove?: true;
+  readonly count?: number;
+  readonly timeout?: number;
+}
+
+/**
+ * Sets, removes or waits at a barrier.
+ *
+ * @returns The exit code.
+ * @throws {CliError}
+ */
+export async function runBarrier(
+  text: string,
+  command: readonly string[],
+  flags: BarrierFlags,
+): Promise<number> {
+  const path = checkedPath(text);
+  if (command.length > 0 && flags.count === undefined) {
+    throw wrongUsage("a command needs --count; else: zoon barrier PATH && COMMAND");
+  }
+  const waits = flags.set !== true && flags.remove !== true;
+  await using run = new HeldRun(flags, waits ? flags.timeout ?? Infinity : 0);
+  try {
+    return await run.withSession((zk) =>
+      flags.count === undefined
+        ? passSimple(new Barrier(zk, path), run, flags)
+        : passTogether(zk, path, flags.count, command, run, flags)
+    );
+  } catch (error) {
+    if (run.signalExitCode !== null) return run.signalExitCode;
+    if (waits && error instanceof WaitTimeoutError) {
+      writeErr(`zoon: ${path}: ${timeoutText(flags)} in time\n`);
+      return ExitCode.timedOut;
+    }
+    throw error instanceof ZkError
+      ? new CliError(ExitCode.zoonFailed, `the barrier ${path} failed: ${error.reason}`)
+      : error;
+  }
+}
+
+async function passSimple(barrier: Barrier, run: HeldRun, flags: BarrierFlags): Promise<number> {
+  if (flags.set === true) await barrier.set(run.answerLimits);
+  else if (flags.remove === true) await barrier.remove(run.answerLimits);
+  else await barrier.wait({ timeoutMs: flags.timeout, signal: run.signal });
+  return ExitCode.done;
+}
+
+async function passTogether(
+  zk: ZooKeeper,
+  path: string,
+  count: number,
+  command: readonly string[],
+  run: HeldRun,
+  { timeout }: BarrierFlags,
+): Promise<number> {
+  const round = await new DoubleBarrier(zk, path, count).enter({ timeoutMs: timeout, signal: run.signal });
+  if (command.length === 0) return ExitCode.done;
+  const exitCode = await run.runAlone(command, { ZOON_BARRIER_PATH: path });
+  await round.leave({ signal: run.signal });
+  return exitCode;
+}
+
+function timeoutText({ count }: BarrierFlags): string {
+  return count === undefined ? "the barrier was not removed" : `fewer than ${count} programs came`;
+}

@@ -1,0 +1,48 @@
+import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { durationMs } from "../../lib/kit/flags.ts";
+
+const more = `
+The command runs, without a shell, while this candidate leads. It has the variables
+ZOON_LEADER_PATH, ZOON_LEADER_NODE (the candidate's own znode) and ZOON_LEADER_TOKEN, a number that
+is higher for each later leader. When the command ends, the candidate resigns and zoon elect exits.
+Without a command it prints the znode and the token, and leads until a signal.
+
+If leadership is lost, the command gets TERM, and KILL after --grace, so it has ended before another
+candidate can lead. Then this candidate campaigns again, and starts the command again once elected.
+
+It is compatible with Curator's LeaderSelector on the same path.
+
+${serversHelp}
+
+Exit code: that of the command; 128 plus the signal's number after a signal; 123 leadership lost
+(--once); 124 not elected in time; 125 zoon failed; 126 the command cannot be run, 127 it was not
+found; 2 wrong usage.
+
+Examples:
+  $ zoon elect /leaders/cron --id "$(hostname)" -- ./scheduler
+  $ zoon elect /leaders/cron --observe`;
+
+/** `zoon elect`: runs a command on one machine at a time. */
+export function defineElectCommand() {
+  return clientCommand("elect")
+    .description("Run a command while being the elected leader. With --observe: show who leads.")
+    .usage("[options] <path> [-- <command...>]")
+    .argument("<path>", "znode of the election; it is created if it is missing")
+    .argument("[command...]", "command to run while leading")
+    .option("--id <text>", "name of this candidate, for others to see")
+    .option("--observe", "do not campaign: print who leads, now and at each change")
+    .option("--once", "end if leadership is lost")
+    .option("-w, --timeout <time>", "how long to wait to be elected (default: for ever)", durationMs)
+    .option(
+      "--grace <time>",
+      "time from TERM to KILL if leadership is lost (default: session timeout / 5)",
+      durationMs,
+    )
+    .option("--strict", "resign as soon as the connection is lost")
+    .option("--json", "print JSON, one object a line")
+    .addHelpText("after", more)
+    .action(async (path, command, flags) => {
+      const { runElect } = await import("./run.ts");
+      process.exitCode = await runElect(path, command, flags);
+    });
+}

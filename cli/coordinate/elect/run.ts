@@ -1,0 +1,104 @@
+import { ZkError } from "../../../mod.ts";
+import { type Candidate, Election, type Lock, LockTimeoutError } from "../../../src/recipes/mod.ts";
+import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import { CliError, ExitCode } from "../../lib/kit/errors.ts";
+import { graceOf, type HeldEnd, HeldRun } from "../../lib/kit/process/held_command.ts";
+import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
+
+/** Values of the flags of `zoon elect`. */
+export interface ElectFlags extends ClientFlags {
+  readonly id?: string;
+  readonly observe?: true;
+  readonly once?: true;
+  readonly timeout?: number;
+  readonly grace?: number;
+  readonly strict?: true;
+  readonly json?: true;
+}
+
+/**
+ * Campaigns, and runs a command while leading; or prints who leads.
+ *
+ * @returns The exit code.
+ * @throws {CliError}
+ */
+export async function runElect(text: string, command: readonly string[], flags: ElectFlags): Promise<number> {
+  const path = checkedPath(text);
+  await using run = new HeldRun(flags, flags.timeout ?? Infinity);
+  try {
+    if (flags.observe === true) return await observe(path, run, flags);
+    for (;;) {
+      const end = await lead(path, command, run, flags);
+      if (end.lost === null) return end.exitCode;
+      writeErr(`zoon: leadership of ${path} was lost: ${end.lost}\n`);
+      if (run.signalExitCode !== null) return run.signalExitCode;
+      if (flags.once === true) return ExitCode.lost;
+    }
+  } catch (error) {
+    if (run.signalExitCode !== null) return run.signalExitCode;
+    if (error instanceof LockTimeoutError) {
+      const leader = error.holder === null || error.holder === "" ? "another candidate" : error.holder;
+      writeErr(`zoon: not elected in time: ${leader} leads ${path}\n`);
+      return ExitCode.timedOut;
+    }
+    throw error instanceof ZkError
+      ? new CliError(ExitCode.zoonFailed, `the election on ${path} failed: ${error.reason}`)
+      : error;
+  }
+}
+
+/** Campaigns, runs the command while leading, and resigns. */
+async function lead(
+  path: string,
+  command: readonly string[],
+  run: HeldRun,
+  flags: ElectFlags,
+): Promise<HeldEnd> {
+  let graceMs = 0;
+  const deadlineMs = performance.now() + (flags.timeout ?? Infinity);
+  const leadership = await run.withSession(async (zk) => {
+    graceMs = graceOf(zk, flags.grace);
+    if (flags.timeout === undefined) await run.refuseSelfDeadlock(zk, path);
+    const election = new Election(zk, path, { id: flags.id, graceMs, strict: flags.strict === true });
+    // Time enough for one answer, if the servers came late.
+    const timeoutMs = Math.max(deadlineMs - performance.now(), Math.min(flags.timeout ?? Infinity, 1_000));
+    const held = await election.campaign({ timeoutMs, signal: run.signal });
+    await refuseOtherKind("lock", zk, path, held);
+    return held;
+  });
+  try {
+    if (command.length === 0) writeOut(leadershipText(leadership, flags.json === true));
+    const env = {
+      ZOON_LEADER_PATH: path,
+      ZOON_LEADER_NODE: leadership.path,
+      ZOON_LEADER_TOKEN: String(leadership.token),
+    };
+    return await run.run(leadership, command, { env, graceMs });
+  } finally {
+    // After a loss there may be no server to resign to. The znode then ends with the session, so this does
+    // not wait.
+    if (leadership.held) await leadership.release();
+    else void leadership.release();
+  }
+}
+
+function leadershipText({ path, token }: Lock, json: boolean): string {
+  return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
+}
+
+/** Prints each leader until a signal. */
+async function observe(path: string, run: HeldRun, flags: ElectFlags): Promise<never> {
+  return await run.withSession(async (zk) => {
+    for await (const leader of new Election(zk, path).leaders({ signal: run.signal })) {
+      writeOut(flags.json === true ? `${JSON.stringify({ leader })}\n` : `${leaderText(leader)}\n`);
+    }
+    throw run.signal.reason;
+  });
+}
+
+function leaderText(leader: Candidate | null): string {
+  return leader === null ? "nobody" : showText(leader.id === "" ? leader.path : leader.id);
+}

@@ -1,0 +1,81 @@
+import { Option } from "@commander-js/extra-typings";
+import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { durationMs, whole } from "../../lib/kit/flags.ts";
+
+const more = `
+The command runs without a shell. It has the variables ZOON_LOCK_PATH, ZOON_LOCK_NODE (the lock's
+own znode) and ZOON_LOCK_TOKEN: a number that is higher for each later holder, so that a store can
+refuse writes of an earlier one. Without a command it prints znode and token and holds the lock
+until a signal.
+
+The lock is released after the command has ended. If it is about to be lost, because no server
+answers any more, the command gets TERM, and KILL after --grace, so it has ended before another
+client can get the lock. The same goes for every process that the command has started. One exception:
+if zoon itself gets the signal KILL or STOP, the command continues without the lock once the session
+has expired.
+
+It is compatible with Curator's InterProcessMutex on the same path, or with kazoo's Lock if you give
+--layout kazoo. Locks with and without --holders cannot share a path: the later one is refused.
+
+${serversHelp}
+
+Exit code: that of the command; 128 plus the signal's number after a signal; 123 lock lost, command
+stopped; 124 timed out; 125 zoon failed; 126 the command cannot be run, 127 it was not found; 2
+wrong usage.
+
+Examples:
+  $ zoon lock /locks/backup -- ./backup.sh
+  $ zoon lock /locks/report --try --quiet -- ./job || echo "runs elsewhere"
+  $ zoon lock /locks/cron --try --quiet --hold 50s -- ./job    # each minute, from cron on all machines
+  $ zoon lock /locks/reports --holders 3 --timeout 10m -- make report`;
+
+/** `zoon lock`: runs a command while it holds a lock. */
+export function defineLockCommand() {
+  return clientCommand("lock")
+    .description("Run a command while holding a lock.")
+    .usage("[options] <path> [-- <command...>]")
+    .argument("<path>", "znode of the lock; it is created if it is missing")
+    .argument("[command...]", "command to run")
+    .option(
+      "-w, --timeout <time>",
+      "how long to wait for the lock and for servers (default: for ever)",
+      durationMs,
+    )
+    .option("-n, --try", "do not wait")
+    .addOption(new Option("--shared", "share the lock with others that share it").conflicts("holders"))
+    .option(
+      "--holders <n>",
+      "let n programs hold it at a time; all must give the same n",
+      whole(1, 1_000_000),
+    )
+    .option("--data <text>", "text that tells others who holds the lock")
+    .addOption(
+      new Option("--layout <name>", "which library's locks it works with").choices(
+        ["curator", "kazoo"] as const,
+      )
+        .default("curator" as const),
+    )
+    .option(
+      "--grace <time>",
+      "time from TERM to KILL if the lock is lost (default: session timeout / 5)",
+      durationMs,
+    )
+    .option(
+      "--hold <time>",
+      "keep the lock for at least this time, even if the command ends sooner",
+      durationMs,
+    )
+    .option("--strict", "give the lock up as soon as the connection is lost")
+    .option(
+      "-E, --conflict-exit-code <n>",
+      "exit code if the lock is not free in time (default: 124)",
+      whole(0, 255),
+    )
+    .option("--json", "without a command: print one JSON object")
+    .option("-q, --quiet", "print nothing if the lock is not free in time")
+    .addHelpText("after", more)
+    .action(async (path, command, flags) => {
+      const { runLock } = await import("./run.ts");
+      process.exitCode = await runLock(path, command, flags);
+    });
+}

@@ -1,0 +1,106 @@
+import { ZkError, type ZooKeeper } from "../../../mod.ts";
+import {
+  type Lock,
+  type Lockable,
+  LockTimeoutError,
+  Mutex,
+  ReadWriteLock,
+  Semaphore,
+} from "../../../src/recipes/mod.ts";
+import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import { CliError, ExitCode } from "../../lib/kit/errors.ts";
+import { graceOf, HeldRun } from "../../lib/kit/process/held_command.ts";
+import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
+
+/** Values of the flags of `zoon lock`. */
+export interface LockFlags extends ClientFlags {
+  readonly timeout?: number;
+  readonly try?: true;
+  readonly shared?: true;
+  readonly holders?: number;
+  readonly data?: string;
+  readonly layout: "curator" | "kazoo";
+  readonly grace?: number;
+  readonly hold?: number;
+  readonly strict?: true;
+  readonly conflictExitCode?: number;
+  readonly json?: true;
+  readonly quiet?: true;
+}
+
+/**
+ * Runs a command while it holds a lock.
+ *
+ * @returns The exit code.
+ * @throws {CliError}
+ */
+export async function runLock(text: string, command: readonly string[], flags: LockFlags): Promise<number> {
+  const path = checkedPath(text);
+  const waitMs = flags.try === true ? 0 : flags.timeout ?? Infinity;
+  await using run = new HeldRun(flags, waitMs);
+  let lock: Lock;
+  let graceMs = 0;
+  try {
+    const deadlineMs = performance.now() + waitMs;
+    lock = await run.withSession(async (zk) => {
+      graceMs = graceOf(zk, flags.grace);
+      if (waitMs === Infinity) {
+        await run.refuseSelfDeadlock(zk, path, flags.shared === true);
+      }
+      const timeoutMs = Math.max(0, deadlineMs - performance.now());
+      const held = await acquire(lockableOf(zk, path, flags, graceMs), timeoutMs, run);
+      await refuseOtherKind(flags.holders === undefined ? "lock" : "semaphore", zk, path, held);
+      return held;
+    });
+  } catch (error) {
+    if (run.signalExitCode !== null) return run.signalExitCode;
+    if (error instanceof LockTimeoutError) {
+      if (flags.quiet !== true) writeErr(`zoon: ${path} is locked${holderText(error)}\n`);
+      return flags.conflictExitCode ?? ExitCode.timedOut;
+    }
+    throw error instanceof ZkError
+      ? new CliError(ExitCode.zoonFailed, `cannot lock ${path}: ${error.reason}`)
+      : error;
+  }
+  const heldSinceMs = performance.now();
+  try {
+    if (command.length === 0) writeOut(lockText(lock, flags.json === true));
+    const env = { ZOON_LOCK_PATH: path, ZOON_LOCK_NODE: lock.path, ZOON_LOCK_TOKEN: String(lock.token) };
+    const { exitCode, lost } = await run.run(lock, command, { env, graceMs });
+    if (lost !== null) writeErr(`zoon: the lock ${path} was lost: ${lost}\n`);
+    else await run.hold(lock, heldSinceMs + (flags.hold ?? 0));
+    return exitCode;
+  } finally {
+    // A lost lock ends with its session: there may be no server to release it.
+    if (lock.held) await lock.release();
+  }
+}
+
+/** @throws {LockTimeoutError} */
+async function acquire(
+  lockable: Lockable,
+  timeoutMs: number,
+  { signal, answerLimits }: HeldRun,
+): Promise<Lock> {
+  if (timeoutMs > 0) return await lockable.acquire({ timeoutMs, signal });
+  const lock = await lockable.tryAcquire(answerLimits);
+  if (lock === null) throw new LockTimeoutError("lock", lockable.path, 0, 1, null);
+  return lock;
+}
+
+function lockableOf(zk: ZooKeeper, path: string, flags: LockFlags, graceMs: number): Lockable {
+  const { data, layout, strict, holders, shared } = flags;
+  const options = { data, layout, graceMs, strict: strict === true };
+  if (holders !== undefined) return new Semaphore(zk, path, holders, options);
+  return shared === true ? new ReadWriteLock(zk, path, options).read : new Mutex(zk, path, options);
+}
+
+function holderText({ holder }: LockTimeoutError): string {
+  return holder === null || holder === "" ? "" : ` by ${JSON.stringify(holder)}`;
+}
+
+function lockText({ path, token }: Lock, json: boolean): string {
+  return json ? `${JSON.stringify({ node: path, token })}\n` : `${path} ${token}\n`;
+}

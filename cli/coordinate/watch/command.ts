@@ -1,0 +1,43 @@
+import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { durationMs } from "../../lib/kit/flags.ts";
+
+const more = `
+Without a command it prints a line for each event: NodeCreated, NodeDeleted, NodeDataChanged or
+NodeChildrenChanged, and the path. "Reconnected" means that changes may have been missed while there
+was no connection: look again. PATH need not exist.
+
+A command runs without a shell, one run at a time: changes during a run lead to one more run after
+it. It has the variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID (decimal; -1 if unknown). If it fails,
+zoon watch ends with its exit code.
+
+${serversHelp}
+
+Exit code: 0 done (--once, --timeout), 1 failed, 2 wrong usage, 124 no event came within --timeout,
+126 the command cannot be run, 127 it was not found, 128 plus the signal's number after a signal,
+else that of the command.
+
+Examples:
+  $ zoon watch -r /config
+  $ zoon watch /config/nginx --data -- sh -c 'cat > /etc/nginx/nginx.conf && nginx -s reload'
+  $ zoon watch --once --timeout 30s /ready && echo go`;
+
+/** `zoon watch`: prints the events of a znode or subtree, or runs a command for them. */
+export function defineWatchCommand() {
+  return clientCommand("watch")
+    .description("Wait for changes of a znode: print them, or run a command.")
+    .usage("[options] <path> [-- <command...>]")
+    .argument("<path>", "znode to watch")
+    .argument("[command...]", "command to run for each change")
+    .option("-r, --recursive", "watch everything below it, too")
+    .option("--once", "end after the first event")
+    .option("--timeout <time>", "end after this time, such as 30s (default: never)", durationMs)
+    .option("--initial", "run the command at the start, too")
+    .option("--data", "give the command the data of the changed znode on standard input")
+    .option("--keep-going", "continue if the command fails")
+    .option("--json", "print each event as one line of JSON")
+    .addHelpText("after", more)
+    .action(async (path, command, flags) => {
+      const { runWatch } = await import("./run.ts");
+      process.exitCode = await runWatch(path, command, flags);
+    });
+}

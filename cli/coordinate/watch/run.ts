@@ -1,0 +1,187 @@
+import { type AddWatchMode, type WatchEvent, ZkError, type ZooKeeper } from "../../../mod.ts";
+import {
+  asksToEnd,
+  ChildCommand,
+  type CommandSignal,
+  exitCodeOf,
+  SignalListener,
+} from "../../lib/kit/process/child_command.ts";
+import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import { openFlagged, reopenFlagged } from "../../lib/kit/connect/client_session.ts";
+import { ExitCode, failure } from "../../lib/kit/errors.ts";
+import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+
+/** Values of the flags of `zoon watch`. */
+export interface WatchFlags extends ClientFlags {
+  readonly recursive?: true;
+  readonly once?: true;
+  /** In ms. */
+  readonly timeout?: number;
+  readonly initial?: true;
+  readonly data?: true;
+  readonly keepGoing?: true;
+  readonly json?: true;
+}
+
+/** A change, as this command reports it. */
+interface Change {
+  /** ZooKeeper's name of the event, or `Reconnected`, or `Initial`. */
+  readonly event: string;
+  readonly path: string;
+  /** -1 if unknown. */
+  readonly zxid: number;
+}
+
+/**
+ * Watches a znode until a signal, the timeout, the first event with `--once`, or a command that fails.
+ *
+ * @returns The exit code.
+ * @throws {CliError}
+ */
+export async function runWatch(path: string, command: readonly string[], flags: WatchFlags): Promise<number> {
+  const watch = new Watch(checkedPath(path), command, flags);
+  using _signals = new SignalListener((name) => watch.onSignal(name));
+  if (flags.timeout !== undefined) setTimeout(() => watch.onTimeout(), flags.timeout).unref();
+  return await watch.run();
+}
+
+class Watch {
+  readonly #path: string;
+  readonly #command: readonly string[];
+  readonly #flags: WatchFlags;
+  readonly #end = Promise.withResolvers<number>();
+  #client: ZooKeeper | null = null;
+  #child: ChildCommand | null = null;
+  /** The newest change that no run of the command has seen. */
+  #pending: Change | null = null;
+  #isRunning = false;
+  #isStopping = false;
+  #hasEnded = false;
+  #hasSeenChange = false;
+
+  constructor(path: string, command: readonly string[], flags: WatchFlags) {
+    this.#path = path;
+    this.#command = command;
+    this.#flags = flags;
+  }
+
+  async run(): Promise<number> {
+    const opened = await Promise.race([openFlagged(this.#flags, { forEver: true }), this.#end.promise]);
+    // A signal or the timeout came while it waited for a server.
+    if (typeof opened === "number") process.exit(opened);
+    this.#use(opened);
+    try {
+      const stopped = await Promise.race([this.#addWatch(), this.#end.promise]);
+      if (typeof stopped === "number") return stopped;
+      if (this.#flags.initial === true && this.#command.length > 0) {
+        this.#onChange({ event: "Initial", path: this.#path, zxid: -1 });
+      }
+      return await this.#end.promise;
+    } finally {
+      this.#hasEnded = true;
+      await this.#client?.close();
+    }
+  }
+
+  onSignal(name: CommandSignal): void {
+    if (asksToEnd(name)) this.#isStopping = true;
+    if (this.#child !== null) this.#child.forward(name);
+    else if (asksToEnd(name)) this.#end.resolve(exitCodeOf(name));
+  }
+
+  /** A command that is running is not cut off: the watch ends after it. */
+  onTimeout(): void {
+    this.#isStopping = true;
+    if (this.#isRunning || this.#hasEnded) return;
+    if (this.#hasSeenChange) return this.#end.resolve(ExitCode.done);
+    const isConnected = this.#client?.state === "connected";
+    writeErr(`zoon: ${isConnected ? `${this.#path} did not change` : "no server answered"} in time\n`);
+    this.#end.resolve(ExitCode.timedOut);
+  }
+
+  #use(client: ZooKeeper): void {
+    this.#client = client;
+    client.onState(({ state }) => {
+      if (state === "expired" && !this.#hasEnded) void this.#reopen();
+    });
+  }
+
+  async #addWatch(): Promise<void> {
+    const mode: AddWatchMode = this.#flags.recursive === true ? "persistentRecursive" : "persistent";
+    try {
+      await this.#client?.addWatch(this.#path, mode, (event) => this.#onEvent(event));
+    } catch (error) {
+      if (!(error instanceof ZkError)) throw error;
+      throw failure(`cannot watch ${this.#path}: ${error.reason}`);
+    }
+  }
+
+  /** Opens a new session and sets the watch again, since both ended when the session expired. */
+  async #reopen(): Promise<void> {
+    try {
+      writeErr("zoon: the session has expired; connecting again\n");
+      this.#use(await reopenFlagged(this.#flags));
+      await this.#addWatch();
+      this.#onChange({ event: "Reconnected", path: this.#path, zxid: -1 });
+    } catch (error) {
+      this.#end.reject(error);
+    }
+  }
+
+  #onEvent({ type, path, state, zxid }: WatchEvent): void {
+    if (type !== "None") this.#onChange({ event: type, path, zxid });
+    else if (state === "connected" || state === "connectedReadOnly") {
+      this.#onChange({ event: "Reconnected", path, zxid });
+    }
+  }
+
+  #onChange(change: Change): void {
+    if (this.#hasEnded) return;
+    this.#hasSeenChange = true;
+    if (this.#command.length === 0) {
+      writeOut(
+        this.#flags.json === true ? `${changeJson(change)}\n` : `${change.event} ${showText(change.path)}\n`,
+      );
+      if (this.#flags.once === true) this.#end.resolve(ExitCode.done);
+      return;
+    }
+    this.#pending = change;
+    if (!this.#isRunning) this.#runPending().catch((error) => this.#end.reject(error));
+  }
+
+  async #runPending(): Promise<void> {
+    this.#isRunning = true;
+    while (this.#pending !== null && !this.#hasEnded) {
+      const { event, path, zxid } = this.#pending;
+      this.#pending = null;
+      const env = { ZOON_EVENT: event, ZOON_PATH: path, ZOON_ZXID: String(zxid) };
+      const input = this.#flags.data === true ? await this.#dataOf(path) : undefined;
+      this.#child = new ChildCommand(this.#command, env, input);
+      const exitCode = await this.#child.ended;
+      this.#child = null;
+      const isFailure = exitCode !== 0 && this.#flags.keepGoing !== true;
+      if (isFailure || this.#flags.once === true || this.#isStopping) {
+        this.#end.resolve(exitCode);
+        return;
+      }
+    }
+    this.#isRunning = false;
+  }
+
+  /** @returns Nothing if the znode does not exist any more or may not be read. */
+  async #dataOf(path: string): Promise<Uint8Array> {
+    try {
+      const content = await this.#client?.getData(path);
+      return content?.data ?? new Uint8Array();
+    } catch (error) {
+      if (!(error instanceof ZkError)) throw error;
+      return new Uint8Array();
+    }
+  }
+}
+
+function changeJson({ event, path, zxid }: Change): string {
+  return JSON.stringify({ event, path, zxid: zxid < 0 ? null : `0x${zxid.toString(16)}` });
+}

@@ -1,0 +1,34 @@
+import { Command } from "@commander-js/extra-typings";
+import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+
+const more = `
+Takes the reading commands of "zoon shell" with their flags: ls, get, stat, exists, tree, find, du,
+export, getAcl and getAllChildrenNumber. It reads the snapshots and txn logs of a server, Zoon's or
+Apache's, running or not, and changes nothing. The oldest snapshot that was not purged is the
+earliest state there is; the error for an earlier moment names it.
+
+${timesHelp} A zxid looks like 0x1a3. "now" is the newest state on the disk.
+
+Exit code: 0 done, 1 failed, 2 wrong usage.
+
+Examples:
+  $ zoon at 2h ago ls /app --data-dir /var/lib/zookeeper
+  $ zoon at 2026-12-21T08:00:00Z get -s /app/config
+  $ zoon at 0x1a3 export /app app.json`;
+
+/** `zoon at`: reads the tree as it was. */
+export function defineAtCommand() {
+  return new Command("at")
+    .description("Look at znodes as they were at a time or zxid.")
+    .usage("[options] <time|zxid> <command> <path>")
+    .argument("<time>", "a time or zxid")
+    .argument("[command...]", "a command of the shell with its path and flags")
+    .addOption(dataDirOption())
+    // They belong to the shell's command.
+    .allowUnknownOption()
+    .addHelpText("after", more)
+    .action(async (time, command, flags) => {
+      const { runAt } = await import("./run.ts");
+      process.exitCode = await runAt([time, ...command], flags);
+    });
+}

@@ -1,0 +1,75 @@
+import { isatty } from "node:tty";
+import { loadMoment } from "../../lib/server_files/load_moment.ts";
+import { wrongUsage } from "../../lib/kit/errors.ts";
+import { writeErr } from "../../lib/kit/output.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { batchHost, runBatch } from "../../shell/batch.ts";
+import { getAclCommand } from "../../shell/commands/acl.ts";
+import { getAllChildrenNumberCommand } from "../../shell/commands/ensemble.ts";
+import { duCommand } from "../../shell/commands/du.ts";
+import { existsCommand } from "../../shell/commands/exists.ts";
+import { findCommand } from "../../shell/commands/find.ts";
+import { getCommand } from "../../shell/commands/get.ts";
+import { lsCommand } from "../../shell/commands/ls.ts";
+import { statCommand } from "../../shell/commands/stat.ts";
+import { exportCommand } from "../../shell/commands/transfer.ts";
+import { treeCommand } from "../../shell/commands/tree.ts";
+import { findCommand as commandNamed } from "../../shell/find_command.ts";
+import { Interpreter } from "../../shell/script/interpreter.ts";
+import { ShellState } from "../../shell/shell_state.ts";
+import { pastClient } from "./past_client.ts";
+
+/** The shell's commands that only read znodes. */
+const commands = [
+  lsCommand,
+  getCommand,
+  statCommand,
+  existsCommand,
+  treeCommand,
+  findCommand,
+  duCommand,
+  exportCommand,
+  getAclCommand,
+  getAllChildrenNumberCommand,
+];
+
+/**
+ * @param words A time or zxid of one or more words, then a command of the shell.
+ * @returns The exit code.
+ * @throws {CliError}
+ */
+export async function runAt(
+  words: readonly string[],
+  { dataDir }: { readonly dataDir?: string },
+): Promise<number> {
+  const start = words.findIndex((word) => commandNamed(commands, word) !== null);
+  if (start <= 0) {
+    throw wrongUsage(
+      start === 0
+        ? `the time or zxid comes first: zoon at "2h ago" ${words.join(" ")}`
+        : `what to show is missing; after the time comes one of ${
+          commands.map(({ name }) => name).join(", ")
+        }`,
+    );
+  }
+  // The command's flags may also stand before it.
+  const isFlag = (word: string) => word.startsWith("--");
+  const before = words.slice(0, start);
+  const moment = before.filter((word) => !isFlag(word)).join(" ");
+  const tree = await loadMoment(dataDir, moment);
+  if (isatty(2)) writeErr(`As of zxid 0x${zxidToHex(tree.lastProcessedZxid)}\n`);
+  const client = pastClient(tree);
+  const session = {
+    servers: "",
+    closed: false,
+    ready: null,
+    client: () => Promise.resolve(client),
+    connect: () => Promise.resolve(),
+    close: () => Promise.resolve(),
+    addAuth: () => Promise.resolve(),
+  };
+  const host = batchHost("words", false);
+  const shell = new ShellState(commands, session, host);
+  const command = [...words.slice(start), ...before.filter(isFlag)];
+  return await runBatch(shell, host, () => new Interpreter(shell).runWords(command));
+}

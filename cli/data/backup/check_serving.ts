@@ -1,0 +1,37 @@
+import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeErr } from "../../lib/kit/output.ts";
+import { reachInstalled } from "../../lib/server_files/installed_server.ts";
+import type { ServerStorage } from "../../lib/server_files/server_storage.ts";
+import { isRunning, notRunning, staleText } from "../../lib/server_files/stale_data.ts";
+import { askServer } from "../../lib/servers/server_report.ts";
+
+const answerMaxMs = 5_000;
+
+/**
+ * Warns if the data of a server may be out of date.
+ *
+ * @throws {CliError} Instead of the warning, with `--require-serving`.
+ */
+export async function checkServing(storage: ServerStorage, isRequired: boolean): Promise<void> {
+  const { configFile } = storage.config;
+  const address = configFile && reachInstalled(configFile)?.own;
+  if (isRequired && !address) {
+    throw wrongUsage("--require-serving asks the server: name its zoo.cfg, which must have its client port");
+  }
+  const problem = await problemOf(storage, address);
+  if (problem === undefined) return;
+  const text = staleText(storage, problem);
+  if (isRequired) throw failure(`${text}. Nothing was saved: save from a server that serves`);
+  writeErr(`zoon: warning: ${text}\n`);
+}
+
+async function problemOf(storage: ServerStorage, address: string | undefined): Promise<string | undefined> {
+  if (!address) return isRunning(storage) ? undefined : notRunning;
+  const finding = await askServer(readConnectionString(address).servers[0], answerMaxMs);
+  if (finding.kind === "looking") return "has no leader";
+  if (finding.kind !== "serving") return isRunning(storage) ? `does not answer at ${address}` : notRunning;
+  if (finding.report.mode === "read-only") return "is read-only";
+  return hasFallenBehind(finding.sickness) ? "has a disk that does not keep up" : undefined;
+}

@@ -1,0 +1,130 @@
+import { DiskError } from "../../../src/base/disk.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
+import { BadSnapshotError } from "../../../src/storage/errors.ts";
+import { checkBackup } from "../../../src/storage/snapshots/backup.ts";
+import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
+import { bunTls, clientTls } from "../../lib/kit/connect/client_tls.ts";
+import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
+import { readCredentials } from "../../lib/kit/connect/credentials.ts";
+import { bytesText } from "../../lib/kit/text/quantities.ts";
+import { progressLine } from "../../lib/kit/text/reading_progress.ts";
+import type { NewFile } from "./new_file.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+
+export interface Saved {
+  readonly zxid: Zxid;
+  readonly znodes: number;
+}
+
+/** Default of `admin.serverPort`. */
+const defaultPort = 8080;
+/** Apache's snapshots are exact only if no write comes meanwhile, so another try may succeed. */
+const triesMax = 3;
+/** Servers take no more than one snapshot in 300 ms. */
+const pauseMs = 350;
+
+/**
+ * Gets a snapshot over HTTP from the first server that gives one: Zoon's, or Apache's since 3.9.
+ *
+ * @param servers `host:port,host…` of their HTTP ports.
+ * @throws {CliError} If none gives one, or it is not exact. @throws {DiskError}
+ */
+export async function fetchSnapshot(servers: string, flags: CredentialFlags, file: NewFile): Promise<Saved> {
+  const [credentials] = readCredentials(flags).auth;
+  const authorization = credentials === undefined ? undefined : `${credentials.scheme} ${credentials.auth}`;
+  const problems: string[] = [];
+  for (const server of servers.split(",").map((each) => each.trim())) {
+    const response = await ask(server, authorization);
+    if (typeof response !== "string") return await receive(server, response, authorization, file);
+    problems.push(`  ${server}: ${response}`);
+  }
+  throw failure(`No server gave a snapshot:\n${problems.join("\n")}`);
+}
+
+async function receive(
+  server: string,
+  first: Response,
+  authorization: string | undefined,
+  file: NewFile,
+): Promise<Saved> {
+  let response: Response | string = first;
+  for (let tries = 1;; tries++) {
+    if (typeof response === "string") throw failure(`${server}: ${response}`);
+    file.restart();
+    const summary = await copyBody(server, response, file);
+    // A snapshot without a digest is exact if its first and its last zxid are the same.
+    if (summary.isExact ?? response.headers.get("last_zxid") === `0x${zxidToHex(summary.zxid)}`) {
+      return summary;
+    }
+    if (tries === triesMax) {
+      throw failure(
+        `${server} took writes during each of ${triesMax} snapshots, and Apache's snapshots are not exact then. Save its data ` +
+          "directory instead, on its machine: zoon backup save DIR FILE",
+      );
+    }
+    await Bun.sleep(pauseMs);
+    response = await ask(server, authorization);
+  }
+}
+
+/** Writes a snapshot as it arrives, and checks the file. */
+async function copyBody(server: string, response: Response, file: NewFile): Promise<SnapshotSummary> {
+  let received = 0;
+  try {
+    for await (const bytes of response.body!) {
+      await file.write(bytes);
+      received += bytes.length;
+      progressLine.update(() => `Received from ${server}: ${bytesText(received)}`);
+    }
+    return checkBackup(nodeDisk, file.partialPath);
+  } catch (error) {
+    if (error instanceof DiskError) throw error;
+    const reason = error instanceof BadSnapshotError ? error.message : "the connection ended";
+    throw failure(`${server} sent no whole snapshot: ${reason}`);
+  } finally {
+    progressLine.clear();
+  }
+}
+
+/** @returns The snapshot, or why there is none. */
+async function ask(server: string, authorization: string | undefined): Promise<Response | string> {
+  const tls = clientTls();
+  let url: URL;
+  try {
+    url = new URL(`${tls === undefined ? "http" : "https"}://${server}/commands/snapshot?streaming=true`);
+  } catch {
+    throw wrongUsage(`"${server}" is not host:port`);
+  }
+  if (!/:\d+$/.test(server)) url.port = String(defaultPort);
+  let response: Response;
+  try {
+    response = await fetch(url, {
+      headers: authorization === undefined ? {} : { authorization },
+      redirect: "manual",
+      ...(tls === undefined ? {} : { tls: bunTls(tls, url.hostname) }),
+    });
+  } catch (error) {
+    return `${
+      reasonOf(error)
+    }. It must be the HTTP port (admin.serverPort), which admin.enableServer=true opens`;
+  }
+  const isFile = response.headers.get("content-type")?.startsWith("application/octet-stream") === true;
+  return response.ok && isFile ? response : refusalOf(response.status, await response.text());
+}
+
+function reasonOf(error: unknown): string {
+  const { code = "", message } = error as Error & { readonly code?: string };
+  if (/refused/i.test(code)) return "nothing listens there";
+  return /CERT|TLS|SSL|ALTNAME/i.test(code) ? message : "does not answer over HTTP";
+}
+
+function refusalOf(status: number, body: string): string {
+  const reason = /"error" : "([^"]*)"/.exec(body)?.[1] ?? `HTTP status ${status}`;
+  if (status === 401 || status === 403) {
+    return `${reason}. Name the super user by --auth digest:super:password`;
+  }
+  return /^Unknown command/.test(reason)
+    ? "it is older than ZooKeeper 3.9, and has no snapshots over HTTP"
+    : reason;
+}

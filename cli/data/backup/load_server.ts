@@ -1,0 +1,78 @@
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { certify } from "../../../src/storage/snapshots/backup.ts";
+import { type MergedCursor, mergeSnapshot } from "./merged_snapshot.ts";
+import { listDated } from "../../../src/storage/file_names.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { loadData } from "../../lib/kit/files/load_data.ts";
+import { newTree } from "../../lib/kit/new_tree.ts";
+import { readDisk } from "../../lib/kit/text/reading_progress.ts";
+import {
+  logElsewhere,
+  requireLog,
+  type ServerStorage,
+  storageOf,
+} from "../../lib/server_files/server_storage.ts";
+import { otherMember } from "./other_member.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { nearbyHint } from "../../lib/server_files/data_near_config.ts";
+import { checkServing } from "./check_serving.ts";
+
+/** A running server may complete a snapshot after its log was read, which needs another try. */
+const triesMax = 3;
+
+/** The data of a server, exactly as of its newest txn. */
+export interface LoadedServer {
+  /** All znodes; or if there is a cursor, those that the txn log has changed since the newest snapshot. */
+  readonly tree: DataTree;
+  /** Makes a snapshot of all data. Null: the tree has them all. */
+  readonly cursor: MergedCursor | null;
+}
+
+/**
+ * Loads the data of a server, running or not.
+ *
+ * @param source See {@link storageOf}.
+ * @throws {CliError} If the data is missing, incomplete or damaged. @throws {DiskError}
+ */
+export async function loadServer(source: string, mustServe: boolean): Promise<LoadedServer> {
+  const storage = storageOf(source);
+  requireData(source, storage);
+  await checkServing(storage, mustServe);
+  const { dirs, config } = storage;
+  const changed = newTree();
+  const cursor = mergeSnapshot({
+    disk: readDisk,
+    dirs,
+    tree: changed,
+    fieldBytesMax: config.limits.fieldBytesMax,
+  });
+  if (cursor !== null) return { tree: changed, cursor };
+  for (let tries = 1; tries <= triesMax; tries++) {
+    const tree = loadData(config, dirs);
+    if ("problem" in tree) {
+      throw failure(
+        `${tree.problem}. Nothing was saved. ${otherMember(config)}`,
+      );
+    }
+    if (certify(tree)) return { tree, cursor };
+  }
+  throw failure(
+    `The txn log in ${storage.dirs.logs} ends before the newest snapshot was complete. ${
+      logElsewhere(source)
+    }`,
+  );
+}
+
+/** @throws {CliError} If there is no snapshot, or the txn log seems to be in another directory. */
+function requireData(source: string, storage: ServerStorage): void {
+  const { dirs } = storage;
+  const snapshots = nodeDisk.exists(dirs.snapshots) ? listDated(nodeDisk, dirs.snapshots, "snapshot") : [];
+  if (snapshots.length === 0) {
+    throw wrongUsage(
+      `There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg${
+        nearbyHint(storage.config)
+      }`,
+    );
+  }
+  requireLog(source, storage);
+}

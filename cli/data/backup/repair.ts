@@ -1,0 +1,53 @@
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { ExitCode } from "../../lib/kit/errors.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { readRest } from "../../lib/server_files/read_rest.ts";
+import { givenUpLines, givenUpOf, replaceBy } from "../../lib/server_files/replace_data.ts";
+import { isMember, storageOf } from "../../lib/server_files/server_storage.ts";
+import { refuseRunning } from "./restore.ts";
+
+/**
+ * Makes new data for a server from all that can be read of its damaged data.
+ *
+ * @returns The exit code.
+ * @throws {CliError} If there is no data, or a server of the ensemble runs. No file has changed then.
+ */
+export async function repairData(word: string, { json }: { readonly json?: true }): Promise<ExitCode> {
+  const storage = storageOf(word);
+  const { config } = storage;
+  await refuseRunning(
+    [storage],
+    "If they have a leader, just start this server: it takes their data. If not, stop them first",
+  );
+  const { tree, damages, old } = readRest(storage);
+  const { dataDir } = config.storage;
+  const found = {
+    directory: dataDir,
+    damages,
+    znodes: tree.store.size,
+    readUpTo: `0x${zxidToHex(tree.lastProcessedZxid)}`,
+  };
+  if (damages.length === 0) {
+    writeOut(
+      json
+        ? `${JSON.stringify({ ...found, oldData: [] })}\n`
+        : `The data in ${dataDir} is whole: nothing was changed\n`,
+    );
+    return ExitCode.done;
+  }
+  const givenUp = givenUpOf(tree.lastProcessedZxid, [old]);
+  const oldData = replaceBy(tree, [{ ...storage, old }], { kind: "repair" });
+  const lines = [
+    ...damages.map((damage) => `Damaged: ${damage}`),
+    `Kept ${found.znodes} znodes, with all txns up to ${found.readUpTo} that can be read`,
+    ...givenUpLines(givenUp),
+    ...oldData.map((directory) => `Old data: ${directory}`),
+    !isMember(storage)
+      ? "Next: start the server"
+      : "Next: start all servers. They take this data, unless one of them has whole data with all of its txns",
+  ];
+  writeOut(
+    json ? `${JSON.stringify({ ...found, givenUp, oldData })}\n` : lines.map((line) => `${line}\n`).join(""),
+  );
+  return ExitCode.done;
+}

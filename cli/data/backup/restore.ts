@@ -1,0 +1,111 @@
+import { existsSync, statSync } from "node:fs";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { findOldData } from "../../../src/storage/recovery/restore.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { refuseUsed } from "../../lib/server_files/data_user.ts";
+import { readExactBackup } from "../../lib/server_files/read_backup.ts";
+import {
+  type GivenUp,
+  givenUpLines,
+  givenUpOf,
+  replaceBy,
+  type Target,
+} from "../../lib/server_files/replace_data.ts";
+import { runningMembers } from "../../lib/server_files/running_members.ts";
+import { type ServerStorage, storageOf } from "../../lib/server_files/server_storage.ts";
+
+export interface RestoreFlags {
+  readonly moveOld?: true;
+  readonly json?: true;
+}
+
+/**
+ * Makes the data directories of a new ensemble.
+ *
+ * @returns The exit code.
+ * @throws {CliError} If the file is no backup, or a directory has data or belongs to a running server. No
+ *   file has changed then.
+ */
+export async function restoreBackup(
+  file: string,
+  words: readonly string[],
+  { moveOld, json }: RestoreFlags,
+): Promise<ExitCode> {
+  if (existsSync(file) && statSync(file).isDirectory()) {
+    throw wrongUsage(`${file} is a directory: name the backup first, then where to restore it`);
+  }
+  const targets = words.map((word): Target => {
+    const storage = storageOf(word);
+    return { ...storage, old: findOldData(nodeDisk, storage.dirs) };
+  });
+  const occupied = targets.find(({ old }) => old.files.length > 0);
+  if (occupied !== undefined && !moveOld) {
+    throw failure(
+      `${occupied.config.storage.dataDir} has data already, such as ${
+        occupied.old.files.at(-1)
+      }. Add --move-old to move them ` +
+        "to a directory beside it",
+    );
+  }
+  await refuseRunning(
+    targets,
+    "Stop them, restore the same backup for all, and start them then. To give one member its data back, start it with an empty data directory instead",
+  );
+  const { tree, zxid, sessions, ephemerals } = readExactBackup(file);
+  const moved = replaceBy(tree, targets);
+  const restored = {
+    file,
+    directories: targets.map(({ config }) => config.storage.dataDir),
+    backupZxid: `0x${zxidToHex(zxid)}`,
+    zxid: `0x${zxidToHex(tree.lastProcessedZxid)}`,
+    znodes: tree.store.size,
+    closedSessions: sessions,
+    deletedEphemerals: ephemerals,
+    givenUp: givenUpOf(zxid, targets.map(({ old }) => old)),
+    oldData: moved,
+  };
+  writeOut(
+    json ? `${JSON.stringify(restored)}\n` : textOf(restored),
+  );
+  return ExitCode.done;
+}
+
+/**
+ * The operator's decision covers only the txns in the old files. Running members would write more txns, and
+ * then this server could not join them.
+ *
+ * @throws {CliError} If one of the servers or another member runs.
+ */
+export async function refuseRunning(targets: readonly ServerStorage[], remedy: string): Promise<void> {
+  refuseUsed(targets);
+  const running = new Set((await Promise.all(targets.map(({ config }) => runningMembers(config)))).flat());
+  if (running.size === 0) return;
+  throw failure(`Other members of the ensemble run: ${[...running].join(", ")}. ${remedy}`);
+}
+
+interface Restored {
+  readonly directories: readonly string[];
+  readonly backupZxid: string;
+  readonly zxid: string;
+  readonly znodes: number;
+  readonly closedSessions: number;
+  readonly deletedEphemerals: number;
+  readonly givenUp: GivenUp | undefined;
+  readonly oldData: readonly string[];
+}
+
+function textOf(restored: Restored): string {
+  const { directories, backupZxid, zxid, znodes, closedSessions, deletedEphemerals, oldData } = restored;
+  return [
+    `Restored ${znodes} znodes to ${directories.join(", ")}`,
+    `The backup is of zxid ${backupZxid}; the new ensemble begins at ${zxid}`,
+    ...(closedSessions + deletedEphemerals > 0
+      ? [`Left out: ${closedSessions} sessions and their ${deletedEphemerals} ephemeral znodes`]
+      : []),
+    ...givenUpLines(restored.givenUp),
+    ...oldData.map((directory) => `Old data: ${directory}`),
+    "Next: restore the same file for all other servers, then start them",
+  ].map((line) => `${line}\n`).join("");
+}

@@ -1,0 +1,79 @@
+import { setPriority } from "node:os";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { certify } from "../../../src/storage/snapshots/backup.ts";
+import { partsAfterTree, SnapshotBytes } from "../../../src/storage/snapshots/snapshot_bytes.ts";
+import { TreeSnapshotCursor } from "../../../src/tree/tree_snapshot.ts";
+import { bytesText } from "../../lib/kit/text/quantities.ts";
+import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
+import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { loadMoment } from "../../lib/server_files/load_moment.ts";
+import { storageFailure } from "../../lib/server_files/storage_failure.ts";
+import { fetchSnapshot, type Saved } from "./fetch_snapshot.ts";
+import { type LoadedServer, loadServer } from "./load_server.ts";
+import { NewFile } from "./new_file.ts";
+
+export interface SaveFlags extends CredentialFlags {
+  readonly server?: string;
+  readonly at?: string;
+  readonly requireServing?: true;
+  readonly json?: true;
+}
+
+/** Scheduling priority ("nice"): below that of a server on this machine and its clients. */
+const lowPriority = 10;
+
+/**
+ * Saves the data of a server in a new file.
+ *
+ * @param words With `--server` the file to write, else the server's directory or zoo.cfg, and the file to
+ *   write.
+ * @returns The exit code.
+ * @throws {CliError} If the data is missing or unreadable, or the file cannot be written.
+ */
+export async function saveBackup(words: readonly string[], flags: SaveFlags): Promise<ExitCode> {
+  const { server, at, json } = flags;
+  if (words.length !== (server === undefined ? 2 : 1)) {
+    throw wrongUsage(
+      server === undefined
+        ? "name a server's data directory or zoo.cfg, and the file to write; or a running server by -s"
+        : "with -s name only the file to write",
+    );
+  }
+  setPriority(lowPriority);
+  try {
+    const file = new NewFile(words.at(-1)!);
+    try {
+      const { zxid, znodes } = server === undefined
+        ? await saveTree(
+          at === undefined
+            ? await loadServer(words[0], flags.requireServing === true)
+            : { tree: await loadMoment(words[0], at), cursor: null },
+          file,
+        )
+        : await fetchSnapshot(server, flags, file);
+      const saved = { file: file.path, zxid: `0x${zxidToHex(zxid)}`, znodes, fileBytes: await file.finish() };
+      writeOut(json ? `${JSON.stringify(saved)}\n` : textOf(saved));
+    } finally {
+      file.discard();
+    }
+  } catch (error) {
+    throw storageFailure(error);
+  }
+  return ExitCode.done;
+}
+
+async function saveTree({ tree, cursor }: LoadedServer, file: NewFile): Promise<Saved> {
+  certify(tree);
+  const bytes = new SnapshotBytes(
+    cursor ?? new TreeSnapshotCursor(tree),
+    () => partsAfterTree({ tree, withLastZxid: true }),
+  );
+  while (!bytes.isDone) await file.write(bytes.next());
+  return { zxid: tree.lastProcessedZxid, znodes: cursor?.znodes ?? tree.store.size };
+}
+
+function textOf(saved: { file: string; zxid: string; znodes: number; fileBytes: number }): string {
+  const { file, zxid, znodes, fileBytes } = saved;
+  return `Saved ${znodes} znodes at zxid ${zxid} in ${file} (${bytesText(fileBytes)})\n`;
+}

@@ -1,0 +1,45 @@
+import { Command } from "@commander-js/extra-typings";
+import { authFileHelp, authHelp, jaasHelp } from "../../lib/kit/connect/client_flags.ts";
+import { collect } from "../../lib/kit/flags.ts";
+import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+
+const more = `
+Each side is one of these:
+  a time or zxid     the state of the server of --data-dir at that moment; "now" is the newest on its disk
+  a directory        the newest state in the data directory of a server
+  a file             a snapshot, or a backup of "zoon backup"
+  host:port,…        a running ensemble, as a client sees it
+
+A znode has changed if its data, its ACL or its kind differ. Versions and times do not count. With a
+running ensemble, /zookeeper is compared only if the path names it.
+
+${timesHelp}
+
+Exit code, as of the Unix command diff: 0 no difference, 1 differences, 2 failed or wrong usage.
+
+Examples:
+  $ zoon diff 2h now /app --data-dir /var/lib/zookeeper
+  $ zoon diff backup.gz zk1:2181,zk2:2181 /app
+  $ zoon diff --json 0x1a3 0x2b0 | jq -r .path`;
+
+/** `zoon diff`: what changed between two states. */
+export function defineDiffCommand() {
+  return withTlsFlags(new Command("diff"))
+    .description(
+      "Show which znodes were created, changed or deleted between two moments, files or ensembles.",
+    )
+    .argument("<before>", "a time, zxid, data directory, snapshot, backup or host:port")
+    .argument("<after>", "the same")
+    .argument("[path]", "compare this znode and what is below it", "/")
+    .addOption(dataDirOption("for times and zxids: "))
+    .option("--auth <credentials>", authHelp, collect)
+    .option("--auth-file <file>", authFileHelp)
+    .option("--jaas <file>", jaasHelp)
+    .option("--json", "print one JSON object for each difference")
+    .addHelpText("after", more)
+    .action(async (before, after, path, flags) => {
+      const { runDiff } = await import("./run.ts");
+      process.exitCode = await runDiff(before, after, path, flags);
+    });
+}

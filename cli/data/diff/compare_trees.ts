@@ -1,0 +1,164 @@
+import { JuteWriter } from "../../../src/jute/writer.ts";
+import type { Acl } from "../../../src/protocol/acl.ts";
+import { ownerKind } from "../../../src/protocol/create_mode.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { aclKey } from "../../lib/kit/text/acl_text.ts";
+import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
+
+/** The parts of a znode that are compared. */
+export interface ZnodeState {
+  readonly data: Uint8Array | null;
+  readonly acl: readonly Acl[];
+  readonly isEphemeral: boolean;
+}
+
+/** A znode that is only in one of two trees, or whose data, ACL or kind differ. */
+export interface Difference {
+  readonly path: string;
+  /** Null if it was created. */
+  readonly before: ZnodeState | null;
+  /** Null if it was deleted. */
+  readonly after: ZnodeState | null;
+}
+
+/** The two znodes of one path; either may be missing. */
+interface Pair {
+  readonly path: string;
+  readonly before: ZnodeRef;
+  readonly after: ZnodeRef;
+  readonly differs: boolean;
+}
+
+/**
+ * Compares a znode and all below it in two trees. Versions and times do not count: the trees may be of
+ * different ensembles.
+ *
+ * @returns The differences, parents before their children, children by name.
+ */
+export function* compareTrees(before: DataTree, after: DataTree, path: string): Generator<Difference> {
+  const comparison = new Comparison(new Side(before), new Side(after));
+  const waiting = [comparison.pairAt(path)];
+  for (let pair = waiting.pop(); pair !== undefined; pair = waiting.pop()) {
+    if (pair.differs) yield comparison.differenceOf(pair);
+    for (const each of comparison.pairsBelow(pair)) waiting.push(each);
+  }
+}
+
+class Comparison {
+  readonly #old: Side;
+  readonly #now: Side;
+
+  constructor(old: Side, now: Side) {
+    this.#old = old;
+    this.#now = now;
+  }
+
+  pairAt(path: string): Pair {
+    const [before, after] = [this.#old.tree.store.findPath(path), this.#now.tree.store.findPath(path)];
+    return { path, before, after, differs: this.#differ(before, after) };
+  }
+
+  differenceOf({ path, before, after }: Pair): Difference {
+    return { path, before: this.#old.stateOf(before), after: this.#now.stateOf(after) };
+  }
+
+  /**
+   * @returns Children that differ or have children, the last name first. The others, usually most, are not
+   *   worth a path string.
+   */
+  pairsBelow(parent: Pair): Pair[] {
+    const [old, now] = [this.#old.tree.store, this.#now.tree.store];
+    const pairs: Pair[] = [];
+    let shared = 0;
+    for (
+      let after = this.#now.firstChildOf(parent.after);
+      after !== noZnode;
+      after = now.nextSiblingOf(after)
+    ) {
+      const before = parent.before === noZnode ? noZnode : this.#now.findIn(this.#old, after);
+      if (before !== noZnode) shared++;
+      const differs = this.#differ(before, after);
+      const isLeaf = now.firstChildOf(after) === noZnode && this.#old.firstChildOf(before) === noZnode;
+      if (differs || !isLeaf) pairs.push({ path: now.pathOf(after), before, after, differs });
+    }
+    if (parent.before !== noZnode && old.numChildrenOf(parent.before) > shared) {
+      for (
+        let before = old.firstChildOf(parent.before);
+        before !== noZnode;
+        before = old.nextSiblingOf(before)
+      ) {
+        if (this.#old.findIn(this.#now, before) !== noZnode) continue;
+        pairs.push({ path: old.pathOf(before), before, after: noZnode, differs: true });
+      }
+    }
+    return pairs.sort((one, other) => one.path < other.path ? 1 : -1);
+  }
+
+  #differ(before: ZnodeRef, after: ZnodeRef): boolean {
+    if (before === noZnode || after === noZnode) return before !== after;
+    return this.#old.aclTextOf(before) !== this.#now.aclTextOf(after) ||
+      this.#old.isEphemeral(before) !== this.#now.isEphemeral(after) ||
+      Buffer.compare(this.#old.viewDataOf(before), this.#now.viewDataOf(after)) !== 0;
+  }
+}
+
+const extendedTypes = { extendedTypes: true, emulate353Ttl: false };
+
+/** Bytes before the content of a jute string or buffer. */
+const lengthBytes = 4;
+
+class Side {
+  readonly tree: DataTree;
+  readonly #writer = new JuteWriter();
+  /** ACLs by their key in this tree. Keys differ between trees, so the text is compared. */
+  readonly #aclTexts = new Map<number, string>();
+
+  constructor(tree: DataTree) {
+    this.tree = tree;
+  }
+
+  stateOf(ref: ZnodeRef): ZnodeState | null {
+    if (ref === noZnode) return null;
+    const { store, acls } = this.tree;
+    return {
+      data: store.copyDataOf(ref),
+      acl: acls.get(store.aclKeyOf(ref)),
+      isEphemeral: this.isEphemeral(ref),
+    };
+  }
+
+  firstChildOf(ref: ZnodeRef): ZnodeRef {
+    return ref === noZnode ? noZnode : this.tree.store.firstChildOf(ref);
+  }
+
+  /** @returns The znode of another tree that has the path of this one, which is not the root. */
+  findIn(other: Side, ref: ZnodeRef): ZnodeRef {
+    const writer = this.#writer;
+    writer.reset();
+    this.tree.store.writePath(ref, writer);
+    return other.tree.store.find(writer.bytes, lengthBytes, writer.length - lengthBytes);
+  }
+
+  /** @returns The data, until the next call. Null data is empty. */
+  viewDataOf(ref: ZnodeRef): Uint8Array {
+    const writer = this.#writer;
+    writer.reset();
+    this.tree.store.writeData(ref, writer);
+    return writer.view().subarray(lengthBytes);
+  }
+
+  isEphemeral(ref: ZnodeRef): boolean {
+    const owner = this.tree.store.ownerOf(ref);
+    return owner !== 0n && ownerKind(owner, extendedTypes) === "ephemeral";
+  }
+
+  aclTextOf(ref: ZnodeRef): string {
+    const key = this.tree.store.aclKeyOf(ref);
+    let text = this.#aclTexts.get(key);
+    if (text === undefined) {
+      text = aclKey(this.tree.acls.get(key));
+      this.#aclTexts.set(key, text);
+    }
+    return text;
+  }
+}

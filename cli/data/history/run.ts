@@ -1,0 +1,107 @@
+import { ownServerData } from "../../lib/kit/files/own_server_data.ts";
+import { DiskError } from "../../../src/base/disk.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { CorruptLogError } from "../../../src/storage/errors.ts";
+import { changesOf, type ZnodeChange } from "../../lib/server_files/look_back/history.ts";
+import { noDataError, storageOf } from "../../lib/server_files/server_storage.ts";
+import { dataExcerpt } from "../../lib/kit/text/data_excerpt.ts";
+import { ExitCode, failure } from "../../lib/kit/errors.ts";
+import { LineOutput, writeErr } from "../../lib/kit/output.ts";
+import { readDisk } from "../../lib/kit/text/reading_progress.ts";
+import { readTime, showTime } from "../../lib/kit/text/times.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { warnOfStoppedMember } from "../../lib/server_files/stale_data.ts";
+
+export interface HistoryFlags {
+  readonly dataDir?: string;
+  readonly below?: true;
+  readonly since?: string;
+  readonly json?: true;
+}
+
+/** @returns The exit code. @throws {CliError} If the path or time is wrong, or the logs cannot be read. */
+export async function runHistory(path: string, flags: HistoryFlags): Promise<ExitCode> {
+  checkedPath(path);
+  const sinceMs = flags.since === undefined ? undefined : await readTime(flags.since);
+  const storage = storageOf(flags.dataDir ?? ownServerData());
+  const directory = storage.dirs.logs;
+  if (!nodeDisk.exists(directory)) throw noDataError(directory, storage.config);
+  warnOfStoppedMember(storage);
+  const output = new LineOutput();
+  const note = (text: string) => {
+    output.end();
+    writeErr(`zoon: ${text}\n`);
+  };
+  let begin = "";
+  let count = 0;
+  try {
+    const changes = changesOf({
+      disk: readDisk,
+      directory,
+      path,
+      below: flags.below === true,
+      sinceMs,
+      onBegin(before, { zxid, timeMs }) {
+        const next = `${showTime(timeMs)} (zxid 0x${zxidToHex(zxid)})`;
+        if (before < 0) begin = next;
+        else {note(
+            `the logs lack the txns between 0x${zxidToHex(before)} and ${next}. Another member may have them`,
+          );}
+      },
+    });
+    for (const change of changes) {
+      output.print(flags.json ? `${JSON.stringify(jsonOf(change))}\n` : `${lineOf(change)}\n`);
+      count++;
+    }
+  } catch (error) {
+    if (!(error instanceof CorruptLogError) && !(error instanceof DiskError)) throw error;
+    throw failure(error.message);
+  } finally {
+    output.end();
+  }
+  if (count > 0) return ExitCode.done;
+  const since = sinceMs === undefined ? "" : ` since ${showTime(sinceMs)}`;
+  note(begin === "" ? `there are no txns in ${directory}${since}` : `no changes of ${path} since ${begin}`);
+  return ExitCode.failed;
+}
+
+function lineOf(change: ZnodeChange): string {
+  const { zxid, session } = originOf(change);
+  const { kind, path, header: { timeMs } } = change;
+  return `${showTime(timeMs)}  ${zxid.padEnd(11)}  ${session}  ${kind.padEnd(7)} ${showText(path)}${
+    detailOf(change)
+  }`;
+}
+
+function originOf({ header }: ZnodeChange) {
+  return {
+    time: new Date(header.timeMs).toISOString(),
+    zxid: `0x${zxidToHex(header.zxid)}`,
+    session: sessionIdToHex(header.clientId),
+  };
+}
+
+function detailOf({ txn, kind }: ZnodeChange): string {
+  if (kind === "delete") return "paths" in txn ? "  (its session closed)" : "";
+  if ("aversion" in txn) {
+    return `  ${txn.acl.map(({ perms, scheme, id }) => `${scheme}:${id}:${perms}`).join(",")}`;
+  }
+  if (!("data" in txn) || txn.data === null || txn.data.length === 0) return "";
+  return `  ${dataExcerpt(txn.data)}`;
+}
+
+function jsonOf(change: ZnodeChange) {
+  const { kind, path, txn } = change;
+  return {
+    ...originOf(change),
+    kind,
+    path,
+    ...("version" in txn ? { version: txn.version } : {}),
+    ...("data" in txn && txn.data !== null ? { data: Buffer.from(txn.data).toString("base64") } : {}),
+    ...("acl" in txn ? { acl: txn.acl } : {}),
+    ...("ephemeral" in txn && txn.ephemeral ? { ephemeral: true } : {}),
+  };
+}

@@ -1,0 +1,52 @@
+import { Command } from "@commander-js/extra-typings";
+import { whole } from "../../lib/kit/flags.ts";
+import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+
+const more = `
+HOSTS are client ports of running servers, Zoon's or Apache's. The copy in DIRECTORY has all znodes
+with their versions and zxids, the counters of sequential znodes, and the ephemerals of the clients
+there. It follows the leader without being a member: it has no vote, and changes no znode there.
+
+It runs until Ctrl-C or SIGTERM, and waits while no server can be reached. The same command continues
+the copy. With --client-port it answers clients that accept a read-only server, such as zoon shell -r.
+
+--config names a zoo.cfg with the keys for TLS and logins between the servers (sslQuorum,
+ssl.quorum.*, quorum.auth.*), and with their server.N lines if clients cannot read those.
+
+--promote makes the copy an ensemble of its own, which begins in a new epoch. Stop the copying first.
+Clients that reach it before their session times out keep their session. Apache's servers can use
+the directory, too.
+
+Exit code: 0 stopped or promoted, 1 failed, 2 wrong usage.
+
+Examples:
+  $ zoon mirror zk1:2181,zk2:2181,zk3:2181 /srv/copy
+  $ zoon mirror --client-port 2182 zk1:2181 /srv/copy
+  $ zoon mirror --promote /srv/copy
+  $ zoon mirror --promote --members new1,new2,new3 /srv/copy`;
+
+/** `zoon mirror`: a live copy of an ensemble, which can become one of its own. */
+export function defineMirrorCommand() {
+  return withTlsFlags(new Command("mirror"))
+    .description("Keep a live copy of a running ensemble, and make a new ensemble of it.")
+    .usage("[options] <hosts> <directory>\n       zoon mirror --promote [options] <directory>")
+    .argument("[hosts]", "servers to copy from: host:port,host:port… (not with --promote)")
+    .argument("[directory]", "directory of the copy")
+    .option("--client-port <port>", "port for clients (default: none; with --promote 2181)", whole(0, 65_535))
+    .option("--client-address <host>", "address for clients who read the copy (default: 127.0.0.1)")
+    .option("--config <file>", "a zoo.cfg with the keys for connections between the servers")
+    .option("--promote", "make the copy an ensemble of its own")
+    .option("--members <hosts>", "with --promote: hosts of the new ensemble (default: one server alone)")
+    .option("--json", "print JSON: a line for each change and every 10 seconds")
+    .addHelpText("after", more)
+    .action(async (hosts, directory, flags) => {
+      const words = [hosts, directory].filter((word) => word !== undefined);
+      if (flags.promote) {
+        const { promoteMirror } = await import("./promote.ts");
+        process.exitCode = promoteMirror(words, flags);
+      } else {
+        const { runMirror } = await import("./run.ts");
+        process.exitCode = await runMirror(words, flags);
+      }
+    });
+}

@@ -1,0 +1,121 @@
+import { existsSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { bracketed } from "../../../src/base/host.ts";
+import { commaList } from "../../../src/base/text.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { type MemberLine, parseMemberLines } from "../../../src/quorum/member_lines.ts";
+import { escapeValue } from "../../../src/quorum/properties.ts";
+import { findOldData } from "../../../src/storage/recovery/restore.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { loadData } from "../../lib/kit/files/load_data.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { findDataUser } from "../../lib/server_files/data_user.ts";
+import { replaceBy } from "../../lib/server_files/replace_data.ts";
+import { copyStorage, readSource, removeSource } from "./copy_directory.ts";
+import type { MirrorFlags } from "./run.ts";
+
+/**
+ * Makes the copy in a directory the data of a new ensemble, and writes its zoo.cfg.
+ *
+ * @returns The exit code. @throws {CliError}
+ */
+export function promoteMirror(words: readonly string[], flags: MirrorFlags): ExitCode {
+  const [directory] = words;
+  if (words.length !== 1) {
+    throw wrongUsage("with --promote name only the directory of the copy");
+  }
+  if (readSource(directory) === undefined) {
+    throw wrongUsage(`${directory} has no copy that zoon mirror has made`);
+  }
+  const zooCfg = join(resolve(directory), "zoo.cfg");
+  if (existsSync(zooCfg)) {
+    throw wrongUsage(`${zooCfg} exists: move it away, as the new ensemble gets one of its own`);
+  }
+  const servers = serverLines(flags.members);
+  const storage = copyStorage(directory);
+  const user = findDataUser(storage);
+  if (user !== undefined) {
+    throw failure(`The copy in ${directory} is in use: ${user}. Stop that process first`);
+  }
+  const tree = loadData(storage.config);
+  if ("problem" in tree) {
+    throw failure(
+      `${tree.problem}. To promote all that can still be read, first run: zoon backup repair ${
+        shellWord(directory)
+      }`,
+    );
+  }
+  if (tree.lastProcessedZxid === 0) {
+    throw failure(`The copy in ${directory} is not complete yet: let zoon mirror go on`);
+  }
+  const copied = `0x${zxidToHex(tree.lastProcessedZxid)}`;
+  const target = { ...storage, old: findOldData(nodeDisk, storage.dirs) };
+  const oldData = replaceBy(tree, [target], { kind: "promote", keepsSessions: true });
+  writeFileSync(zooCfg, zooCfgText(resolve(directory), servers, tree, flags));
+  removeSource(directory);
+  const promoted = {
+    directory,
+    copiedZxid: copied,
+    zxid: `0x${zxidToHex(tree.lastProcessedZxid)}`,
+    znodes: tree.store.size,
+    config: zooCfg,
+    oldData,
+  };
+  writeOut(flags.json ? `${JSON.stringify(promoted)}\n` : textOf(promoted, servers.length));
+  return ExitCode.done;
+}
+
+/** @returns The lines server.N of the new ensemble; none for one server alone. @throws {CliError} */
+function serverLines(members: string | undefined): MemberLine[] {
+  const lines = commaList(members ?? "").map((host, index) => ({
+    key: `server.${index + 1}`,
+    value: /:[0-9]+:[0-9]+$/.test(host) ? host : `${bracketed(host)}:2888:3888`,
+  }));
+  const [problem] = parseMemberLines(lines, { version: 0, multiAddress: false }).problems;
+  if (problem === undefined) return lines;
+  throw wrongUsage(`--members ${members}: ${problem.line.value} ${problem.rule}`);
+}
+
+function zooCfgText(
+  dataDir: string,
+  servers: readonly MemberLine[],
+  { hasTtlZnodes }: DataTree,
+  { clientPort = 2181 }: MirrorFlags,
+): string {
+  const lines: MemberLine[] = [
+    { key: "dataDir", value: dataDir },
+    { key: "clientPort", value: String(clientPort) },
+    { key: "tickTime", value: "2000" },
+    { key: "initLimit", value: "10" },
+    { key: "syncLimit", value: "5" },
+    // Without it, Apache's servers delete these znodes at their start.
+    ...(hasTtlZnodes ? [{ key: "extendedTypesEnabled", value: "true" }] : []),
+    ...servers,
+  ];
+  return lines.map(({ key, value }) => `${key}=${escapeValue(value)}\n`).join("");
+}
+
+interface Promoted {
+  readonly directory: string;
+  readonly copiedZxid: string;
+  readonly zxid: string;
+  readonly znodes: number;
+  readonly config: string;
+  readonly oldData: readonly string[];
+}
+
+function textOf({ directory, copiedZxid, zxid, znodes, config, oldData }: Promoted, servers: number): string {
+  const start = `zoon server ${shellWord(config)}`;
+  return [
+    `The copy in ${directory} is a new ensemble: ${znodes} znodes, up to zxid ${copiedZxid} of the source`,
+    `It begins at ${zxid}. Clients that reach it before their session times out keep their session`,
+    ...oldData.map((path) => `Old data, which you may remove: ${path}`),
+    servers === 0
+      ? `Next: ${start}`
+      : `Next: copy ${directory} to the same place on each of the ${servers} machines, write the number of its server.N ` +
+        `line into ${directory}/myid there, and start all: ${start}`,
+  ].map((line) => `${line}\n`).join("");
+}

@@ -1,0 +1,32 @@
+import type { MirrorStatus, StatusView } from "../../../src/admin/status_view.ts";
+import { mirrorText } from "../../../src/admin/words/mirror.ts";
+import { reasonOf } from "../../../src/base/disk.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { durationText, grouped } from "../../lib/kit/text/quantities.ts";
+
+/** The state of a mirror at one moment. */
+export interface MirrorReport extends MirrorStatus {
+  readonly zxid: string;
+  readonly znodes: number;
+}
+
+/** @returns The state that a mirror's status shows. */
+export function reportOf({ ensemble, lastZxid, znodeCount, diskError }: StatusView): MirrorReport {
+  const status = ensemble!.mirror!;
+  const problem = diskError === undefined ? status.problem : `${diskError.path}: ${reasonOf(diskError.code)}`;
+  return { ...status, problem, zxid: `0x${zxidToHex(Math.max(0, lastZxid))}`, znodes: znodeCount };
+}
+
+/** @returns A line such as `Following server 2 (zk2:2888): zxid 0x500000012, 0 txns behind`. */
+export function reportLine(report: MirrorReport): string {
+  const state = mirrorText(report);
+  const { phase, zxid, znodes, behindTxns = 0, behindMs, problem } = report;
+  const facts = phase === "following"
+    ? `: zxid ${zxid}, ${grouped(behindTxns)} txns behind`
+    : phase === "copying"
+    ? `: ${grouped(znodes)} znodes`
+    : behindMs === undefined || behindMs < 1000
+    ? ""
+    : `, ${durationText(behindMs)} behind`;
+  return `${state}${facts}${problem === undefined ? "" : `. ${problem}`}`;
+}

@@ -1,0 +1,150 @@
+import { existsSync, statSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { isatty } from "node:tty";
+import type { StatusView } from "../../../src/admin/status_view.ts";
+import { formatServer } from "../../../src/client/connection_string.ts";
+import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { type RunningServer, serve } from "../../../src/io/serve.ts";
+import type { Membership } from "../../../src/quorum/membership.ts";
+import { findOldData } from "../../../src/storage/recovery/restore.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { loadData } from "../../lib/kit/files/load_data.ts";
+import { hasOutputFailed, writeOut } from "../../lib/kit/output.ts";
+import { progressLine } from "../../lib/kit/text/reading_progress.ts";
+import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { openSession } from "../../lib/kit/connect/session.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { onStopAsked } from "../../lib/kit/process/stop_signals.ts";
+import { isScreen } from "../../lib/kit/text/style.ts";
+import { startFailure } from "../../lib/servers/start_failure.ts";
+import { copyStorage, readSource, writeSource } from "./copy_directory.ts";
+import { mirrorConfig } from "./mirror_config.ts";
+import { type MirrorReport, reportLine, reportOf } from "./report.ts";
+import { membersOf, requireSameEnsemble } from "./source.ts";
+import { requireFiles } from "../../lib/servers/open_files.ts";
+
+/** Values of the flags of `zoon mirror`. */
+export interface MirrorFlags {
+  readonly clientPort?: number;
+  readonly clientAddress?: string;
+  readonly config?: string;
+  readonly members?: string;
+  readonly json?: true;
+}
+
+const reportEveryMs = 500;
+const jsonEveryMs = 10_000;
+
+/**
+ * Keeps a copy of an ensemble up to date until a signal.
+ *
+ * @returns The exit code. @throws {CliError}
+ */
+export async function runMirror(words: readonly string[], flags: MirrorFlags): Promise<ExitCode> {
+  const { clientPort: port, clientAddress: host = "127.0.0.1", config: file, members, json } = flags;
+  if (words.length !== 2 || members !== undefined) {
+    throw wrongUsage(
+      members === undefined
+        ? "name the servers to copy from, and a directory: zoon mirror zk1:2181,zk2:2181 DIR"
+        : "--members is for --promote",
+    );
+  }
+  const [source, directory] = words;
+  const stopped = Promise.withResolvers<string>();
+  onStopAsked(false, stopped.resolve);
+  const examined = await Promise.race([examine(source, directory), stopped.promise]);
+  if (typeof examined === "string") process.exit(ExitCode.done);
+  const { membership } = examined;
+  const client = port === undefined ? undefined : { host, port };
+  const config = mirrorConfig({ directory, membership, file, client });
+  writeSource(directory, source);
+  const { logger, drain } = openStderrLog("error", "text");
+  requireFiles(config);
+  const server = await serve(config, logger).catch((error) => {
+    throw startFailure(error, config);
+  });
+  const end = await Promise.race([
+    stopped.promise,
+    server.failed,
+    showProgress(server, json === true),
+  ]);
+  progressLine.clear();
+  const { zxid } = await stateOf(server);
+  await server.stop();
+  await drain();
+  if (end instanceof Error) throw failure(end.message);
+  if (!json) {
+    writeOut(
+      `Stopped at zxid ${zxid}. The same command continues the copy. To make an ensemble of it: ` +
+        `zoon mirror --promote ${shellWord(directory)}\n`,
+    );
+  }
+  process.exit(hasOutputFailed() ? ExitCode.failed : ExitCode.done);
+}
+
+/**
+ * Asks the source for its members, and checks that the directory is empty or has a copy of it. Waits until
+ * the source serves.
+ *
+ * @returns The members, if the source tells them. @throws {CliError} If the directory has other data.
+ */
+async function examine(
+  source: string,
+  directory: string,
+): Promise<{ readonly membership: Membership | undefined }> {
+  const { servers, chroot } = readConnectionString(source);
+  if (chroot !== "") {
+    throw wrongUsage(`name the servers without a path: ${source}. The copy has all znodes`);
+  }
+  if (existsSync(directory) && !statSync(directory).isDirectory()) {
+    throw wrongUsage(`${directory} is a file: name a directory for the copy`);
+  }
+  const earlier = readSource(directory);
+  const { config, dirs } = copyStorage(directory);
+  const known = earlier === undefined ? [] : readConnectionString(earlier).servers.map(formatServer);
+  const isSameSource = servers.some((server) => known.includes(formatServer(server)));
+  const hasData = findOldData(nodeDisk, dirs).files.length > 0;
+  if (hasData && earlier === undefined) {
+    throw failure(`${directory} has data that zoon mirror has not written: name another directory`);
+  }
+  const client = await openSession(source, {}, { forEver: true });
+  try {
+    const membership = await membersOf(client);
+    const copy = hasData ? loadData(config) : undefined;
+    // The leader replaces damaged data.
+    if (copy !== undefined && !("problem" in copy)) {
+      await requireSameEnsemble(client, directory, copy, isSameSource);
+    }
+    return { membership };
+  } finally {
+    await client.close();
+  }
+}
+
+/** Never returns. */
+async function showProgress(server: RunningServer, json: boolean): Promise<never> {
+  const isLive = !json && isScreen() && isatty(2);
+  let shown = "";
+  let shownMs = -Infinity;
+  for (;;) {
+    const report = await stateOf(server);
+    if (isLive) progressLine.update(() => reportLine(report).slice(0, (process.stdout.columns || 80) - 1));
+    else if (stepOf(report) !== shown || (json && performance.now() - shownMs >= jsonEveryMs)) {
+      writeOut(
+        json
+          ? `${JSON.stringify({ time: new Date().toISOString(), ...report })}\n`
+          : `${reportLine(report)}\n`,
+      );
+      shown = stepOf(report);
+      shownMs = performance.now();
+    }
+    await setTimeout(reportEveryMs);
+  }
+}
+
+const stepOf = ({ phase, leader }: MirrorReport) => `${phase} ${leader}`;
+
+async function stateOf(server: RunningServer): Promise<MirrorReport> {
+  return reportOf(await new Promise<StatusView>((done) => server.admin.status(undefined, done)));
+}

@@ -1,0 +1,59 @@
+import { NoAuthError, type ZooKeeper } from "../../../mod.ts";
+import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
+import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { failure } from "../../lib/kit/errors.ts";
+import { evidenceOf, isSameEnsemble } from "./same_ensemble.ts";
+
+/**
+ * Asks a server for the members of its ensemble: their quorum ports send the data.
+ *
+ * @returns Undefined if clients may not read it.
+ * @throws {CliError} If the server is standalone.
+ */
+export async function membersOf(client: ZooKeeper): Promise<Membership | undefined> {
+  let text: string;
+  try {
+    const { data } = await client.getConfig();
+    text = new TextDecoder().decode(data ?? undefined);
+  } catch (error) {
+    if (error instanceof NoAuthError) return undefined;
+    throw error;
+  }
+  if (text === "") {
+    throw failure(
+      `${client.server} is a standalone server, which sends its data to no other. Copy it once instead: ` +
+        "zoon backup save DIR FILE, with the server's data directory",
+    );
+  }
+  const membership = parseMembershipText(text);
+  // A server may list itself as 0.0.0.0.
+  const host = client.server!.replace(/:[0-9]+$/, "").replace(/^\[(.*)\]$/, "$1");
+  const servers = membership.servers.map((server) => ({
+    ...server,
+    addresses: server.addresses.map((each) => isWildcard(each.host) ? { ...each, host } : each),
+  }));
+  return { ...membership, servers };
+}
+
+/**
+ * @param isSameSource True if the user named a server that the copy came from. This decides if the znodes
+ *   cannot.
+ * @throws {CliError} If the copy comes from another ensemble. Its data would be replaced.
+ */
+export async function requireSameEnsemble(
+  client: ZooKeeper,
+  directory: string,
+  copy: DataTree,
+  isSameSource: boolean,
+): Promise<void> {
+  // A follower may lag behind the copy.
+  await client.sync("/");
+  const evidence = evidenceOf(copy);
+  const found = await Promise.all(evidence.map(({ path }) => client.exists(path)));
+  if (isSameEnsemble(evidence, found, copy.lastProcessedZxid) ?? isSameSource) return;
+  throw failure(
+    `${directory} has a copy of another ensemble, or of this one before it lost data: its znodes have another history ` +
+      `than those at ${client.server}. Name another directory`,
+  );
+}

@@ -1,0 +1,31 @@
+import { Command } from "@commander-js/extra-typings";
+import { whole } from "../../lib/kit/flags.ts";
+
+const more = `
+Replaces ZooKeeper's zkCleanup.sh. The server may be running. Only snapshots and txn logs are
+removed, no other files.
+
+With --older-than 7d, "zoon at" can still show every state of the last 7 days. The newest snapshots
+(--keep) stay, however old they are.
+
+Exit code: 0 done, 1 failed, 2 wrong usage.
+
+Examples:
+  $ zoon purge /var/lib/zookeeper --dry-run
+  $ zoon purge /var/log/zookeeper /var/lib/zookeeper -n 5
+  $ zoon purge /var/lib/zookeeper --older-than 7d`;
+
+/** `zoon purge`: removes old snapshots and txn logs. */
+export function definePurgeCommand() {
+  return new Command("purge")
+    .description("Remove snapshots and txn logs that no newer snapshot needs.")
+    .argument("[directories...]", "dataDir; or dataLogDir and dataDir (default: those in zoo.cfg)")
+    .option("-n, --keep <count>", "snapshots to keep, at least 3", whole(3, 1_000_000), 3)
+    .option("--older-than <time>", "remove only files that no state of this period needs, such as 7d")
+    .option("--dry-run", "only print what would be removed")
+    .addHelpText("after", more)
+    .action(async (directories, flags) => {
+      const { runPurge } = await import("./run.ts");
+      process.exitCode = await runPurge(directories, flags);
+    });
+}

@@ -1,0 +1,65 @@
+import { statSync } from "node:fs";
+import { DiskError } from "../../../src/base/disk.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { joinPath } from "../../../src/storage/file_names.ts";
+import { removingOldFile } from "../../../src/storage/recovery/moved_files.ts";
+import { findingPurgeable } from "../../../src/storage/snapshots/purge.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { readTime } from "../../lib/kit/text/times.ts";
+import { configOf, configPath } from "../../lib/server_files/installation.ts";
+import { runNow } from "../../../src/storage/disk_work.ts";
+
+export interface PurgeFlags {
+  readonly keep: number;
+  readonly olderThan?: string;
+  readonly dryRun?: true;
+}
+
+function directoriesInConfig(): string[] {
+  const { storage } = configOf(configPath());
+  return [storage.dataLogDir, storage.dataDir];
+}
+
+const times = new Intl.DateTimeFormat("en-US", { dateStyle: "medium", timeStyle: "medium" });
+
+/**
+ * @param given If empty, the directories are those of the zoo.cfg that ZooKeeper's scripts use.
+ * @returns The exit code.
+ * @throws {CliError} If a directory does not exist, or a file cannot be removed.
+ */
+export async function runPurge(
+  given: readonly string[],
+  { keep, olderThan, dryRun }: PurgeFlags,
+): Promise<ExitCode> {
+  const sinceMs = olderThan === undefined ? undefined : await readTime(olderThan);
+  const directories = given.length > 0 ? given : directoriesInConfig();
+  if (directories.length > 2) {
+    throw wrongUsage("name the dataDir, or the dataLogDir and the dataDir");
+  }
+  const [logs, snapshots] = [directories[0], directories.at(-1)!].map((path) => {
+    const directory = joinPath(path, "version-2");
+    if (!nodeDisk.exists(directory)) {
+      const remedy = given.length > 0
+        ? ""
+        : " Name the data directory of the server, or its zoo.cfg in ZOOCFG.";
+      throw failure(`Path '${directory}' does not exist.${remedy}`);
+    }
+    return directory;
+  });
+  try {
+    const paths = runNow(
+      nodeDisk,
+      findingPurgeable({ logs, snapshots }, { keep, sinceMs, nowMs: Date.now() }),
+    );
+    for (const path of paths) {
+      const time = times.format(statSync(path).mtimeMs).replaceAll("\u202f", " ");
+      writeOut(`${dryRun ? "Would remove" : "Removing"} file: ${time}\t${path}\n`);
+      if (!dryRun) runNow(nodeDisk, removingOldFile(path));
+    }
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    throw failure(error.message);
+  }
+  return ExitCode.done;
+}

@@ -1,0 +1,47 @@
+import {
+  chownSync,
+  constants,
+  copyFileSync,
+  readFileSync,
+  realpathSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { latin1, plainBytes } from "../../../src/base/text.ts";
+import type { EnsembleMember } from "../../../src/quorum/membership.ts";
+import { onlyMemberLines, withOnlyMember } from "../../../src/quorum/only_member.ts";
+import { movedName } from "../../../src/storage/recovery/moved_files.ts";
+import { failure } from "../../lib/kit/errors.ts";
+
+/**
+ * Makes a server the only member in its zoo.cfg.
+ *
+ * @returns A copy of the old file.
+ * @throws {CliError} If it cannot be written. The message has the lines to write by hand.
+ */
+export function listOnly(zooCfg: string, member: EnsembleMember): string {
+  try {
+    const path = realpathSync(zooCfg);
+    const old = `${path}.${movedName("before", Date.now()).slice("version-2.".length)}`;
+    const next = `${path}.tmp`;
+    const { uid, gid } = statSync(path);
+    // A copy keeps the permissions: the file may have passwords.
+    copyFileSync(path, old, constants.COPYFILE_EXCL);
+    copyFileSync(path, next);
+    writeFileSync(next, withOnlyMember(latin1(plainBytes(readFileSync(path))), member), {
+      encoding: "latin1",
+      flush: true,
+    });
+    if (process.getuid?.() === 0) { for (const each of [old, next]) chownSync(each, uid, gid); }
+    renameSync(next, path);
+    return old;
+  } catch (error) {
+    throw failure(
+      `the data of server ${member.id} is ready, but ${zooCfg} cannot be written (${
+        (error as NodeJS.ErrnoException).code ?? String(error)
+      }). Remove its server.N, group.N, weight.N and dynamicConfigFile lines yourself, and add:\n` +
+        onlyMemberLines(member).join("\n"),
+    );
+  }
+}

@@ -1,0 +1,57 @@
+import { isAnyAddress } from "../../../src/config/client_address.ts";
+import type { ClientAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
+import type { ServerId } from "../../../src/quorum/quorum.ts";
+import { connectionProblem } from "../../lib/kit/connect/connection_problem.ts";
+import { problemOf, reportOf, statusOf } from "../../lib/servers/server_status.ts";
+
+const timeoutMs = 2_000;
+
+/** A member whose data is not here, as its ports show it. */
+export interface OtherMember {
+  readonly id: ServerId;
+  readonly host: string;
+  /** True if one of its ports takes connections. */
+  readonly answers: boolean;
+  /** On which ports it answers and what it says, or why it does not answer. */
+  readonly seen: string;
+}
+
+/**
+ * Tries the quorum, election and client port of a member. Never rejects.
+ *
+ * @param client That of the server here. A member without one in its server line has the same port.
+ */
+export async function lookFor(
+  { id, addresses, client: own }: EnsembleMember,
+  client: ClientAddress | undefined,
+): Promise<OtherMember> {
+  const [{ host }] = addresses;
+  const ports = addresses.flatMap((address) => [
+    { name: "quorum port", host: address.host, port: address.quorumPort },
+    { name: "election port", host: address.host, port: address.electionPort },
+  ]);
+  const port = own?.port ?? client?.port;
+  const clientPort = port === undefined ? undefined : {
+    name: "client port",
+    host: own === undefined || isAnyAddress(own.host) ? host : own.host,
+    port,
+  };
+  if (clientPort !== undefined) ports.push(clientPort);
+  const problems = await Promise.all(ports.map((each) => connectionProblem(each.host, each.port, timeoutMs)));
+  const open = ports.filter((_, at) => problems[at] === undefined);
+  if (open.length === 0) return { id, host, answers: false, seen: [...new Set(problems)].join("; ") };
+  const names = open.map(({ name, port }) => `${name} ${port}`).join(", ");
+  const state = clientPort !== undefined && open.includes(clientPort) ? await stateAt(clientPort) : undefined;
+  return { id, host, answers: true, seen: `${names}${state === undefined ? "" : `: ${state}`}` };
+}
+
+async function stateAt(
+  address: { readonly host: string; readonly port: number },
+): Promise<string | undefined> {
+  const status = await statusOf(address, timeoutMs);
+  const report = reportOf(status);
+  if (report !== null) return `${report.mode}, last txn ${report.zxid}`;
+  const { finding } = status;
+  const zxid = finding.kind === "looking" ? finding.zxid : undefined;
+  return zxid === undefined ? problemOf(status) ?? undefined : `has no quorum, last txn ${zxid}`;
+}

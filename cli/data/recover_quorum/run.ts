@@ -1,0 +1,145 @@
+import { bestOf } from "../../../src/consensus/data_order.ts";
+import { lacksCommitted } from "../../../src/consensus/history.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import {
+  type EnsembleMember,
+  type Membership,
+  quorumOf,
+  serverOf,
+  votersOf,
+} from "../../../src/quorum/membership.ts";
+import type { ServerId } from "../../../src/quorum/quorum.ts";
+import { findOldData } from "../../../src/storage/recovery/restore.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { refuseUsed } from "../../lib/server_files/data_user.ts";
+import { replaceBy } from "../../lib/server_files/replace_data.ts";
+import { type ServerStorage, storageOf } from "../../lib/server_files/server_storage.ts";
+import { listOnly } from "./list_only.ts";
+import { lookFor, type OtherMember } from "./other_member.ts";
+import { readSource, type Source } from "./sources.ts";
+import { foundText, nextText, planText, serversText } from "./texts.ts";
+
+/** Values of the flags of `zoon recover-quorum`. */
+export interface RecoverQuorumFlags {
+  readonly lost?: string;
+  readonly yes?: true;
+}
+
+/**
+ * Makes a server the only member of its ensemble, with the newest data that is left.
+ *
+ * @param zooCfg Of the server that goes on.
+ * @param data Data directories or zoo.cfg of other servers that are left.
+ * @throws {CliError} If other members may be alive, or there is no data. No file has changed then.
+ */
+export async function recoverQuorum(
+  zooCfg: string,
+  data: readonly string[],
+  { lost, yes }: RecoverQuorumFlags,
+): Promise<ExitCode> {
+  const ids = readIds(lost);
+  const target = storageOf(zooCfg);
+  const { own, membership } = ownMember(zooCfg, target);
+  const old = findOldData(nodeDisk, target.dirs);
+  // Its disk may be new, and the data come from that of another one.
+  const words = old.files.length === 0 && data.length > 0 ? data : [zooCfg, ...data];
+  const sources = words.map(readSource);
+  refuseUsed([target, ...sources.map(({ storage }) => storage)]);
+  const best = bestOf(sources.map((source) => ({ ...source.survivor.data, source })))!.source;
+
+  const members = allMembers(membership, sources);
+  const here = new Set([own.id, ...sources.map(({ id }) => id)]);
+  const others = await Promise.all(
+    members.filter(({ id }) => !here.has(id)).map((member) => lookFor(member, target.config.client)),
+  );
+  writeOut(foundText(sources, best, others));
+  refuseLiving(others, ids);
+  refuseQuorum(membership, sources);
+  refuseForeign(sources);
+
+  const gone = members.filter(({ id }) => id !== own.id).map(({ id }) => id);
+  writeOut(planText(own.id, gone, best, sources));
+  if (!yes && !/^y(es)?$/i.test(prompt("Go on? (yes/no)")?.trim() ?? "")) {
+    throw failure("nothing was changed. Scripts need --yes");
+  }
+  const moved = replaceBy(best.survivor.tree, [{ ...target, old }], {
+    kind: "recover-quorum",
+    seen: sources.map(({ survivor }) => survivor.old),
+  });
+  const oldConfig = listOnly(target.config.configFile!, own);
+  writeOut(nextText(own.id, gone, zooCfg, [...moved, oldConfig]));
+  return ExitCode.done;
+}
+
+/** @throws {CliError} If the server is in no ensemble, or its only member. */
+function ownMember(
+  word: string,
+  { isConfigured, config: { ensemble, serverId = -1 } }: ServerStorage,
+): { own: EnsembleMember; membership: Membership } {
+  if (!isConfigured) {
+    throw wrongUsage(`${word} is no zoo.cfg: name that of the server that is to go on`);
+  }
+  const membership = ensemble?.membership;
+  const own = membership && serverOf(membership, serverId);
+  if (own !== undefined && membership!.servers.length > 1) return { own, membership: membership! };
+  throw wrongUsage(
+    `${word} lists no other servers, so there is no quorum to recover. If the data is damaged: zoon backup repair`,
+  );
+}
+
+/** @returns The servers that zoo.cfg lists, and those of newer memberships that the data names. */
+function allMembers(listed: Membership, sources: readonly Source[]): EnsembleMember[] {
+  const newer = sources.flatMap(({ memberships }) => memberships)
+    .filter(({ version }) => version > listed.version)
+    .sort((one, other) => one.version - other.version);
+  const servers = [listed, ...newer].flatMap((membership) => membership.servers);
+  return [...new Map(servers.map((server) => [server.id, server])).values()];
+}
+
+function readIds(text = ""): ReadonlySet<ServerId> {
+  const ids = text.split(",").map((id) => id.trim()).filter((id) => id !== "");
+  const wrong = ids.find((id) => !/^[0-9]{1,15}$/.test(id));
+  if (wrong !== undefined) {
+    throw wrongUsage(`--lost ${text} must be ids of servers, such as 2,3`);
+  }
+  return new Set(ids.map(Number));
+}
+
+/** @throws {CliError} If another member may be alive. */
+function refuseLiving(others: readonly OtherMember[], lost: ReadonlySet<ServerId>): void {
+  const alive = others.filter(({ id, answers }) => answers && !lost.has(id)).map(({ id }) => id);
+  if (alive.length === 0) return;
+  throw failure([
+    `${serversText(alive)} may be alive, so nothing was changed.`,
+    "If enough servers are left for a quorum, start them all: then nothing is lost.",
+    "If not, stop them, and go on with the one that has the newest txn.",
+    `If another program has the address: --lost ${alive.join()}`,
+  ].join("\n"));
+}
+
+/** @throws {CliError} If enough whole servers are left. */
+function refuseQuorum(membership: Membership, sources: readonly Source[]): void {
+  const whole = sources.filter(({ survivor }) => survivor.data.state === "whole").map(({ id }) => id ?? -1);
+  if (!quorumOf(membership).contains(new Set(whole))) return;
+  throw failure(
+    `${serversText(whole)} are a quorum of the ${
+      votersOf(membership).length
+    } voters, and their data is whole: start ` +
+      "them, and nothing is lost",
+  );
+}
+
+/** @throws {CliError} If the data is of several ensembles. */
+function refuseForeign([first, ...rest]: readonly Source[]): void {
+  const own = first.survivor.data;
+  // Of one history, one is behind the other.
+  const at = rest.findIndex(({ survivor: { data } }) =>
+    lacksCommitted(data, { ...own, committed: 0 }) && lacksCommitted(own, { ...data, committed: 0 })
+  );
+  if (at < 0) return;
+  throw failure(
+    `The data in ${rest[at].storage.config.storage.dataDir} is of another ensemble than that in ` +
+      `${first.storage.config.storage.dataDir}: name only one of them`,
+  );
+}

@@ -1,0 +1,118 @@
+import { givenUp } from "../../../src/consensus/history.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import type { ServerId } from "../../../src/quorum/quorum.ts";
+import { selfName } from "../../lib/kit/self.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { tableLines } from "../../lib/kit/text/table.ts";
+import { showTime } from "../../lib/kit/text/times.ts";
+import { givenUpLines, rangeOf } from "../../lib/server_files/replace_data.ts";
+import type { OtherMember } from "./other_member.ts";
+import type { Source } from "./sources.ts";
+
+const columns = [
+  { title: "server" },
+  { title: "epoch", right: true },
+  { title: "last txn" },
+  { title: "written" },
+  { title: "znodes", right: true },
+  { title: "members" },
+  { title: "data" },
+] as const;
+
+/** @returns What data is here, and what is seen of the other members. */
+export function foundText(sources: readonly Source[], best: Source, others: readonly OtherMember[]): string {
+  const rows = sources.map(({ id, survivor, memberships }) => {
+    const { data, tree, newestMs } = survivor;
+    const members = memberships.toSorted((one, other) => other.version - one.version)[0]?.servers ?? [];
+    return [
+      id === undefined ? "?" : String(id),
+      String(data.currentEpoch),
+      `0x${zxidToHex(tree.lastProcessedZxid)}`,
+      newestMs === null ? "" : showTime(newestMs),
+      String(tree.store.size),
+      members.map((member) => member.id).join(),
+      data.state,
+    ];
+  });
+  const damages = sources.flatMap(({ id, survivor }) =>
+    survivor.damages.map((damage) => `Server ${id ?? "?"}: ${damage}`)
+  );
+  return linesText([
+    ...tableLines(columns, rows),
+    ...(sources.length > 1 ? [`The best data is in ${best.storage.config.storage.dataDir}.`] : []),
+    ...damages,
+    ...others.map(({ id, host, answers, seen }) =>
+      `Server ${id} (${host}) ${answers ? "answers on its" : "does not answer:"} ${seen}`
+    ),
+    "",
+  ]);
+}
+
+/** @returns What will change, and what may be lost. */
+export function planText(
+  own: ServerId,
+  gone: readonly ServerId[],
+  best: Source,
+  sources: readonly Source[],
+): string {
+  const { tree, data, newestMs, damages } = best.survivor;
+  const newer = sources.filter(({ survivor }) =>
+    survivor.data.zxid > tree.lastProcessedZxid && survivor.damages.length > 0
+  );
+  const since = newestMs === null ? `txn 0x${zxidToHex(tree.lastProcessedZxid)}` : showTime(newestMs);
+  const { size: sessions } = tree.sessions;
+  return linesText([
+    "If you go on:",
+    `- Server ${own} is the only member, and serves alone. Its old data and zoo.cfg are kept.`,
+    `- Writes after ${since} are lost, if there were any: only lost servers can have them.`,
+    ...new Set(sources.flatMap(({ survivor }) => {
+      const txns = givenUp(survivor.data, data);
+      return givenUpLines(txns === null ? undefined : rangeOf(txns.after, txns.upTo)).map((line) =>
+        `- ${line}.`
+      );
+    })),
+    ...newer.map(({ storage }) =>
+      `- ${storage.config.storage.dataDir} has newer txns, and damage. To go on with those, repair it first: zoon backup repair`
+    ),
+    ...(damages.length === 0 ? [] : [
+      "- What is damaged is lost, too. If a server with whole data is left, go on with that one.",
+    ]),
+    ...(sessions === 0 ? [] : [
+      `- All sessions end (${sessions}), with their ephemeral znodes (${tree.ephemerals.count}). Clients connect again by themselves.`,
+    ]),
+    `- ${neverText(gone)}`,
+  ]);
+}
+
+/** @returns What was done, and what to do next. */
+export function nextText(
+  own: ServerId,
+  gone: readonly ServerId[],
+  zooCfg: string,
+  kept: readonly string[],
+): string {
+  return linesText([
+    `Server ${own} is the only member now.`,
+    ...kept.map((path) => `Old files: ${path}`),
+    `Next: start it, for example with: ${selfName()} server ${shellWord(zooCfg)}`,
+    "Then add new servers, as docs/guide/members.md says.",
+    neverText(gone),
+  ]);
+}
+
+function neverText(gone: readonly ServerId[]): string {
+  return `Never start ${
+    serversText(gone).toLowerCase()
+  } again with old data: it would be served beside the new. ` +
+    "Empty the data directories first.";
+}
+
+/** @returns For example `Servers 2 and 3`. */
+export function serversText(ids: readonly ServerId[]): string {
+  if (ids.length === 1) return `Server ${ids[0]}`;
+  return `Servers ${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
+}
+
+function linesText(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join("");
+}

@@ -1,0 +1,39 @@
+import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+
+const more = `
+It compares the backup with the ensemble and sends the difference as ordinary writes: they are
+replicated and logged, fire watches and need permission. Data and ACLs become those of the backup.
+Ephemeral znodes are left alone. If another client changes a znode meanwhile, it stops there; run
+the same command again to continue.
+
+Znodes that the backup lacks stay, unless --delete is given. "zoon diff" shows them.
+
+If a whole ensemble has lost its data, use "zoon backup restore" instead.
+
+${serversHelp}
+
+Exit code: 0 done, 1 failed, 2 wrong usage.
+
+Examples:
+  $ zoon diff backup.gz zk1:2181 /app
+  $ zoon restore backup.gz --path /app --dry-run
+  $ zoon restore backup.gz --path /app -s zk1:2181,zk2:2181
+  $ zoon restore backup.gz --path /app --to /app-of-monday`;
+
+/** `zoon restore`: puts a subtree of a backup into a running ensemble. */
+export function defineRestoreCommand() {
+  return clientCommand("restore")
+    .description("Put a subtree of a backup into a running ensemble.")
+    .argument("<file>", "a backup that zoon backup save wrote, or another snapshot file")
+    .requiredOption("--path <path>", "the znode to restore, with all below it")
+    .option("--to <path>", "where to put it (default: where it was)")
+    .option("--dry-run", "only print what differs and would be done")
+    .option("--missing", "only create what is missing, and leave what exists as it is")
+    .option("--delete", "also delete what the backup lacks")
+    .option("--json", "print one JSON object for each difference")
+    .addHelpText("after", more)
+    .action(async (file, flags) => {
+      const { runRestore } = await import("./run.ts");
+      process.exitCode = await runRestore(file, flags);
+    });
+}

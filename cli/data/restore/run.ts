@@ -1,0 +1,56 @@
+import { withChroot } from "../../../src/client/connection_string.ts";
+import { noZnode } from "../../../src/tree/znode_store.ts";
+import { readExactBackup } from "../../lib/server_files/read_backup.ts";
+import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import { openFlagged, serversOf } from "../../lib/kit/connect/client_session.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { printRestore } from "../../lib/subtrees/print_restore.ts";
+import { restorePath } from "../../lib/subtrees/restore_path.ts";
+import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { isServersOwn } from "../../lib/kit/explain_refusal.ts";
+
+export interface RestoreFlags extends ClientFlags {
+  readonly path: string;
+  readonly to?: string;
+  readonly dryRun?: true;
+  readonly missing?: true;
+  readonly delete?: true;
+  readonly json?: true;
+}
+
+/**
+ * Writes the difference between a subtree of a backup and the ensemble, and prints it.
+ *
+ * @returns The exit code. @throws {CliError}
+ */
+export async function runRestore(file: string, flags: RestoreFlags): Promise<ExitCode> {
+  const path = checkedPath(flags.path);
+  const to = flags.to === undefined ? undefined : checkedPath(flags.to);
+  const foreign = [path, to ?? path].find(isServersOwn);
+  if (foreign !== undefined) {
+    throw wrongUsage(`${foreign} belongs to the servers, and no client restores it`);
+  }
+  // The backup has the paths of the server.
+  const { chroot } = readConnectionString(await serversOf(flags));
+  // Read before the session is opened, which could expire meanwhile.
+  const { tree } = readExactBackup(file);
+  const oldPath = withChroot(chroot, path);
+  if (tree.store.findPath(oldPath) === noZnode) {
+    throw failure(`${file} has no znode ${oldPath}`);
+  }
+  const dryRun = flags.dryRun === true;
+  const existing = flags.missing ? "keep" : "replace";
+  const client = await openFlagged(flags);
+  try {
+    const steps = restorePath(client, tree, { path, to }, {
+      dryRun,
+      existing,
+      deleteOthers: flags.delete === true,
+    });
+    await printRestore(steps, { dryRun, json: flags.json === true });
+  } finally {
+    await client.close();
+  }
+  return ExitCode.done;
+}

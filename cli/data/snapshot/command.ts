@@ -1,0 +1,59 @@
+import { Command } from "@commander-js/extra-typings";
+import { whole } from "../../lib/kit/flags.ts";
+
+const more = `
+Replaces ZooKeeper's zkSnapShotToolkit.sh and zkSnapshotRecursiveSummaryToolkit.sh, with the same
+output. It changes nothing. A snapshot is written while the server takes writes, so the last txns
+may be in it only in part; the txn log has them in full.
+
+Exit code: 0 done, 1 the snapshot is damaged, 2 wrong usage.
+
+Examples:
+  $ zoon snapshot /var/lib/zookeeper/version-2/snapshot.1a2
+  $ zoon snapshot --data snapshot.1a2 | grep -A 11 '^/app$'
+  $ zoon snapshot --sizes snapshot.1a2 / 2      # which subtree takes the space`;
+
+const compareMore = `
+Replaces ZooKeeper's zkSnapshotComparer.sh, with the same output: for each level of the tree, the
+znodes with subtrees that differ in size by more than --bytes or --nodes. "zoon diff" shows each
+changed znode, data included.
+
+Exit code: 0 done, 1 a snapshot is damaged, 2 wrong usage.
+
+Example:
+  $ zoon snapshot compare -l snapshot.1a2 -r snapshot.2b0 -b 1000 -n 10`;
+
+function defineCompareCommand() {
+  const threshold = whole(0, 0x7fff_ffff);
+  return new Command("compare")
+    .description("Compare the sizes of the subtrees of two snapshots.")
+    .requiredOption("-l, --left <file>", "the left snapshot")
+    .requiredOption("-r, --right <file>", "the right snapshot")
+    .requiredOption("-b, --bytes <count>", "show differences of more than this many bytes", threshold)
+    .requiredOption("-n, --nodes <count>", "show differences of more than this many znodes", threshold)
+    .option("-d, --debug", "also print each comparison")
+    .option("-i, --interactive", "ask which level or subtree to print")
+    .addHelpText("after", compareMore)
+    .action(async (flags) => {
+      const { compareSnapshots } = await import("./compare.ts");
+      process.exitCode = await compareSnapshots(flags);
+    });
+}
+
+/** `zoon snapshot`: shows the contents of a snapshot file. */
+export function defineSnapshotCommand() {
+  return new Command("snapshot")
+    .description("Show the znodes of a snapshot file, or the sizes of its subtrees.")
+    .argument("<file>", "a snapshot.<zxid>, compressed or not")
+    .argument("[path]", "with --sizes: the znode to begin with", "/")
+    .argument("[depth]", "with --sizes: levels below it; 0 for all", whole(0, 1_000_000), 0)
+    .option("-d, --data", "print the data too, as base64")
+    .option("--json", "print one JSON array with names and sizes")
+    .option("--sizes", "print number and bytes of the znodes below each znode")
+    .addCommand(defineCompareCommand())
+    .addHelpText("after", more)
+    .action(async (file, path, depth, flags) => {
+      const { runSnapshot } = await import("./run.ts");
+      process.exitCode = runSnapshot(file, path, depth, flags);
+    });
+}

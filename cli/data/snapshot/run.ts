@@ -1,0 +1,159 @@
+import { basename } from "node:path";
+import { DiskError } from "../../../src/base/disk.ts";
+import { nodeName } from "../../../src/protocol/path.ts";
+import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { BadSnapshotError } from "../../../src/storage/errors.ts";
+import { zxidOfName } from "../../../src/storage/file_names.ts";
+import { loadSnapshot } from "../../../src/storage/snapshots/snapshot_reader.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { newTree } from "../../lib/kit/new_tree.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { readDisk } from "../../lib/kit/text/reading_progress.ts";
+import { javaDate } from "../../lib/kit/text/java_date.ts";
+import { showText, toBase64 } from "../../lib/kit/text/show.ts";
+
+export interface SnapshotFlags {
+  readonly data?: true;
+  readonly json?: true;
+  readonly sizes?: true;
+}
+
+const chunkLength = 256 * 1024;
+
+/** @returns The exit code. @throws {CliError} If the file is no whole snapshot, or lacks the path. */
+export function runSnapshot(file: string, path: string, depth: number, flags: SnapshotFlags): ExitCode {
+  const printer = new SnapshotPrinter(load(file));
+  if (flags.sizes) printer.printSizes(path, depth);
+  else if (flags.json) printer.printJson();
+  else printer.printZnodes(flags.data === true);
+  printer.end();
+  return ExitCode.done;
+}
+
+function load(path: string): DataTree {
+  const tree = newTree();
+  const name = basename(path);
+  try {
+    loadSnapshot(readDisk, { name, path, zxid: zxidOfName(name, "snapshot") ?? 0 }, tree);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === "ENOENT") {
+      throw wrongUsage(`File '${path}' does not exist.`);
+    }
+    if (!(error instanceof DiskError) && !(error instanceof BadSnapshotError)) throw error;
+    throw failure(`${path} cannot be read as a snapshot: ${error.message}`);
+  }
+  return tree;
+}
+
+/** Prints a tree as Apache's SnapshotFormatter and SnapshotRecursiveSummary. */
+class SnapshotPrinter {
+  readonly #tree: DataTree;
+  #text = "";
+
+  constructor(tree: DataTree) {
+    this.#tree = tree;
+  }
+
+  printZnodes(withData: boolean): void {
+    const { store, sessions, ephemerals, lastProcessedZxid } = this.#tree;
+    // Apache counts the root twice.
+    this.#print(`ZNode Details (count=${store.size + 1}):\n`);
+    for (const ref of this.#below(store.root)) this.#printZnode(ref, withData);
+    this.#print("----\nSession Details (sid, timeout, ephemeralCount):\n");
+    for (const [id, timeoutMs] of sessions) {
+      this.#print(`${sessionIdToHex(id)}, ${timeoutMs}, ${ephemerals.refsOf(id).size}\n`);
+    }
+    this.#print(`----\nLast zxid: 0x${zxidToHex(lastProcessedZxid)}\n`);
+  }
+
+  /** Numbers of znodes begin with 1001. */
+  printJson(): void {
+    const { store } = this.#tree;
+    const head = { progname: "SnapshotFormatter.java", progver: "0.01", timestamp: Date.now() };
+    let number = 1000;
+    const print = (ref: ZnodeRef) => {
+      const first = store.firstChildOf(ref);
+      const bytes = Math.max(store.dataLengthOf(ref), 0);
+      const name = ref === store.root ? "/" : nodeName(store.pathOf(ref));
+      this.#print(first === noZnode ? "," : ",[");
+      this.#print(JSON.stringify({ name, asize: bytes, dsize: bytes, dev: 0, ino: ++number }));
+      for (let child = first; child !== noZnode; child = store.nextSiblingOf(child)) print(child);
+      if (first !== noZnode) this.#print("]");
+    };
+    this.#print(`[1,0,${JSON.stringify(head)}`);
+    print(store.root);
+    this.#print("]");
+  }
+
+  /** @param depth Levels to print below the first; 0 is all. */
+  printSizes(path: string, depth: number): void {
+    const top = this.#tree.store.findPath(path);
+    if (top === noZnode) throw wrongUsage(`The snapshot has no znode ${path}`);
+    this.#printSizes(top, 0, depth === 0 ? Infinity : depth);
+    this.#print("\n");
+  }
+
+  end(): void {
+    writeOut(this.#text);
+    this.#text = "";
+  }
+
+  #printSizes(ref: ZnodeRef, level: number, depth: number): void {
+    const { store } = this.#tree;
+    if (level > depth || store.firstChildOf(ref) === noZnode) return;
+    let count = -1;
+    let bytes = 0;
+    for (const each of this.#below(ref)) {
+      count++;
+      bytes += Math.max(store.dataLengthOf(each), 0);
+    }
+    const indent = "-- ".repeat(level).trimEnd();
+    this.#print(
+      `${indent} ${
+        showText(store.pathOf(ref))
+      }\n${indent}   children: ${count}\n${indent}   data: ${bytes}\n`,
+    );
+    for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
+      this.#printSizes(child, level + 1, depth);
+    }
+  }
+
+  #printZnode(ref: ZnodeRef, withData: boolean): void {
+    const { store } = this.#tree;
+    const data = withData
+      ? `data = ${toBase64(store.copyDataOf(ref) ?? new Uint8Array(0))}`
+      : `dataLength = ${Math.max(store.dataLengthOf(ref), 0)}`;
+    this.#print(
+      `----\n${showText(store.pathOf(ref))}\n` +
+        `  cZxid = ${paddedHex(BigInt(store.czxidOf(ref)))}\n  ctime = ${javaDate(store.ctimeMsOf(ref))}\n` +
+        `  mZxid = ${paddedHex(BigInt(store.mzxidOf(ref)))}\n  mtime = ${javaDate(store.mtimeMsOf(ref))}\n` +
+        `  pZxid = ${paddedHex(BigInt(store.pzxidOf(ref)))}\n  cversion = ${store.cversionOf(ref)}\n` +
+        `  dataVersion = ${store.versionOf(ref)}\n  aclVersion = ${store.aversionOf(ref)}\n` +
+        `  ephemeralOwner = ${paddedHex(store.ownerOf(ref))}\n  ${data}\n`,
+    );
+  }
+
+  /** The znode and all below it, parents first. */
+  *#below(top: ZnodeRef): Generator<ZnodeRef> {
+    const { store } = this.#tree;
+    const waiting = [top];
+    for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
+      yield ref;
+      for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
+        waiting.push(child);
+      }
+    }
+  }
+
+  #print(text: string): void {
+    this.#text += text;
+    if (this.#text.length >= chunkLength) this.end();
+  }
+}
+
+function paddedHex(value: bigint): string {
+  return `0x${BigInt.asUintN(64, value).toString(16).padStart(14, "0")}`;
+}

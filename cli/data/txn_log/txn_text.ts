@@ -1,0 +1,81 @@
+import type { Acl } from "../../../src/protocol/acl.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
+import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
+import type { TxnBody, TxnHeader } from "../../../src/protocol/txn.ts";
+import { typeOfTxn } from "../../../src/protocol/txn_types.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { showData, showText } from "../../lib/kit/text/show.ts";
+
+const names = new Map<number, string>(Object.entries(OpCode).map(([name, code]) => [code, name]));
+const times = new Intl.DateTimeFormat("en-US", { dateStyle: "short", timeStyle: "long" });
+
+/**
+ * @returns The line that Apache's TxnLogToolkit prints for a txn. An ACL has a newline in it, there and here.
+ *   Characters that a terminal would act on are escaped.
+ */
+export function txnLine(header: TxnHeader, txn: TxnBody): string {
+  const { timeMs, clientId, cxid, zxid, type } = header;
+  const ids = `session ${sessionIdToHex(clientId)} cxid 0x${(cxid >>> 0).toString(16)} zxid 0x${
+    zxidToHex(zxid)
+  }`;
+  return `${times.format(timeMs).replaceAll("\u202f", " ")} ${ids} ${nameOf(type)} ${bodyText(txn)}`;
+}
+
+function nameOf(type: number): string {
+  return names.get(type) ?? `unknown ${type}`;
+}
+
+/** Apache prints these as records of Jute, and the others in a form of its own. */
+const records: ReadonlySet<number> = new Set([
+  OpCode.delete,
+  OpCode.deleteContainer,
+  OpCode.setACL,
+  OpCode.closeSession,
+]);
+
+function bodyText(txn: TxnBody): string {
+  // Apache prints the raw bytes of each part.
+  if (txn.type === OpCode.multi) {
+    return txn.txns.map((part) => `${nameOf(part.type)}:${bodyText(part)}`).join(";");
+  }
+  const values = txn as unknown as Readonly<Record<string, Parameters<typeof valueText>[0]>>;
+  return typeOfTxn(txn.type)!.fields.map(([name]) => valueText(values[name], records.has(txn.type))).join(
+    ",",
+  );
+}
+
+function valueText(
+  value: string | number | boolean | null | Uint8Array | readonly unknown[],
+  isRecord: boolean,
+): string {
+  if (typeof value === "string") return isRecord ? recordText(value) : showText(value);
+  if (typeof value === "number" || typeof value === "boolean") return String(value);
+  // Null is data, or the list of a closeSession without one.
+  if (value === null) return isRecord ? "v{}" : "";
+  if (value instanceof Uint8Array) return showData(value);
+  if (!isRecord) return aclText(value as readonly Acl[]);
+  return `v{${
+    value.map((each) => isAcl(each) ? `s{${aclFields(each)}}` : recordText(each as string | null)).join(",")
+  }}`;
+}
+
+function isAcl(value: unknown): value is Acl {
+  return typeof value === "object" && value !== null;
+}
+
+function aclText(list: readonly Acl[]): string {
+  return `[${list.map((acl) => `${aclFields(acl)}\n`).join(", ")}]`;
+}
+
+function aclFields({ perms, scheme, id }: Acl): string {
+  return `${perms},s{${recordText(scheme)},${recordText(id)}}`;
+}
+
+/** A string as Jute's records print it (ToStringOutputArchive). */
+function recordText(text: string | null): string {
+  const escaped = (text ?? "").replace(
+    /[\0\n\r%,}]/g,
+    (unit) => `%${unit.charCodeAt(0).toString(16).padStart(2, "0").toUpperCase()}`,
+  );
+  return `'${showText(escaped)}`;
+}

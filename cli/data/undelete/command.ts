@@ -1,0 +1,41 @@
+import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { dataDirOption, timesHelp } from "../../lib/kit/past_flags.ts";
+
+const more = `
+It finds the last deletion of the znode in the txn logs, loads the state before it, and writes the
+znode and all below it with their data and ACLs, as ordinary txns. Ephemeral znodes are left out, as
+they belonged to a session. Znodes that exist stay as they are, so the same command can continue
+after a failure.
+
+Sequence counters are restored, so "create -s" continues with the next number. If a counter is too
+high for that, a warning names the znode.
+
+--at takes the state of another moment, and also restores what is missing below a znode that exists.
+${timesHelp}
+
+${serversHelp}
+If it reads the data of the installed server, it writes to that server's ensemble.
+
+Exit code: 0 done, 1 failed or never deleted, 2 wrong usage.
+
+Examples:
+  $ zoon undelete /app --data-dir /var/lib/zookeeper --dry-run
+  $ zoon undelete /app -s zk1:2181,zk2:2181 --data-dir /var/lib/zookeeper
+  $ zoon undelete /app/config --to /app/config-old --at "yesterday 14:00"`;
+
+/** `zoon undelete`: puts a deleted znode back. */
+export function defineUndeleteCommand() {
+  return clientCommand("undelete")
+    .description("Put back a znode that was deleted, with all that was below it.")
+    .argument("<path>", "path that the znode had")
+    .option("--to <path>", "put it back at another path, whose parent exists")
+    .option("--at <time|zxid>", "take the state of this moment (default: before it was deleted)")
+    .addOption(dataDirOption())
+    .option("--dry-run", "only print what would be done")
+    .option("--json", "print one JSON object for each znode")
+    .addHelpText("after", more)
+    .action(async (path, flags) => {
+      const { runUndelete } = await import("./run.ts");
+      process.exitCode = await runUndelete(path, flags);
+    });
+}

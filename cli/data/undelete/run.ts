@@ -1,0 +1,76 @@
+import { withChroot } from "../../../src/client/connection_string.ts";
+import { sessionIdToHex } from "../../../src/protocol/session_id.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { noZnode } from "../../../src/tree/znode_store.ts";
+import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
+import { openFlagged, serversOf } from "../../lib/kit/connect/client_session.ts";
+import { ExitCode, failure } from "../../lib/kit/errors.ts";
+import { installedConfig, ownServerData } from "../../lib/kit/files/own_server_data.ts";
+import { hostsOfInstalled } from "../../lib/server_files/installed_server.ts";
+import { loadMoment, momentText, pastFilesOf } from "../../lib/server_files/load_moment.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { ephemeral, loadBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
+import { printRestore } from "../../lib/subtrees/print_restore.ts";
+import { restorePath } from "../../lib/subtrees/restore_path.ts";
+import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { znodeOf } from "../../lib/subtrees/tree_znodes.ts";
+import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+
+export interface UndeleteFlags extends ClientFlags {
+  readonly to?: string;
+  readonly at?: string;
+  readonly dataDir?: string;
+  readonly dryRun?: true;
+  readonly json?: true;
+}
+
+/** @returns The exit code. @throws {CliError} The znode cannot be found or put back; says why. */
+export async function runUndelete(path: string, given: UndeleteFlags): Promise<ExitCode> {
+  checkedPath(path);
+  const flags = { ...given, server: given.server ?? hostsOfData(given.dataDir) };
+  const to = flags.to === undefined ? undefined : checkedPath(flags.to);
+  // The logs have the paths of the server.
+  const { chroot } = readConnectionString(await serversOf(flags));
+  const oldPath = withChroot(chroot, path);
+  // Loaded before the session is opened, which could expire meanwhile.
+  const tree = flags.at === undefined
+    ? loadDeleted(oldPath, flags)
+    : await loadMoment(flags.dataDir, flags.at);
+  const top = tree.store.findPath(oldPath);
+  if (top === noZnode) throw failure(`${oldPath} did not exist at ${flags.at}`);
+  if (znodeOf(tree, top, "") === null) throw ephemeral(oldPath);
+  const client = await openFlagged(flags);
+  try {
+    const dryRun = flags.dryRun === true;
+    const steps = restorePath(client, tree, { path, to }, { dryRun, existing: "keep" });
+    await printRestore(steps, { dryRun, json: flags.json === true });
+  } finally {
+    await client.close();
+  }
+  return ExitCode.done;
+}
+
+/**
+ * @returns The installed server's ensemble if its files are the source, so that the znodes return to that
+ *   ensemble.
+ */
+function hostsOfData(dataDir: string | undefined): string | undefined {
+  return (dataDir ?? ownServerData()) === installedConfig ? hostsOfInstalled() : undefined;
+}
+
+function loadDeleted(path: string, { dataDir, json }: UndeleteFlags): DataTree {
+  const files = pastFilesOf(dataDir);
+  const found = loadBeforeDeletion(files, path);
+  if (found === null) {
+    throw failure(
+      `The logs in ${files.dirs.logs} have no deletion of ${path}. Use --at to take the state of another moment`,
+    );
+  }
+  const { deletion, tree } = found;
+  if (!json) {
+    const session = sessionIdToHex(deletion.session);
+    writeOut(`${showText(path)} was deleted at ${momentText(deletion)} by session ${session}\n`);
+  }
+  return tree;
+}

@@ -1,0 +1,146 @@
+import { statSync } from "node:fs";
+import { memoryShares } from "../../../src/base/memory_budget.ts";
+import { DiskError } from "../../../src/base/disk.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
+import { JuteWriter } from "../../../src/jute/writer.ts";
+import { listDated } from "../../../src/storage/file_names.ts";
+import { hasTxns, misplacedData } from "../../../src/storage/recovery/nearby_data.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { type Subtree, SubtreeSearch } from "../../../src/tree/subtree_search.ts";
+import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
+import { dataDirsOf, loadData } from "../kit/files/load_data.ts";
+import { bytesText } from "../kit/text/quantities.ts";
+import { damageRemedy } from "../server_files/server_storage.ts";
+import type { AddFinding } from "../servers/finding.ts";
+import { limitFindings } from "../servers/limit_findings.ts";
+
+/**
+ * A znode is reported if its data, or the names of its children, take more than this part of jute.maxbuffer.
+ */
+const largePart = 0.8;
+/** Fewer children are not measured: their names fit into any limit. */
+const manyChildren = 1000;
+
+/**
+ * Loads the data as a server would at its next start, and checks it. Changes nothing on the disk.
+ *
+ * @returns The tree; undefined if there is no data or it does not load.
+ */
+export function checkData(config: ServerConfig, add: AddFinding): DataTree | undefined {
+  try {
+    return loadAndCheck(config, add);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    add("error", `the data cannot be read: ${error.reason}`, "run doctor as the server's user", error.path);
+    return undefined;
+  }
+}
+
+function loadAndCheck(config: ServerConfig, add: AddFinding): DataTree | undefined {
+  const { dataDir, dataLogDir } = config.storage;
+  const dirs = dataDirsOf(config);
+  const misplaced = misplacedDataOf(config);
+  if (misplaced !== undefined) {
+    add("error", misplaced, "run that command; the server does not start before", dataDir);
+    return undefined;
+  }
+  if (!nodeDisk.exists(dirs.snapshots) || !nodeDisk.exists(dirs.logs)) return undefined;
+  checkOwners(dataDir, dirs.snapshots, add);
+  if (dataLogDir !== dataDir) checkOwners(dataLogDir, dirs.logs, add);
+  const tree = loadData(config, dirs, ({ isAcceptedKnown, epochsText, problems }, history) => {
+    if (history.isLost && config.ensemble !== undefined) {
+      add(
+        "warning",
+        `this server has lost the history of its data, so servers in an earlier epoch will not take that data. ${history.problem}`,
+        "put one of the files back, or start it beside the other members: it takes the history of its leader",
+        dataDir,
+      );
+    }
+    if (isAcceptedKnown || problems.includes(epochsText)) return;
+    add(
+      "error",
+      `this server may have forgotten an epoch, so it votes only when all voters are there. ${epochsText}`,
+      "start it together with the other members: it writes the file again",
+      dataDir,
+    );
+  });
+  if ("problem" in tree) {
+    const seen = config.ensemble === undefined
+      ? "the data do not load, so the server will not start"
+      : "the data cannot be trusted, so this server will not vote with it";
+    add("error", `${seen}. ${tree.problem}`, damageRemedy({ config, dirs, isConfigured: true }), dataDir);
+    return undefined;
+  }
+  checkSizes(tree, config.limits.frameBytesMax, add);
+  checkLimits(tree, config, add);
+  return tree;
+}
+
+function checkLimits(
+  { store, bytes, highestCounter }: DataTree,
+  config: ServerConfig,
+  add: AddFinding,
+): void {
+  const search = new SubtreeSearch(store);
+  let largestSubtree: Subtree | undefined;
+  while (largestSubtree === undefined) largestSubtree = search.step();
+  const bytesMax = config.tree.bytesMax ?? memoryShares(memoryLimit(config.memoryBytesMax)).tree;
+  const treeSize = { bytes, bytesMax, refusedWrites: 0, largestSubtree };
+  const findings = limitFindings([{ server: config.storage.dataDir, highestCounter, treeSize }]);
+  for (const { severity, seen, advice, where } of findings) add(severity, seen, advice, where);
+}
+
+/** @returns Why a standalone server would not start although it has data; undefined if that is not so. */
+export function misplacedDataOf(config: ServerConfig): string | undefined {
+  const dirs = dataDirsOf(config);
+  return config.ensemble !== undefined || hasTxns(nodeDisk, dirs) ? undefined : misplacedData(nodeDisk, dirs);
+}
+
+/** After a start as root, the server's own user can no longer write its files. */
+function checkOwners(directory: string, data: string, add: AddFinding): void {
+  const owner = statSync(directory).uid;
+  const paths = [
+    data,
+    ...[...listDated(nodeDisk, data, "log"), ...listDated(nodeDisk, data, "snapshot")].map(({ path }) =>
+      path
+    ),
+  ];
+  const foreign = paths.filter((path) => (statSync(path, { throwIfNoEntry: false })?.uid ?? owner) !== owner);
+  if (foreign.length === 0) return;
+  add(
+    "error",
+    `${foreign.length} files belong to another user than ${directory} does, such as ${foreign[0]}`,
+    `chown -R --reference=${directory} ${data}`,
+    directory,
+  );
+}
+
+function checkSizes({ store }: DataTree, bytesMax: number, add: AddFinding): void {
+  const names = new JuteWriter();
+  let largest = { path: "", bytes: 0, what: "" };
+  const consider = (ref: ZnodeRef, bytes: number, what: string) => {
+    if (bytes > largest.bytes) largest = { path: store.pathOf(ref) || "/", bytes, what };
+  };
+  const waiting = [store.root];
+  for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
+    const dataBytes = store.dataLengthOf(ref);
+    if (dataBytes > largest.bytes) consider(ref, dataBytes, "data");
+    if (store.numChildrenOf(ref) >= manyChildren) {
+      names.reset();
+      store.writeChildren(ref, names);
+      consider(ref, names.length, `the names of its ${store.numChildrenOf(ref)} children`);
+    }
+    for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
+      waiting.push(child);
+    }
+  }
+  const { path, bytes, what } = largest;
+  if (bytes < largePart * bytesMax) return;
+  add(
+    bytes > bytesMax ? "error" : "warning",
+    `${path} is near the limit of a message: ${what} take ${bytesText(bytes)} of ${bytesText(bytesMax)}`,
+    `split it, or raise jute.maxbuffer=${bytesMax} on all servers and clients`,
+  );
+}

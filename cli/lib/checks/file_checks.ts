@@ -1,0 +1,246 @@
+import { readdirSync, statfsSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { shownValue } from "../../../src/config/config_error.ts";
+import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { membershipLines } from "../../../src/quorum/membership.ts";
+import { zxidOfName } from "../../../src/storage/file_names.ts";
+import { configSources } from "../server_files/config_sources.ts";
+import { checkData } from "./data_checks.ts";
+import { checkCertificates } from "./certificate_checks.ts";
+import { bytesText } from "../kit/text/quantities.ts";
+import type { AddFinding, Finding } from "../servers/finding.ts";
+import { checkDiskSpeed, checkMemory } from "./machine_checks.ts";
+import { emptiedDirectories, existingPart } from "../server_files/emptied_directory.ts";
+import { checkPorts, checkSharedPorts } from "./port_checks.ts";
+import { checkStart } from "./start_checks.ts";
+import { checkUser } from "./user_checks.ts";
+import { checkNetwork } from "./network_checks.ts";
+import { checkListedPorts } from "./open_port_checks.ts";
+import { checkMembers } from "./server_checks.ts";
+import { dataNearConfig } from "../server_files/data_near_config.ts";
+import { runningServer } from "../server_files/data_user.ts";
+
+/** Files of one kind in a data directory. */
+interface FileCount {
+  readonly count: number;
+  readonly bytes: number;
+  readonly newestBytes: number;
+}
+
+const snapshotsMany = 10;
+const movedKeptMs = 8 * 24 * 3600 * 1000;
+/** Assumed rate at which a leader sends a snapshot, in bytes a second: that of a slow disk or network. */
+const snapshotBytesPerSecond = 50e6;
+
+/**
+ * @param timeoutMs How long to wait for each other member.
+ * @returns All that is wrong with a zoo.cfg, the directories that it names, and this machine. It changes
+ *   nothing, apart from a small file that measures the disk and is removed.
+ */
+export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Finding[]> {
+  const configFiles: string[] = [];
+  const { config, findings } = checkConfig(zooCfg, (path) => configFiles.push(path));
+  if (config === undefined) return findings;
+  const add = collector(findings, zooCfg);
+  for (const { key, path, reason } of emptiedDirectories(config)) {
+    add(
+      "warning",
+      `${key}=${path}: ${reason}`,
+      `stop the server, move the data to another directory such as /var/lib/zookeeper, and set ${key} to it`,
+    );
+  }
+  const pid = runningServer(config.storage.dataDir);
+  checkUser(config, configFiles, add);
+  // A server that runs has started, perhaps as another user and from another directory.
+  if (pid === undefined) checkStart(config, add);
+  const nearby = dataNearConfig(config);
+  if (nearby !== undefined) add("warning", nearby.seen, nearby.advice);
+  await checkCertificates(config, add);
+  checkDiskSpeed(config, add);
+  checkMemory(pid, checkData(config, add)?.store.totalBytes ?? 0, add);
+  await checkPorts(config, pid, add);
+  if (config.ensemble !== undefined) await checkNetwork(config, timeoutMs, add);
+  return [...findings, ...await checkListedPorts(config, zooCfg, timeoutMs)];
+}
+
+/**
+ * @param onRead Called with the path of each file that belongs to the configuration.
+ * @returns What is wrong with the lines of a zoo.cfg and the space of its directories. No config if a server
+ *   would not start with it.
+ */
+export function checkConfig(
+  zooCfg: string,
+  onRead: (path: string) => void = () => {},
+): { readonly config?: ServerConfig; readonly findings: Finding[] } {
+  let loaded: LoadedConfig;
+  try {
+    const sources = configSources(zooCfg, { logLevel: "info", logFormat: "text" });
+    const readFile: typeof sources.readFile = (path) => {
+      const bytes = sources.readFile(path);
+      if (bytes !== undefined) onRead(path);
+      return bytes;
+    };
+    loaded = loadServerConfig({ ...sources, readFile });
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const findings = error.problems.map(({ where, key, value, rule }): Finding => ({
+      severity: "error",
+      where,
+      seen: key === undefined
+        ? rule
+        : `${key}${value === undefined ? "" : `=${shownValue(key, value)}`} ${rule}`,
+      advice: "correct that; the server does not start with it",
+    }));
+    return { findings };
+  }
+  const { config, notices } = loaded;
+  // Notices about the number of servers have no fields: checkMembers() tells that, too.
+  const findings = notices.filter(({ fields }) => Object.keys(fields).length > 0).map((
+    { message, fields },
+  ): Finding => ({
+    where: zooCfg,
+    seen: `${message}: ${Object.values(fields).join(", ")}`,
+    // JVM flags are advice for Apache's servers. The lines themselves are right.
+    ...fields.flags === undefined
+      ? {
+        severity: message === noClients && config.ensemble === undefined ? "error" : "warning",
+        advice: "remove or correct the lines",
+      }
+      : { severity: "note", advice: "nothing, if all servers run Zoon" },
+  }));
+  const add = collector(findings, zooCfg);
+  checkAccess(config, add);
+  checkSharedPorts(config, add);
+  checkSpace(config, add);
+  if (config.ensemble !== undefined) {
+    findings.push(...checkMembers(membershipLines(config.ensemble.membership), zooCfg));
+  }
+  return { config, findings };
+}
+
+function collector(findings: Finding[], zooCfg: string): AddFinding {
+  return (severity, seen, advice, where = zooCfg) => void findings.push({ severity, where, seen, advice });
+}
+
+function checkAccess(config: ServerConfig, add: AddFinding): void {
+  if (config.auth.skipAcl) {
+    add("warning", "skipACL=yes: everybody may read and change everything", "remove skipACL");
+  }
+  if (config.fourLetterWhitelist?.includes("*") === true && config.client?.host === "") {
+    add(
+      "warning",
+      "every four-letter word is answered, on every address",
+      "4lw.commands.whitelist=srvr,ruok,mntr, or a firewall",
+    );
+  }
+  const { client, tls, auth } = config;
+  const isRemote = client !== undefined && !/^(?:127\.|::1$|localhost$)/.test(client.host);
+  if (isRemote && tls?.port !== undefined && auth.enforcedSchemes === undefined) {
+    add(
+      "warning",
+      `clients need no certificate at port ${client.port}: it is open beside the protected port ${tls.port.port}`,
+      "remove clientPort once all clients use secureClientPort",
+    );
+  }
+  const { admin } = config.http;
+  const needsCertificate = admin?.tls?.clientAuth === "need" && !admin.tls.takesPlain;
+  if (admin?.host === "" && !needsCertificate) {
+    add(
+      "warning",
+      `the HTTP port ${admin.port} is open on every address, without a login`,
+      "admin.serverAddress=127.0.0.1, a firewall, or admin.forceHttps=true with admin.needClientAuth=true",
+    );
+  }
+}
+
+function checkSpace(config: ServerConfig, add: AddFinding): void {
+  const { storage } = config;
+  const snapshots = countFiles(storage.dataDir, "snapshot");
+  const logs = countFiles(storage.dataLogDir, "log");
+  if (storage.purge === undefined) {
+    add(
+      "warning",
+      `old files are never removed: ${snapshots.count} snapshots and ${logs.count} logs take ${
+        bytesText(snapshots.bytes + logs.bytes)
+      }`,
+      "autopurge.purgeInterval=1",
+    );
+  } else if (snapshots.count > snapshotsMany) {
+    add(
+      "warning",
+      `${snapshots.count} snapshots and ${logs.count} logs take ${bytesText(snapshots.bytes + logs.bytes)}`,
+      `zoon purge ${storage.dataDir}; Apache's servers remove old files only with autopurge.purgeInterval=1`,
+    );
+  }
+  const needed = 2 * snapshots.newestBytes + storage.logPreallocateBytes;
+  for (const directory of new Set([storage.dataDir, storage.dataLogDir])) {
+    for (const path of longMoved(directory)) {
+      add(
+        "warning",
+        "old data that a restore or a leader's data replaced is still there",
+        `rm -r ${path}, if nobody needs it`,
+        path,
+      );
+    }
+    const free = freeBytes(directory);
+    if (free === undefined || free >= needed) continue;
+    add(
+      "error",
+      `the disk has ${bytesText(free)} left, and the next snapshot and log need ${bytesText(needed)}`,
+      "make room; never delete the newest snapshot or the logs since the one before it",
+      directory,
+    );
+  }
+  const { ensemble } = config;
+  if (ensemble === undefined) return;
+  const givenMs = ensemble.initLimitTicks * config.tickMs;
+  const neededMs = snapshots.newestBytes / snapshotBytesPerSecond * 1000;
+  if (neededMs > givenMs) {
+    add(
+      "warning",
+      `a follower has ${givenMs / 1000} s to copy ${bytesText(snapshots.newestBytes)} (initLimit × tickTime)`,
+      `initLimit=${Math.ceil(2 * neededMs / config.tickMs)}`,
+    );
+  }
+}
+
+function countFiles(directory: string, kind: "snapshot" | "log"): FileCount {
+  let count = 0, bytes = 0, newestBytes = 0, newest = -1;
+  const place = join(directory, "version-2");
+  for (const name of namesIn(place)) {
+    const zxid = zxidOfName(name, kind);
+    if (zxid === null) continue;
+    const { size } = statSync(join(place, name), { throwIfNoEntry: false }) ?? { size: 0 };
+    count++;
+    bytes += size;
+    if (zxid > newest) [newest, newestBytes] = [zxid, size];
+  }
+  return { count, bytes, newestBytes };
+}
+
+/** @returns Directories of moved files that are older than those that a server purges. */
+function longMoved(directory: string): string[] {
+  return namesIn(directory).filter((name) => /^version-2\.(before|replaced)-/.test(name))
+    .map((name) => join(directory, name))
+    .filter((path) =>
+      (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity) < Date.now() - movedKeptMs
+    );
+}
+
+function namesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return []; // A server that has never run has no data yet.
+  }
+}
+
+function freeBytes(directory: string): number | undefined {
+  try {
+    const { bavail, bsize } = statfsSync(existingPart(directory));
+    return bavail * bsize;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,118 @@
+import { statSync } from "node:fs";
+import { performance } from "node:perf_hooks";
+import { join } from "node:path";
+import { DiskError } from "../../../src/base/disk.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
+import { bytesText } from "../kit/text/quantities.ts";
+import type { AddFinding } from "../servers/finding.ts";
+import { textOf } from "../kit/process/port_owner.ts";
+import { existingPart } from "../server_files/emptied_directory.ts";
+
+const fsyncsMeasured = 40;
+const fsyncsMeasuredMs = 1000;
+/** Above this median writes are slow, and leaders lose their followers under load. */
+const slowFsyncMs = 10;
+
+/** Measures how long the disk of the txn log takes for a small write. */
+export function checkDiskSpeed({ storage: { dataDir, dataLogDir } }: ServerConfig, add: AddFinding): void {
+  const times = fsyncTimes(dataLogDir);
+  if (times.length > 0) {
+    judgeDisk(times, statSync(existingPart(dataDir)).dev === statSync(dataLogDir).dev, dataLogDir, add);
+  }
+}
+
+/** @param times Of small writes, in ms. @param isShared Snapshots are on the same device. */
+export function judgeDisk(
+  times: readonly number[],
+  isShared: boolean,
+  dataLogDir: string,
+  add: AddFinding,
+): void {
+  const median = times.toSorted((a, b) => a - b)[times.length >> 1];
+  if (median <= slowFsyncMs) return;
+  add(
+    "warning",
+    `the disk is slow: an fsync takes ${median.toFixed(1)} ms${
+      isShared ? ", and snapshots and txn log share it" : ""
+    }`,
+    isShared ? "dataLogDir=… on a device of its own" : "a quicker device for dataLogDir",
+    dataLogDir,
+  );
+}
+
+/** @returns Times of small writes in ms; none if the directory cannot be written. */
+function fsyncTimes(directory: string): number[] {
+  const path = join(directory, `.zoon-doctor.${process.pid}`);
+  const times: number[] = [];
+  try {
+    const file = nodeDisk.open(path, "exclusive");
+    try {
+      const bytes = new Uint8Array(512);
+      const end = performance.now() + fsyncsMeasuredMs;
+      for (let index = 0; index < fsyncsMeasured && performance.now() < end; index++) {
+        const begin = performance.now();
+        file.writeAt(bytes, index * bytes.length);
+        file.fsync();
+        times.push(performance.now() - begin);
+      }
+    } finally {
+      file.close();
+      nodeDisk.remove(path);
+    }
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+  }
+  return times;
+}
+
+/** Part of the machine's memory that the data may take. */
+const memoryPart = 0.7;
+/** Smaller amounts are not reported: the system swaps out a few pages of any process that sleeps. */
+const swapBytesMin = 16e6;
+
+/**
+ * Checks that the data fits into memory, and that a running server is not swapped out.
+ *
+ * @param treeBytes Size of the data in memory; 0 if it is not known.
+ */
+export function checkMemory(pid: number | undefined, treeBytes: number, add: AddFinding): void {
+  const memory = memoryLimit();
+  if (treeBytes > memoryPart * memory) {
+    add(
+      "warning",
+      `the data take ${bytesText(treeBytes)} of memory, and ${bytesText(memory)} are there`,
+      "more memory for this machine or container",
+    );
+  }
+  if (pid === undefined) return;
+  const swapped = swappedBytes(textOf(`/proc/${pid}/status`));
+  if (swapped > swapBytesMin) {
+    add(
+      "warning",
+      `${bytesText(swapped)} of the server (process ${pid}) are swapped out: it stalls when it needs them`,
+      "swapoff -a, or more memory",
+    );
+  }
+  const heap = heapBytes(textOf(`/proc/${pid}/cmdline`));
+  if (heap > memory) {
+    add(
+      "error",
+      `the Java heap may grow to ${bytesText(heap)}, and the machine has ${bytesText(memory)}`,
+      "a smaller -Xmx (ZK_SERVER_HEAP, in MB)",
+    );
+  }
+}
+
+/** @param status Text of /proc/PID/status. @returns How much of the process is swapped out. */
+export function swappedBytes(status: string): number {
+  return Number(/^VmSwap:\s+(\d+) kB/m.exec(status)?.[1] ?? 0) * 1024;
+}
+
+/** @returns The value of the last `-Xmx` of a command line; 0 without one. */
+export function heapBytes(commandLine: string): number {
+  const units: Readonly<Record<string, number>> = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 };
+  const [, digits = "0", unit = ""] = [...commandLine.matchAll(/(?:^|\0)-Xmx(\d+)([kmg]?)/gi)].at(-1) ?? [];
+  return Number(digits) * units[unit.toLowerCase()];
+}

@@ -1,0 +1,126 @@
+import { isIP } from "node:net";
+import { networkInterfaces } from "node:os";
+import { hostAndPort } from "../../../src/base/host.ts";
+import { noAddress } from "../../../src/base/host_names.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { nodeDialer } from "../../../src/io/network/node_network.ts";
+import type { EnsembleAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
+import { connectionProblem } from "../kit/connect/connection_problem.ts";
+import type { AddFinding } from "../servers/finding.ts";
+import { quorumPortFinding } from "./quorum_port_check.ts";
+
+/**
+ * Checks from this machine whether the members of an ensemble can resolve and reach each other.
+ *
+ * @param resolve Finds the addresses of a name.
+ * @param isOwn True for an address of this machine.
+ */
+export async function checkNetwork(
+  config: ServerConfig,
+  timeoutMs: number,
+  add: AddFinding,
+  resolve: (host: string) => Promise<readonly string[]> = nodeDialer.resolve,
+  isOwn: (address: string) => boolean = isAddressOfThisMachine,
+): Promise<void> {
+  const voters = new Map<string, string[]>();
+  const here: number[] = [];
+  const { servers } = config.ensemble!.membership;
+  const hosts = servers.flatMap(({ addresses }) => addresses.map(({ host }) => host));
+  const lookups = new Map(
+    hosts.map((host) => [host, isIP(host) === 0 ? inTime(resolve(host), timeoutMs) : [host]]),
+  );
+  for (const server of servers) {
+    for (const address of server.addresses) {
+      const { host } = address;
+      const addresses = await lookups.get(host)!;
+      const name = `server.${server.id}`;
+      if (typeof addresses === "string") {
+        add(
+          "error",
+          `${name}: the DNS lookup of ${host} fails: ${addresses}`,
+          "check the name servers in /etc/resolv.conf, or add the name to /etc/hosts",
+        );
+        continue;
+      }
+      if (addresses.length === 0) {
+        add("error", `${name}: the name ${host} has no address`, "add it to DNS or /etc/hosts");
+        continue;
+      }
+      if (addresses.some(isOwn)) here.push(server.id);
+      if (!server.observer && isIP(host) === 0) {
+        voters.set(addresses[0], [...voters.get(addresses[0]) ?? [], host]);
+      }
+      if (server.id === config.serverId) checkOwnName(name, host, addresses, add);
+      else await checkPortsOf(server, { ...address, host: addresses[0] }, timeoutMs, add);
+    }
+  }
+  checkOwnId(config, here, add);
+  for (const [address, hosts] of voters) {
+    if (new Set(hosts).size < 2) continue;
+    add(
+      "warning",
+      `${hosts.join(" and ")} are one machine, ${address}: if it fails, so may the quorum`,
+      "spread them",
+    );
+  }
+}
+
+/**
+ * Reports a `myid` that came from another machine, with its data or an image.
+ * @param here Servers with an address of this machine.
+ */
+function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[], add: AddFinding): void {
+  if (here.length === 0 || serverId === undefined || here.includes(serverId)) return;
+  const names = here.map((id) => `server.${id}`).join(" and ");
+  add(
+    "error",
+    `this is server ${serverId}, but the address of ${names} is this machine's: two servers may share one id`,
+    `write ${here[0]} into ${storage.dataDir}/myid, if the data there are not server ${serverId}'s own`,
+  );
+}
+
+function isAddressOfThisMachine(address: string): boolean {
+  const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+  return address.startsWith("127.") || own.some((each) => each.address === address);
+}
+
+/** Reports a host name that resolves to loopback here: the server would listen where no other can connect. */
+function checkOwnName(name: string, host: string, addresses: readonly string[], add: AddFinding): void {
+  if (host === "localhost" || isIP(host) !== 0 || !addresses.every((address) => address.startsWith("127."))) {
+    return;
+  }
+  add(
+    "error",
+    `${name} is this server, and its name ${host} means ${addresses[0]} here: others cannot connect`,
+    "remove the name from the 127.0.x.1 line of /etc/hosts, or quorumListenOnAllIPs=true",
+  );
+}
+
+/** All members listen on their election port. Apache's listen on the quorum port only while they lead. */
+async function checkPortsOf(
+  { id, observer }: EnsembleMember,
+  address: EnsembleAddress,
+  timeoutMs: number,
+  add: AddFinding,
+): Promise<void> {
+  const { host, electionPort } = address;
+  const problem = await connectionProblem(host, electionPort, timeoutMs);
+  if (problem !== undefined) {
+    return add(
+      "warning",
+      `server.${id} cannot be reached at its election port ${hostAndPort(host, electionPort)}: ${problem}`,
+      "start it if it does not run; open both ports of its server line between all members",
+    );
+  }
+  const finding = observer ? undefined : await quorumPortFinding(id, address, "other", timeoutMs);
+  if (finding !== undefined) add(finding.severity, finding.seen, finding.advice);
+}
+
+/** @returns The addresses, which are none for an unknown name; or why DNS gave no answer. */
+function inTime(lookup: Promise<readonly string[]>, timeoutMs: number): Promise<readonly string[] | string> {
+  return new Promise((done) => {
+    const timer = setTimeout(done, timeoutMs, `no answer within ${timeoutMs} ms`);
+    lookup.then(done, ({ code }) => done(code === noAddress ? [] : `the name service fails (${code})`))
+      .finally(() => clearTimeout(timer));
+  });
+}

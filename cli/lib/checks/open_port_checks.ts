@@ -1,0 +1,100 @@
+/**
+ * Reports the ports that answer without a certificate, in an ensemble that uses TLS. Without TLS, all ports
+ * are known to be open.
+ */
+import { connect } from "../../../mod.ts";
+import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
+import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { ErrorCode } from "../../../src/protocol/error_code.ts";
+import { clientTls } from "../kit/connect/client_tls.ts";
+import { askWord } from "../kit/connect/four_letter_word.ts";
+import { distinct, findPorts, listedPorts } from "../servers/ensemble_ports.ts";
+import type { Finding } from "../servers/finding.ts";
+import {
+  openPortAdvice,
+  openPortText,
+  portName,
+  type ServerPort,
+  type TriedPort,
+  tryPorts,
+} from "../servers/port_probes.ts";
+import type { ServerEvidence } from "../servers/server_evidence.ts";
+
+/** Tries the ports of the ensemble of running servers. */
+export async function checkOpenPorts(
+  servers: readonly ServerAddress[],
+  evidence: readonly ServerEvidence[],
+  timeoutMs: number,
+): Promise<Finding[]> {
+  const tls = clientTls() ?? null;
+  const hasTls = tls !== null || evidence.some(({ conf }) => Number(conf?.get("secureClientPort")) > 0) ||
+    (await Promise.all(servers.map((each) => tellsOfTls(each, timeoutMs)))).includes(true);
+  if (!hasTls) return [];
+  const { ports, problem } = await findPorts(servers, tls, timeoutMs);
+  const findings = await findingsOf(ports, timeoutMs);
+  if (problem === undefined) return findings;
+  const seen = "the ports between the servers were not tried without a certificate";
+  return [...findings, { severity: "note", where: "ensemble", seen, advice: problem }];
+}
+
+/**
+ * Tries the ports that a zoo.cfg lists. If the server does not run, the lines that would open them are
+ * reported.
+ */
+export async function checkListedPorts(
+  config: ServerConfig,
+  zooCfg: string,
+  timeoutMs: number,
+): Promise<Finding[]> {
+  const { ensemble, tls } = config;
+  if (ensemble === undefined || (tls ?? ensemble.tls) === undefined) return [];
+  const ports = distinct(listedPorts(ensemble.membership, "127.0.0.1")).filter(({ kind }) =>
+    kind !== "client"
+  );
+  // checkNetwork() names the members that cannot be reached.
+  const measured = (await findingsOf(ports, timeoutMs)).filter(({ severity }) => severity !== "note");
+  const { takesPlain = true, clientAuth } = ensemble.tls ?? {};
+  if (measured.length > 0 || ensemble.sasl?.demandsLogin || (!takesPlain && clientAuth === "need")) {
+    return measured;
+  }
+  const open = takesPlain ? "without TLS" : "without a certificate";
+  return [{
+    severity: "warning",
+    where: zooCfg,
+    seen: `other servers may connect ${open}: anybody can join and read all data`,
+    advice: openPortAdvice({ ...ports[0], open, speaksTls: ensemble.tls !== undefined }),
+  }];
+}
+
+async function tellsOfTls(server: ServerAddress, timeoutMs: number): Promise<boolean> {
+  const answer = await askWord(server, "srvr", timeoutMs);
+  return answer.kind === "text" && answer.text.includes(`\n${tlsLineNames.clientPort}: `);
+}
+
+async function findingsOf(ports: readonly ServerPort[], timeoutMs: number): Promise<Finding[]> {
+  const tried = await tryPorts(ports, timeoutMs);
+  const findings = await Promise.all(tried.map(async (port): Promise<Finding[]> => {
+    const where = port.host;
+    if (port.problem !== undefined) {
+      const seen = `${portName(port)} cannot be tried without a certificate: ${port.problem}`;
+      return [{ severity: "note", where, seen, advice: "if a firewall is in between, run this on a server" }];
+    }
+    if (port.open === undefined || await demandsLogin(port, timeoutMs)) return [];
+    return [{ severity: "warning", where, seen: openPortText(port), advice: openPortAdvice(port) }];
+  }));
+  return findings.flat();
+}
+
+/** True for a client port that needs no certificate, but serves nobody who has not logged in. */
+async function demandsLogin(port: TriedPort, timeoutMs: number): Promise<boolean> {
+  if (port.kind !== "client") return false;
+  const tls = port.open === "without TLS" ? undefined : { ca: clientTls()?.ca };
+  try {
+    await using client = await connect(formatServer(port), { tls, connectTimeoutMs: timeoutMs });
+    await client.exists("/");
+    return false;
+  } catch (error) {
+    return (error as { code?: number }).code === ErrorCode.sessionClosedRequireSaslAuth;
+  }
+}

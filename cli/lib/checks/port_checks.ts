@@ -1,0 +1,81 @@
+import { createServer } from "node:net";
+import { hostAndPort } from "../../../src/base/host.ts";
+import { namedPorts, settingsOfPort } from "../../../src/config/named_ports.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import type { ClientAddress } from "../../../src/quorum/membership.ts";
+import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
+import type { AddFinding } from "../servers/finding.ts";
+
+/** HTTP ports may be the same, and without them a server still starts. */
+const ofHttp = /^(?:admin|metricsProvider)\./;
+
+/** Reports a port that several lines of zoo.cfg name. */
+export function checkSharedPorts(config: ServerConfig, add: AddFinding): void {
+  for (const port of new Set(namedPorts(config).map(([, number]) => number))) {
+    const settings = port === 0 ? [] : settingsOfPort(config, port);
+    const others = settings.filter((name) => !ofHttp.test(name));
+    if (settings.length < 2 || others.length === 0) continue;
+    add(
+      others.length > 1 ? "error" : "warning",
+      `${settings.join(" and ")} are the same port, ${port}`,
+      others.length > 1 ? "give each its own; the server does not start with it" : "give each its own",
+    );
+  }
+}
+
+/** Tries to listen on the server's ports. @param pid The server's process, if it runs. */
+export async function checkPorts(
+  config: ServerConfig,
+  pid: number | undefined,
+  add: AddFinding,
+): Promise<void> {
+  if (pid !== undefined) return;
+  const { client, tls, ensemble, serverId, http } = config;
+  const own = ensemble?.membership.servers.find(({ id }) => id === serverId)?.addresses ?? [];
+  const addresses: (readonly [key: string, address: ClientAddress | undefined])[] = [
+    ["clientPort", client],
+    ["secureClientPort", tls?.port],
+    ...own.flatMap(({ host, quorumPort, electionPort }) =>
+      [quorumPort, electionPort].map((port) =>
+        [`server.${serverId}`, { host: ensemble?.listenOnAllAddresses ? "" : host, port }] as const
+      )
+    ),
+    ["admin.serverPort", http.admin],
+    ["metricsProvider.httpPort", http.metrics],
+    ["metricsProvider.httpsPort", http.secureMetrics],
+  ];
+  for (const [key, address] of addresses) {
+    if (address === undefined) continue;
+    const { host, port } = address;
+    const severity = ofHttp.test(key) ? "warning" : "error";
+    const code = await listenProblem(address);
+    if (code === "EADDRINUSE") {
+      const owner = findPortOwner(port);
+      // Probably this very server: Apache's leaves no lock by which `runningServer` would know it.
+      if (owner?.name === "java") continue;
+      add(
+        severity,
+        `port ${port} is used by ${portOwnerText(owner)}`,
+        `stop that, or choose another port with ${key}`,
+      );
+    } else if (code === "EACCES") {
+      add(severity, `this user may not listen on port ${port}`, `choose a port above 1023 with ${key}`);
+    } else if (key.startsWith("server.") ? code === "EADDRNOTAVAIL" : code !== undefined) {
+      // `checkNetwork` reports a member's name that has no address.
+      add(
+        severity,
+        `the server cannot listen on ${hostAndPort(host, port)} (${code})`,
+        `give ${key} an address of this machine`,
+      );
+    }
+  }
+}
+
+/** @returns The system's error code; undefined if it can listen there. */
+function listenProblem({ host, port }: ClientAddress): Promise<string | undefined> {
+  const server = createServer();
+  return new Promise((resolve) => {
+    server.once("error", ({ code }: NodeJS.ErrnoException) => resolve(code));
+    server.listen({ host: host || undefined, port }, () => server.close(() => resolve(undefined)));
+  });
+}

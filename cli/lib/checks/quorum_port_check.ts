@@ -1,0 +1,83 @@
+/**
+ * Finds a member of which this machine reaches only one of the two ports between servers. If both are closed,
+ * this machine may just be outside the firewall.
+ */
+import { hostAndPort } from "../../../src/base/host.ts";
+import type { ServerAddress } from "../../../src/client/connection_string.ts";
+import { type EnsembleAddress, isWildcard, votersOf } from "../../../src/quorum/membership.ts";
+import { MembershipTextError, parseMembershipText } from "../../../src/quorum/membership_text.ts";
+import { connectionProblem, nothingListensThere } from "../kit/connect/connection_problem.ts";
+import type { Finding } from "../servers/finding.ts";
+import type { ServerEvidence } from "../servers/server_evidence.ts";
+
+/** Long enough for TCP to repeat a lost first packet, which it does after 1 s. */
+const probeMaxMs = 1_500;
+
+/** Tries the quorum ports of the voters that running servers list in `conf`. */
+export async function checkQuorumPorts(
+  addresses: readonly ServerAddress[],
+  servers: readonly ServerEvidence[],
+  timeoutMs: number,
+): Promise<Finding[]> {
+  const at = servers.findIndex(({ members = [] }) => members.length > 0);
+  if (at < 0) return [];
+  const findings = await Promise.all(
+    votersIn(servers[at].members!).flatMap(({ id, addresses: listed }) => {
+      const asked = servers.find(({ conf }) => conf?.get("serverId") === String(id));
+      // The leader has tried that port, and its finding says so.
+      if (servers.some(({ figures }) => figures?.has(`blocked_quorum_port_${id}`))) return [];
+      const isZoon = asked?.report?.version.includes("-zoon-") === true;
+      const kind = isZoon ? "Zoon" : asked?.report?.mode === "leader" ? "leader" : "other";
+      return listed.map(async (address) => {
+        const host = isWildcard(address.host) ? addresses[at].host : address.host;
+        const finding = await quorumPortFinding(id, { ...address, host }, kind, timeoutMs);
+        return finding === undefined ? [] : [{ ...finding, where: asked?.server ?? host }];
+      });
+    }),
+  );
+  return findings.flat();
+}
+
+/**
+ * @param kind Apache's servers listen on the quorum port only while they lead. And they log each probe of
+ *   their election port, so that is tried only if it matters.
+ */
+export async function quorumPortFinding(
+  id: number,
+  { host, quorumPort, electionPort }: EnsembleAddress,
+  kind: "Zoon" | "leader" | "other",
+  timeoutMs: number,
+): Promise<Omit<Finding, "where"> | undefined> {
+  const probe = (port: number) => connectionProblem(host, port, Math.min(timeoutMs, probeMaxMs));
+  const problem = await probe(quorumPort);
+  if (problem === undefined ? kind !== "Zoon" : problem === nothingListensThere && kind === "other") {
+    return undefined;
+  }
+  const electionProblem = await probe(electionPort);
+  if (problem === undefined && electionProblem !== undefined) {
+    return {
+      severity: "warning",
+      seen: `server.${id} can be reached at its quorum port, but not at its election port ${
+        hostAndPort(host, electionPort)
+      }: ${electionProblem}`,
+      advice: "open that port for the other servers: they may not hear this one in the next election",
+    };
+  }
+  if (problem === undefined || electionProblem !== undefined) return undefined;
+  return {
+    severity: "warning",
+    seen: `server.${id} can be reached at its election port, but not at its quorum port ${
+      hostAndPort(host, quorumPort)
+    }: ${problem}`,
+    advice: "open that port for the other servers: they cannot follow this one if it is elected",
+  };
+}
+
+function votersIn(members: readonly string[]) {
+  try {
+    return votersOf(parseMembershipText(members.join("\n")));
+  } catch (error) {
+    if (error instanceof MembershipTextError) return [];
+    throw error;
+  }
+}

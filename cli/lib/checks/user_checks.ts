@@ -1,0 +1,122 @@
+import { closeSync, existsSync, openSync, realpathSync, rmSync, statSync } from "node:fs";
+import { join } from "node:path";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { installedConfig } from "../kit/files/own_server_data.ts";
+import { findUser, type SystemUser } from "../kit/process/system_users.ts";
+import { existingPart } from "../server_files/emptied_directory.ts";
+import type { AddFinding } from "../servers/finding.ts";
+
+/** The user of the installed service, in our package and in Debian's. */
+const serviceUser = "zookeeper";
+
+/**
+ * Reports what the server's user is not permitted to do: to read a key that belongs to root, or to write into
+ * `dataDir`. Only root can find out, since other users see the files with their own rights.
+ *
+ * @param configFiles What the configuration was read from.
+ */
+export function checkUser(config: ServerConfig, configFiles: readonly string[], add: AddFinding): void {
+  const user = process.getuid?.() === 0 ? userOf(config) : undefined;
+  if (user === undefined) return;
+  const { storage: { dataDir, dataLogDir }, auth } = config;
+  const paths = new Set([...configFiles, ...tlsFilesOf(config)]);
+  const kerberosKeys = auth.sasl?.kerberos?.keyTab;
+  if (kerberosKeys !== undefined) paths.add(kerberosKeys);
+  const { closed, fixed } = asUser(user, () => ({
+    closed: [...paths].filter((path) => !isReadable(path)),
+    fixed: [...new Set([dataDir, dataLogDir])].filter((path) => !isWritable(existingPart(path))),
+  }));
+  for (const path of closed) {
+    // A missing file is another fault, and reported as such.
+    if (!isReadable(path)) continue;
+    add(
+      "error",
+      `user ${user.name}, who runs the server, may not read this file`,
+      `chgrp ${user.gid} ${path} && chmod g+r ${path}; the user must also be able to enter its directory`,
+      path,
+    );
+  }
+  for (const path of fixed) {
+    add(
+      "error",
+      `user ${user.name}, who runs the server, may not write here, so it does not start`,
+      `install -d -o ${user.name} -m 750 ${path}; the user must also be able to enter the directories above`,
+      path,
+    );
+  }
+}
+
+/**
+ * @returns The owner of `dataDir`; if that is root or nobody yet, the user of the installed service.
+ *   Undefined if nobody else is known.
+ */
+function userOf({ storage: { dataDir }, configFile }: ServerConfig): SystemUser | undefined {
+  const owner = existsSync(dataDir) ? statSync(dataDir) : undefined;
+  if (owner !== undefined && owner.uid !== 0) {
+    const { uid, gid } = owner;
+    return findUser((user) => user.uid === uid) ?? { name: String(uid), uid, gid, home: "/" };
+  }
+  const isInstalled = configFile !== undefined && realPath(configFile) === realPath(installedConfig);
+  return isInstalled ? findUser(({ name }) => name === serviceUser) : undefined;
+}
+
+function realPath(path: string): string | undefined {
+  try {
+    return realpathSync(path);
+  } catch {
+    return undefined;
+  }
+}
+
+function tlsFilesOf({ tls, ensemble, http }: ServerConfig): string[] {
+  const all = [tls, ensemble?.tls, http.admin?.tls, http.secureMetrics?.tls];
+  return all.flatMap((settings) => [
+    settings?.keyStore.path,
+    settings?.keyStore.passwordPath,
+    settings?.trustStore?.path,
+    settings?.trustStore?.passwordPath,
+    settings?.revokedPath,
+  ]).filter((path) => path !== undefined);
+}
+
+function isReadable(path: string): boolean {
+  try {
+    closeSync(openSync(path, "r"));
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function isWritable(directory: string): boolean {
+  const probe = join(directory, `.zoon-doctor.${process.pid}`);
+  try {
+    closeSync(openSync(probe, "wx"));
+    rmSync(probe);
+    return true;
+  } catch (error) {
+    // What is missing or full is reported elsewhere.
+    return !["EACCES", "EPERM", "EROFS"].includes((error as NodeJS.ErrnoException).code ?? "");
+  }
+}
+
+/** A function of the runtime that its types lack. */
+interface GroupsOfUser {
+  initgroups(user: string, group: number): void;
+}
+
+/** Runs a function with the rights of another user. */
+function asUser<T>({ name, uid, gid }: SystemUser, look: () => T): T {
+  const groups = process.getgroups!();
+  if (name === String(uid)) process.setgroups!([gid]);
+  else (process as unknown as GroupsOfUser).initgroups(name, gid);
+  process.setegid!(gid);
+  process.seteuid!(uid);
+  try {
+    return look();
+  } finally {
+    process.seteuid!(0);
+    process.setegid!(0);
+    process.setgroups!(groups);
+  }
+}

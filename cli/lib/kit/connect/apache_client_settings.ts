@@ -1,0 +1,61 @@
+/**
+ * Reads what ZooKeeper's own shell would get: the settings in JVM flags, and in the properties file of
+ * its client.
+ */
+import { limits } from "../../../../src/base/limits.ts";
+import type { ClientOptions } from "../../../../src/client/types.ts";
+import { parseProperties } from "../../../../src/quorum/properties.ts";
+import { readNamedText } from "../files/read_named_file.ts";
+import { tlsVariables } from "./tls_flags.ts";
+
+/** A setting of Apache's client, and the file or variable that has it. */
+export interface ClientSetting {
+  readonly value: string;
+  readonly where: string;
+}
+
+/** Returns a setting by its name without `zookeeper.`; undefined if it is not set. */
+export type ClientSettings = (name: string) => ClientSetting | undefined;
+
+/** Variables with JVM flags, which `zkCli.sh` passes on. The second one is for servers, too. */
+export const flagVariables = ["CLIENT_JVMFLAGS", "JVMFLAGS"] as const;
+
+/** `-DKEY=VALUE`, perhaps with quotes around all of it or around the value. */
+const flagPattern = /(^|\s)["']?-D([^\s=]+)=("[^"]*"|'[^']*'|\S*)/g;
+
+/** Kafka's name of `client.secure`. Its other names differ from ZooKeeper's only in upper and lower case. */
+const kafkaSecure = "ssl.client.enable";
+
+/**
+ * @returns The settings of a properties file, if the environment names one, and those of
+ *   {@link flagVariables}. The file takes precedence.
+ * @throws {CliError} If the file cannot be read.
+ */
+export function apacheClientSettings(
+  environment: Readonly<Record<string, string | undefined>>,
+): ClientSettings {
+  const settings = new Map<string, ClientSetting>();
+  const add = (key: string, setting: ClientSetting) => {
+    const name = key.replace(/^zookeeper\./, "").toLowerCase();
+    settings.set(name === kafkaSecure ? "client.secure" : name, setting);
+  };
+  for (const where of flagVariables.toReversed()) {
+    for (const [, , key, value] of (environment[where] ?? "").matchAll(flagPattern)) {
+      add(key, { value: value.replace(/["']/g, ""), where });
+    }
+  }
+  const file = environment[tlsVariables.clientConfiguration] || undefined;
+  if (file !== undefined) {
+    for (const [key, { value }] of parseProperties(readNamedText(file))) {
+      add(key, { value: value.trim(), where: file });
+    }
+  }
+  return (name) => settings.get(name.toLowerCase());
+}
+
+/** @returns The client's limits for `jute.maxbuffer`; none without a valid one. */
+export function clientByteLimits(): Pick<ClientOptions, "requestBytesMax" | "replyBytesMax"> {
+  const bytes = Number(apacheClientSettings(process.env)("jute.maxbuffer")?.value);
+  if (!Number.isInteger(bytes) || bytes < 1) return {};
+  return { requestBytesMax: bytes, replyBytesMax: Math.max(bytes, limits.clientReplyBytesMax) };
+}

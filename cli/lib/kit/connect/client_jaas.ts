@@ -1,0 +1,89 @@
+/** Reads the user with whom Apache's shell would log in by SASL. */
+import { LineError } from "../../../../src/base/text.ts";
+import type { SaslMechanism, SaslOptions } from "../../../../mod.ts";
+import {
+  jaasPath,
+  type JavaProperties,
+  kerberosOf,
+  type LoginModule,
+  parseJaas,
+  userOf,
+} from "../../../../src/config/jaas.ts";
+import { kerberosInitiator } from "../../../../src/io/gssapi.ts";
+import { GssapiClient } from "../../../../src/protocol/sasl/gssapi.ts";
+import { apacheClientSettings } from "./apache_client_settings.ts";
+import { CliError, wrongUsage } from "../errors.ts";
+import { builtInProperty } from "../java_properties.ts";
+import { writeErr } from "../output.ts";
+import { readNamedFile, readNamedText } from "../files/read_named_file.ts";
+
+/** Environment variable that names a JAAS file, for the flag `--jaas`. */
+const jaasVariable = "ZOON_JAAS";
+
+/**
+ * @param file Value of `--jaas`. Without it the environment may name a JAAS file, or have settings of
+ *   Apache's client that name one.
+ * @returns undefined if nothing names one.
+ * @throws {CliError} The file cannot be read, or has no user. The message never repeats a password.
+ */
+export function readJaasUser(
+  file: string | undefined,
+  environment: Readonly<Record<string, string | undefined>>,
+): SaslOptions | SaslMechanism | undefined {
+  const path = file ?? (environment[jaasVariable] || undefined);
+  const settings = apacheClientSettings(environment);
+  const propertyOf: JavaProperties = (name) =>
+    settings(name.replace(/^zookeeper\./, ""))?.value ?? builtInProperty(name);
+  if (path !== undefined) return loginIn(path, "Client", propertyOf);
+  const named = settings("java.security.auth.login.config");
+  if (named === undefined || settings("sasl.client")?.value.toLowerCase() === "false") return undefined;
+  const section = settings("sasl.clientconfig")?.value ?? "Client";
+  const namedPath = jaasPath(named.value, propertyOf);
+  // JVMFLAGS may be meant for a server. Its JAAS file may have no section for clients, or be closed to them.
+  try {
+    if (named.where === "JVMFLAGS" && modulesOf(namedPath, section, propertyOf) === undefined) {
+      return undefined;
+    }
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    writeErr(`zoon: JVMFLAGS: ${error.message}. Connecting without a SASL login\n`);
+    return undefined;
+  }
+  return loginIn(namedPath, section, propertyOf, settings("server.principal")?.value);
+}
+
+/** @returns undefined if there is no such section. @throws {CliError} */
+function modulesOf(
+  path: string,
+  section: string,
+  propertyOf: JavaProperties,
+): readonly LoginModule[] | undefined {
+  try {
+    return parseJaas(readNamedText(path), propertyOf).get(section);
+  } catch (error) {
+    if (!(error instanceof LineError)) throw error;
+    throw wrongUsage(`${path}:${error.line}: ${error.message}`);
+  }
+}
+
+/** @param principal The servers' principal; by default `zookeeper/HOST`. */
+function loginIn(
+  path: string,
+  section: string,
+  propertyOf: JavaProperties,
+  principal?: string,
+): SaslOptions | SaslMechanism {
+  const modules = modulesOf(path, section, propertyOf);
+  const kerberos = modules && kerberosOf(modules);
+  if (kerberos !== undefined) {
+    // Read for its error message: the Kerberos library would only say that there are no credentials.
+    if (kerberos.keyTab !== undefined) readNamedFile(kerberos.keyTab);
+    return (host) => {
+      const target = principal ?? `zookeeper/${host}`;
+      return new GssapiClient(kerberosInitiator(target, kerberos), target);
+    };
+  }
+  const user = modules === undefined ? { problem: "does not exist" } : userOf(modules);
+  if ("problem" in user) throw wrongUsage(`${path}: section ${section} ${user.problem}`);
+  return user;
+}

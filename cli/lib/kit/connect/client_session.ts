@@ -1,0 +1,34 @@
+/** Opens the session that the flags of `client_flags.ts` describe. */
+import { type ClientOptions, openClient, type ZooKeeper } from "../../../../mod.ts";
+import type { ClientFlags } from "./client_flags.ts";
+import { clientTls } from "./client_tls.ts";
+import { readCredentials } from "./credentials.ts";
+import { defaultServers } from "./default_servers.ts";
+import { openSession, type SessionWait } from "./session.ts";
+
+/** The servers that flags name, or the ones a command uses by default. */
+export async function serversOf({ server }: Pick<ClientFlags, "server">): Promise<string> {
+  return server ?? await defaultServers();
+}
+
+/**
+ * Opens the session that flags describe.
+ *
+ * @param wait Without it there must be a session within 5 s.
+ * @throws {CliError} There is none in time; says why.
+ */
+export async function openFlagged(flags: ClientFlags, wait?: SessionWait): Promise<ZooKeeper> {
+  return await openSession(await serversOf(flags), clientOptions(flags), wait);
+}
+
+/** Opens a new session after the first has expired, and waits for a server without a time limit. */
+export async function reopenFlagged(flags: ClientFlags): Promise<ZooKeeper> {
+  const client = openClient(await serversOf(flags), clientOptions(flags));
+  await client.connected();
+  return client;
+}
+
+/** The session's settings that flags describe. */
+export function clientOptions(flags: ClientFlags): ClientOptions {
+  return { sessionTimeoutMs: flags.sessionTimeout, ...readCredentials(flags), tls: clientTls() };
+}

@@ -1,0 +1,195 @@
+/**
+ * Reads how this process connects to servers by TLS, from the environment variables that `tls_flags.ts`
+ * lists.
+ */
+import { isIP } from "node:net";
+import type { TlsOptions } from "../../../../mod.ts";
+import { secretText } from "../../../../src/base/text.ts";
+import type { StoreFile, TlsSettings } from "../../../../src/config/tls_config.ts";
+import { dnsNamesOf, Usage } from "../../../../src/io/tls/certificate_names.ts";
+import { chooseKey } from "../../../../src/io/tls/choose_key.ts";
+import { storeCrypto } from "../../../../src/io/tls/store_crypto.ts";
+import { tlsErrorText } from "../../../../src/tls/library_error.ts";
+import { readStore } from "../../../../src/tls/read_store.ts";
+import { type Store, type StoredKey } from "../../../../src/tls/store.ts";
+import { apacheClientSettings, type ClientSettings } from "./apache_client_settings.ts";
+import { wrongUsage } from "../errors.ts";
+import { readNamedFile } from "../files/read_named_file.ts";
+import { passwordVariable, tlsVariables } from "./tls_flags.ts";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+let known: { readonly options: TlsOptions | undefined } | null = null;
+
+/**
+ * @returns How this process connects to servers; undefined without TLS.
+ * @throws {CliError} If a file cannot be read.
+ */
+export function clientTls(): TlsOptions | undefined {
+  return (known ??= { options: tlsOptions(process.env) }).options;
+}
+
+/**
+ * Makes this process connect with the key and the trust store of a server of this machine.
+ *
+ * @param options.isAlone True if only that server is asked. Its address then need not be in its certificate.
+ * @throws {CliError} If a file cannot be read.
+ */
+export function connectAsServer(
+  { keyStore, trustStore }: TlsSettings,
+  { isAlone }: { isAlone: boolean },
+): void {
+  const passwordOf = ({ password, passwordPath }: StoreFile) =>
+    passwordPath === undefined ? password : secretText(readNamedFile(passwordPath));
+  const own = ownKey(keyStore.path, undefined, passwordOf(keyStore));
+  const trusted = trustStore === undefined ? [] : open(trustStore.path, passwordOf(trustStore)).trusted;
+  const [name] = dnsNamesOf(new (process.getBuiltinModule("node:crypto").X509Certificate)(own.cert));
+  const serverName = isAlone ? name?.replace("*", "any") : undefined;
+  known = { options: { ...own, ca: [...trusted, own.cert], serverName } };
+}
+
+/** Reads the files that the environment names. They may be PEM, PKCS12 or JKS. @throws {CliError} */
+export function tlsOptions(environment: Environment): TlsOptions | undefined {
+  const files = filesOf(environment);
+  if (files === undefined) return undefined;
+  const { ca, cert, key, caPassword, keyPassword } = files;
+  const trusted = ca === undefined ? undefined : open(ca, caPassword).trusted;
+  if (trusted?.length === 0) throw wrongUsage(`${nameOf(ca!)} has no certificate of an authority`);
+  return {
+    ...(trusted === undefined ? {} : { ca: trusted }),
+    ...(cert === undefined && key === undefined ? {} : ownKey(cert ?? key!, key, keyPassword)),
+  };
+}
+
+/** @param keyFile A file for the key alone. */
+function ownKey(file: string, keyFile: string | undefined, password: string): KeyAndCertificate {
+  const { keys, trusted } = open(file, password);
+  if (keys.length > 0) return best(file, keys, Usage.clientAuth);
+  if (keyFile === undefined) throw wrongUsage(`${nameOf(file)} has no private key: name it by --key`);
+  const separate = open(keyFile, password).keys;
+  if (separate.length === 0) throw wrongUsage(`${nameOf(keyFile)} has no private key`);
+  const withChain = separate.map((each) => each.chain.length > 0 ? each : { ...each, chain: trusted });
+  return best(keyFile, withChain, Usage.clientAuth);
+}
+
+/**
+ * @returns Of several keys or certificates, those that are valid and for this usage, as in Java.
+ * @throws {CliError}
+ */
+function best(file: string, keys: readonly StoredKey[], usage: string): KeyAndCertificate {
+  try {
+    const { stored: { key, passphrase }, own, others } = chooseKey(keys, Date.now(), usage);
+    return { key, passphrase, cert: [own, ...others].join("") };
+  } catch (error) {
+    throw wrongUsage(`${nameOf(file)} cannot be used: ${tlsErrorText(error)}`);
+  }
+}
+
+export interface KeyAndCertificate {
+  readonly key: string;
+  readonly cert: string;
+  readonly passphrase: string | undefined;
+}
+
+/**
+ * Reads the key and the certificate of a port that speaks TLS.
+ * @throws {CliError} If the file does not have them.
+ */
+export function serverTls(file: string, password = process.env[passwordVariable] ?? ""): KeyAndCertificate {
+  const { keys } = open(file, password);
+  if (keys.length === 0) throw wrongUsage(`${nameOf(file)} must have a private key and its certificate`);
+  return best(file, keys, Usage.serverAuth);
+}
+
+interface Files {
+  readonly ca?: string;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly caPassword: string;
+  readonly keyPassword: string;
+}
+
+/** @returns undefined if nothing asks for TLS. */
+function filesOf(environment: Environment): Files | undefined {
+  const value = (name: keyof typeof tlsVariables) => environment[tlsVariables[name]] || undefined;
+  const password = environment[passwordVariable] ?? "";
+  const [ca, cert, key] = [value("ca"), value("cert"), value("key")];
+  if (
+    ca === undefined && cert === undefined && key === undefined &&
+    !/^(?:true|1|yes)$/i.test(value("tls") ?? "")
+  ) {
+    return filesOfApache(apacheClientSettings(environment));
+  }
+  return { ca, cert, key, caPassword: password, keyPassword: password };
+}
+
+/**
+ * Checks of Apache's client that Zoon's does not have. Connecting without them would be less safe than the
+ * user expects.
+ */
+const missingChecks = {
+  "ssl.context.supplier.class": "TLS by a Java class",
+  "ssl.crl": "lists of revoked certificates",
+  "ssl.ocsp": "a check of certificates by OCSP",
+};
+
+/** Reads the settings of Apache's client: `client.secure=true` and the stores. */
+function filesOfApache(settings: ClientSettings): Files | undefined {
+  const value = (name: string) => settings(name)?.value;
+  const secure = settings("client.secure");
+  if (secure === undefined || /^false$/i.test(secure.value)) return undefined;
+  if (!/^true$/i.test(secure.value)) {
+    // Apache's client reads any other word as false, and connects without TLS.
+    throw wrongUsage(`${secure.where}: client.secure=${secure.value} must be true or false`);
+  }
+  for (const [name, what] of Object.entries(missingChecks)) {
+    const asked = settings(name);
+    if (asked === undefined || /^(?:false)?$/i.test(asked.value)) continue;
+    throw wrongUsage(
+      `${asked.where}: ${name}=${asked.value} asks for ${what}, which this command does not have: remove it to connect without that`,
+    );
+  }
+  const passwordOf = (store: string) => {
+    const path = value(`ssl.${store}.passwordPath`);
+    return path === undefined ? value(`ssl.${store}.password`) ?? "" : secretText(readNamedFile(path));
+  };
+  return {
+    ca: value("ssl.trustStore.location"),
+    cert: value("ssl.keyStore.location"),
+    caPassword: passwordOf("trustStore"),
+    keyPassword: passwordOf("keyStore"),
+  };
+}
+
+/** A variable may hold PEM itself in place of a file's name, also in base64. */
+export function isPem(path: string): boolean {
+  return /-----BEGIN |^LS0tLS1CRUdJTi/.test(path);
+}
+
+/** No message may repeat a key. */
+function nameOf(path: string): string {
+  return isPem(path) ? "the PEM text in the variable" : path;
+}
+
+function open(path: string, password: string): Store {
+  const bytes = isPem(path) ? Buffer.from(path) : readNamedFile(path);
+  try {
+    const store = readStore(bytes, password, storeCrypto);
+    // TLS would find a damaged certificate only when it connects, and could not name the file.
+    for (const pem of store.trusted) new (process.getBuiltinModule("node:crypto").X509Certificate)(pem);
+    return store;
+  } catch (error) {
+    throw wrongUsage(`cannot read ${nameOf(path)}: ${tlsErrorText(error)}`);
+  }
+}
+
+export function bunTls({ ca, serverName, ...identity }: TlsOptions, host: string): Bun.TLSOptions {
+  const name = serverName ?? host;
+  return {
+    ...identity,
+    // Bun's types leave it out. Each certificate is trusted by itself.
+    ...{ allowPartialTrustChain: true },
+    ...(ca === undefined ? {} : { ca: typeof ca === "string" ? ca : [...ca] }),
+    ...(isIP(name) === 0 ? { serverName: name } : {}),
+  };
+}

@@ -1,0 +1,76 @@
+/** Reads the credentials of a session from flags, files and the environment. */
+import { readFileSync } from "node:fs";
+import type { ClientOptions, Credentials, SaslOptions } from "../../../../mod.ts";
+import { plainText } from "../../../../src/base/text.ts";
+import { type CredentialFlags, credentialsVariable } from "./client_flags.ts";
+import { readJaasUser } from "./client_jaas.ts";
+import { wrongUsage } from "../errors.ts";
+import { fileReason } from "../files/file_reason.ts";
+import { writeErr } from "../output.ts";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Reads the credentials of the flags, the file and the environment; each may have several lines.
+ * `sasl:user:password` logs in by SASL, as a JAAS file does. All others are sent as they are.
+ *
+ * @throws {CliError} A file cannot be read, or a line is malformed. No message repeats a secret.
+ */
+export function readCredentials(
+  { auth = [], authFile, jaas }: CredentialFlags,
+  environment: Environment = process.env,
+): Pick<ClientOptions, "sasl"> & { readonly auth: readonly Credentials[] } {
+  const all = [
+    ...auth.map((text) => parse(text, "--auth")),
+    ...authFile === undefined ? [] : parseLines(readSecret(authFile), authFile),
+    ...parseLines(environment[credentialsVariable] ?? "", credentialsVariable),
+  ];
+  const logins = all.filter(({ scheme }) => scheme === "sasl");
+  if (logins.length > 1) {
+    throw wrongUsage("a session has one login of scheme sasl, not two");
+  }
+  return {
+    auth: all.filter(({ scheme }) => scheme !== "sasl"),
+    sasl: logins.length === 1 ? saslOf(logins[0].auth) : readJaasUser(jaas, environment),
+  };
+}
+
+let known: ReturnType<typeof readCredentials> | null = null;
+
+/** @returns The credentials in the environment, for commands without flags for them. @throws {CliError} */
+export function ownCredentials(): ReturnType<typeof readCredentials> {
+  return known ??= readCredentials({});
+}
+
+function saslOf(text: string): SaslOptions {
+  const colon = text.indexOf(":");
+  if (colon <= 0) throw wrongUsage("credentials of scheme sasl are sasl:user:password");
+  return { username: text.slice(0, colon), password: text.slice(colon + 1) };
+}
+
+function parseLines(text: string, source: string): ReturnType<typeof parse>[] {
+  const lines = plainText(text).split("\n").map((line) => line.trimStart()).filter((line) =>
+    /^[^#]/.test(line)
+  );
+  // With the scheme digest a wrong password is not an error: it just gives a different id.
+  if (lines.some((line) => line !== line.trimEnd())) {
+    writeErr(`zoon: warning: ${source}: a line ends with a blank, which counts as part of the password\n`);
+  }
+  return lines.map((line) => parse(line, source));
+}
+
+function readSecret(path: string): string {
+  try {
+    return plainText(readFileSync(path));
+  } catch (error) {
+    throw wrongUsage(`--auth-file: ${fileReason(error)}`);
+  }
+}
+
+function parse(text: string, source: string): { readonly scheme: string; readonly auth: string } {
+  const colon = text.indexOf(":");
+  if (colon <= 0) {
+    throw wrongUsage(`${source}: credentials are scheme:credentials, such as digest:user:password`);
+  }
+  return { scheme: text.slice(0, colon), auth: text.slice(colon + 1) };
+}

@@ -1,0 +1,132 @@
+/** Finds out why there is no session: asks each server of the connection string directly. */
+import {
+  formatServer,
+  parseConnectionString,
+  type ServerAddress,
+} from "../../../../src/client/connection_string.ts";
+import { clientTls } from "./client_tls.ts";
+import { askWord, type WordAnswer } from "./four_letter_word.ts";
+import { distinctServers } from "./server_addresses.ts";
+
+/** How long each server may take, in ms. All are asked at the same time. */
+const askTimeoutMs = 1_500;
+
+/** Result for one server. */
+export interface Finding {
+  /** `host:port`. */
+  readonly server: string;
+  /** The problem, to follow the server's name. */
+  readonly problem: string;
+  /** True if waiting longer is useless: nothing listens there, the host does not exist, or TLS fails. */
+  readonly isLasting: boolean;
+  /** True if the host refuses connections to the port. */
+  readonly nothingListens?: true;
+}
+
+/** Asks all servers of a valid connection string. Never rejects. */
+export async function diagnose(connectionString: string): Promise<Finding[]> {
+  const servers = await distinctServers(parseConnectionString(connectionString).servers);
+  return await Promise.all(servers.map(ask));
+}
+
+/** @returns One line per server. */
+export function findingsText(findings: readonly Finding[]): string {
+  return findings.map(({ server, problem }) => `  ${server}: ${problem}`).join("\n");
+}
+
+/**
+ * Sends a four-letter word. If there is no answer because only one side speaks TLS, the problem says so.
+ * Never rejects.
+ */
+export async function askOrExplain(
+  address: ServerAddress,
+  word: string,
+  timeoutMs: number,
+): Promise<WordAnswer> {
+  const answer = await askWord(address, word, timeoutMs);
+  const isText = answer.kind === "text";
+  if (isText ? answer.text !== "" : answer.isDropped !== true) return answer;
+  const problem = await tlsProblem(address, isText ? null : answer.problem);
+  return problem === null ? answer : { kind: "problem", problem, nothingListens: false };
+}
+
+async function ask(address: ServerAddress): Promise<Finding> {
+  const server = formatServer(address);
+  const answer = await askWord(address, "srvr", askTimeoutMs);
+  if (answer.kind === "problem" && answer.nothingListens) {
+    return { server, problem: answer.problem, isLasting: true, nothingListens: true };
+  }
+  if (answer.kind === "text" && answer.text !== "") {
+    return { server, problem: answerProblem(answer.text), isLasting: false };
+  }
+  const problem = answer.kind === "text" ? null : answer.problem;
+  const byTls = await tlsProblem(address, problem);
+  return {
+    server,
+    problem: byTls ?? problem ?? answerProblem(""),
+    isLasting: byTls !== null || answer.kind === "problem" && answer.isTlsRefusal === true,
+  };
+}
+
+/**
+ * @param problem What went wrong when connecting as the flags say; null if the server closed the connection
+ *   without an answer.
+ * @returns What is wrong if one side speaks TLS and the other does not; null if both do the same.
+ */
+async function tlsProblem(address: ServerAddress, problem: string | null): Promise<string | null> {
+  if (clientTls() === undefined) {
+    return await speaksTls(address) ? "speaks TLS at this port: add --ca FILE, or --tls" : null;
+  }
+  const plain = await askWord(address, "srvr", askTimeoutMs, null);
+  if (plain.kind !== "text" || plain.text === "") return null;
+  if (!await speaksTls(address)) {
+    return "does not speak TLS at this port: use its secure port, or leave out the flags for TLS";
+  }
+  return problem ?? withoutProvider;
+}
+
+/**
+ * The state of an Apache server that has TLS on its client port, but no setting that loads its authentication
+ * provider for TLS clients.
+ */
+const withoutProvider =
+  "serves clients without TLS at this port and closes those with TLS. An Apache server " +
+  "with client.portUnification and no secureClientPort also needs the line " +
+  "authProvider.x509=org.apache.zookeeper.server.auth.X509AuthenticationProvider";
+
+function speaksTls({ host, port }: ServerAddress): Promise<boolean> {
+  return new Promise((done) => {
+    // Only the handshake counts. Nothing is sent.
+    const socket = process.getBuiltinModule("node:tls").connect({
+      host,
+      port,
+      rejectUnauthorized: false,
+      timeout: askTimeoutMs,
+    });
+    const settle = (speaks: boolean) => {
+      socket.destroy();
+      done(speaks);
+    };
+    socket.once("secureConnect", () => settle(true));
+    for (const event of ["error", "timeout", "close"]) socket.once(event, () => settle(false));
+  });
+}
+
+/** Reads the reply to `srvr`. */
+function answerProblem(answer: string): string {
+  if (answer.includes("not currently serving requests")) {
+    return "is up but serves no clients: it has no quorum, or is still starting";
+  }
+  const diskError = /^Disk error: (\w+)/m.exec(answer)?.[1];
+  if (diskError !== undefined) {
+    const reason = diskError === "ENOSPC" || diskError === "EDQUOT"
+      ? "its disk is full"
+      : `its disk fails (${diskError})`;
+    return `is up but opens no new session, as ${reason}`;
+  }
+  const mode = /^Mode: (.*)$/m.exec(answer)?.[1];
+  if (mode === "read-only") return "is read-only at the moment; zoon shell -r accepts that";
+  if (mode !== undefined) return `is up (${mode}) but gave no session in time`;
+  if (answer.includes("not in the whitelist")) return "is up but gave no session in time";
+  return "closes connections without an answer: it has too many (see its log), or this is not its client port";
+}

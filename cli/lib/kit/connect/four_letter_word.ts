@@ -1,0 +1,88 @@
+/** Sends four-letter words to servers, Apache's and ours. */
+import { connect, isIP } from "node:net";
+import type { ServerAddress } from "../../../../src/client/connection_string.ts";
+import { dialProblem, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
+import { connectSecurely } from "../../../../src/io/network/node_network.ts";
+import { clientTls } from "./client_tls.ts";
+
+/** Reply to a four-letter word, or what went wrong. */
+export type WordAnswer =
+  /** All text until the server closed the connection; may be empty. */
+  | { readonly kind: "text"; readonly text: string }
+  | {
+    readonly kind: "problem";
+    /** The problem, to follow the server's name. */
+    readonly problem: string;
+    /** True if nothing listens there, or the host does not exist: waiting longer is useless. */
+    readonly nothingListens: boolean;
+    /** True if the TLS handshake failed because one side refused the other. */
+    readonly isTlsRefusal?: boolean;
+    /** True if the server ended the connection without an answer. */
+    readonly isDropped?: boolean;
+  };
+
+/**
+ * The problem if a server ends a connection right after its TLS handshake. With TLS 1.3 the client cannot see
+ * why.
+ */
+const dropsAfterHandshake =
+  "ends the connection after the TLS handshake: it may not accept this client's certificate, as its log then says";
+
+/** The problem if the system accepts a connection, and the server says nothing. */
+export const seemsFrozen =
+  "takes connections but does not answer: its process is frozen, or this is not its client port";
+
+/** Longest reply accepted, in bytes. No ZooKeeper server sends more. */
+const answerBytesMax = 16 * 1024 * 1024;
+
+/**
+ * Sends a word over a new connection and collects the reply. Never rejects.
+ *
+ * @param timeoutMs For everything, from connecting to the last byte.
+ * @param tls Null connects without TLS (default: as the flags say).
+ */
+export function askWord(
+  { host, port }: ServerAddress,
+  word: string,
+  timeoutMs: number,
+  tls = clientTls() ?? null,
+): Promise<WordAnswer> {
+  return new Promise((done) => {
+    let connected = false;
+    let silence = isIP(host) === 0 ? "the DNS lookup of its name gets no answer" : "does not answer";
+    let bytes = 0;
+    const chunks: Uint8Array[] = [];
+    const ask = () => {
+      connected = true;
+      socket.write(word);
+    };
+    const socket = tls === null ? connect({ host, port }, ask) : connectSecurely(host, port, tls, ask);
+    const settle = (answer: WordAnswer) => {
+      clearTimeout(timer);
+      socket.destroy();
+      done(answer);
+    };
+    const fail = (problem: string) => settle({ kind: "problem", problem, nothingListens: false });
+    const timer = setTimeout(() => fail(silence), timeoutMs);
+    socket.once("lookup", () => silence = "does not answer");
+    socket.once("connect", () => silence = seemsFrozen);
+    socket.on("data", (chunk: Buffer) => {
+      bytes += chunk.length;
+      if (bytes > answerBytesMax) fail("sends without end; is it a ZooKeeper server's client port?");
+      else chunks.push(chunk);
+    });
+    socket.on("error", (error: NodeJS.ErrnoException) => {
+      const code = error.code ?? "";
+      settle({
+        kind: "problem",
+        problem: connected && tls !== null && code === "ECONNRESET"
+          ? dropsAfterHandshake
+          : dialProblem(error),
+        nothingListens: code === "ECONNREFUSED" || code === "ENOTFOUND",
+        isTlsRefusal: isTlsRefusal(error),
+        isDropped: code === "ECONNRESET",
+      });
+    });
+    socket.on("close", () => settle({ kind: "text", text: Buffer.concat(chunks).toString("utf8") }));
+  });
+}

@@ -1,0 +1,77 @@
+/**
+ * Finds the client ports of the server that is installed on this machine. It reads only the lines that name
+ * them: that is fast, and works for a user who may not read the server's keys and data.
+ */
+import { readFileSync } from "node:fs";
+import { hostAndPort } from "../../../../src/base/host.ts";
+import { plainText } from "../../../../src/base/text.ts";
+import { parseMemberLines } from "../../../../src/quorum/member_lines.ts";
+import { type ClientAddress, type EnsembleMember, isWildcard } from "../../../../src/quorum/membership.ts";
+import { lenientProperties } from "../../../../src/quorum/properties.ts";
+
+export interface InstalledAddresses {
+  /** `host:port` of this machine's server; undefined if it is unclear which member this machine is. */
+  readonly own: string | undefined;
+  /** The same as it is configured. Its host is empty or a wildcard for all addresses. */
+  readonly listening: ClientAddress | undefined;
+  /** `host:port,host:port…` of all members. */
+  readonly all: string;
+  /** `host:port` of each voter; undefined if the quorum is not a simple majority of them. */
+  readonly voters: readonly string[] | undefined;
+  /** True if these ports speak TLS. */
+  readonly isSecure: boolean;
+}
+
+/**
+ * @param wantsTls Prefer the TLS ports. If false, they are used only for servers without a plain port.
+ * @returns Undefined if the zoo.cfg cannot be read, or has no port for clients.
+ */
+export function installedAddresses(zooCfg: string, wantsTls: boolean): InstalledAddresses | undefined {
+  const keys = keysIn(zooCfg);
+  const lines = [...keys, ...keysIn(keys.get("dynamicConfigFile"))].map(([key, value]) => ({ key, value }));
+  const { servers, groups } = parseMemberLines(lines, { version: 0, multiAddress: true }).membership;
+  const id = Number(textOf(`${keys.get("dataDir")}/myid`).trim() || NaN);
+  const self = servers.length === 1 ? servers[0] : servers.find((each) => each.id === id);
+
+  const addressOf = (kind: "client" | "secureClient", member?: EnsembleMember): ClientAddress | undefined => {
+    const port = Number(keys.get(`${kind}Port`));
+    // An address in the keys is this machine's. The other members have their own.
+    const host = member === self ? keys.get(`${kind}PortAddress`) ?? "" : "";
+    return member?.[kind] ?? (port > 0 ? { host, port } : undefined);
+  };
+  const kinds = wantsTls ? ["secureClient", "client"] as const : ["client", "secureClient"] as const;
+  const kind = kinds.find((each) => addressOf(each, self ?? servers[0]) !== undefined);
+  if (kind === undefined) return undefined;
+  const named = (member: EnsembleMember | undefined, otherwise = "") => {
+    const address = addressOf(kind, member);
+    const host = [address?.host ?? "", otherwise].find((each) => !isWildcard(each)) ?? "127.0.0.1";
+    return address && hostAndPort(host, address.port);
+  };
+  const isSecure = kind === "secureClient";
+  // A certificate is for the server's name, and rarely for 127.0.0.1.
+  const own = named(self, isSecure ? self?.addresses[0].host : "");
+  const all = servers.flatMap((each) => named(each, each.addresses[0].host) ?? []);
+  const voters = servers.filter(({ observer }) => !observer).map((each) =>
+    named(each, each.addresses[0].host) ?? ""
+  );
+  return {
+    own,
+    listening: addressOf(kind, self),
+    all: all.join(",") || own!,
+    voters: groups === undefined ? voters : undefined,
+    isSecure,
+  };
+}
+
+/** What is wrong with a file, the server and `zoon doctor` say. */
+function keysIn(path: string | undefined): Map<string, string> {
+  return lenientProperties(textOf(path));
+}
+
+function textOf(path: string | undefined): string {
+  try {
+    return path === undefined ? "" : plainText(readFileSync(path));
+  } catch {
+    return "";
+  }
+}

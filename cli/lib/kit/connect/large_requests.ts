@@ -1,0 +1,41 @@
+/**
+ * Commands write whatever their server accepts. But a server does not tell its `jute.maxbuffer`. It closes
+ * the connection after a larger request, and the client cannot know whether that write was done. So a command
+ * sends a read of the same size before a write above the default limit.
+ */
+import { type ClientOptions, ConnectionLossError, ZkError, type ZooKeeper } from "../../../../mod.ts";
+import { limits } from "../../../../src/base/limits.ts";
+import { badArguments } from "../../../../src/client/errors.ts";
+
+/** Leaves the limit to the server. */
+export const anyRequestSize = { requestBytesMax: 0x7fff_ffff } satisfies ClientOptions;
+
+/** The most data bytes that a session's server has taken. */
+const acceptedBytes = new WeakMap<ZooKeeper, number>();
+
+/** @returns True if this much data needs a raised `jute.maxbuffer`. */
+export function isLarge(dataBytes = 0): boolean {
+  return dataBytes >= limits.frameBytesMax;
+}
+
+/** @throws {BadArgumentsError} The server takes no request with this much data. */
+export async function checkDataSize(client: ZooKeeper, path: string | null, dataBytes = 0): Promise<void> {
+  if (!isLarge(dataBytes) || dataBytes <= (acceptedBytes.get(client) ?? 0)) return;
+  try {
+    await client.exists("/".padEnd(dataBytes, "x"));
+    acceptedBytes.set(client, dataBytes);
+  } catch (error) {
+    if (!(error instanceof ZkError)) throw error;
+    // The write itself will report any other problem.
+    if (!(error instanceof ConnectionLossError) || error.reason.startsWith("not sent")) return;
+    const reason =
+      `${dataBytes} bytes were not sent, because the server closes the connection at this size. ` +
+      "Raise jute.maxbuffer on all servers";
+    throw badArguments("write", path, reason);
+  }
+}
+
+/** @returns How many writes of this size to have in flight, so that they fit into the client's queue. */
+export function writesInFlight(dataBytes: number, max: number): number {
+  return Math.min(max, Math.ceil(limits.clientWaitingBytesMax / 8 / dataBytes));
+}

@@ -1,0 +1,139 @@
+import { ConnectionLossError, ErrorCode, errorName, ZkError } from "../../../mod.ts";
+import { CliError, ExitCode, failure } from "./errors.ts";
+
+/** A failure as text, exit code and JSON. */
+export interface Failure {
+  /** Apache's sentence, then the advice if there is any. */
+  readonly message: string;
+  /** 1 refused or failed, 2 wrong usage, 3 a write may have been done or not. */
+  readonly exitCode: ExitCode;
+  readonly json: {
+    readonly code: string;
+    readonly path: string | null;
+    readonly message: string;
+    readonly mayHaveHappened?: true;
+  };
+}
+
+/** Apache's sentences for refusals, to be followed by the path. */
+const sentences = new Map<number, string>([
+  [ErrorCode.noNode, "Node does not exist: "],
+  [ErrorCode.noChildrenForEphemerals, "Ephemerals cannot have children: "],
+  [ErrorCode.nodeExists, "Node already exists: "],
+  [ErrorCode.notEmpty, "Node not empty: "],
+  [ErrorCode.notReadOnly, "Not a read-only call: "],
+  [ErrorCode.invalidACL, "Acl is not valid : "],
+  [ErrorCode.noAuth, "Insufficient permission : "],
+  [ErrorCode.badArguments, "Arguments are not valid : "],
+  [ErrorCode.badVersion, "version No is not valid : "],
+  [ErrorCode.quotaExceeded, "Quota has exceeded : "],
+]);
+
+const sentencesWithoutPath = new Map<number, string>([
+  [
+    ErrorCode.reconfigInProgress,
+    "Another reconfiguration is in progress -- concurrent reconfigs not supported (yet)",
+  ],
+  [
+    ErrorCode.newConfigNoQuorum,
+    "No quorum of new config is connected and up-to-date with the leader of last committed config - " +
+    "try invoking reconfiguration after new servers are connected and synced",
+  ],
+]);
+
+/**
+ * The names in `KeeperErrorCode = …` that differ from the name of the code (KeeperException.getCodeMessage).
+ * Null: Apache has none.
+ */
+const codeMessages = new Map<number, string | null>([
+  [ErrorCode.ok, null],
+  [ErrorCode.unknownSession, null],
+  [ErrorCode.invalidCallback, null],
+  [ErrorCode.requestTimeout, null],
+  [ErrorCode.apiError, "APIError"],
+  [ErrorCode.notEmpty, "Directory not empty"],
+  [ErrorCode.sessionExpired, "Session expired"],
+  [ErrorCode.sessionMoved, "Session moved"],
+  [ErrorCode.notReadOnly, "Not a read-only call"],
+  [ErrorCode.ephemeralOnLocalSession, "Ephemeral node on local session"],
+  [ErrorCode.noWatcher, "No such watcher"],
+  [ErrorCode.reconfigDisabled, "Reconfig is disabled"],
+  [ErrorCode.sessionClosedRequireSaslAuth, "Session closed because client failed to authenticate"],
+  [ErrorCode.quotaExceeded, "Quota has exceeded"],
+  [ErrorCode.throttledOp, "Op throttled due to high load"],
+]);
+
+function codeMessage(code: number): string {
+  const [name] = Object.entries(ErrorCode).find(([, each]) => each === code) ?? [];
+  const known = codeMessages.get(code);
+  if (name === undefined || known === null) return `Unknown error ${code}`;
+  return known ?? name[0].toUpperCase() + name.slice(1);
+}
+
+/** Codes for which the client knows more than Apache's sentence says. */
+const explained: ReadonlySet<number> = new Set([
+  ErrorCode.connectionLoss,
+  ErrorCode.authFailed,
+  ErrorCode.sessionExpired,
+  ErrorCode.unimplemented,
+  ErrorCode.marshallingError,
+]);
+
+/** Remedies for errors whose message in Apache names only the cause. */
+const remedies: ReadonlyMap<number, string> = new Map([
+  [
+    ErrorCode.sessionClosedRequireSaslAuth,
+    "The ensemble serves only clients that log in, by a scheme that its servers name: " +
+    "add --auth sasl:USER:PASSWORD, --auth digest:USER:PASSWORD, --jaas FILE, or --cert FILE",
+  ],
+]);
+
+/** @returns `KeeperErrorCode = ConnectionLoss for /a`, Java's message of an error. */
+export function keeperSentence(error: ZkError): string {
+  return `KeeperErrorCode = ${codeMessage(error.code)}${
+    error.path === null || error.path === "" ? "" : ` for ${error.path}`
+  }`;
+}
+
+/** @returns What Apache's shell prints for an error (CliWrapperException). */
+export function zkErrorSentence(error: ZkError): string {
+  const sentence = sentences.get(error.code);
+  if (sentence !== undefined) return `${sentence}${error.path ?? ""}`;
+  const known = sentencesWithoutPath.get(error.code) ?? keeperSentence(error);
+  const more = explained.has(error.code) ? error.message : remedies.get(error.code);
+  return more === undefined ? known : `${known}\n${more}`;
+}
+
+/** @returns The error for a missing znode, for commands that learn of it without a failed request. */
+export function noNode(path: string): CliError {
+  return failure(`Node does not exist: ${path}`, { code: "NONODE", path });
+}
+
+/** @returns True if the error, or one that caused it, is that of a write whose reply was lost. */
+export function isFateUnknown(error: unknown): boolean {
+  if (error instanceof ConnectionLossError) return error.mayHaveHappened;
+  return error instanceof Error && isFateUnknown(error.cause);
+}
+
+/** Describes anything that a command threw. */
+export function failureOf(error: unknown): Failure {
+  const plain = plainFailureOf(error);
+  return isFateUnknown(error)
+    ? { ...plain, exitCode: ExitCode.unknown, json: { ...plain.json, mayHaveHappened: true } }
+    : plain;
+}
+
+function plainFailureOf(error: unknown): Failure {
+  if (error instanceof CliError) {
+    const { message, code, path, sentence } = error;
+    return {
+      message: sentence === message ? message : `${sentence.split("\n")[0]}\n${message}`,
+      exitCode: error.exitCode,
+      json: { code, path, message: sentence },
+    };
+  }
+  const json = error instanceof ZkError
+    ? { code: errorName(error.code), path: error.path, message: zkErrorSentence(error) }
+    : { code: "FAILED", path: null, message: error instanceof Error ? error.message : String(error) };
+  return { message: json.message, exitCode: ExitCode.failed, json };
+}

@@ -1,0 +1,152 @@
+/**
+ * Turns a server's refusal into a sentence that says what to do. The reply has only an error code, so the
+ * sentence often needs another request: which parent is missing, which version the znode has now.
+ */
+import { ErrorCode, errorName, MultiError, ZkError, type ZooKeeper } from "../../../mod.ts";
+import { keeperPaths } from "../../../src/protocol/keeper_features.ts";
+import { parentPath } from "../../../src/protocol/path.ts";
+import { failure } from "./errors.ts";
+import { zkErrorSentence } from "./error_text.ts";
+import { within } from "./within.ts";
+
+/** Time limit for that request, in ms. Without a reply, Apache's message is printed. */
+const lookTimeoutMs = 1_000;
+
+/**
+ * @param error What a command threw.
+ * @param client The session if it can be asked at this moment.
+ * @returns The error to show: the same one if nothing can be added.
+ */
+export async function explainRefusal(error: unknown, client: ZooKeeper | null): Promise<unknown> {
+  if (!(error instanceof ZkError) || error instanceof MultiError) return error;
+  const look = client === null ? null : lookAtServer(error, client).catch(() => null);
+  const sentence = await within(look, lookTimeoutMs) ?? sentenceFor(error);
+  if (sentence === null) return error;
+  return failure(sentence, {
+    code: errorName(error.code),
+    path: error.path ?? undefined,
+    sentence: zkErrorSentence(error),
+    cause: error,
+  });
+}
+
+/** @returns A sentence for which the server had to be asked; null when it would add nothing. */
+async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string | null> {
+  const { op, path } = error;
+  if (path === null) return null;
+  switch (error.code) {
+    case ErrorCode.noNode: {
+      if (client.chroot !== "" && await client.exists("/") === null) {
+        return op === "create" && path === "/"
+          ? `Cannot create the chroot ${client.chroot}: its parent does not exist. Connect without a chroot to create it.`
+          : `The chroot ${client.chroot} of the connection string does not exist; create / "" creates it`;
+      }
+      if (op === "setData") return `set only replaces data; set -p creates ${path} if it is missing`;
+      return op === "create"
+        ? `Cannot create ${path}: its parent ${parentPath(path)} does not exist; create -p creates it, too`
+        : null;
+    }
+    case ErrorCode.badVersion: {
+      const stat = await client.exists(path);
+      if (stat === null) return null;
+      return op === "setAcl"
+        ? `The ACL of ${path} is at version ${stat.aversion}, not at the one given: read it again with getAcl -s`
+        : `${path} is at version ${stat.version}, not at the one given: read it again with get -s`;
+    }
+    case ErrorCode.quotaExceeded: {
+      const owner = await quotaAbove(client, path);
+      return owner === null
+        ? null
+        : `${path} would exceed the quota of ${owner}; listquota ${owner} prints limits and use`;
+    }
+    default:
+      return null;
+  }
+}
+
+/** The limits of a znode's quota are in the znode `limitsOf(path)` (Quotas). */
+export const quotaRoot = "/zookeeper/quota";
+export const limitsName = "zookeeper_limits";
+
+export function limitsOf(path: string): string {
+  return `${quotaRoot}${path}/${limitsName}`;
+}
+
+async function quotaAbove(client: ZooKeeper, path: string): Promise<string | null> {
+  for (let at = path; at !== "/"; at = parentPath(at)) {
+    if (await client.exists(limitsOf(at)) !== null) return at;
+  }
+  return null;
+}
+
+/** @returns What a client may not do, to follow "No permission to". */
+export function forbiddenText(op: string | null, path: string): string {
+  return forbidden[op ?? ""]?.(path) ?? `see ${path}`;
+}
+
+/** What a client may not do, by the method that was refused. */
+const forbidden: Readonly<Record<string, (path: string) => string>> = {
+  getData: (path) => `read ${path}`,
+  getChildren: (path) => `list the children of ${path}`,
+  getAllChildrenNumber: (path) => `count the znodes below ${path}`,
+  setData: (path) => `write ${path}`,
+  create: (path) => `create znodes below ${parentPath(path)}`,
+  delete: (path) => `delete znodes below ${parentPath(path)}`,
+  getAcl: (path) => `read the ACL of ${path}`,
+  setAcl: (path) => `change the ACL of ${path}`,
+};
+
+/** @returns An explanation that needs no further request; null if Apache's message is enough. */
+function sentenceFor(error: ZkError): string | null {
+  const { code, op, path, reason } = error;
+  switch (code) {
+    case ErrorCode.noAuth: {
+      const what = forbidden[op ?? ""]?.(path ?? "");
+      return what === undefined
+        ? null
+        : `No permission to ${what}; credentials may give it: --auth digest:user:password, or addauth at the prompt`;
+    }
+    case ErrorCode.badArguments:
+      if (op === "delete" && path !== null && (path === "/" || isServersOwn(path))) {
+        return `${path} belongs to the server and cannot be deleted`;
+      }
+      return `${path === null ? "" : `${path}: `}${reason}`;
+    case ErrorCode.invalidACL:
+      return `The server does not accept this ACL for ${path}. Entries are world:anyone:perms, ` +
+        "digest:user:hash:perms, ip:address:perms, or auth::perms after addauth";
+    case ErrorCode.systemError:
+      return `The server could not write${path === null ? "" : ` ${path}`}: its disk is full or failing. ` +
+        "Or the tree has reached maxTreeBytes, or the parent has no sequence numbers left. " +
+        "zoon status tells which; reads still work";
+    case ErrorCode.notReadOnly:
+      return "This server is read-only at the moment: it cannot reach a quorum, or is a copy that zoon mirror makes";
+    case ErrorCode.noWatcher:
+      return `This session has no such watch on ${path}`;
+    case ErrorCode.ephemeralOnLocalSession:
+      return "This session is local, and the server lets only global sessions create ephemeral znodes: " +
+        "localSessionsUpgradingEnabled=true in its zoo.cfg changes that";
+    case ErrorCode.reconfigDisabled:
+      return "Reconfiguration is off on this ensemble; reconfigEnabled=true in every zoo.cfg turns it on";
+    case ErrorCode.unimplemented:
+      if (op === "reconfig") {
+        return "reconfig: only an ensemble can be reconfigured, and this server runs standalone, or is older than ZooKeeper 3.5";
+      }
+      return `${op}: this server is too old for it, or has it switched off`;
+    case ErrorCode.authFailed:
+      return `Authentication failed, and the session has ended: ${reason.replace(/ \(AUTHFAILED\)$/, "")}`;
+    case ErrorCode.connectionLoss:
+    case ErrorCode.sessionExpired:
+    case ErrorCode.marshallingError:
+    case ErrorCode.throttledOp:
+      return `${
+        [op === "rawRequest" ? "The request" : op, path].filter((each) => each !== null).join(" ")
+      }: ${reason}`;
+    default:
+      return null;
+  }
+}
+
+/** True if the server keeps a znode for itself. */
+export function isServersOwn(path: string): boolean {
+  return path === "/zookeeper" || path.startsWith("/zookeeper/") || keeperPaths.has(path);
+}

@@ -1,0 +1,18 @@
+import { DiskError, type DiskErrorCode } from "../../../../src/base/disk.ts";
+
+/** Calls with an open file: their errors have no path. */
+const callsWithoutPath: ReadonlySet<string | undefined> = new Set(["read", "write", "fsync", "ftruncate"]);
+
+/** @returns The cause of a file system error, in words and without the path; undefined for other errors. */
+export function refusalOfFile(error: unknown): string | undefined {
+  if (error instanceof DiskError) return error.reason;
+  const { code, path, syscall } = error as NodeJS.ErrnoException;
+  if (code === undefined || !path && !callsWithoutPath.has(syscall)) return undefined;
+  const { reason } = new DiskError(code as DiskErrorCode, "", "");
+  return reason === code ? undefined : reason;
+}
+
+/** As {@link refusalOfFile}, with the message of any other error. */
+export function fileReason(error: unknown): string {
+  return refusalOfFile(error) ?? (error as Error).message;
+}

@@ -1,0 +1,49 @@
+import { DiskError } from "../../../../src/base/disk.ts";
+import { silentLogger } from "../../../../src/base/log.ts";
+import type { ServerConfig } from "../../../../src/config/server_config.ts";
+import type { DataDirs } from "../../../../src/storage/data_dirs.ts";
+import { joinPath } from "../../../../src/storage/file_names.ts";
+import { inspect } from "../../../../src/storage/recovery/inspect.ts";
+import type { DataVerdict, HistoryVerdict } from "../../../../src/storage/recovery/verdict.ts";
+import type { DataTree } from "../../../../src/tree/data_tree.ts";
+import { newTree } from "../new_tree.ts";
+import { readDisk } from "../text/reading_progress.ts";
+
+/** A running server may purge files while they are read. */
+const triesMax = 3;
+
+/** @returns Where a server keeps its data. */
+export function dataDirsOf({ storage: { dataDir, dataLogDir } }: ServerConfig): DataDirs {
+  return { snapshots: joinPath(dataDir, "version-2"), logs: joinPath(dataLogDir, "version-2") };
+}
+
+/**
+ * Loads a server's data as its next start would. Changes nothing, so that the server may run.
+ *
+ * @returns The data, or why it cannot be loaded.
+ */
+export function loadData(
+  config: ServerConfig,
+  dirs = dataDirsOf(config),
+  onVerdict?: (verdict: DataVerdict, history: HistoryVerdict) => void,
+): DataTree | { readonly problem: string } {
+  for (let tries = 1;; tries++) {
+    const tree = newTree();
+    try {
+      const { verdict, history } = inspect({
+        disk: readDisk,
+        dirs,
+        tree,
+        logger: silentLogger,
+        trustEmptySnapshot: config.storage.trustEmptySnapshot,
+        isMember: config.ensemble !== undefined,
+        fieldBytesMax: config.limits.fieldBytesMax,
+      });
+      onVerdict?.(verdict, history);
+      return verdict.state === "damaged" ? { problem: verdict.problems[0] } : tree;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      if (error.code !== "ENOENT" || tries === triesMax) return { problem: `${error.path}: ${error.reason}` };
+    }
+  }
+}

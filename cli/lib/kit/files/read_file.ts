@@ -1,0 +1,18 @@
+import { readFileSync } from "node:fs";
+import { userName } from "../../../../src/io/process_info.ts";
+
+/**
+ * Reads a file for a configuration.
+ * @returns undefined if there is none.
+ * @throws {Error} If it cannot be read.
+ */
+export function readFile(path: string): Uint8Array | undefined {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT" || code === "ENOTDIR") return undefined;
+    if (code === "EACCES") throw new Error(`permission denied for user ${userName()}`);
+    throw error;
+  }
+}

@@ -1,0 +1,93 @@
+import { type Acl, Perms } from "../../../../mod.ts";
+import type { Json } from "./json.ts";
+import { showText } from "./show.ts";
+
+/** Letters of the permissions in the order in which they are shown (ZKUtil.getPermString). */
+const letters: readonly (readonly [string, number])[] = [
+  ["c", Perms.create],
+  ["d", Perms.delete],
+  ["r", Perms.read],
+  ["w", Perms.write],
+  ["a", Perms.admin],
+];
+
+/** An ACL that was read from text, with the faults found in it. */
+export interface ParsedAcl {
+  readonly acl: Acl[];
+  /** One line for each entry or letter that was ignored. */
+  readonly complaints: string[];
+}
+
+/** A comma between two entries. Subjects of certificates have others, as in `x509:CN=ann,O=Example:r`. */
+const entryEnd = /(?<!\\),(?!\s*[A-Za-z][\w.]*=)/;
+
+/**
+ * Reads `scheme:id:perms,scheme:id:perms`. An entry is split at its first and last colon, so an id may
+ * contain colons. Faulty entries are ignored and reported.
+ *
+ * @see Apache's AclParser
+ */
+export function parseAcl(text: string): ParsedAcl {
+  const acl: Acl[] = [];
+  const complaints: string[] = [];
+  for (const part of text.replace(/,+$/, "").split(entryEnd)) {
+    const entry = parseAclEntry(part, complaints);
+    if (entry !== null) acl.push(entry);
+  }
+  return { acl, complaints };
+}
+
+/** Reads one `scheme:id:perms`. @returns Null if it is not an entry. Faults are added to `complaints`. */
+export function parseAclEntry(entry: string, complaints: string[]): Acl | null {
+  const first = entry.indexOf(":");
+  const last = entry.lastIndexOf(":");
+  if (first === last) {
+    complaints.push(`${entry} does not have the form scheme:id:perm`);
+    return null;
+  }
+  let perms = 0;
+  for (const letter of entry.slice(last + 1)) {
+    const bit = letters.find(([name]) => name === letter)?.[1];
+    if (bit === undefined) complaints.push(`Unknown perm type: ${letter}`);
+    else perms |= bit;
+  }
+  return { scheme: entry.slice(0, first), id: entry.slice(first + 1, last), perms };
+}
+
+/** @returns The letters of a sum of permissions, such as `cdrwa`. */
+export function permsText(perms: number): string {
+  return letters.filter(([, bit]) => (perms & bit) !== 0).map(([letter]) => letter).join("");
+}
+
+/**
+ * Two lines per entry, as `getAcl` shows them: the id in jute's text form, which ends in a line feed, then
+ * the permissions.
+ *
+ * @see Apache's GetAclCommand, ToStringOutputArchive.escapeString
+ */
+export function aclText(acl: readonly Acl[]): string {
+  return acl.map(({ scheme, id, perms }) => `${juteText(scheme)},${juteText(id)}\n: ${permsText(perms)}`)
+    .join("\n");
+}
+
+/** @returns A text that is equal for equal ACLs only. */
+export function aclKey(acl: readonly Acl[]): string {
+  return JSON.stringify(acl.map(({ perms, scheme, id }) => [perms, scheme, id]));
+}
+
+export function aclJson(acl: readonly Acl[]): Json {
+  return acl.map(({ scheme, id, perms }) => ({ scheme, id, perms: permsText(perms) }));
+}
+
+const juteEscapes: Readonly<Record<string, string>> = {
+  "\0": "%00",
+  "\n": "%0A",
+  "\r": "%0D",
+  ",": "%2C",
+  "}": "%7D",
+  "%": "%25",
+};
+
+function juteText(text: string | null): string {
+  return text === null ? "" : `'${showText(text.replace(/[\0\n\r,}%]/g, (char) => juteEscapes[char]))}`;
+}

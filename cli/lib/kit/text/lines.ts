@@ -1,0 +1,55 @@
+import { encodingOf } from "../../../../src/base/text.ts";
+import { wrongUsage } from "../errors.ts";
+
+/**
+ * Splits a script into lines without their endings. The last line needs none.
+ *
+ * @param isLenient Bytes that are no text become U+FFFD, as in Java.
+ * @throws {CliError} If it is neither UTF-8 nor UTF-16: its data would be stored with other characters.
+ */
+export async function* linesOf(
+  bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  { isLenient = false } = {},
+): AsyncGenerator<string> {
+  let decoder: TextDecoder | null = null;
+  let rest = "";
+  let number = 1;
+  const decode = (chunk?: Uint8Array) => {
+    try {
+      return decoder?.decode(chunk, { stream: chunk !== undefined }) ?? "";
+    } catch {
+      throw wrongUsage(`the script is not UTF-8, at line ${number} or below: save it as UTF-8`);
+    }
+  };
+  for await (const chunk of withWholeStart(bytes)) {
+    decoder ??= new TextDecoder(encodingOf(chunk), { fatal: !isLenient });
+    const lines = decode(chunk).split("\n");
+    lines[0] = rest + lines[0];
+    rest = lines.pop() ?? "";
+    for (const line of lines) {
+      number++;
+      yield plainLine(line);
+    }
+  }
+  rest = plainLine(rest + decode());
+  // A carriage return alone ends a line only if the text has no line feed at all.
+  if (rest !== "") yield* number === 1 ? rest.split("\r") : [rest];
+}
+
+/** Files that were joined by `cat` or `type` have a byte-order mark at the start of each part. */
+function plainLine(line: string): string {
+  return line.startsWith("\ufeff") || line.endsWith("\r") ? line.replace(/^\ufeff|\r+$/g, "") : line;
+}
+
+/** Makes the first chunk at least two bytes long, since those tell the encoding. */
+async function* withWholeStart(
+  bytes: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  let start: Uint8Array | null = new Uint8Array();
+  for await (const chunk of bytes) {
+    const whole: Uint8Array = start === null || start.length === 0 ? chunk : Buffer.concat([start, chunk]);
+    start = start !== null && whole.length < 2 ? whole : null;
+    if (start === null) yield whole;
+  }
+  if (start !== null) yield start;
+}

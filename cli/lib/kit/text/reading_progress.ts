@@ -1,0 +1,39 @@
+import { isatty } from "node:tty";
+import type { Disk } from "../../../../src/base/disk.ts";
+import { nodeDisk } from "../../../../src/io/node_disk.ts";
+import { writeErr } from "../output.ts";
+import { Progress } from "./progress.ts";
+import { isScreen } from "./style.ts";
+
+export function showReading(disk: Disk, line: Progress): Disk {
+  return {
+    ...disk,
+    open(path, mode) {
+      const file = disk.open(path, mode);
+      if (mode !== "read") return file;
+      const name = path.slice(path.lastIndexOf("/") + 1);
+      const readAt = file.readAt.bind(file);
+      const close = file.close.bind(file);
+      return Object.assign(file, {
+        readAt(target: Uint8Array, position: number): number {
+          line.update(() => `Reading ${name}: ${Math.floor(100 * position / file.size())} %`);
+          return readAt(target, position);
+        },
+        close(): void {
+          close();
+          line.clear();
+        },
+      });
+    },
+  };
+}
+
+/** Shown only if the command's output goes to the terminal. It would disturb a pager's screen. */
+export const progressLine = new Progress(
+  isScreen() && isatty(2) ? writeErr : null,
+  () => performance.now(),
+  500,
+);
+
+/** The machine's disk for commands that read large files. It shows the progress. */
+export const readDisk: Disk = showReading(nodeDisk, progressLine);

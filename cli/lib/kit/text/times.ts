@@ -1,0 +1,57 @@
+/** Reads times as people write them, and shows them in a form that it can read back. */
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { wrongUsage } from "../errors.ts";
+
+/** A leader's clock may be ahead of this one. */
+const clockSkewMs = 60_000;
+
+/**
+ * @returns Milliseconds since 1970.
+ * @throws {CliError} If it is no time, or in the future.
+ */
+export async function readTime(text: string, nowMs: number = Date.now()): Promise<number> {
+  const timeMs = await parseTime(text.trim(), new Date(nowMs));
+  if (timeMs === null) {
+    throw wrongUsage(`"${text}" is no time such as "2h ago", "yesterday 14:00" or 2026-12-21T08:00:00Z`);
+  }
+  if (timeMs > nowMs + clockSkewMs) {
+    throw wrongUsage(`"${text}" is in the future: ${showTime(timeMs)}`);
+  }
+  return timeMs;
+}
+
+/** @returns The local time with its zone, such as `2026-12-21T09:00:00.000+01:00`; in UTC it ends in Z. */
+export function showTime(timeMs: number): string {
+  const minutes = -new Date(timeMs).getTimezoneOffset();
+  if (minutes === 0) return new Date(timeMs).toISOString();
+  const twoDigits = (value: number) => String(value).padStart(2, "0");
+  const ahead = Math.abs(minutes);
+  const zone = `${minutes < 0 ? "-" : "+"}${twoDigits(Math.floor(ahead / 60))}:${twoDigits(ahead % 60)}`;
+  return new Date(timeMs + minutes * 60_000).toISOString().replace("Z", zone);
+}
+
+/** @returns True for a time that {@link readTime} takes, a zxid, or `now`. */
+export async function isMoment(text: string): Promise<boolean> {
+  return readZxid(text) !== null || await parseTime(text.trim(), new Date()) !== null;
+}
+
+/** Reads `0x1a3` or a decimal number. @returns Null for other text. */
+export function readZxid(text: string): Zxid | null {
+  return /^(0x[0-9a-f]{1,13}|[0-9]{1,15})$/i.test(text) ? Number(text) : null;
+}
+
+async function parseTime(text: string, now: Date): Promise<number | null> {
+  if (/^\d{4}-\d\d-\d\d/.test(text)) {
+    // JavaScript takes a date alone for UTC, but a date with a time for local.
+    const timeMs = Date.parse(text.length === 10 ? `${text}T00:00` : text);
+    return Number.isNaN(timeMs) ? null : timeMs;
+  }
+  const { casual } = await import("chrono-node/en");
+  const isSpan = /^\d+(\.\d+)? *(s|m|h|d|w)$/.test(text);
+  const [found] = casual.parse(isSpan ? `${text} ago` : text, now);
+  if (found === undefined || found.text.length < text.length) return null;
+  const date = found.date();
+  // "yesterday" is its beginning, not this time of that day.
+  if (!found.start.isCertain("hour") && !/ago$/.test(found.text) && text !== "now") date.setHours(0, 0, 0, 0);
+  return date.getTime();
+}

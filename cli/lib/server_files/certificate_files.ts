@@ -1,0 +1,275 @@
+/**
+ * A directory of certificates:
+ *
+ *     ca.pem         the authority's certificate, for all: `ssl.trustStore.location` and `--ca`
+ *     ca.key         its key, which signs the others
+ *     <name>.pem     key and certificate of a server or a client: `ssl.keyStore.location` and `--cert`
+ *     revoked.pem    list of revoked certificates, once there is one: `ssl.crl.location`
+ *     revoked/       the revoked certificates
+ */
+import "reflect-metadata/lite";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { plainText } from "../../../src/base/text.ts";
+import { tlsErrorText } from "../../../src/tls/library_error.ts";
+import { tidyPem } from "../../../src/tls/pem.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
+import { passwordVariable } from "../kit/connect/tls_flags.ts";
+import type { Authority, Issued, Owner } from "./authority.ts";
+import { fileReason } from "../kit/files/file_reason.ts";
+
+/**
+ * Loaded later than `reflect-metadata`, which its library needs. Bun runs the CommonJS modules of one graph
+ * in any order.
+ */
+const signing = () => import("./authority.ts");
+
+const dayMs = 86_400_000;
+const authorityDays = 3650;
+/** Names that no server or client may have, since the authority has files of these names. */
+const ownNames: readonly string[] = ["ca", "revoked"];
+
+/** @throws {CliError} If two owners, or an owner and the authority, would have the same file. */
+export function checkNames(names: readonly string[]): void {
+  const taken = names.find((name) => ownNames.includes(name));
+  if (taken !== undefined) {
+    throw wrongUsage(`${taken}.pem belongs to the authority: choose another name`);
+  }
+  const twice = names.find((name, at) => names.indexOf(name) !== at);
+  if (twice !== undefined) {
+    throw wrongUsage(`${twice} is named twice: each needs its own file`);
+  }
+}
+
+export interface CertificateFile {
+  readonly path: string;
+  readonly owner: Owner;
+  readonly expires: Date;
+  readonly state: "new" | "renewed" | "kept";
+}
+
+/** How certificates are made. */
+export interface Terms {
+  /** Days from now until a new certificate expires. */
+  readonly days: number;
+  /** Replace existing certificates. */
+  readonly renew: boolean;
+}
+
+/** Makes, renews and revokes the certificates of a directory. */
+export class CertificateFiles {
+  readonly authority: CertificateFile;
+  readonly #directory: string;
+  readonly #signer: Authority;
+
+  private constructor(directory: string, authority: CertificateFile, signer: Authority) {
+    this.#directory = directory;
+    this.authority = authority;
+    this.#signer = signer;
+  }
+
+  /**
+   * Opens the directory's authority; makes the directory and the authority if there is none. With `renew`, an
+   * authority that would expire before new certificates is renewed.
+   *
+   * @throws {CliError}
+   */
+  static async open(directory: string, { days, renew }: Terms): Promise<CertificateFiles> {
+    const path = join(directory, "ca.pem"), keyPath = join(directory, "ca.key");
+    const missing = [path, keyPath].filter((each) => !existsSync(each));
+    const until = daysFromNow(authorityDays);
+    if (missing.length === 2) {
+      const { Authority } = await signing();
+      const { authority, files } = await Authority.make(`Zoon CA ${randomName()}`, until);
+      make(directory);
+      write(keyPath, files.key, 0o600);
+      write(path, files.certificate, 0o644);
+      return new CertificateFiles(directory, fileOf(path, files.certificate, "new"), authority);
+    }
+    if (missing.length === 1) {
+      throw failure(`${missing[0]} is missing: ${path} and ${keyPath} sign together`);
+    }
+    const signer = await openAuthority(path, keyPath);
+    const found = new CertificateFiles(directory, fileOf(path, read(path), "kept"), signer);
+    if (renew && signer.expires < daysFromNow(days)) {
+      const renewed = await signer.renew(until);
+      if (renewed !== undefined) {
+        write(path, renewed.certificate, 0o644);
+        const file = fileOf(path, renewed.certificate, "renewed");
+        return new CertificateFiles(directory, file, renewed.authority);
+      }
+    }
+    if (signer.expires > new Date()) return found;
+    throw failure(`${path} has expired: add --renew`);
+  }
+
+  /** The existing certificates of servers and clients. @throws {CliError} */
+  get all(): CertificateFile[] {
+    return readdirSync(this.#directory).sort()
+      .filter((name) => name.endsWith(".pem") && !ownNames.includes(name.slice(0, -4)))
+      .map((name) => this.#read(join(this.#directory, name)));
+  }
+
+  /**
+   * Makes the certificate of an owner, or keeps the existing one.
+   *
+   * @throws {CliError} If the existing one lacks some of the owner's host names.
+   */
+  async ensure(owner: Owner, { days, renew }: Terms): Promise<CertificateFile> {
+    const path = this.#pathOf(owner.name);
+    const found = existsSync(path) ? this.#read(path) : undefined;
+    const before = found?.owner.hosts ?? [];
+    const added = (owner.hosts ?? []).filter((host) => !before.includes(host));
+    if (found !== undefined && !renew) {
+      if (added.length === 0) return found;
+      throw failure(`${path} is there, without the name ${added.join(", ")}: add --renew to replace it`);
+    }
+    const hosts = [...before, ...added];
+    const { key, certificate } = await this.#signer.issue(
+      { name: owner.name, ...(hosts.length === 0 ? {} : { hosts }) },
+      daysFromNow(days),
+    );
+    write(path, key + certificate, 0o600);
+    return fileOf(path, certificate, found === undefined ? "new" : "renewed");
+  }
+
+  /**
+   * Revokes a certificate and moves its file away.
+   * @returns The list of revoked certificates.
+   * @throws {CliError}
+   */
+  async revoke(name: string): Promise<string> {
+    const path = this.#pathOf(name);
+    if (!existsSync(path)) throw wrongUsage(`there is no ${path} to revoke`);
+    const list = join(this.#directory, "revoked.pem"), away = join(this.#directory, "revoked");
+    const certificate = certificateIn(read(path), path);
+    const before = existsSync(list) ? read(list) : undefined;
+    write(list, await this.#signer.revoke(certificate.toString(), before), 0o644);
+    make(away);
+    renameSync(path, join(away, `${fileName(name)}-${certificate.serialNumber.toLowerCase()}.pem`));
+    return list;
+  }
+
+  #read(path: string): CertificateFile {
+    return fileOf(path, read(path), "kept");
+  }
+
+  #pathOf(name: string): string {
+    return join(this.#directory, `${fileName(name)}.pem`);
+  }
+}
+
+async function openAuthority(path: string, keyPath: string): Promise<Authority> {
+  const files: Issued = { certificate: read(path), key: read(keyPath) };
+  const certificate = certificateIn(files.certificate, path);
+  if (!certificate.ca) throw failure(`${path} is not the certificate of an authority`);
+  const passphrase = process.env[passwordVariable] ?? "";
+  const { Authority } = await signing();
+  try {
+    if (certificate.checkPrivateKey(createPrivateKey({ key: files.key, passphrase }))) {
+      return await Authority.open(files, passphrase);
+    }
+  } catch (error) {
+    const message = tlsErrorText(error);
+    const reason = message.includes("password")
+      ? `its password is wrong or missing: give it in ${passwordVariable}`
+      : message;
+    throw failure(`cannot use the key in ${keyPath}: ${reason}`);
+  }
+  throw failure(`${keyPath} is not the key of ${path}`);
+}
+
+/** Not every file system allows the `:` of an address or the `*` of a wildcard. */
+export function fileName(name: string): string {
+  return name.replaceAll(":", "-").replaceAll("*", "_");
+}
+
+/** Tells authorities apart where several are trusted. */
+function randomName(): string {
+  return crypto.randomUUID().slice(0, 4);
+}
+
+/** @throws {CliError} */
+function fileOf(path: string, text: string, state: CertificateFile["state"]): CertificateFile {
+  const certificate = certificateIn(text, path);
+  const [, name = path] = /^CN=(.*)$/m.exec(certificate.subject) ?? [];
+  const hosts = certificate.subjectAltName?.split(", ").map((each) =>
+    each.replace(/^(?:DNS|IP Address):/, "").toLowerCase()
+  );
+  return {
+    path,
+    owner: { name, ...(hosts === undefined ? {} : { hosts: hosts.map(shortAddress) }) },
+    expires: new Date(certificate.validTo),
+    state,
+  };
+}
+
+/** @returns An IPv6 address in its short form; other names unchanged. */
+export function shortAddress(host: string): string {
+  return host.includes(":") ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host;
+}
+
+function daysFromNow(days: number): Date {
+  return new Date(Date.now() + days * dayMs);
+}
+
+/** @throws {CliError} */
+function certificateIn(text: string, path: string): X509Certificate {
+  try {
+    return new X509Certificate(text);
+  } catch {
+    throw failure(`${path} has no certificate, or a damaged one: move it away`);
+  }
+}
+
+/** @throws {CliError} */
+function read(path: string): string {
+  try {
+    return tidyPem(plainText(readFileSync(path)));
+  } catch (error) {
+    throw failure(`cannot read ${path}: ${fileReason(error)}`);
+  }
+}
+
+/** @throws {CliError} */
+function make(directory: string): void {
+  try {
+    mkdirSync(directory, { recursive: true });
+  } catch (error) {
+    throw failure(`cannot make ${directory}: ${fileReason(error)}`);
+  }
+}
+
+/** Replaces a file at once, so that a running server never reads half of it. @throws {CliError} */
+function write(path: string, text: string, mode: number): void {
+  const partial = `${path}.part`;
+  try {
+    rmSync(partial, { force: true });
+    const file = openSync(partial, "wx", mode);
+    try {
+      writeFileSync(file, text);
+      fsyncSync(file);
+    } finally {
+      closeSync(file);
+    }
+    // The umask may have removed permissions.
+    chmodSync(partial, mode);
+    renameSync(partial, path);
+  } catch (error) {
+    rmSync(partial, { force: true });
+    throw failure(`cannot write ${path}: ${fileReason(error)}`);
+  }
+}

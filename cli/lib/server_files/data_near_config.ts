@@ -1,0 +1,41 @@
+import { dirname, join, resolve } from "node:path";
+import { unlessDiskError } from "../../../src/base/disk.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { hasTxns } from "../../../src/storage/recovery/nearby_data.ts";
+
+/**
+ * A relative `dataDir` or `dataLogDir` starts at the current directory, as in Apache. If it has no data, this
+ * tries the directory of zoo.cfg, and the one above it, as for `conf/zoo.cfg`.
+ *
+ * @returns What was found, and the remedy; undefined if nothing was.
+ */
+export function dataNearConfig(
+  { configFile, storage }: ServerConfig,
+): { seen: string; advice: string } | undefined {
+  if (configFile === undefined) return undefined;
+  for (const key of ["dataDir", "dataLogDir"] as const) {
+    const path = storage[key];
+    if (hasData(path)) continue;
+    const found = [".", ".."].map((up) => resolve(dirname(configFile), up, path)).find(hasData);
+    if (found === undefined) continue;
+    return {
+      seen: `${key}=${path} means ${
+        resolve(path)
+      } here, which has no data, but there is ZooKeeper data nearby, in ${found}`,
+      advice: `if it belongs to this server, write ${key}=${found} into ${configFile}`,
+    };
+  }
+  return undefined;
+}
+
+/** @returns A line to add to an error about missing data; "" if there is no data nearby. */
+export function nearbyHint(config: ServerConfig): string {
+  const nearby = dataNearConfig(config);
+  return nearby === undefined ? "" : `\n${nearby.seen}: ${nearby.advice}`;
+}
+
+function hasData(directory: string): boolean {
+  const place = join(directory, "version-2");
+  return unlessDiskError(() => hasTxns(nodeDisk, { snapshots: place, logs: place })) === true;
+}

@@ -1,0 +1,98 @@
+/**
+ * Finds a running server by its data. Apache's server takes no lock, and opens no file until the first write
+ * after its start.
+ */
+import { realpathSync } from "node:fs";
+import { join, resolve } from "node:path";
+import type { DataDirs } from "../../../src/storage/data_dirs.ts";
+import { CliError, failure } from "../kit/errors.ts";
+import { entriesOf, findPortOwner, linkOf, portOwnerText, textOf } from "../kit/process/port_owner.ts";
+import { type ServerStorage, storageOf } from "./server_storage.ts";
+import { processIdentity } from "../../../src/io/process/process_identity.ts";
+
+/**
+ * Matches the command line of an Apache server: its main class, then a zoo.cfg, or a port and a data
+ * directory.
+ */
+const apacheMain =
+  /\0org\.apache\.zookeeper\.server\.(?:quorum\.QuorumPeerMain|ZooKeeperServerMain)\0(?:\d+\0)?([^\0]+)/;
+
+/**
+ * Finds the process that uses the data of a server. It looks for open files, for Apache's servers by their
+ * command lines, and for a process on the client port of the zoo.cfg.
+ *
+ * @param procDirectory Where the kernel lists processes. Without one, only the port tells.
+ * @returns For example `process 4711 (java) has /data/version-2/log.1 open`; undefined if there is none.
+ */
+export function findDataUser(
+  { config, dirs, isConfigured }: ServerStorage,
+  procDirectory = "/proc",
+): string | undefined {
+  const directories = directoriesOf(dirs);
+  for (
+    const pid of entriesOf(procDirectory).filter((name) =>
+      /^[0-9]+$/.test(name) && Number(name) !== process.pid
+    )
+  ) {
+    const files = entriesOf(`${procDirectory}/${pid}/fd`).map((descriptor) =>
+      linkOf(`${procDirectory}/${pid}/fd/${descriptor}`)
+    );
+    const file = files.find((path) => directories.some((directory) => path.startsWith(`${directory}/`)));
+    if (file !== undefined) {
+      return `process ${pid} (${textOf(`${procDirectory}/${pid}/comm`).trim()}) has ${file} open`;
+    }
+    if (apacheDirectories(`${procDirectory}/${pid}`).some((directory) => directories.includes(directory))) {
+      return `process ${pid} is an Apache ZooKeeper server of this directory`;
+    }
+  }
+  const port = isConfigured ? config.client?.port ?? 0 : 0;
+  const owner = port > 0 ? findPortOwner(port, procDirectory) : undefined;
+  return owner === undefined || owner.outgoing === true
+    ? undefined
+    : `${portOwnerText(owner)} has its client port ${port}`;
+}
+
+/** @throws {CliError} If a server uses some of this data. */
+export function refuseUsed(storages: readonly ServerStorage[]): void {
+  for (const storage of storages) {
+    const user = findDataUser(storage);
+    if (user === undefined) continue;
+    throw failure(`A server uses the data in ${storage.config.storage.dataDir}: ${user}. Stop it first`);
+  }
+}
+
+/** @param process Its directory in /proc. @returns Where it keeps its data, if it is an Apache server. */
+function apacheDirectories(process: string): string[] {
+  const [, server] = apacheMain.exec(textOf(join(process, "cmdline"))) ?? [];
+  if (server === undefined) return [];
+  try {
+    return directoriesOf(storageOf(resolve(linkOf(join(process, "cwd")), server)).dirs);
+  } catch (error) {
+    // Its zoo.cfg cannot be read, or has changed since the start.
+    if (error instanceof CliError) return [];
+    throw error;
+  }
+}
+
+function directoriesOf({ logs, snapshots }: DataDirs): string[] {
+  return [...new Set([logs, snapshots])].map(realPath);
+}
+
+function realPath(path: string): string {
+  try {
+    return realpathSync(path);
+  } catch {
+    return path;
+  }
+}
+
+/**
+ * @returns The process of the server that uses a data directory now: Zoon by its lock, Apache by
+ *   zkServer.sh's file.
+ */
+export function runningServer(dataDir: string): number | undefined {
+  const identity = textOf(join(dataDir, ".zoon.lock")).split("\n")[0];
+  if (identity !== "" && processIdentity.isRunning(identity)) return Number(identity.split(" ")[0]);
+  const pid = Number(textOf(join(dataDir, "zookeeper_server.pid")).trim());
+  return pid > 0 && textOf(`/proc/${pid}/cmdline`).includes("zookeeper") ? pid : undefined;
+}

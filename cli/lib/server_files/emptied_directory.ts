@@ -1,0 +1,44 @@
+import { existsSync, realpathSync, statfsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+
+/** Linux deletes old files here, or all when it boots. */
+const emptiedPlaces = ["/tmp", "/var/tmp", "/run", "/dev/shm"];
+/** File systems in memory, by the number that Linux gives them: tmpfs and ramfs. */
+const memoryTypes: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
+
+/** A directory of a server that loses its files when the machine boots, if not before. */
+export interface EmptiedDirectory {
+  readonly key: "dataDir" | "dataLogDir";
+  readonly path: string;
+  /** Why, to follow the path. */
+  readonly reason: string;
+}
+
+/** @returns The directories of a server whose files the system deletes. */
+export function emptiedDirectories({ storage: { dataDir, dataLogDir } }: ServerConfig): EmptiedDirectory[] {
+  const directories = [["dataDir", dataDir], ["dataLogDir", dataLogDir]] as const;
+  return directories.filter(([key, path]) => key === "dataDir" || path !== dataDir).flatMap(([key, path]) => {
+    const reason = reasonOf(path);
+    return reason === undefined ? [] : [{ key, path, reason }];
+  });
+}
+
+function reasonOf(directory: string): string | undefined {
+  const real = realpathSync(existingPart(directory));
+  const place = emptiedPlaces.find((each) => `${real}/`.startsWith(`${each}/`));
+  if (place !== undefined) return `the system deletes files in ${place}, at the latest when it boots`;
+  return isInMemory(real) ? "it is in memory, and lost when the machine stops" : undefined;
+}
+
+/** @returns True if the directory's file system is in memory. Only Linux tells. */
+export function isInMemory(directory: string): boolean {
+  return memoryTypes.has(statfsSync(existingPart(directory)).type);
+}
+
+/** @returns The path, or its nearest parent that exists. */
+export function existingPart(path: string): string {
+  let part = resolve(path);
+  while (!existsSync(part) && dirname(part) !== part) part = dirname(part);
+  return part;
+}

@@ -1,0 +1,94 @@
+/** Finds the files of the installation that ZooKeeper's scripts belong to. */
+import { existsSync, realpathSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { ConfigError } from "../../../src/config/config_error.ts";
+import { readEnvFiles } from "../../../src/config/env_files.ts";
+import { textOf } from "../../../src/config/shell_script.ts";
+import type { KnownValues } from "../../../src/config/keys.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { type ConfigSources, lenientValues, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { wrongUsage } from "../kit/errors.ts";
+import { configSources } from "./config_sources.ts";
+import { writeErr } from "../kit/output.ts";
+
+const logging = { logLevel: "info", logFormat: "text" } as const;
+const bitnami = "/opt/bitnami/zookeeper/conf";
+
+/** @returns The directory above `bin`. */
+export function installation(): string {
+  return absolute(`${process.env.ZOOBINDIR || dirname(process.argv0)}/..`);
+}
+
+/** Chooses the configuration directory as `script.sh` does, if that has not run. */
+export function configDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string {
+  const { ZOOCFGDIR } = process.env;
+  if (ZOOCFGDIR === "/conf" && !existsSync("/conf/zoo.cfg") && existsSync(bitnami)) return bitnami;
+  const [conf, etc] = ["conf", "etc/zookeeper"].map((name) => join(installation(), name));
+  if (ZOOCFGDIR || existsSync(conf)) return ZOOCFGDIR || conf;
+  if (existsSync(etc) && !existsSync(join(etc, "conf"))) return etc;
+  if (file.includes("/")) return dirname(file);
+  return ["/etc/zookeeper/conf", "/conf", bitnami].find((each) => existsSync(join(each, file))) ?? conf;
+}
+
+/** @param given A path, or the name of a file in the configuration directory. */
+export function configPath(given?: string): string {
+  const file = given || process.env.ZOOCFG || "zoo.cfg";
+  return absolute(file.includes("/") ? file : `${configDirectory(file)}/${file}`);
+}
+
+/** Keeps the links in a path, unless `..` after a link would then lead elsewhere. */
+export function absolute(path: string): string {
+  const [, before, after] = /^(.+?)\/\.\.(\/.*|)$/s.exec(path) ?? [];
+  if (before === undefined || !existsSync(before)) return resolve(path);
+  const [named, real] = [resolve(before), realpathSync(before)].map((each) => dirname(each));
+  return absolute((realpathSync(named) === real ? named : real) + after);
+}
+
+/**
+ * @returns A variable from the environment, or from `java.env` and the like if no shell has sourced them.
+ *   Undefined if it is empty. It warns of a value that it cannot read.
+ */
+export function envFileVariable(name: string, zooCfg?: string): string | undefined {
+  try {
+    const sources = configSources(zooCfg, logging);
+    const { main, other } = readEnvFiles(zooCfg, process.env, sources);
+    for (const script of [other.debian, other.apache, main.debian, main.apache]) {
+      const where = script.assignedAt.get(name);
+      if (where === undefined) continue;
+      const text = textOf(script.valueOf(name) ?? []);
+      if (text !== undefined) return text || undefined;
+      writeErr(`${where}: only a shell can evaluate ${name}, so it is ignored\n`);
+    }
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    writeErr(`${error.message}. If it sets ${name}, that is ignored\n`);
+  }
+  return process.env[name] || undefined;
+}
+
+function readConfig<T>(zooCfg: string, read: (sources: ConfigSources) => T): T {
+  try {
+    return read(configSources(zooCfg, logging));
+  } catch (error) {
+    if (error instanceof ConfigError) throw wrongUsage(error.message);
+    throw error;
+  }
+}
+
+/** @throws {CliError} If the file is wrong. */
+export function configOf(zooCfg: string): ServerConfig {
+  return readConfig(zooCfg, loadServerConfig).config;
+}
+
+/**
+ * @returns The valid keys, whatever is wrong with the others.
+ * @throws {CliError} If the file cannot be read.
+ */
+export function valuesOf(zooCfg: string): KnownValues {
+  return readConfig(zooCfg, lenientValues);
+}
+
+/** @throws {CliError} If `dataDir` is missing or wrong. */
+export function dataDirOf(zooCfg: string): string {
+  return valuesOf(zooCfg).dataDir ?? configOf(zooCfg).storage.dataDir;
+}

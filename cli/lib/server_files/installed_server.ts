@@ -1,0 +1,60 @@
+/** How commands that only ask four-letter words reach the server that is installed on this machine. */
+import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { clientTls, connectAsServer } from "../kit/connect/client_tls.ts";
+import { installedZooCfg } from "../kit/connect/default_servers.ts";
+import { type InstalledAddresses, installedAddresses } from "../kit/connect/installed_addresses.ts";
+import { hostsOfEnsemble } from "../kit/local_ensemble.ts";
+import { namedServers } from "../kit/connect/named_servers.ts";
+import { installedConfig } from "../kit/files/own_server_data.ts";
+import { configSources } from "./config_sources.ts";
+import { wrongUsage } from "../kit/errors.ts";
+import { readNamedFile } from "../kit/files/read_named_file.ts";
+
+/** @returns The servers that `status`, `top` and `doctor` ask by default. */
+export async function hostsToAsk(): Promise<string> {
+  return namedServers() ?? await hostsOfEnsemble() ?? reachInstalled()?.all ?? "127.0.0.1:2181";
+}
+
+/**
+ * @returns `host:port,host:port…` of the installed server and all other members; undefined if its zoo.cfg
+ *   cannot be read.
+ */
+export function hostsOfInstalled(file: string = installedConfig): string | undefined {
+  return installedAddresses(file, clientTls() !== undefined)?.all;
+}
+
+/**
+ * Finds the addresses of the installed server. If it speaks only TLS and no flag names certificates, this
+ * process connects with the server's own from now on, as `zkServer.sh status` does.
+ */
+export function reachInstalled(zooCfg = installedZooCfg()): InstalledAddresses | undefined {
+  if (zooCfg === undefined) return undefined;
+  const hasFlags = clientTls() !== undefined;
+  const addresses = installedAddresses(zooCfg, hasFlags);
+  if (addresses?.isSecure !== true || hasFlags) return addresses;
+  try {
+    const { tls } = loadServerConfig(configSources(zooCfg, { logLevel: "info", logFormat: "text" })).config;
+    if (tls !== undefined) connectAsServer(tls, { isAlone: addresses.own === addresses.all });
+  } catch {
+    // Not every user may read the server's key. The command then says that the port speaks TLS, and names the
+    // flags.
+  }
+  return addresses;
+}
+
+/**
+ * As {@link reachInstalled}, for a zoo.cfg on the command line.
+ *
+ * @param server The value of `-s`.
+ * @throws {CliError} The file cannot be read or has no client port, or `-s` is given, too.
+ */
+export function reachNamed(zooCfg: string, server: string | undefined): InstalledAddresses {
+  if (server !== undefined) throw wrongUsage(`${zooCfg} and -s both name the servers: give only one of them`);
+  if (/(^|:)\d+$/.test(zooCfg)) {
+    throw wrongUsage(`${zooCfg} is no zoo.cfg. To name servers, write -s ${zooCfg}`);
+  }
+  readNamedFile(zooCfg);
+  const addresses = reachInstalled(zooCfg);
+  if (addresses === undefined) throw wrongUsage(`${zooCfg} has no client port: name the server with -s`);
+  return addresses;
+}

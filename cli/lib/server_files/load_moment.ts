@@ -1,0 +1,94 @@
+/** Loads the tree of a server as it was at a time or zxid, from its snapshots and txn logs. */
+import { join } from "node:path";
+import { DiskError } from "../../../src/base/disk.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
+import {
+  BadSnapshotError,
+  CorruptLogError,
+  MissingTxnsError,
+  RecoveryError,
+} from "../../../src/storage/errors.ts";
+import { loadPast, type Moment, type PastFiles, reachOf, zxidAt } from "./look_back/past.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { noDataError, storageOf } from "./server_storage.ts";
+import { newTree } from "../kit/new_tree.ts";
+import { ownServerData } from "../kit/files/own_server_data.ts";
+import { readDisk } from "../kit/text/reading_progress.ts";
+import { readTime, readZxid, showTime } from "../kit/text/times.ts";
+import { failure } from "../kit/errors.ts";
+import { warnOfStoppedMember } from "./stale_data.ts";
+
+/** @returns The files of the server that `--data-dir` names. @throws {CliError} There are none. */
+export function pastFilesOf(path: string = ownServerData()): PastFiles {
+  const storage = storageOf(path);
+  const { dirs, config } = storage;
+  const missing = [dirs.snapshots, dirs.logs].find((directory) => !nodeDisk.exists(directory));
+  if (missing !== undefined) throw noDataError(missing, config);
+  warnOfStoppedMember(storage);
+  return { disk: readDisk, dirs };
+}
+
+/**
+ * Loads the tree as it was at a moment.
+ *
+ * @param dataDir Names a server, as for {@link pastFilesOf}.
+ * @param moment A time, a zxid, or `now`.
+ * @throws {CliError} If it is none of these, or the files do not reach back to it. The message says how far
+ *   they reach.
+ */
+export async function loadMoment(dataDir: string | undefined, moment: string): Promise<DataTree> {
+  const zxid = moment === "now" ? Infinity : readZxid(moment);
+  const timeMs = zxid === null ? await readTime(moment) : 0;
+  const files = pastFilesOf(dataDir);
+  return loadZxid(files, zxid ?? guarded(files, () => zxidAt(files, timeMs)), moment);
+}
+
+/**
+ * Loads the tree as it was after a txn.
+ *
+ * @param zxid Null if there is none at that moment.
+ * @param moment As the user wrote it, for the message.
+ * @throws {CliError}
+ */
+export function loadZxid(files: PastFiles, zxid: Zxid | null, moment: string): DataTree {
+  return guarded(files, () => {
+    const tree = newTree();
+    if (zxid !== null && loadPast(files, tree, zxid)) return tree;
+    const reach = reachOf(files, tree);
+    throw failure(
+      reach === null
+        ? `There is no whole snapshot in ${files.dirs.snapshots}`
+        : `The snapshots and logs in ${dirsText(files)} do not have the state at ${moment}. They go from ` +
+          `${momentText(reach.oldest)} to ${momentText(reach.newest)}`,
+    );
+  });
+}
+
+/** Turns errors of the storage into messages. */
+export function guarded<T>(files: PastFiles, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof MissingTxnsError) {
+      throw failure(
+        `The logs in ${files.dirs.logs} lack the txns after 0x${
+          zxidToHex(error.before)
+        }: this server got a snapshot ` +
+          "from its leader then. Another member may have them",
+      );
+    }
+    const isKnown = error instanceof CorruptLogError || error instanceof DiskError ||
+      error instanceof BadSnapshotError || error instanceof RecoveryError;
+    throw isKnown ? failure(error.message) : error;
+  }
+}
+
+export function momentText({ zxid, timeMs }: Moment): string {
+  const zxidText = `zxid 0x${zxidToHex(zxid)}`;
+  return timeMs === null ? zxidText : `${showTime(timeMs)} (${zxidText})`;
+}
+
+function dirsText({ dirs: { snapshots, logs } }: PastFiles): string {
+  return snapshots === logs ? snapshots : `${join(snapshots)} and ${join(logs)}`;
+}

@@ -1,0 +1,51 @@
+import type { SessionId } from "../../../../src/protocol/session_id.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { changesOf, type HistorySearch } from "./history.ts";
+
+/** How a znode and its descendants were deleted. */
+export interface Deletion {
+  /** The txn that deleted the first znode of the subtree. Before it, the subtree was complete. */
+  readonly firstZxid: Zxid;
+  /** The txn that deleted the znode itself. */
+  readonly zxid: Zxid;
+  readonly timeMs: number;
+  readonly session: SessionId;
+  /** True for an ephemeral that was deleted with its session. */
+  readonly isEnd: boolean;
+}
+
+/** Two deletions with a longer pause between them do not belong together, ms. */
+const pauseMaxMs = 10_000;
+
+/**
+ * Finds the last deletion of a znode. A znode can be deleted only after its children, often in several txns.
+ * They count as one deletion if one session did them without a longer pause, and nothing else changed below
+ * the znode meanwhile.
+ *
+ * @returns Null if the logs have no deletion of it. @throws {CorruptLogError | DiskError}
+ */
+export function lastDeletionOf(search: Omit<HistorySearch, "below">): Deletion | null {
+  const begun = new Map<SessionId, { readonly firstZxid: Zxid; lastMs: number }>();
+  let lastOtherZxid: Zxid | null = null;
+  let found: Deletion | null = null;
+  for (const { header, kind, path, txn } of changesOf({ ...search, below: true })) {
+    const { clientId: session, zxid, timeMs } = header;
+    if (kind !== "delete") {
+      begun.delete(session);
+      lastOtherZxid = zxid;
+      continue;
+    }
+    // A transaction that also writes does not begin a deletion: the state before it would lack its writes.
+    if (zxid === lastOtherZxid && path !== search.path) continue;
+    // A session that ends deletes its ephemerals alone.
+    const isEnd = "paths" in txn;
+    let run = begun.get(session);
+    if (run === undefined || isEnd || timeMs - run.lastMs > pauseMaxMs) {
+      run = { firstZxid: zxid, lastMs: timeMs };
+    }
+    run.lastMs = timeMs;
+    if (!isEnd) begun.set(session, run);
+    if (path === search.path) found = { firstZxid: run.firstZxid, zxid, timeMs, session, isEnd };
+  }
+  return found;
+}

@@ -1,0 +1,108 @@
+import type { Disk } from "../../../../src/base/disk.ts";
+import { JuteReader } from "../../../../src/jute/reader.ts";
+import { OpCode } from "../../../../src/protocol/op_code.ts";
+import {
+  decodeTxnBody,
+  decodeTxnHeader,
+  type TxnBody,
+  type TxnHeader,
+  txnTimeOf,
+} from "../../../../src/protocol/txn.ts";
+import { type TxnType, typeOfTxn } from "../../../../src/protocol/txn_types.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import { silentLogger } from "../../../../src/base/log.ts";
+import { listDated } from "../../../../src/storage/file_names.ts";
+import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
+import { lacksTxns } from "../../../../src/storage/log/log_reader.ts";
+import { logAt } from "../../../../src/storage/log/log_times.ts";
+
+/** A change of one znode, from the txn log. */
+export interface ZnodeChange {
+  readonly header: TxnHeader;
+  readonly kind: NonNullable<TxnType["change"]>;
+  readonly path: string;
+  /** The txn, or the part of a multi, that made the change. An ephemeral may be deleted by a closeSession. */
+  readonly txn: TxnBody;
+}
+
+/** What {@link changesOf} needs. */
+export interface HistorySearch {
+  readonly disk: Disk;
+  /** The version-2 directory of the logs. It may belong to a running server. */
+  readonly directory: string;
+  readonly path: string;
+  /** Changes of znodes below the path count too. */
+  readonly below: boolean;
+  /** Leave out changes before this time, in ms since 1970. */
+  readonly sinceMs?: number;
+  /** Called before the first txn that is searched, with -1, and where txns are missing after `before`. */
+  onBegin?(before: Zxid, next: { readonly zxid: Zxid; readonly timeMs: number }): void;
+}
+
+/** Largest difference between the clocks of two leaders that a search by time allows for, ms. */
+const clockSkewMs = 600_000;
+
+/**
+ * Searches all logs of a directory for changes of a znode, oldest first. The logs go back to the oldest
+ * snapshot that was not purged. On a member of an ensemble the newest txns may not be committed yet.
+ *
+ * @throws {CorruptLogError | DiskError}
+ */
+export function* changesOf(search: HistorySearch): Generator<ZnodeChange> {
+  const { disk, directory, path, below, sinceMs = 0 } = search;
+  const logs = listDated(disk, directory, "log");
+  using reader = new LogFileReader({ disk, logger: silentLogger });
+  const pathBytes = new TextEncoder().encode(path);
+  const prefix = path === "/" ? "/" : `${path}/`;
+  const isWanted = (changed: string) => changed === path || (below && changed.startsWith(prefix));
+  let newest: Zxid = -1;
+  let hasBegun = false;
+  const first = sinceMs > 0 ? Math.max(0, logAt(disk, logs, sinceMs - clockSkewMs)) : 0;
+  for (let index = first; index < logs.length; index++) {
+    reader.open(logs[index].path, index === logs.length - 1);
+    while (reader.next()) {
+      if (reader.zxid <= newest) continue;
+      const before = newest;
+      newest = reader.zxid;
+      const timeMs = txnTimeOf(reader.bytes, reader.start);
+      if (timeMs < sinceMs) continue;
+      if (!hasBegun || lacksTxns(before, reader)) {
+        search.onBegin?.(hasBegun ? before : -1, { zxid: newest, timeMs });
+      }
+      hasBegun = true;
+      // Most txns are about other znodes. Searching for the path's bytes is faster than decoding them all.
+      if (!hasBytes(reader.bytes, reader.start, reader.end, pathBytes)) continue;
+      const fields = new JuteReader(reader.bytes, reader.start, reader.end);
+      const header = decodeTxnHeader(fields);
+      for (const change of changesIn(decodeTxnBody(header.type, fields))) {
+        if (isWanted(change.path)) yield { header, ...change };
+      }
+    }
+  }
+}
+
+/** @returns The changes of a txn. */
+export function* changesIn(txn: TxnBody): Generator<Omit<ZnodeChange, "header">> {
+  if (txn.type === OpCode.closeSession) {
+    for (const path of txn.paths ?? []) if (path !== null) yield { kind: "delete", path, txn };
+  } else if (txn.type === OpCode.multi) {
+    // A multi with a failed part changed nothing.
+    if (txn.txns.some((part) => part.type === OpCode.error)) return;
+    for (const part of txn.txns) yield* changesIn(part);
+  } else {
+    const kind = typeOfTxn(txn.type)?.change;
+    if (kind !== undefined && "path" in txn) yield { kind, path: txn.path, txn };
+  }
+}
+
+/** @returns True if `bytes[start, end)` contains the wanted bytes. */
+function hasBytes(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): boolean {
+  const first = wanted[0];
+  const last = end - wanted.length;
+  for (let at = bytes.indexOf(first, start); at >= 0 && at <= last; at = bytes.indexOf(first, at + 1)) {
+    let length = 1;
+    while (length < wanted.length && bytes[at + length] === wanted[length]) length++;
+    if (length === wanted.length) return true;
+  }
+  return false;
+}

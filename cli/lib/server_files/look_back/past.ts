@@ -1,0 +1,157 @@
+/**
+ * Shows the tree as it was at an earlier txn: loads an older snapshot, and replays the log up to that txn.
+ *
+ * The snapshot must be old enough. A server writes snapshots while the tree changes, so they contain parts of
+ * later txns. Replay gives an exact tree only if it reaches the txn that was the newest when the snapshot was
+ * finished.
+ *
+ * This reaches back as far as snapshots and logs were not purged. It changes nothing on the disk, so the
+ * server may be running.
+ */
+import type { Disk } from "../../../../src/base/disk.ts";
+import { silentLogger } from "../../../../src/base/log.ts";
+import { txnTimeOf } from "../../../../src/protocol/txn.ts";
+import type { Zxid } from "../../../../src/protocol/zxid.ts";
+import type { DataTree } from "../../../../src/tree/data_tree.ts";
+import type { DataDirs } from "../../../../src/storage/data_dirs.ts";
+import { MissingTxnsError } from "../../../../src/storage/errors.ts";
+import { type DatedFile, listDated } from "../../../../src/storage/file_names.ts";
+import { LogFileReader } from "../../../../src/storage/log/log_file_reader.ts";
+import { logAt } from "../../../../src/storage/log/log_times.ts";
+import { LogReader } from "../../../../src/storage/log/log_reader.ts";
+import { digestProblem } from "../../../../src/storage/recovery/recovery.ts";
+import { isUnusable, listWhole, loadSnapshot } from "../../../../src/storage/snapshots/snapshot_reader.ts";
+
+/** The files of a server. */
+export interface PastFiles {
+  readonly disk: Disk;
+  readonly dirs: DataDirs;
+}
+
+/** A txn and its time. */
+export interface Moment {
+  readonly zxid: Zxid;
+  /** Wall time of the leader in ms; null if the logs do not have the txn any more. */
+  readonly timeMs: number | null;
+}
+
+/** The first and the last moment that the files of a server can show. */
+export interface Reach {
+  readonly oldest: Moment;
+  readonly newest: Moment;
+}
+
+/**
+ * Loads the tree as it was after the newest txn up to `zxid`.
+ *
+ * @param tree Is emptied and filled.
+ * @param zxid Infinity for all txns.
+ * @returns False if the files cannot show it: they begin later, or end before.
+ * @throws {CorruptLogError | RecoveryError} If a log is damaged or lacks txns. @throws {DiskError}
+ */
+export function loadPast({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
+  const snapshots = listWhole(disk, dirs.snapshots).filter((snapshot) => snapshot.zxid <= zxid);
+  let newer: Zxid | null = null;
+  for (const snapshot of snapshots.toReversed()) {
+    const exactFrom = loadOne(disk, snapshot, tree, newer);
+    newer = snapshot.zxid;
+    if (exactFrom === null || exactFrom > zxid) continue;
+    const isThere = replayUntil({ disk, dirs }, tree, zxid);
+    const problem = digestProblem(tree, dirs);
+    if (problem !== null) throw problem;
+    return isThere;
+  }
+  return false;
+}
+
+/**
+ * Finds out which moments {@link loadPast} can show.
+ *
+ * @param tree Is emptied and used for the search. Its content is meaningless afterwards.
+ * @returns Null if there is no complete snapshot.
+ * @throws {CorruptLogError | DiskError}
+ */
+export function reachOf({ disk, dirs }: PastFiles, tree: DataTree): Reach | null {
+  for (const snapshot of listWhole(disk, dirs.snapshots)) {
+    const exactFrom = loadOne(disk, snapshot, tree, null);
+    if (exactFrom === null) continue;
+    const oldest = { zxid: exactFrom, timeMs: timeAt({ disk, dirs }, exactFrom) };
+    return { oldest, newest: newestMoment({ disk, dirs }) ?? oldest };
+  }
+  return null;
+}
+
+/**
+ * Finds the newest txn that is not later than a time. Leaders' clocks may differ, so an older txn may have a
+ * later time.
+ *
+ * @returns Null if all txns in the logs are later. @throws {CorruptLogError | DiskError}
+ */
+export function zxidAt({ disk, dirs }: PastFiles, timeMs: number): Zxid | null {
+  const logs = listDated(disk, dirs.logs, "log");
+  const index = logAt(disk, logs, timeMs);
+  return index < 0 ? null : lastMomentIn(disk, logs, index, timeMs)?.zxid ?? null;
+}
+
+/**
+ * @param newer Zxid of the next snapshot. It was begun when this one was complete, so this one has no later
+ *   txns.
+ * @returns Zxid up to which the log must be replayed at least, for an exact tree; null for a damaged file.
+ */
+function loadOne(disk: Disk, snapshot: DatedFile, tree: DataTree, newer: Zxid | null): Zxid | null {
+  try {
+    const { digest, lastZxid } = loadSnapshot(disk, snapshot, tree);
+    return Math.max(snapshot.zxid, lastZxid ?? digest?.zxid ?? newer ?? 0);
+  } catch (error) {
+    if (isUnusable(error)) return null;
+    throw error;
+  }
+}
+
+/** @returns False if the log ends before `zxid`. */
+function replayUntil({ disk, dirs }: PastFiles, tree: DataTree, zxid: Zxid): boolean {
+  using reader = new LogReader({
+    disk,
+    directory: dirs.logs,
+    fromZxid: tree.lastProcessedZxid + 1,
+    gapless: true,
+    logger: silentLogger,
+  });
+  try {
+    while (reader.next()) {
+      if (reader.zxid > zxid) return true;
+      tree.apply(reader.bytes, reader.start, reader.end, null, null);
+      if (tree.digestEnabled) tree.digestAudit.look();
+    }
+    return zxid === Infinity || tree.lastProcessedZxid >= zxid;
+  } catch (error) {
+    // Only txns after `zxid` are missing.
+    if (error instanceof MissingTxnsError && error.before >= zxid) return true;
+    throw error;
+  }
+}
+
+/** @returns The time of a txn, or of the next one that the logs have. */
+function timeAt({ disk, dirs }: PastFiles, zxid: Zxid): number | null {
+  using reader = new LogReader({ disk, directory: dirs.logs, fromZxid: zxid, logger: silentLogger });
+  return reader.next() ? txnTimeOf(reader.bytes, reader.start) : null;
+}
+
+function newestMoment({ disk, dirs }: PastFiles): Moment | null {
+  const logs = listDated(disk, dirs.logs, "log");
+  let newest: Moment | null = null;
+  for (let index = logs.length - 1; index >= 0; index--) newest ??= lastMomentIn(disk, logs, index, Infinity);
+  return newest;
+}
+
+/** @returns The newest txn of one log that is not later than `untilMs`. */
+function lastMomentIn(disk: Disk, logs: readonly DatedFile[], index: number, untilMs: number): Moment | null {
+  using reader = new LogFileReader({ disk, logger: silentLogger });
+  reader.open(logs[index].path, index === logs.length - 1);
+  let last: Moment | null = null;
+  while (reader.next()) {
+    const timeMs = txnTimeOf(reader.bytes, reader.start);
+    if (timeMs <= untilMs) last = { zxid: reader.zxid, timeMs };
+  }
+  return last;
+}

@@ -1,0 +1,52 @@
+import { DiskError } from "../../../src/base/disk.ts";
+import { checkBackup, loadBackup } from "../../../src/storage/snapshots/backup.ts";
+import { BadSnapshotError, OtherFormatError } from "../../../src/storage/errors.ts";
+import type { SnapshotSummary } from "../../../src/storage/snapshots/snapshot_check.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { CliError, ExitCode, failure } from "../kit/errors.ts";
+import { newTree } from "../kit/new_tree.ts";
+import { readDisk } from "../kit/text/reading_progress.ts";
+
+/** Ends the message about a snapshot that needs a txn log. */
+export const fuzzyRemedy =
+  "it was taken while writes went on, and needs the txn log that was beside it. Put both into a directory version-2 and save " +
+  "that: zoon backup save DIR FILE";
+
+export interface Backup extends SnapshotSummary {
+  readonly tree: DataTree;
+}
+
+/** Checks a backup. @throws {CliError} If the file is no whole snapshot. */
+export function examineBackup(path: string): SnapshotSummary {
+  return guarded(path, () => checkBackup(readDisk, path));
+}
+
+/** Loads a backup. @throws {CliError} If the file is no whole snapshot. */
+export function readBackup(path: string, tree: DataTree = newTree()): Backup {
+  return { ...guarded(path, () => loadBackup(readDisk, path, tree)), tree };
+}
+
+/** Loads a backup that is exact. @throws {CliError} If the file is no whole snapshot, or needs a txn log. */
+export function readExactBackup(path: string): Backup {
+  const backup = readBackup(path);
+  if (backup.isExact === false) throw failure(`${path} is not exact: ${fuzzyRemedy}`);
+  return backup;
+}
+
+function guarded<T>(path: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof DiskError) {
+      const code = error.code === "ENOENT" ? ExitCode.usage : ExitCode.failed;
+      throw new CliError(code, `cannot read ${path}: ${error.reason}`);
+    }
+    if (!(error instanceof BadSnapshotError)) throw error;
+    const what = error instanceof OtherFormatError
+      ? "is no backup"
+      : error.isCut
+      ? "is cut short"
+      : "is damaged, or no backup";
+    throw failure(`${path} ${what}: ${error.message}`);
+  }
+}

@@ -1,0 +1,29 @@
+import { DiskError } from "../../../src/base/disk.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { findOldData } from "../../../src/storage/recovery/restore.ts";
+import { readSurvivor, type Survivor } from "../../../src/storage/recovery/survivor.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
+import { newTree } from "../kit/new_tree.ts";
+import { readDisk } from "../kit/text/reading_progress.ts";
+import type { ServerStorage } from "./server_storage.ts";
+import { storageFailure } from "./storage_failure.ts";
+
+/**
+ * Reads all that is left of a server's data, also behind damage.
+ * @throws {CliError} If there is none, or it cannot be read.
+ */
+export function readRest({ config, dirs }: ServerStorage): Survivor {
+  if (findOldData(nodeDisk, dirs).files.length === 0) {
+    throw wrongUsage(`There is no data in ${dirs.snapshots}: name a server's data directory or its zoo.cfg`);
+  }
+  try {
+    // A dataLogDir may not be mounted.
+    const logs = nodeDisk.exists(dirs.logs) ? dirs.logs : dirs.snapshots;
+    return readSurvivor(readDisk, { ...dirs, logs }, newTree(), config.limits.fieldBytesMax);
+  } catch (error) {
+    if (error instanceof DiskError) {
+      throw failure(`cannot read ${error.path}: ${error.reason}`);
+    }
+    throw storageFailure(error);
+  }
+}

@@ -1,0 +1,103 @@
+import { chownSync, readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { processIdentity } from "../../../src/io/process/process_identity.ts";
+import type { History } from "../../../src/protocol/data_summary.ts";
+import { type Zxid, zxidToHex } from "../../../src/protocol/zxid.ts";
+import { lockDataDirs } from "../../../src/storage/data_lock.ts";
+import { movedName } from "../../../src/storage/recovery/moved_files.ts";
+import {
+  decide,
+  type DecisionOptions,
+  type OldData,
+  replaceData,
+} from "../../../src/storage/recovery/restore.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import type { ServerStorage } from "./server_storage.ts";
+import { storageFailure } from "./storage_failure.ts";
+
+/** A server whose data is replaced. */
+export interface Target extends ServerStorage {
+  readonly old: OldData;
+}
+
+/**
+ * Replaces the data of servers by a tree, which begins in a new epoch.
+ *
+ * @param decision It covers the old data of the servers, and that of `seen`.
+ * @returns Directories with the old data. @throws {CliError}
+ */
+export function replaceBy(
+  tree: DataTree,
+  targets: readonly Target[],
+  { kind = "restore", seen = [], keepsSessions }: Partial<DecisionOptions> = {},
+): string[] {
+  const wallMs = Date.now();
+  try {
+    const history = decide(tree, {
+      kind,
+      seen: [...seen, ...targets.map(({ old }) => old)],
+      wallMs,
+      keepsSessions,
+    });
+    return targets.flatMap((target) => restoreTo(target, tree, history, movedName("before", wallMs)));
+  } catch (error) {
+    throw storageFailure(error);
+  }
+}
+
+/** A range of txns, in hexadecimal. */
+export interface GivenUp {
+  readonly after: string;
+  readonly upTo: string;
+}
+
+/** @returns The txns that the old data had after `kept`; undefined if it had none. */
+export function givenUpOf(kept: Zxid, old: readonly OldData[]): GivenUp | undefined {
+  const had = Math.max(...old.map(({ zxid, history }) => newestTxnBefore(zxid, history)));
+  return had > kept ? rangeOf(kept, had) : undefined;
+}
+
+/** The zxid with which a decision begins is no txn. That data ends with what it was made from. */
+function newestTxnBefore(zxid: Zxid, history: History): Zxid {
+  const decision = history.find((entry) => entry.decision?.begins === zxid)?.decision;
+  return decision === undefined || decision.from >= zxid ? zxid : newestTxnBefore(decision.from, history);
+}
+
+export function rangeOf(after: Zxid, upTo: Zxid): GivenUp {
+  return { after: `0x${zxidToHex(after)}`, upTo: `0x${zxidToHex(upTo)}` };
+}
+
+export function givenUpLines(txns: GivenUp | undefined): string[] {
+  return txns === undefined
+    ? []
+    : [`Given up: the txns after ${txns.after} up to ${txns.upTo}, which the old data had`];
+}
+
+/** @returns Directories with the old data. */
+function restoreTo({ config, dirs, old }: Target, tree: DataTree, history: History, aside: string): string[] {
+  const { dataDir, dataLogDir } = config.storage;
+  for (const directory of [dataDir, dataLogDir]) nodeDisk.makeDirectory(directory);
+  const lock = lockDataDirs(nodeDisk, [dataDir, dataLogDir], processIdentity);
+  try {
+    const moved = replaceData(nodeDisk, { dirs, tree, history, old, aside });
+    giveToOwner(dataDir, [dirs.snapshots, ...moved]);
+    return moved;
+  } finally {
+    lock.release();
+  }
+}
+
+/**
+ * Gives restored files to the owner of `dataDir`, since root may restore for a server that runs as another
+ * user.
+ */
+function giveToOwner(dataDir: string, directories: readonly string[]): void {
+  const { uid, gid } = statSync(dataDir);
+  if (process.getuid?.() !== 0 || uid === 0) return;
+  for (const directory of directories) {
+    for (const path of [directory, ...readdirSync(directory).map((name) => join(directory, name))]) {
+      chownSync(path, uid, gid);
+    }
+  }
+}

@@ -1,0 +1,115 @@
+import { closeSync, existsSync, openSync, readSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import type { DataDirs } from "../../../src/storage/data_dirs.ts";
+import { joinPath, listDated, nextLogName } from "../../../src/storage/file_names.ts";
+import { otherFormat } from "../../../src/storage/snapshots/snapshot_format.ts";
+import { CliError, wrongUsage } from "../kit/errors.ts";
+import { howToStart } from "../kit/files/own_server_data.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
+import { configSources } from "./config_sources.ts";
+import { nearbyHint } from "./data_near_config.ts";
+
+/** Where a server keeps its data. */
+export interface ServerStorage {
+  readonly config: ServerConfig;
+  readonly dirs: DataDirs;
+  /** True if `dirs` come from a zoo.cfg. If not, the txn log may be in a `dataLogDir` that is not known. */
+  readonly isConfigured: boolean;
+}
+
+/**
+ * Finds the data of the server that a word of the command line names.
+ *
+ * @param word A zoo.cfg, the directory that holds one, a data directory, or one of moved files, such as
+ *   `version-2.replaced-20261221T080000`.
+ * @throws {CliError} If the zoo.cfg is wrong.
+ */
+export function storageOf(word: string): ServerStorage {
+  // Some name the directory in which they see the files.
+  const name = basename(word);
+  const path = /^version-2($|\.)/.test(name) ? dirname(word) : word;
+  const isDirectory = existsSync(path) && statSync(path).isDirectory();
+  const zooCfg = isDirectory ? join(path, "zoo.cfg") : path;
+  const isConfigured = existsSync(zooCfg);
+  const logging = { logLevel: "info", logFormat: "text" } as const;
+  try {
+    const { config } = loadServerConfig(
+      isConfigured
+        ? { ...configSources(zooCfg, logging), isOffline: true }
+        : configSources(undefined, { ...logging, dataDir: path }),
+    );
+    const { dataDir, dataLogDir } = config.storage;
+    if (name.startsWith("version-2.")) {
+      return { config, dirs: { snapshots: word, logs: word }, isConfigured: true };
+    }
+    const dirs = { snapshots: join(dataDir, "version-2"), logs: join(dataLogDir, "version-2") };
+    return { config, dirs, isConfigured };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    const other = isConfigured ? otherFormatOf(zooCfg) : undefined;
+    throw wrongUsage(other === undefined ? error.message : `${zooCfg} is no zoo.cfg: ${other}`);
+  }
+}
+
+/** True if the server is a member of an ensemble. Without its zoo.cfg, a file named `myid` suggests so. */
+export function isMember({ config, isConfigured }: ServerStorage): boolean {
+  return isConfigured ? config.ensemble !== undefined : existsSync(join(config.storage.dataDir, "myid"));
+}
+
+/** @returns What an operator does about the damaged data of a server. */
+export function damageRemedy(storage: ServerStorage): string {
+  const { configFile, storage: { dataDir } } = storage.config;
+  return isMember(storage)
+    ? "start it together with the other members: it takes the data of their leader. If it cannot, zoon status says what to do"
+    : `put missing files back, restore a backup, or go on with all that can still be read: zoon backup repair ${
+      shellWord(configFile ?? dataDir)
+    }`;
+}
+
+/**
+ * @returns The kind of a file that was given as a zoo.cfg but is not one, such as an archive; undefined if
+ *   unknown.
+ */
+function otherFormatOf(path: string): string | undefined {
+  const start = new Uint8Array(512);
+  let file: number | undefined;
+  try {
+    file = openSync(path, "r");
+    return otherFormat(start, 0, readSync(file, start));
+  } catch {
+    // It cannot be read, which the first error says.
+    return undefined;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
+}
+
+/** @returns The error if a command about earlier states finds no usable data directory. */
+export function noDataError(directory: string, config: ServerConfig): CliError {
+  return wrongUsage(
+    `${directory} does not exist: name the data directory of a server, or its zoo.cfg, by --data-dir. ${howToStart()}${
+      nearbyHint(config)
+    }`,
+  );
+}
+
+/**
+ * Refuses a data directory whose txn log seems to be elsewhere. A zoo.cfg would say where.
+ *
+ * @param word Names the server. @throws {CliError}
+ */
+export function requireLog(word: string, { dirs, isConfigured }: ServerStorage): void {
+  if (isConfigured || (listDated(nodeDisk, dirs.snapshots, "snapshot").at(-1)?.zxid ?? 0) === 0) return;
+  const hasLog = nodeDisk.exists(joinPath(dirs.logs, nextLogName)) ||
+    listDated(nodeDisk, dirs.logs, "log").length > 0;
+  if (hasLog) return;
+  throw wrongUsage(`${dirs.logs} has snapshots and no txn log. ${logElsewhere(word)}`);
+}
+
+/** @returns What to do if the txn log of a server is not beside its snapshots. */
+export function logElsewhere(word: string): string {
+  return `If the server has a dataLogDir, name its zoo.cfg in place of ${word}`;
+}

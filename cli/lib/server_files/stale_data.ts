@@ -1,0 +1,56 @@
+/** The files of a server that does not serve are intact, but may lack the newest txns of its ensemble. */
+import { DiskError } from "../../../src/base/disk.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { JuteReader } from "../../../src/jute/reader.ts";
+import { decodeTxnHeader } from "../../../src/protocol/txn.ts";
+import { isDamage } from "../../../src/storage/errors.ts";
+import { listDated } from "../../../src/storage/file_names.ts";
+import { LogReader } from "../../../src/storage/log/log_reader.ts";
+import { writeErr } from "../kit/output.ts";
+import { durationText } from "../kit/text/quantities.ts";
+import { showTime } from "../kit/text/times.ts";
+import { findDataUser, runningServer } from "./data_user.ts";
+import { isMember, type ServerStorage } from "./server_storage.ts";
+
+export const notRunning = "is not running";
+
+export function isRunning(storage: ServerStorage): boolean {
+  return (runningServer(storage.config.storage.dataDir) ?? findDataUser(storage)) !== undefined;
+}
+
+export function warnOfStoppedMember(storage: ServerStorage): void {
+  if (isMember(storage) && !isRunning(storage)) {
+    writeErr(`zoon: warning: ${staleText(storage, notRunning)}\n`);
+  }
+}
+
+/** @param state What is wrong with the server, such as {@link notRunning}. */
+export function staleText(storage: ServerStorage, state: string): string {
+  const timeMs = lastTxnMs(storage);
+  const age = timeMs === undefined
+    ? ""
+    : `. Its last txn is ${durationText(Math.max(0, Date.now() - timeMs))} old (${showTime(timeMs)})`;
+  return `the server of ${storage.config.storage.dataDir} ${state}, so its data may be out of date${age}`;
+}
+
+/** @returns Undefined if the newest log has no txn that can be read. */
+function lastTxnMs({ dirs: { logs }, config }: ServerStorage): number | undefined {
+  let timeMs;
+  try {
+    using reader = new LogReader({
+      disk: nodeDisk,
+      directory: logs,
+      fromZxid: listDated(nodeDisk, logs, "log").at(-1)?.zxid ?? 0,
+      logger: silentLogger,
+      entryBytesMax: config.limits.fieldBytesMax,
+    });
+    while (reader.next()) {
+      ({ timeMs } = decodeTxnHeader(new JuteReader(reader.bytes, reader.start, reader.end)));
+    }
+  } catch (error) {
+    // The command reports these when it reads the data.
+    if (!isDamage(error) && !(error instanceof DiskError)) throw error;
+  }
+  return timeMs;
+}

@@ -1,0 +1,69 @@
+/** The console of one server (`zoon server --console`). */
+import { createServer, type Socket } from "node:net";
+import { join } from "node:path";
+import {
+  answerFourLetter,
+  FourLetterSettings,
+  fourLetterWords,
+} from "../../../src/admin/four_letter_words.ts";
+import { hostAndPort } from "../../../src/base/host.ts";
+import type { Logger } from "../../../src/base/log.ts";
+import type { RunningServer } from "../../../src/io/serve.ts";
+import { openBuiltInConsole } from "../kit/built_in_console.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
+
+const loopback = "127.0.0.1";
+
+export interface ConsolePortOptions {
+  readonly port: number;
+  readonly mayWrite: boolean;
+  readonly storage: { readonly dataDir: string; readonly dataLogDir: string };
+  readonly logger: Logger;
+}
+
+/**
+ * Opens the console's port.
+ * @throws {CliError} The port cannot be opened, or the server has no port for clients.
+ */
+export async function openConsolePort(
+  server: RunningServer,
+  { port, mayWrite, storage, logger }: ConsolePortOptions,
+): Promise<{ close(): void }> {
+  if (server.port === undefined) {
+    throw wrongUsage("--console needs a port for clients without TLS: set clientPort");
+  }
+  const isAnywhere = server.address === undefined || server.address === "0.0.0.0" || server.address === "::";
+  const serverAddress = hostAndPort(isAnywhere ? loopback : server.address!, server.port);
+  const console = await openBuiltInConsole({
+    port,
+    flags: [
+      ...["--server", serverAddress, "--log-dir", storage.dataLogDir, "--snapshot-dir", storage.dataDir],
+      ...mayWrite ? ["--write"] : [],
+    ],
+    serve(directory) {
+      const words = join(directory, "words");
+      const listener = createServer((socket) => answerWords(socket, server)).listen(words);
+      return { flags: ["--words", words], close: () => void listener.close() };
+    },
+    onFailure: (code, reason) => logger.warn("The console has ended", { code, reason }),
+  }).catch((error: Error) => {
+    throw failure(`--console ${port}: ${error.message}`);
+  });
+  logger.info("Console open", { address: console.url, access: mayWrite ? "may write" : "reads only" });
+  return console;
+}
+
+/** Answers any word, whatever 4lw.commands.whitelist says: only the console's own user reaches the socket. */
+function answerWords(socket: Socket, { admin }: RunningServer): void {
+  const settings = new FourLetterSettings(new Set(fourLetterWords), admin.settings.actions);
+  socket.on("error", () => socket.destroy());
+  socket.once("data", (bytes: Uint8Array) => {
+    const asked = new TextDecoder().decode(bytes).trim();
+    const word = fourLetterWords.find((each) => each === asked);
+    if (word === undefined) return void socket.destroy();
+    admin.status(
+      word === "mntr" ? word : undefined,
+      (view) => socket.end(answerFourLetter(word, view, settings)),
+    );
+  });
+}

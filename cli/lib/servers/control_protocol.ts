@@ -1,0 +1,52 @@
+/**
+ * How other terminals talk to the launcher over its socket: one line of JSON each way, then the connection
+ * ends.
+ */
+import { z } from "zod";
+import { fsyncDelayMs } from "../../../testing/fsync_delay.ts";
+import { nodeView } from "./node_view.ts";
+
+/** Commands for single nodes. */
+const nodeActions = ["kill", "stop", "start", "pause", "resume", "cut", "heal", "slow", "fast"] as const;
+
+export type NodeAction = (typeof nodeActions)[number];
+
+export const controlRequest = z.discriminatedUnion("command", [
+  z.object({ command: z.literal("status") }),
+  /** Ids of nodes, or `leader`, as the user typed them: only the launcher checks them. */
+  z.object({
+    command: z.enum(nodeActions),
+    nodes: z.array(z.string()).min(1).max(1000),
+    /** For `slow`. */
+    delayMs: z.number().int().min(1).max(fsyncDelayMs.max).optional(),
+  }),
+  z.object({ command: z.literal("down") }),
+]);
+
+/** A command for the launcher. */
+export type ControlRequest = z.infer<typeof controlRequest>;
+
+const nodeResult = z.object({
+  node: z.number(),
+  done: z.boolean(),
+  message: z.string(),
+});
+
+export type NodeResult = Readonly<z.infer<typeof nodeResult>>;
+
+export const controlReply = z.discriminatedUnion("kind", [
+  z.object({
+    kind: z.literal("status"),
+    /** Process id of the launcher. */
+    pid: z.number(),
+    upMs: z.number(),
+    nodes: z.array(nodeView),
+  }),
+  z.object({ kind: z.literal("results"), results: z.array(nodeResult) }),
+  z.object({ kind: z.literal("down") }),
+  /** The command is invalid, or impossible now. */
+  z.object({ kind: z.literal("refused"), message: z.string() }),
+]);
+
+/** The launcher's answer. */
+export type ControlReply = Readonly<z.infer<typeof controlReply>>;

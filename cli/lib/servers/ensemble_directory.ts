@@ -1,0 +1,217 @@
+/**
+ * The directory of a local ensemble:
+ *
+ *     ensemble.json    nodes and ports; marks the directory as an ensemble's
+ *     zoon.pid         process id of the launcher
+ *     control.sock     socket for commands from other terminals
+ *     <id>/zoo.cfg     configuration of a node; its dynamic files are beside it
+ *     <id>/zoon.pid    process id of the node, while it runs
+ *     <id>/zoon.log    log of all runs, the latest at the end
+ *     <id>/data/       myid and version-2, as for Apache's server
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join, resolve } from "node:path";
+import { latin1, plainBytes } from "../../../src/base/text.ts";
+import { windowsLockName } from "../../../src/io/system_lock.ts";
+import { parseProperties } from "../../../src/quorum/properties.ts";
+import { failure } from "../kit/errors.ts";
+import { launcherSocketName } from "../kit/launcher_socket.ts";
+import { type Layout, layoutSchema, type NodePlan } from "./layout.ts";
+import { newNodeConfig, type Setting, withNewDefaults, withPorts, withSettings } from "./node_config.ts";
+import { fileReason } from "../kit/files/file_reason.ts";
+
+const layoutName = "ensemble.json";
+/** Files that a killed launcher leaves behind. A directory with nothing else counts as empty. */
+const launcherFiles: readonly string[] = [".zoon.lock", windowsLockName, "zoon.pid", launcherSocketName];
+
+/** Absolute paths of a node's files. */
+export interface NodePaths {
+  readonly home: string;
+  readonly config: string;
+  readonly data: string;
+  readonly pidFile: string;
+  readonly log: string;
+}
+
+export function nodePaths(directory: string, id: number): NodePaths {
+  const home = resolve(directory, String(id));
+  return {
+    home,
+    config: join(home, "zoo.cfg"),
+    data: join(home, "data"),
+    pidFile: join(home, "zoon.pid"),
+    log: join(home, "zoon.log"),
+  };
+}
+
+/** @returns The file with the launcher's process id. */
+export function launcherPidFile(directory: string): string {
+  return resolve(directory, "zoon.pid");
+}
+
+/** @returns The launcher's socket. */
+export function controlPath(directory: string): string {
+  return resolve(directory, launcherSocketName);
+}
+
+export function isEnsemble(directory: string): boolean {
+  return existsSync(join(directory, layoutName));
+}
+
+/**
+ * Reads which ensemble a directory holds.
+ *
+ * @returns undefined if the directory is empty or missing.
+ * @throws {CliError} If it holds something else, which stays untouched.
+ */
+export function readLayout(directory: string): Layout | undefined {
+  const names = namesIn(directory);
+  if (names === undefined || names.every((name) => launcherFiles.includes(name))) return undefined;
+  if (!names.includes(layoutName)) {
+    const some = names.slice(0, 3).join(", ") + (names.length > 3 ? ", …" : "");
+    throw failure(
+      `${directory} is not the directory of an ensemble, and not empty (${some}): choose another --data-dir`,
+    );
+  }
+  const path = join(directory, layoutName);
+  const layout = layoutSchema.safeParse(jsonIn(path));
+  if (layout.success) return layout.data;
+  throw failure(
+    `${path} is not as zoon writes it (${problemOf(layout.error.issues)}): choose another --data-dir`,
+  );
+}
+
+function namesIn(directory: string): string[] | undefined {
+  try {
+    return readdirSync(directory);
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    if (code === "ENOENT") return undefined;
+    const reason = code === "ENOTDIR" ? "it is not a directory" : message;
+    throw failure(`cannot use ${directory}: ${reason}`);
+  }
+}
+
+function jsonIn(path: string): unknown {
+  try {
+    return JSON.parse(readFileSync(path, "utf8"));
+  } catch {
+    return undefined;
+  }
+}
+
+function problemOf(issues: readonly { path: readonly PropertyKey[]; message: string }[]): string {
+  const [{ path, message }] = issues;
+  return path.length === 0 ? "it is no JSON object" : `${path.map(String).join(".")}: ${message}`;
+}
+
+/** Makes the directory unless it exists. @returns True if it was made. @throws {CliError} */
+export function makeDirectory(directory: string): boolean {
+  try {
+    return mkdirSync(directory, { recursive: true }) !== undefined;
+  } catch (error) {
+    throw failure(`cannot make ${directory}: ${fileReason(error)}`);
+  }
+}
+
+/** Deletes the nodes of an ensemble with their data. Other files in the directory stay. */
+export function wipeEnsemble(directory: string, layout: Layout): void {
+  for (const { id } of layout.nodes) rmSync(nodePaths(directory, id).home, { recursive: true, force: true });
+  rmSync(join(directory, layoutName), { force: true });
+}
+
+/**
+ * Writes the files of all nodes. In existing files only the given settings change, and the paths if the
+ * directory was moved: edits by hand stay.
+ *
+ * @param before The layout until now, if it had other ports.
+ */
+export function writeEnsemble(
+  directory: string,
+  layout: Layout,
+  settings: readonly Setting[],
+  before: Layout = layout,
+): void {
+  // This file is written first, so that after a crash the next start knows the ensemble and writes the
+  // missing files.
+  writeWhole(join(directory, layoutName), `${JSON.stringify(layout, null, 2)}\n`);
+  for (const node of layout.nodes) {
+    const { home, config, data } = nodePaths(directory, node.id);
+    mkdirSync(data, { recursive: true });
+    const myid = join(data, "myid");
+    if (!existsSync(myid)) writeWhole(myid, `${node.id}\n`);
+    for (const path of dynamicFilesIn(home)) rewrite(path, (text) => withPorts(text, before, layout));
+    const planned = plannedConfig(directory, layout, node, settings, before);
+    if (!existsSync(config) || readFileSync(config, "latin1") !== planned) writeWhole(config, planned);
+  }
+}
+
+/** @returns The text that {@link writeEnsemble} would write to a node's zoo.cfg. */
+export function plannedConfig(
+  directory: string,
+  layout: Layout,
+  node: NodePlan,
+  settings: readonly Setting[],
+  before: Layout,
+): string {
+  const { home, config, data } = nodePaths(directory, node.id);
+  if (!existsSync(config)) return newNodeConfig(layout, node, data, settings);
+  return editedConfig(configText(config), { before, layout, home, data, settings });
+}
+
+interface Edits {
+  readonly before: Layout;
+  readonly layout: Layout;
+  readonly home: string;
+  readonly data: string;
+  readonly settings: readonly Setting[];
+}
+
+function editedConfig(text: string, { before, layout, home, data, settings }: Edits): string {
+  const moved = withSettings(withPorts(withNewDefaults(text), before, layout), [
+    ["dataDir", data],
+    ...settings,
+  ]);
+  const dynamic = parseProperties(moved).get("dynamicConfigFile")?.value;
+  if (dynamic === undefined) return moved;
+  const here = join(home, basename(dynamic));
+  return existsSync(here) ? withSettings(moved, [["dynamicConfigFile", here]]) : moved;
+}
+
+/** @returns The dynamic files, to which reconfigurations move the server list (QuorumPeerConfig). */
+function dynamicFilesIn(home: string): string[] {
+  return readdirSync(home).filter((name) => name.startsWith("zoo.cfg.dynamic")).map((name) =>
+    join(home, name)
+  );
+}
+
+function rewrite(path: string, edit: (text: string) => string): void {
+  const text = configText(path);
+  const edited = edit(text);
+  if (edited !== text) writeWhole(path, edited);
+}
+
+/**
+ * Reads a file so that it can be edited and written back by {@link writeWhole} without a change to other
+ * bytes.
+ */
+function configText(path: string): string {
+  return latin1(plainBytes(readFileSync(path)));
+}
+
+/** Writes a file at once: a reader never sees half of it, and a full disk does not destroy the old one. */
+function writeWhole(path: string, text: string): void {
+  const partial = `${path}.part`;
+  writeFileSync(partial, text, "latin1");
+  renameSync(partial, path);
+}
+
+/** @returns The process id in a file; undefined if there is none. */
+export function readPid(path: string): number | undefined {
+  try {
+    const [, digits] = /^([1-9][0-9]{0,9})\s*$/.exec(readFileSync(path, "latin1")) ?? [];
+    return digits === undefined ? undefined : Number(digits);
+  } catch {
+    return undefined;
+  }
+}

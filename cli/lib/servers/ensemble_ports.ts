@@ -1,0 +1,132 @@
+/** Finds all ports of all members of an ensemble, given some of its servers. */
+import { connect, type TlsOptions } from "../../../mod.ts";
+import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
+import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
+import { isWildcard, type Membership } from "../../../src/quorum/membership.ts";
+import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
+import { ownCredentials } from "../kit/connect/credentials.ts";
+import { askWord } from "../kit/connect/four_letter_word.ts";
+import type { ServerPort } from "./port_probes.ts";
+import { pairsOf } from "./server_report.ts";
+
+export interface EnsemblePorts {
+  readonly ports: readonly ServerPort[];
+  /** Undefined for a standalone server, and with a `problem`. */
+  readonly membership?: Membership;
+  /** Why the ports between the servers are unknown. */
+  readonly problem?: string;
+}
+
+/** What a server tells of itself by `srvr` and, if it may, by `conf`. */
+interface Told {
+  readonly address: ServerAddress;
+  readonly srvr: ReadonlyMap<string, string>;
+  readonly conf: string;
+}
+
+/** Apache's servers may not be allowed to tell their ports. These are the usual ones. */
+const usualPorts = { client: 2181, HTTP: 8080 } as const;
+
+/** @param tls How to connect to `servers`; null without TLS. Never rejects. */
+export async function findPorts(
+  servers: readonly ServerAddress[],
+  tls: TlsOptions | null,
+  timeoutMs: number,
+): Promise<EnsemblePorts> {
+  const askAll = async (addresses: readonly ServerAddress[]) =>
+    (await Promise.all(addresses.map((each) => ask(each, tls, timeoutMs)))).filter((each) =>
+      each !== undefined
+    );
+  const named = await askAll(servers);
+  const member = named.find(({ srvr }) => srvr.get("Mode") !== "standalone");
+  if (member === undefined) return { ports: distinct(named.flatMap(toldPorts)) };
+  try {
+    const membership = await membershipOf(member, tls, timeoutMs);
+    const unnamed = membership.servers.map(({ addresses: [{ host }], client, secureClient }) => ({
+      host,
+      port: (tls === null ? client : secureClient)?.port ?? member.address.port,
+    })).filter(({ host }) => !isWildcard(host) && !servers.some((each) => each.host === host));
+    const told = [...named, ...await askAll(unnamed)];
+    const listed = listedPorts(membership, member.address.host);
+    return { membership, ports: distinct([...told.flatMap(toldPorts), ...listed]) };
+  } catch (error) {
+    const problem =
+      `the members cannot be read at ${formatServer(member.address)}: ${(error as Error).message}. ` +
+      "Add conf to its 4lw.commands.whitelist";
+    return { ports: distinct(named.flatMap(toldPorts)), problem };
+  }
+}
+
+/**
+ * @param ownHost Takes the place of 0.0.0.0, by which a server may list itself.
+ * @returns The ports in the `server.N` lines.
+ */
+export function listedPorts({ servers }: Membership, ownHost: string): ServerPort[] {
+  return servers.flatMap(({ addresses, client, secureClient }) =>
+    addresses.flatMap(({ host: listed, electionPort, quorumPort }): ServerPort[] => {
+      const host = isWildcard(listed) ? ownHost : listed;
+      return [
+        { kind: "election", host, port: electionPort },
+        { kind: "quorum", host, port: quorumPort },
+        ...[client, secureClient].filter((each) => each !== undefined)
+          .map((each) => ({
+            kind: "client" as const,
+            host: isWildcard(each.host) ? host : each.host,
+            port: each.port,
+          })),
+      ];
+    })
+  );
+}
+
+/** @returns Each port once. Port 0 stands for one that the system chooses, and is left out. */
+export function distinct(ports: readonly ServerPort[]): ServerPort[] {
+  return [
+    ...new Map(ports.filter(({ port }) => port > 0).map((each) => [formatServer(each), each])).values(),
+  ];
+}
+
+/** @returns Undefined if the server does not serve. */
+async function ask(
+  address: ServerAddress,
+  tls: TlsOptions | null,
+  timeoutMs: number,
+): Promise<Told | undefined> {
+  const textOf = async (word: string) => {
+    const answer = await askWord(address, word, timeoutMs, tls);
+    return answer.kind === "text" ? answer.text : "";
+  };
+  const srvr = pairsOf(await textOf("srvr"), ": ");
+  return srvr.has("Mode") ? { address, srvr, conf: await textOf("conf") } : undefined;
+}
+
+function toldPorts({ address: { host, port }, srvr, conf }: Told): ServerPort[] {
+  const keys = pairsOf(conf, "=");
+  // On this machine the usual ports may as well belong to another server.
+  const isGuessed = !srvr.get("Zookeeper version")?.includes("zoon") &&
+    !/^(?:127\.|::1$|localhost$)/.test(host);
+  const usual = isGuessed ? usualPorts : undefined;
+  const ports = [
+    ["client", port],
+    ["client", srvr.get(tlsLineNames.clientPort) ?? keys.get("clientPort") ?? usual?.client],
+    ["client", srvr.get(tlsLineNames.secureClientPort) ?? keys.get("secureClientPort")],
+    ["HTTP", srvr.get(tlsLineNames.httpPort) ?? usual?.HTTP],
+  ] as const;
+  return ports.map(([kind, number]) => ({ kind, host, port: Number(number ?? 0) }));
+}
+
+/** Takes the members from `conf`, or else opens a session to read them. */
+async function membershipOf(
+  { address, conf }: Told,
+  tls: TlsOptions | null,
+  timeoutMs: number,
+): Promise<Membership> {
+  const [, listed] = conf.split("membership: \n");
+  if (listed !== undefined) return parseMembershipText(listed);
+  await using client = await connect(formatServer(address), {
+    ...ownCredentials(),
+    tls: tls ?? undefined,
+    connectTimeoutMs: timeoutMs,
+  });
+  return parseMembershipText(new TextDecoder().decode((await client.getConfig()).data ?? undefined));
+}

@@ -1,0 +1,85 @@
+import { z } from "zod";
+import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
+import { observersMax, portStride, votersMax } from "./ensemble_limits.ts";
+import { counted } from "../kit/text/quantities.ts";
+
+/** The address of all nodes: other machines cannot connect. */
+export const nodeHost = "127.0.0.1";
+
+/** The most nodes of one ensemble. */
+const nodesMax = votersMax + observersMax;
+
+const port = z.int().min(1).max(65_535);
+
+const nodePlan = z.object({
+  id: z.int().min(1).max(nodesMax),
+  role: z.enum(["participant", "observer"]),
+  clientPort: port,
+  quorumPort: port,
+  electionPort: port,
+});
+
+/** One node: its id, whether it votes, and its ports. */
+export type NodePlan = Readonly<z.infer<typeof nodePlan>>;
+
+/** The shape of {@link Layout} in `ensemble.json`. */
+export const layoutSchema = z.object({
+  /** Marks the file, and is the version of its format. */
+  zoonEnsemble: z.literal(1),
+  basePort: port,
+  nodes: z.array(nodePlan).min(1).max(nodesMax),
+});
+
+/** The nodes of an ensemble, in the order of their ids. */
+export type Layout = Readonly<z.infer<typeof layoutSchema>>;
+
+/**
+ * Plans an ensemble. Voters have the ids 1 to N, and observers the next ones. Node i takes clients on port
+ * `basePort + i - 1`, followers 100 ports above that and elections 200 above.
+ */
+export function planLayout(
+  { voters, observers, basePort }: { voters: number; observers: number; basePort: number },
+): Layout {
+  const nodes = Array.from({ length: voters + observers }, (_, index): NodePlan => ({
+    id: index + 1,
+    role: index < voters ? "participant" : "observer",
+    ...portsOf(basePort, index),
+  }));
+  return { zoonEnsemble: 1, basePort, nodes };
+}
+
+/** @returns The same nodes with another base port. */
+export function movedLayout(layout: Layout, basePort: number): Layout {
+  const nodes = layout.nodes.map((node, index) => ({ ...node, ...portsOf(basePort, index) }));
+  return { ...layout, basePort, nodes };
+}
+
+function portsOf(basePort: number, index: number) {
+  const clientPort = basePort + index;
+  return { clientPort, quorumPort: clientPort + portStride, electionPort: clientPort + 2 * portStride };
+}
+
+/** @returns The port for the console. Only the hundredth node of an ensemble would use it. */
+export function consolePortOf({ basePort }: Layout): number {
+  return basePort + 3 * portStride - 1;
+}
+
+export function votersOf({ nodes }: Layout): number {
+  return nodes.filter(({ role }) => role === "participant").length;
+}
+
+function clientAddresses({ nodes }: Layout): readonly ServerAddress[] {
+  return nodes.map(({ clientPort }) => ({ host: nodeHost, port: clientPort }));
+}
+
+export function connectionString(layout: Layout): string {
+  return clientAddresses(layout).map(formatServer).join(",");
+}
+
+/** @returns For example `3 servers and 1 observer`. */
+export function sizeText(layout: Layout): string {
+  const voters = votersOf(layout);
+  const observers = layout.nodes.length - voters;
+  const voting = counted(voters, "server");
+  return observers === 0 ? voting : `${voting} and ${counted(observers, "observer")}`;
+}

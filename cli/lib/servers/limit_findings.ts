@@ -1,0 +1,76 @@
+/** What `status` and `doctor` say about data that is near a limit. */
+import { type TreeSizeStatus, treeWarningPart } from "../../../src/admin/status_view.ts";
+import { type HighCounter, sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
+import { bytesText } from "../kit/text/quantities.ts";
+import type { Finding } from "./finding.ts";
+
+function sequenceFinding({ path, numbersLeft }: HighCounter): Omit<Finding, "where"> {
+  return {
+    severity: numbersLeft === 0 ? "error" : "warning",
+    seen: numbersLeft === 0
+      ? `${path} has no sequence numbers left: sequential creates below it fail, and so do locks`
+      : `${path} has ${numbersLeft} of 2147483647 sequence numbers left; then sequential creates below it fail`,
+    advice: sequenceRemedy,
+  };
+}
+
+/**
+ * From this part of `maxTreeBytes` on, a tree counts as full: a write is refused before it crosses the limit.
+ */
+const fullPart = 0.99;
+
+/** @returns Undefined if the tree is far from its limit. */
+function treeSizeFinding(size: TreeSizeStatus): Omit<Finding, "where"> | undefined {
+  const { bytes, bytesMax, refusedWrites, largestSubtree } = size;
+  const part = bytes / bytesMax;
+  if (bytesMax === 0 || part < treeWarningPart) return undefined;
+  const sentences = [
+    `the tree takes ${bytesText(bytes)}, which is ${Math.round(100 * part)} % of maxTreeBytes (${
+      bytesText(bytesMax)
+    })`,
+    "A leader refuses writes beyond its limit" + (refusedWrites > 0 ? ` (${refusedWrites} so far)` : ""),
+  ];
+  if (largestSubtree !== undefined) {
+    sentences.push(
+      `The largest subtree is ${largestSubtree.path}, with about ${bytesText(largestSubtree.bytes)}`,
+    );
+  }
+  return {
+    severity: part < fullPart ? "warning" : "error",
+    seen: sentences.join(". "),
+    advice:
+      "delete what is not needed (zoon shell deleteall PATH), or give all servers more memory and raise maxTreeBytes",
+  };
+}
+
+/**
+ * All servers have the same data, so they mostly have the same findings.
+ *
+ * @returns One finding about sequence numbers, and one for each value of `maxTreeBytes` that the tree is
+ *   near.
+ */
+export function limitFindings(
+  servers: readonly {
+    readonly server: string;
+    readonly highestCounter?: HighCounter;
+    readonly treeSize?: TreeSizeStatus;
+  }[],
+): Finding[] {
+  const findings: Finding[] = [];
+  const counted = servers.find(({ highestCounter }) => highestCounter !== undefined);
+  if (counted !== undefined) {
+    findings.push({ ...sequenceFinding(counted.highestCounter!), where: counted.server });
+  }
+  const sized = servers.filter(({ treeSize }) => treeSize !== undefined);
+  for (const group of Map.groupBy(sized, ({ treeSize }) => bytesText(treeSize!.bytesMax)).values()) {
+    const refusedWrites = group.reduce((sum, { treeSize }) => sum + treeSize!.refusedWrites, 0);
+    const finding = treeSizeFinding({ ...group[0].treeSize!, refusedWrites });
+    if (finding !== undefined) {
+      findings.push({
+        ...finding,
+        where: group.map(({ server }) => server).join(", "),
+      });
+    }
+  }
+  return findings;
+}

@@ -1,0 +1,25 @@
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { filesReserved } from "../../../src/io/network/bun_network.ts";
+import { processStatus } from "../../../src/io/process_info.ts";
+import { failure } from "../kit/errors.ts";
+
+/** With room for fewer connections, health checks and commands alone can lock all clients out. */
+const clientsMin = 8;
+
+/** @returns Why this process may open too few files to be a server; undefined if it may open enough. */
+export function tooFewFiles({ ensemble }: ServerConfig): { seen: string; advice: string } | undefined {
+  const limit = processStatus.openFilesMax();
+  // A leader has an election and a quorum connection for each member.
+  const needed = filesReserved + 2 * (ensemble?.membership.servers.length ?? 0) + clientsMin;
+  if (limit < 0 || limit >= needed) return undefined;
+  return {
+    seen: `the limit of open files is ${limit}, and this server needs at least ${needed} to accept clients`,
+    advice: "raise it with ulimit -n, LimitNOFILE of systemd, or --ulimit nofile of Docker",
+  };
+}
+
+/** @throws {CliError} See {@link tooFewFiles}. */
+export function requireFiles(config: ServerConfig): void {
+  const problem = tooFewFiles(config);
+  if (problem !== undefined) throw failure(`${problem.seen}: ${problem.advice}`);
+}

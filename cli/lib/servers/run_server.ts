@@ -1,0 +1,150 @@
+import { hostAndPort } from "../../../src/base/host.ts";
+import type { Logger } from "../../../src/base/log.ts";
+import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { processStatus } from "../../../src/io/process_info.ts";
+import { type RunningServer, serve } from "../../../src/io/serve.ts";
+import { configSources } from "../server_files/config_sources.ts";
+import { readWorkers, warnOfManyWorkers } from "./workers.ts";
+import { emptiedDirectories } from "../server_files/emptied_directory.ts";
+import { ExitCode, wrongUsage } from "../kit/errors.ts";
+import { writeAll } from "../kit/output.ts";
+import { onStopAsked } from "../kit/process/stop_signals.ts";
+import type { ServerFlags } from "../server_files/server_flags.ts";
+import { startFailure } from "./start_failure.ts";
+import { dataNearConfig } from "../server_files/data_near_config.ts";
+import { requireFiles } from "./open_files.ts";
+
+/** How long a process may take to end by itself after a failed start, ms. */
+const halfStartedMs = 500;
+
+/**
+ * Runs a server until a signal stops it or it fails, then ends the process.
+ *
+ * @throws {CliError} If it cannot start.
+ */
+export async function runServer(file: string | undefined, flags: ServerFlags): Promise<void> {
+  const stopAsked = stopRequest(flags.exitWithParent === true);
+  const { config, notices } = load(file, flags);
+  requireFiles(config);
+  const workers = readWorkers(flags, config);
+  const { logger, drain } = openStderrLog(flags.logLevel, flags.logFormat);
+  logger.info("Starting", { version: processStatus.version, pid: process.pid, config: file ?? "none" });
+  for (const { level, message, fields } of notices) logger[level](message, fields);
+  warnOfManyWorkers(workers, logger);
+  // Who starts a server without a file tries something out.
+  for (const { key, path, reason } of file === undefined ? [] : emptiedDirectories(config)) {
+    logger.warn(`The data will be lost: set ${key} to another directory, and move them there`, {
+      path,
+      reason,
+    });
+  }
+  const nearby = dataNearConfig(config);
+  if (nearby !== undefined) logger.warn(nearby.seen, { remedy: `${nearby.advice}, and restart` });
+
+  const stopStart = new AbortController();
+  void stopAsked.then((reason) => stopStart.abort(reason));
+  let server: RunningServer;
+  try {
+    server = await serve(config, logger, workers, stopStart.signal, flags.faultsByStdin);
+  } catch (error) {
+    if (stopStart.signal.aborted) {
+      logger.info("Stopped before it served", { reason: stopStart.signal.reason });
+    }
+    await drain();
+    if (stopStart.signal.aborted) process.exit(ExitCode.done);
+    // After an unexpected error a part of the server may still run. The process must end, since nothing could
+    // stop that part.
+    setTimeout(() => process.exit(), halfStartedMs).unref();
+    throw startFailure(error, config);
+  }
+  const consolePort = await openConsole(server, config, flags, logger);
+  // Report readiness even without a leader. Otherwise the first of three servers would block the start of the
+  // others.
+  const tellSystemd = process.env.NOTIFY_SOCKET === undefined
+    ? undefined
+    : (await import("../../../src/io/process/service_manager.ts")).serviceManager(process.env.NOTIFY_SOCKET);
+  tellSystemd?.("READY=1", "STATUS=Waiting for a leader");
+  void server.serving.then((mode) => {
+    tellSystemd?.(`STATUS=Serving as ${mode} on ${addressOf(server) ?? "no port"}`);
+    logger.info("Serving", { mode, address: addressOf(server), dataDir: config.storage.dataDir });
+    // If the reader has closed stdout, the server keeps running.
+    writeAll(1, readyLine(server, mode, config, flags.json === true));
+  });
+
+  const failure = await Promise.race([stopAsked, server.failed]);
+  if (failure instanceof Error) {
+    logger.error("The server stops because of an error", { error: failure.message });
+  } else {
+    logger.info("Stopping", { reason: failure });
+    tellSystemd?.("STOPPING=1");
+    consolePort?.close();
+    await server.stop();
+    logger.info("Stopped");
+  }
+  await drain();
+  process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
+}
+
+/**
+ * Opens the port of the console if `--console` is given. If the port is taken, the server warns and serves
+ * its clients anyway.
+ */
+async function openConsole(
+  server: RunningServer,
+  { storage }: ServerConfig,
+  { console: port, consoleWrite }: ServerFlags,
+  logger: Logger,
+): Promise<{ close(): void } | undefined> {
+  if (port === undefined) return undefined;
+  const { openConsolePort } = await import("./console_port.ts");
+  const options = { port, mayWrite: consoleWrite === true, storage, logger };
+  return await openConsolePort(server, options).catch((error: Error) => {
+    logger.warn("The console's port cannot be opened; the server runs without it", {
+      error: error.message,
+    });
+    return undefined;
+  });
+}
+
+function load(file: string | undefined, flags: ServerFlags): LoadedConfig {
+  let loaded: LoadedConfig;
+  try {
+    loaded = loadServerConfig(configSources(file, flags));
+  } catch (error) {
+    if (error instanceof ConfigError) throw wrongUsage(error.message);
+    throw error;
+  }
+  const useless = loaded.config.ensemble === undefined &&
+    loaded.notices.find(({ message }) => message === noClients);
+  if (useless) {
+    throw wrongUsage(`${useless.fields.cause}; without it no client can connect`);
+  }
+  return loaded;
+}
+
+/** Resolves with the reason once the process is asked to stop. When it is asked again, it ends at once. */
+function stopRequest(exitWithParent: boolean): Promise<string> {
+  return new Promise((resolve) => {
+    let isAsked = false;
+    onStopAsked(exitWithParent, (reason) => {
+      if (isAsked) process.exit(ExitCode.failed);
+      isAsked = true;
+      resolve(reason);
+    });
+  });
+}
+
+function readyLine(server: RunningServer, mode: string, config: ServerConfig, json: boolean): string {
+  const { dataDir } = config.storage;
+  // The runtime counts from the start of the process.
+  const startMs = Math.round(performance.now());
+  const address = addressOf(server);
+  if (json) return `${JSON.stringify({ event: "ready", mode, address, dataDir, startMs })}\n`;
+  return `ready ${mode} ${address ?? "without a port for clients,"} data ${dataDir} in ${startMs} ms\n`;
+}
+
+function addressOf({ address, port }: RunningServer): string | undefined {
+  return address === undefined || port === undefined ? undefined : hostAndPort(address, port);
+}

@@ -1,0 +1,105 @@
+import { type FailedLookup, readLookupLines } from "../../../src/admin/lookup_text.ts";
+import { readSicknessLine } from "../../../src/admin/sickness_text.ts";
+import type { SicknessStatus } from "../../../src/admin/status_view.ts";
+import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
+import { askOrExplain } from "../kit/connect/diagnosis.ts";
+import { askWord, type WordAnswer } from "../kit/connect/four_letter_word.ts";
+import { figuresOf, pairsOf, readSrvr, type ServerReport } from "./server_report.ts";
+import { type Waiting, waitingAmong, waitingOf } from "./waiting.ts";
+
+/** A running server's replies to four-letter words; undefined where it gave none. */
+export interface ServerEvidence {
+  /** `host:port`. */
+  readonly server: string;
+  /** Why the server did not answer; undefined if it did. */
+  readonly problem?: string;
+  /** False while it has no quorum. */
+  readonly isServing: boolean;
+  /** Words that are not on its whitelist. */
+  readonly refused: readonly string[];
+  /** The reply to `srvr`. */
+  readonly report?: ServerReport;
+  /** From `srvr`, also while it does not serve. */
+  readonly sickness?: SicknessStatus;
+  readonly failedLookups?: readonly FailedLookup[];
+  /** Bytes of the snapshots and of the log, from `dirs`. */
+  readonly disk?: { readonly snapshots: number; readonly log: number };
+  readonly conf?: ReadonlyMap<string, string>;
+  /** Runtime and system, from `envi`. */
+  readonly environment?: ReadonlyMap<string, string>;
+  /** The server.N lines of `conf`, sorted. */
+  readonly members?: readonly string[];
+  /** Values of `mntr`, without `zk_`. */
+  readonly figures?: ReadonlyMap<string, string>;
+  /** Lines of `cons`. */
+  readonly connections?: readonly string[];
+  /** Digest of the tree by zxid (hex), from `hash`. */
+  readonly digests?: ReadonlyMap<string, string>;
+}
+
+/** A word that evidence comes from. */
+export type EvidenceWord = "srvr" | "conf" | "mntr" | "cons" | "hash" | "dirs" | "envi";
+
+/**
+ * Asks a server. Never rejects.
+ *
+ * @param words What to ask (default: all that the checks need).
+ * @param ask Sends a word. By default only an empty reply to the first one needs an explanation: that to
+ *   `hash` may well be empty.
+ */
+export async function examineServer(
+  address: ServerAddress,
+  timeoutMs: number,
+  words: readonly EvidenceWord[] = ["srvr", "conf", "mntr", "cons", "hash"],
+  ask: (server: ServerAddress, word: string, timeoutMs: number) => Promise<WordAnswer> = (server, word, ms) =>
+    (word === words[0] ? askOrExplain : askWord)(server, word, ms),
+): Promise<ServerEvidence> {
+  const server = formatServer(address);
+  const refused: string[] = [];
+  const texts: Partial<Record<EvidenceWord, string>> = {};
+  let isServing = true;
+  // One after the other: several connections at once would count among the server's clients.
+  for (const word of words) {
+    const answer = await ask(address, word, timeoutMs);
+    if (answer.kind === "problem") return { server, problem: answer.problem, isServing: false, refused };
+    if (answer.text.includes("is not in the whitelist")) refused.push(word);
+    else if (answer.text.includes("not currently serving requests")) {
+      isServing = false;
+      // Zoon's servers say more below that line.
+      if (word === "srvr" || (word === "mntr" && answer.text.includes("\nzk_"))) texts[word] = answer.text;
+    } else texts[word] = answer.text;
+  }
+  return { server, isServing, refused, ...readTexts(texts) };
+}
+
+/** @returns Why one of `servers` serves nobody, with advice that fits what the others have answered. */
+export function waitingIn(
+  { figures }: ServerEvidence,
+  servers: readonly ServerEvidence[],
+): Waiting | undefined {
+  const own = waitingOf(figures);
+  return own && waitingAmong(
+    own,
+    servers.map((each) => ({ ...each, mode: each.report?.mode, waiting: waitingOf(each.figures) })),
+  );
+}
+
+function readTexts({ srvr, conf, mntr, cons, hash, dirs, envi }: Partial<Record<EvidenceWord, string>>) {
+  const finding = srvr === undefined ? undefined : readSrvr(srvr);
+  return {
+    report: finding?.kind === "serving" ? finding.report : undefined,
+    sickness: readSicknessLine(srvr ?? ""),
+    failedLookups: readLookupLines(srvr ?? ""),
+    disk: dirs === undefined ? undefined : diskOf(pairsOf(dirs, ": ")),
+    environment: envi === undefined ? undefined : pairsOf(envi, "="),
+    conf: conf === undefined ? undefined : pairsOf(conf, "="),
+    members: conf?.split("\n").filter((line) => /^server\.\d+=/.test(line)).sort(),
+    figures: mntr === undefined ? undefined : figuresOf(mntr),
+    connections: cons?.split("\n").filter((line) => line.startsWith(" /")),
+    digests: hash === undefined ? undefined : pairsOf(hash, ": "),
+  };
+}
+
+function diskOf(sizes: ReadonlyMap<string, string>): ServerEvidence["disk"] {
+  return { snapshots: Number(sizes.get("datadir_size")), log: Number(sizes.get("logdir_size")) };
+}

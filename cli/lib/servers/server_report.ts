@@ -1,0 +1,238 @@
+/** Reads the replies to `srvr` and `mntr`. */
+import { type FailedLookup, readLookupLines } from "../../../src/admin/lookup_text.ts";
+import { readSicknessLine } from "../../../src/admin/sickness_text.ts";
+import type { ServerMode, SicknessStatus, TreeSizeStatus } from "../../../src/admin/status_view.ts";
+import type { ServerAddress } from "../../../src/client/connection_string.ts";
+import type { HighCounter } from "../../../src/protocol/sequence_counter.ts";
+import { askOrExplain } from "../kit/connect/diagnosis.ts";
+import type { WordAnswer } from "../kit/connect/four_letter_word.ts";
+import { type Waiting, waitingOf } from "./waiting.ts";
+import { type FollowerFault, followerFaultsOf } from "./present_faults.ts";
+
+const modes: readonly ServerMode[] = ["standalone", "leader", "follower", "observer", "read-only"];
+
+export interface ServerReport {
+  readonly mode: ServerMode;
+  /** Without the build date, such as `3.9.5-zoon-0.1.0`. */
+  readonly version: string;
+  /** When that version was built, as the server writes it; undefined if it does not say. */
+  readonly built?: string;
+  /** Hexadecimal, with `0x` before it. */
+  readonly zxid: string;
+  readonly latencyMs: { readonly min: number; readonly avg: number; readonly max: number };
+  readonly received: number;
+  readonly sent: number;
+  /** Client connections, without the one that asked. */
+  readonly connections: number;
+  /** Pending requests. */
+  readonly outstanding: number;
+  /** As in `srvr`, which counts the root twice. */
+  readonly znodes: number;
+}
+
+/** Meaning of a server's reply. */
+export type ServerFinding =
+  | {
+    readonly kind: "serving";
+    readonly report: ServerReport;
+    readonly sickness?: SicknessStatus;
+    readonly failedLookups?: readonly FailedLookup[];
+  }
+  /** It runs but has no quorum or is still starting. It may say why, unless `mntr` is forbidden. */
+  | {
+    readonly kind: "looking";
+    readonly waiting?: Waiting;
+    readonly zxid?: string;
+    /** The number of voters in its ensemble, and whether it is one. */
+    readonly voters?: { readonly count: number; readonly hasThis: boolean };
+    readonly isMntrForbidden?: true;
+    readonly sickness?: SicknessStatus;
+    readonly failedLookups?: readonly FailedLookup[];
+  }
+  /** It runs but may not answer this word. */
+  | { readonly kind: "forbidden" }
+  | { readonly kind: "unreachable"; readonly problem: string; readonly nothingListens: boolean };
+
+/** @param zxid As `srvr` prints it. */
+export function epochIn(zxid: string): number {
+  return Number(BigInt(zxid) >> 32n);
+}
+
+/** Sends `srvr` to a server. Never rejects. */
+export async function askServer(server: ServerAddress, timeoutMs: number): Promise<ServerFinding> {
+  return findingOf(await askOrExplain(server, "srvr", timeoutMs));
+}
+
+/** @returns The meaning of what came back for `srvr`. */
+export function findingOf(answer: WordAnswer): ServerFinding {
+  if (answer.kind === "text") return readSrvr(answer.text);
+  return { kind: "unreachable", problem: answer.problem, nothingListens: answer.nothingListens };
+}
+
+/** Adds to the finding of a server that serves nobody what came back for `mntr`. */
+export function lookingFindingOf(
+  looking: ServerFinding & { kind: "looking" },
+  mntr: WordAnswer,
+): ServerFinding {
+  const text = mntr.kind === "text" ? mntr.text : "";
+  if (readSrvr(text).kind === "forbidden") return { ...looking, isMntrForbidden: true };
+  const figures = figuresOf(text);
+  const count = Number(figures.get("voters"));
+  const voters = count > 0 ? { count, hasThis: figures.get("is_voter") === "1" } : undefined;
+  return { ...looking, voters, waiting: waitingOf(figures), zxid: figures.get("last_zxid") };
+}
+
+/**
+ * Reads the reply to `srvr`.
+ *
+ * @see Apache's StatCommand, AbstractFourLetterCommand.ZK_NOT_SERVING, FourLetterCommands
+ */
+export function readSrvr(text: string): ServerFinding {
+  const faults = { sickness: readSicknessLine(text), failedLookups: readLookupLines(text) };
+  if (text.includes("not currently serving requests")) return { kind: "looking", ...faults };
+  if (text.includes("is not executed because it is not in the whitelist")) return { kind: "forbidden" };
+  const fields = pairsOf(text, ": ");
+  const mode = modes.find((each) => each === fields.get("Mode"));
+  const [, zxid] = /^(0x[0-9a-f]{1,16})$/.exec(fields.get("Zxid") ?? "") ?? [];
+  if (mode === undefined || zxid === undefined) {
+    const problem = text === ""
+      ? "closes connections without an answer: it has too many (see its log), or this is not its client port"
+      : "answers, but not as a ZooKeeper server does";
+    return { kind: "unreachable", problem, nothingListens: false };
+  }
+  const count = (name: string) => Number(/^[0-9]{1,15}/.exec(fields.get(name) ?? "")?.[0] ?? 0);
+  const [min = 0, avg = 0, max = 0] = (fields.get("Latency min/avg/max") ?? "").split("/").map(finite);
+  return {
+    kind: "serving",
+    ...faults,
+    report: {
+      mode,
+      version: shortVersion(fields.get("Zookeeper version") ?? ""),
+      built: /, built on (.+)$/.exec(fields.get("Zookeeper version") ?? "")?.[1],
+      zxid,
+      latencyMs: { min, avg, max },
+      received: count("Received"),
+      sent: count("Sent"),
+      connections: Math.max(0, count("Connections") - 1),
+      outstanding: count("Outstanding"),
+      znodes: count("Node count"),
+    },
+  };
+}
+
+function finite(text: string): number {
+  const value = Number(text);
+  return Number.isFinite(value) ? value : 0;
+}
+
+/**
+ * Removes the build date and the commit after the last dash. In Debian's package that is an unfilled
+ * placeholder.
+ */
+function shortVersion(text: string): string {
+  return text.replace(/,.*$/s, "").replace(/-(?:[0-9a-f]{40}|\$\{.*\})$/, "");
+}
+
+/** What `mntr` adds to `srvr`. A value that the server does not report is undefined. */
+export interface MonitorReport {
+  readonly uptimeMs: number | undefined;
+  readonly ephemerals: number | undefined;
+  readonly watches: number | undefined;
+  readonly dataBytes: number | undefined;
+  /**
+   * Learners in step with this leader: followers, those of them without a vote, observers. `learners` counts
+   * all.
+   */
+  readonly syncedFollowers: number | undefined;
+  readonly syncedNonVotingFollowers: number | undefined;
+  readonly syncedObservers: number | undefined;
+  readonly learners: number | undefined;
+  /** How often since its start the server's data differed from the digest of a txn. */
+  readonly digestMismatches?: number;
+  /**
+   * Code of the error with which the server's disk refuses writes, such as ENOSPC; undefined while writes
+   * succeed.
+   */
+  readonly diskError?: string;
+  /** Why the data of a leader has replaced the server's own since its start; undefined if it has not. */
+  readonly healed?: string;
+  /** Why a read-only server has no leader. */
+  readonly waiting?: Waiting;
+  /**
+   * What a mirror does (`zoon mirror`), such as `Following server 2 (zk2:2888)`; undefined for other servers.
+   */
+  readonly mirror?: string;
+  /** Txns that its leader has and it has not; undefined unless it follows one. */
+  readonly mirrorBehindTxns?: number;
+  /** Whole days until a certificate of the server ends; negative afterwards. */
+  readonly certificateDaysLeft?: number;
+  /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
+  readonly highestCounter?: HighCounter;
+  readonly treeSize?: TreeSizeStatus;
+  /** The median of the last few fsyncs. */
+  readonly recentFsyncMs?: number;
+  readonly followerFaults?: readonly FollowerFault[];
+}
+
+/** Reads the reply to `mntr`. @returns Null if the server may not answer it. */
+export function readMntr(text: string): MonitorReport | null {
+  const values = figuresOf(text);
+  if (!values.has("server_state")) return null;
+  const number = (name: string) => {
+    const value = Number(values.get(name) ?? "");
+    return values.has(name) && Number.isFinite(value) ? value : undefined;
+  };
+  return {
+    uptimeMs: number("uptime"),
+    ephemerals: number("ephemerals_count"),
+    watches: number("watch_count"),
+    dataBytes: number("approximate_data_size"),
+    syncedFollowers: number("synced_followers"),
+    syncedNonVotingFollowers: number("synced_non_voting_followers"),
+    syncedObservers: number("synced_observers"),
+    learners: number("learners"),
+    digestMismatches: number("digest_mismatches_count"),
+    diskError: values.get("disk_error_code"),
+    healed: values.get("healed_reason"),
+    waiting: waitingOf(values),
+    mirror: values.get("mirror_state"),
+    mirrorBehindTxns: number("mirror_behind_txns"),
+    certificateDaysLeft: number("tls_certificate_days_left"),
+    highestCounter: highestCounterOf(values),
+    treeSize: treeSizeOf(values),
+    recentFsyncMs: number("recent_fsync_ms"),
+    followerFaults: followerFaultsOf(values),
+  };
+}
+
+/** @param figures The `mntr` of a server. @returns Undefined if it does not tell. */
+export function treeSizeOf(figures: ReadonlyMap<string, string>): TreeSizeStatus | undefined {
+  if (!figures.has("tree_bytes")) return undefined;
+  const number = (name: string) => Number(figures.get(name));
+  const path = figures.get("largest_subtree");
+  return {
+    bytes: number("tree_bytes"),
+    bytesMax: number("max_tree_bytes"),
+    refusedWrites: number("tree_full_refused_writes"),
+    largestSubtree: path === undefined ? undefined : { path, bytes: number("largest_subtree_bytes") },
+  };
+}
+
+/** @param figures The `mntr` of a server. */
+export function highestCounterOf(figures: ReadonlyMap<string, string>): HighCounter | undefined {
+  const path = figures.get("sequence_path");
+  return path === undefined ? undefined : { path, numbersLeft: Number(figures.get("sequence_numbers_left")) };
+}
+
+/** Reads the reply to `mntr`. @returns Its values by name, without `zk_`. */
+export function figuresOf(mntr: string): ReadonlyMap<string, string> {
+  return pairsOf(mntr.replace(/^zk_/gm, ""), "\t");
+}
+
+/** Reads lines of a name, a separator and a value. Other lines are left out. */
+export function pairsOf(text: string, separator: string): ReadonlyMap<string, string> {
+  return new Map(
+    text.split("\n").map((line) => [line, line.indexOf(separator)] as const).filter(([, at]) => at > 0)
+      .map(([line, at]) => [line.slice(0, at), line.slice(at + separator.length).trim()]),
+  );
+}

@@ -1,0 +1,93 @@
+import { DiskError } from "../../../src/base/disk.ts";
+import { hostAndPort } from "../../../src/base/host.ts";
+import { ListenError } from "../../../src/base/network.ts";
+import { ConfigError } from "../../../src/config/config_error.ts";
+import { settingsOfPort } from "../../../src/config/named_ports.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { GssError } from "../../../src/protocol/sasl/gssapi.ts";
+import {
+  BadSnapshotError,
+  CorruptLogError,
+  DataDirectoryError,
+  NoDatabaseError,
+  RecoveryError,
+} from "../../../src/storage/errors.ts";
+import { shellWord } from "../kit/text/shell_word.ts";
+import { findPortOwner, type PortOwner, portOwnerText } from "../kit/process/port_owner.ts";
+import { failure, wrongUsage } from "../kit/errors.ts";
+
+/** @returns A message for the user about a failed start. An unexpected error is returned unchanged. */
+export function startFailure(error: unknown, config: ServerConfig): unknown {
+  if (error instanceof ConfigError) return wrongUsage(error.message);
+  if (error instanceof GssError) {
+    return failure(`cannot offer logins by Kerberos: ${error.message}`);
+  }
+  if (error instanceof ListenError) return failure(listenFailure(error, config));
+  if (error instanceof DiskError) {
+    return failure(`cannot use ${error.path}: ${error.reason}`);
+  }
+  const isDamage = error instanceof CorruptLogError ||
+    (error instanceof RecoveryError && !(error instanceof NoDatabaseError));
+  if (isDamage && config.ensemble === undefined) {
+    const server = shellWord(config.configFile ?? config.storage.dataDir);
+    return failure(
+      `${error.message}. Put missing files back, or restore a backup. To go on with all that can still be read: zoon backup repair ${server}`,
+    );
+  }
+  const isAboutData = error instanceof DataDirectoryError || error instanceof RecoveryError ||
+    error instanceof CorruptLogError || error instanceof BadSnapshotError;
+  return isAboutData ? failure(error.message) : error;
+}
+
+/** What a port is for, and how to choose another one. */
+interface PortUse {
+  readonly host: string;
+  readonly port: number;
+  readonly purpose: string;
+  readonly remedy: string;
+}
+
+function portUse({ address }: ListenError, config: ServerConfig): PortUse {
+  const id = config.serverId;
+  const own = config.ensemble?.membership.servers.find((server) => server.id === id);
+  for (const { host, quorumPort, electionPort } of own?.addresses ?? []) {
+    const remedy = `give server.${id} other ports in the configuration of every server`;
+    if (address?.port === quorumPort) return { host, port: quorumPort, purpose: " for its learners", remedy };
+    if (address?.port === electionPort) {
+      return { host, port: electionPort, purpose: " for elections", remedy };
+    }
+  }
+  const secure = config.tls?.port;
+  if (secure !== undefined && (address?.port === secure.port || config.client === undefined)) {
+    return { ...secure, purpose: " for clients with TLS", remedy: "choose another secureClientPort" };
+  }
+  const { host, port } = config.client ?? { host: "", port: 0 };
+  return { host, port, purpose: "", remedy: "choose another with --client-port" };
+}
+
+/** @param ownerOf Finds the process that has a port. */
+export function listenFailure(
+  error: ListenError,
+  config: ServerConfig,
+  ownerOf: (port: number) => PortOwner | undefined = findPortOwner,
+): string {
+  const { host, port, purpose, remedy } = portUse(error, config);
+  const what = `cannot listen on ${hostAndPort(host === "" ? "0.0.0.0" : host, port)}${purpose}`;
+  switch (error.code) {
+    case "EADDRINUSE": {
+      const settings = settingsOfPort(config, port);
+      if (settings.length > 1) return `${what}: ${settings.join(" and ")} are the same port; ${remedy}`;
+      const owner = ownerOf(port);
+      return owner?.outgoing === true
+        ? `${what}: ${portOwnerText(owner)}. Try again, or ${remedy}`
+        : `${what}: ${portOwnerText(owner)} uses it; stop that process, or ${remedy}`;
+    }
+    case "EACCES":
+      return `${what}: permission denied (ports below 1024 need privileges)`;
+    case "EADDRNOTAVAIL":
+    case "ENOTFOUND":
+      return `${what}: ${host} is not an address of this machine`;
+    default:
+      return `${what}: ${error.message}`;
+  }
+}

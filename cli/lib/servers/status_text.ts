@@ -1,0 +1,259 @@
+import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { counted, durationText, nounFor } from "../kit/text/quantities.ts";
+import { wrapText } from "../kit/text/wrap_text.ts";
+import { showText } from "../kit/text/show.ts";
+import type { Paint, Style } from "../kit/text/style.ts";
+import type { Finding } from "./finding.ts";
+import { limitFindings } from "./limit_findings.ts";
+import { followerFinding, lookupFinding, slowDiskFinding } from "./present_faults.ts";
+import type { MonitorReport } from "./server_report.ts";
+import { type Cell, type Column, tableLines } from "../kit/text/table.ts";
+import {
+  failedLookupsOf,
+  leadersOf,
+  problemOf,
+  reportOf,
+  type ServerStatus,
+  sicknessAdvice,
+  sicknessOf,
+} from "./server_status.ts";
+
+const columns: readonly Column[] = [
+  { title: "server" },
+  { title: "state" },
+  { title: "zxid", expendable: 1 },
+  { title: "latency min/avg/max ms", expendable: 4 },
+  { title: "connections", right: true, expendable: 3 },
+  { title: "outstanding", right: true, expendable: 6 },
+  { title: "znodes", right: true, expendable: 2 },
+  { title: "uptime", right: true, expendable: 7 },
+  { title: "version", expendable: 5 },
+];
+
+const stateStyles: Readonly<Record<string, Style>> = {
+  leader: "green",
+  standalone: "green",
+  "read-only": "yellow",
+  looking: "yellow",
+  unknown: "yellow",
+  unreachable: "red",
+};
+
+/**
+ * @param voters Their client addresses, if a zoo.cfg lists them.
+ * @returns The table, the problems of single servers, and a sentence about the leader.
+ */
+export function statusText(
+  servers: readonly ServerStatus[],
+  paint: Paint,
+  width: number,
+  voters?: readonly string[],
+): string {
+  const lines = tableLines(columns, servers.map(rowOf), { width, paint });
+  const [leader] = leadersOf(servers);
+  const problems = servers.flatMap((each) => {
+    const problem = problemOf(each, leader);
+    return problem === null ? [] : wrapText(`${each.server}: ${showText(problem)}`, width);
+  });
+  if (problems.length > 0) lines.push("", ...problems);
+  const say = (text: string, style: Style | null) =>
+    lines.push(...wrapText(text, width).map((line) => style === null ? line : paint(style, line)));
+  lines.push("");
+  const { text, style } = verdict(servers, voters);
+  say(text, style);
+  for (const status of servers) {
+    const sickness = sicknessOf(status);
+    if (sickness === undefined) continue;
+    const style = sickness.cause === "standstill" ? "yellow" : "red";
+    say(showText(`${status.server}: ${sicknessAdvice(sickness)}.`), style);
+  }
+  const limits = limitFindings(servers.map(({ server, monitor }) => ({ server, ...monitor })));
+  for (const { severity, where, seen, advice } of [...servers.flatMap(presentFaultsOf), ...limits]) {
+    say(showText(`${where}: ${seen}. Next: ${advice}.`), severity === "error" ? "red" : "yellow");
+  }
+  for (const { server, monitor } of servers) {
+    if (monitor?.diskError !== undefined) {
+      say(
+        `${server}: ${diskProblem(monitor.diskError)} (${
+          showText(monitor.diskError)
+        }). Writes fail, reads still work.`,
+        "red",
+      );
+    }
+    const ending = certificateEnding(monitor?.certificateDaysLeft);
+    if (ending !== undefined) say(`${server}: ${ending}. Servers take new files without a restart.`, "red");
+    if (monitor?.healed !== undefined) {
+      say(
+        `${server}: it healed itself with the leader's data. Before: ${showText(monitor.healed)}`,
+        "yellow",
+      );
+      continue;
+    }
+    const count = monitor?.digestMismatches ?? 0;
+    if (count === 0) continue;
+    const found = `${count} digest ${nounFor(count, "mismatch", "mismatches")} since its start`;
+    say(`${server}: its data did not match the digests of its txns (${found}). See its log.`, "red");
+  }
+  const silent = servers.filter((each) => reportOf(each) !== null && each.monitor === null);
+  if (silent.length > 0) {
+    const names = silent.map(({ server }) => server).join(", ");
+    say(
+      `Add mntr to the 4lw.commands.whitelist of ${names} to see faults of disks, ports and the tree.`,
+      null,
+    );
+  }
+  return lines.map((line) => `${line}\n`).join("");
+}
+
+function presentFaultsOf(status: ServerStatus): Finding[] {
+  const { recentFsyncMs, followerFaults = [] } = status.monitor ?? {};
+  const slow = sicknessOf(status)?.cause === "disk" ? undefined : slowDiskFinding(recentFsyncMs);
+  return [lookupFinding(failedLookupsOf(status)), slow, ...followerFaults.map(followerFinding)]
+    .filter((finding) => finding !== undefined)
+    .map((finding) => ({ ...finding, where: status.server }));
+}
+
+export function stateOf({ finding }: ServerStatus): string {
+  if (finding.kind === "serving") return finding.report.mode;
+  return finding.kind === "forbidden" ? "unknown" : finding.kind;
+}
+
+function rowOf(status: ServerStatus): Cell[] {
+  const state = stateOf(status);
+  const style = stateStyles[state];
+  const first: Cell[] = [status.server, style === undefined ? state : { text: state, style }];
+  const report = reportOf(status);
+  if (report === null) return [...first, ...columns.slice(first.length).map(() => "")];
+  const { min, avg, max } = report.latencyMs;
+  return [
+    ...first,
+    report.zxid,
+    `${min}/${Number(avg.toFixed(2))}/${max}`,
+    String(report.connections),
+    String(report.outstanding),
+    String(report.znodes),
+    status.monitor?.uptimeMs === undefined ? "" : durationText(status.monitor.uptimeMs),
+    showText(report.version),
+  ];
+}
+
+/** @returns A sentence about the leader, with a style if something is wrong. */
+function verdict(
+  servers: readonly ServerStatus[],
+  voters?: readonly string[],
+): { text: string; style: Style | null } {
+  const leaders = leadersOf(servers);
+  const [{ server, monitor }] = servers;
+  if (servers.length === 1 && monitor?.mirror !== undefined) {
+    const { mirror, mirrorBehindTxns: count } = monitor;
+    const behind = count === undefined ? "" : `, ${count} ${nounFor(count, "txn")} behind`;
+    return { text: `${server} is a copy that zoon mirror makes. ${showText(mirror)}${behind}.`, style: null };
+  }
+  if (leaders.length === 0) return { text: noLeaderText(servers, voters), style: "red" };
+  if (leaders.length > 1) {
+    const names = leaders.map(({ server }) => server).join(" and ");
+    const why = "they belong to different ensembles, or one of them was leader until a moment ago";
+    return { text: `${names} all say that they lead: ${why}.`, style: "red" };
+  }
+  const [leader] = leaders;
+  if (reportOf(leader)?.mode === "standalone") {
+    return servers.length === 1
+      ? { text: `${leader.server} serves, standalone.`, style: null }
+      : { text: `${leader.server} is standalone: it forms no ensemble with the others.`, style: "yellow" };
+  }
+  const learners = learnersText(leader.monitor);
+  // The leader counts a learner that applies its txns, even if that learner's disk lacks them.
+  const isOneBehind = servers.some((each) => hasFallenBehind(sicknessOf(each))) ||
+    leader.monitor?.followerFaults?.some((fault) => "lateAckMs" in fault);
+  const inStep = isOneBehind || countsOneThatLeft(leader, servers) ? "" : " in step";
+  return {
+    text: `${leader.server} leads${learners === null ? "" : `, with ${learners}${inStep}`}.`,
+    style: null,
+  };
+}
+
+/** A leader notices only after `syncLimit` that a learner is cut off. The learner knows it sooner. */
+function countsOneThatLeft({ monitor }: ServerStatus, servers: readonly ServerStatus[]): boolean {
+  const states = servers.map(stateOf);
+  const learners = states.filter((state) => state === "follower" || state === "observer").length;
+  return states.includes("looking") &&
+    (monitor?.syncedFollowers ?? 0) + (monitor?.syncedObservers ?? 0) > learners;
+}
+
+/** Days ahead at which the end of a certificate is worth a line. */
+const certificateDaysMin = 30;
+
+/** @returns What to say of a server's certificate; undefined if it is valid for long. */
+export function certificateEnding(daysLeft = Infinity): string | undefined {
+  if (daysLeft >= certificateDaysMin) return undefined;
+  if (daysLeft < 0) return "a certificate for TLS has expired";
+  return `a certificate for TLS expires in ${daysLeft === 0 ? "less than a day" : counted(daysLeft, "day")}`;
+}
+
+/** @returns What an error code of a server's disk means. */
+export function diskProblem(code: string): string {
+  return code === "ENOSPC" || code === "EDQUOT" ? "its disk is full" : "its disk refuses writes";
+}
+
+/** @returns Why there is no leader. In most cases too few servers run. */
+function noLeaderText(servers: readonly ServerStatus[], listed?: readonly string[]): string {
+  const [first] = servers;
+  const mode = reportOf(first)?.mode;
+  if (servers.length === 1 && (mode === "follower" || mode === "observer")) {
+    return `${first.server} is ${
+      mode === "follower" ? "a" : "an"
+    } ${mode}: name the others with -s to see the leader.`;
+  }
+  const running = servers.filter(({ finding }) => finding.kind !== "unreachable");
+  const nameOthers = "Name the others with -s to see which are missing.";
+  if (servers.length === 1) {
+    return running.length === 0
+      ? "No leader: the server does not answer."
+      : `No leader: this server has no quorum. ${nameOthers}`;
+  }
+  const voters = countVoters(servers, running, listed);
+  const { up, all } = voters ?? { up: running.length, all: servers.length };
+  const noun = all === servers.length && up === running.length ? "server" : "voter";
+  const count = `No leader: ${up} of ${counted(all, noun)} ${up === 1 ? "runs" : "run"}`;
+  const needed = Math.floor(all / 2) + 1;
+  if (voters !== undefined && up < needed) {
+    return `${count}, and ${needed} ${needed === 1 ? "is" : "are"} needed.${
+      servers.length < all ? ` ${nameOthers}` : ""
+    }`;
+  }
+  if (
+    running.some(({ finding }) => finding.kind === "looking" && finding.waiting !== undefined) && up >= needed
+  ) {
+    return `${count}, and they say above what comes next.`;
+  }
+  return voters === undefined
+    ? `${count}. An election needs a quorum of the voters; observers do not count.`
+    : `${count}, which is enough; they may still be electing one.`;
+}
+
+/** @returns Undefined if neither the running servers nor the zoo.cfg tell which of the servers vote. */
+function countVoters(
+  servers: readonly ServerStatus[],
+  running: readonly ServerStatus[],
+  listed: readonly string[] = [],
+): { up: number; all: number } | undefined {
+  const told = running.flatMap(({ finding }) => finding.kind === "looking" && finding.voters || []);
+  if (told.length > 0 && told.length === running.length) {
+    return { up: told.filter(({ hasThis }) => hasThis).length, all: told[0].count };
+  }
+  const isListed = ({ server }: ServerStatus) => listed.includes(server);
+  return listed.length > 0 && servers.filter(isListed).length === listed.length
+    ? { up: running.filter(isListed).length, all: listed.length }
+    : undefined;
+}
+
+/** `2 followers (1 of them without a vote) and 1 observer`; null if the leader does not report it. */
+function learnersText(monitor: MonitorReport | null): string | null {
+  if (monitor?.syncedFollowers === undefined) return null;
+  const { syncedFollowers, syncedNonVotingFollowers = 0, syncedObservers = 0 } = monitor;
+  const voteless = syncedNonVotingFollowers === 0
+    ? ""
+    : ` (${syncedNonVotingFollowers} of them without a vote)`;
+  const observers = syncedObservers === 0 ? "" : ` and ${counted(syncedObservers, "observer")}`;
+  return counted(syncedFollowers, "follower") + voteless + observers;
+}

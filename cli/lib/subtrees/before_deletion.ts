@@ -1,0 +1,29 @@
+import { type Deletion, lastDeletionOf } from "../server_files/look_back/deletion.ts";
+import type { PastFiles } from "../server_files/look_back/past.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { guarded, loadZxid } from "../server_files/load_moment.ts";
+import { CliError, failure } from "../kit/errors.ts";
+
+/**
+ * Finds out from the logs when a znode was last deleted, and loads the tree as it was before.
+ *
+ * @param path As the server has it, without a chroot.
+ * @returns Null if the logs have no deletion of it.
+ * @throws {CliError} It was ephemeral, or the files do not reach back.
+ */
+export function loadBeforeDeletion(
+  files: PastFiles,
+  path: string,
+): { readonly deletion: Deletion; readonly tree: DataTree } | null {
+  const { disk, dirs } = files;
+  const deletion = guarded(files, () => lastDeletionOf({ disk, directory: dirs.logs, path }));
+  if (deletion === null) return null;
+  if (deletion.isEnd) throw ephemeral(path);
+  const before = deletion.firstZxid - 1;
+  return { deletion, tree: loadZxid(files, before, `zxid 0x${before.toString(16)}`) };
+}
+
+/** @returns The error for a znode that cannot come back. */
+export function ephemeral(path: string): CliError {
+  return failure(`${path} was ephemeral: it belonged to a session that has ended, and is not put back`);
+}

@@ -1,0 +1,32 @@
+import { NoAuthError, NoNodeError, type ZooKeeper } from "../../../mod.ts";
+import { withChroot } from "../../../src/client/connection_string.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
+import { limitsName, quotaRoot } from "../kit/explain_refusal.ts";
+import { sendRaw } from "./keeper_server.ts";
+
+/** @returns The znodes of a subtree that have a quota, as paths relative to its root. @throws {ZkError} */
+export async function findQuotas(client: ZooKeeper, root: string): Promise<string[]> {
+  const start = `${quotaRoot}${withChroot(client.chroot, root)}`.replace(/\/$/, "");
+  const below = async (relativePath: string): Promise<string[]> => {
+    const names = await childrenOf(client, start + relativePath);
+    // No quota lies below another one.
+    if (names.includes(limitsName)) return [relativePath];
+    return (await Promise.all(names.sort().map((name) => below(`${relativePath}/${name}`)))).flat();
+  };
+  return await below("");
+}
+
+/** @param path A path of the server, which may be outside of the client's chroot. */
+async function childrenOf(client: ZooKeeper, path: string): Promise<string[]> {
+  try {
+    if (client.chroot === "") return [...(await client.getChildren(path)).children];
+    const reply = await sendRaw(client, OpCode.getChildren2, (body) => {
+      body.string(path);
+      body.bool(false);
+    });
+    return Array.from({ length: reply.int() }, () => reply.string() ?? "");
+  } catch (error) {
+    if (error instanceof NoNodeError || error instanceof NoAuthError) return [];
+    throw error;
+  }
+}

@@ -1,0 +1,119 @@
+/**
+ * Requests of ClickHouse Keeper, which Zoon has, too. Each replaces many of ZooKeeper's own requests. Callers
+ * do without them where a server lacks or refuses them.
+ */
+import { UnimplementedError, ZkError, type ZooKeeper } from "../../../mod.ts";
+import { limits } from "../../../src/base/limits.ts";
+import { withChroot } from "../../../src/client/connection_string.ts";
+import { JuteReader } from "../../../src/jute/reader.ts";
+import { JuteWriter } from "../../../src/jute/writer.ts";
+import { decodeKeeperFeatures } from "../../../src/protocol/keeper_features.ts";
+import {
+  ChildKind,
+  encodeListWithStatAndData,
+  encodePathAndLimit,
+} from "../../../src/protocol/keeper_requests.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
+
+/** What the present server of each session can do. It is asked when that is first needed. */
+const known = new WeakMap<ZooKeeper, Promise<ReadonlySet<string>>>();
+
+/**
+ * Deletes a znode and all below it in one txn.
+ *
+ * @returns How many znodes were deleted. Null: nothing was, and other requests will tell why.
+ * @throws {ZkError} The connection broke.
+ */
+export async function deleteAtOnce(client: ZooKeeper, path: string): Promise<number | null> {
+  const serverPath = withChroot(client.chroot, path);
+  const below = await ask(
+    client,
+    "get_children_recursive",
+    OpCode.getChildrenRecursive,
+    (body) => encodePathAndLimit(body, serverPath, limits.removedZnodesMax),
+  );
+  const count = 1 + (below?.int() ?? limits.removedZnodesMax);
+  if (count > limits.removedZnodesMax) return null;
+  // The limit refuses the removal of znodes that were created meanwhile, or that this session cannot see.
+  const reply = await ask(
+    client,
+    "remove_recursive",
+    OpCode.removeRecursive,
+    (body) => encodePathAndLimit(body, serverPath, count),
+  );
+  return reply === null ? null : count;
+}
+
+/**
+ * Lists a znode's children with their Stats.
+ *
+ * @returns The reply: names, the parent's Stat, the children's Stats. Null if the server does not tell.
+ * @throws {ZkError} The connection broke.
+ */
+export function listWithStats(client: ZooKeeper, path: string): Promise<JuteReader | null> {
+  const serverPath = withChroot(client.chroot, path);
+  return ask(
+    client,
+    "list_with_stat_and_data",
+    OpCode.listWithStatAndData,
+    (body) => encodeListWithStatAndData(body, serverPath, false, ChildKind.all, { stats: true, data: false }),
+  );
+}
+
+/**
+ * @returns The body of the reply; null if the server lacks the request, or refuses it.
+ * @throws {ZkError} The connection broke.
+ */
+async function ask(
+  client: ZooKeeper,
+  feature: string,
+  opCode: number,
+  write: (body: JuteWriter) => void,
+): Promise<JuteReader | null> {
+  if (!(await featuresOf(client)).has(feature)) return null;
+  return await sendRaw(client, opCode, write).catch((error: unknown) => {
+    if (error instanceof UnimplementedError || (error instanceof ZkError && client.state === "connected")) {
+      return null;
+    }
+    throw error;
+  });
+}
+
+function featuresOf(client: ZooKeeper): Promise<ReadonlySet<string>> {
+  let features = known.get(client);
+  if (features === undefined) {
+    features = readFeatures(client);
+    known.set(client, features);
+    // The next server may have others.
+    const stop = client.onState(() => {
+      known.delete(client);
+      stop();
+    });
+  }
+  return features;
+}
+
+async function readFeatures(client: ZooKeeper): Promise<ReadonlySet<string>> {
+  // To a connection that begins with the second request, servers reply in ClickHouse's form.
+  const isThere = client.exists("/");
+  const flags = sendRaw(client, OpCode.getData, (body) => {
+    body.string("/keeper/feature_flags");
+    body.bool(false);
+  });
+  const [, reply] = await Promise.allSettled([isThere, flags]);
+  return reply.status === "rejected"
+    ? new Set()
+    : decodeKeeperFeatures(reply.value.buffer() ?? new Uint8Array());
+}
+
+/** Sends a request as it is written, without the chroot. @returns The body of the reply. @throws {ZkError} */
+export async function sendRaw(
+  client: ZooKeeper,
+  opCode: number,
+  write: (body: JuteWriter) => void,
+): Promise<JuteReader> {
+  const body = new JuteWriter(128);
+  write(body);
+  const { body: reply } = await client.rawRequest(opCode, body.copy());
+  return new JuteReader(reply);
+}

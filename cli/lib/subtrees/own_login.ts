@@ -1,0 +1,36 @@
+import { randomBytes } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { plainText } from "../../../src/base/text.ts";
+import { statePath } from "../kit/files/state_path.ts";
+
+/** Used if the file cannot be written: then only this process knows the password. */
+let unsaved: string | undefined;
+
+/**
+ * A login for scheme digest that only this user of this machine has. A command without a login gives itself
+ * rights by it, for the time of its work. The password is in a file, so that the command can continue after
+ * an interruption.
+ *
+ * @returns Such as `zoon-restore:PASSWORD`.
+ */
+export function ownLogin(env: Readonly<Record<string, string | undefined>> = process.env): string {
+  const file = statePath("restore_login", env);
+  const password = (file && readPassword(file)) ?? (unsaved ??= randomBytes(24).toString("hex"));
+  return `zoon-restore:${password}`;
+}
+
+/** @returns The password, which is made if there is none; undefined if the file cannot be used. */
+function readPassword(file: string): string | undefined {
+  try {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, randomBytes(24).toString("hex"), { flag: "wx", mode: 0o600 });
+  } catch {
+    // It exists, or cannot be written.
+  }
+  try {
+    return plainText(readFileSync(file)).trim() || undefined;
+  } catch {
+    return undefined;
+  }
+}

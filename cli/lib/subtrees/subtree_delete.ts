@@ -1,0 +1,175 @@
+/** Deletes whole subtrees, although others may change them meanwhile. */
+import { MultiError, NoAuthError, NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
+import { failure } from "../kit/errors.ts";
+import { zkErrorSentence } from "../kit/error_text.ts";
+import { isServersOwn } from "../kit/explain_refusal.ts";
+import { deleteAtOnce } from "./keeper_server.ts";
+import { forEachPipelined } from "./subtree.ts";
+import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";
+import { grouped } from "../kit/text/quantities.ts";
+
+/** Transactions in flight, as in Apache's shell. */
+const multisMax = 10;
+
+/** Characters of all paths in one transaction: well below a server's `jute.maxbuffer`. */
+const multiCharsMax = 256 * 1024;
+
+/**
+ * This many paths are listed before any is deleted. So a smaller subtree stays whole if a part of it cannot
+ * be listed.
+ */
+const portionMax = 50_000;
+
+/** How often the subtree is listed again because other clients changed it meanwhile. */
+const roundsMax = 5;
+
+export interface DeleteOptions {
+  /**
+   * Znodes per transaction; 0 deletes one by one. Without it all are deleted at once, if the server can do
+   * that.
+   */
+  readonly batch?: number;
+  readonly signal: AbortSignal;
+  readonly onFound?: (count: number) => void;
+  readonly onDeleted?: (count: number, of: number) => void;
+}
+
+/**
+ * Deletes a znode and all below it.
+ *
+ * @returns How many znodes were deleted.
+ * @throws {CliError} Some were not deleted, or it was interrupted. @throws {ZkError}
+ */
+export async function deleteSubtree(
+  client: ZooKeeper,
+  root: string,
+  options: DeleteOptions,
+): Promise<number> {
+  const { batch = 1000, signal, onFound, onDeleted } = options;
+  const atOnce = options.batch === undefined ? await deleteAtOnce(client, root) : null;
+  if (atOnce !== null) return atOnce;
+  let deleted = 0;
+  for (let round = 1;; round++) {
+    const before = deleted;
+    let found = 1;
+    const done = (count: number) => {
+      deleted += count;
+      onDeleted?.(deleted, before + found);
+    };
+    const onListed = (count: number) => {
+      found = count;
+      if (deleted === before) onFound?.(count);
+    };
+    try {
+      for await (const paths of childrenFirst(client, root, { signal, onFound: onListed })) {
+        if (batch > 0) await deleteInBatches(client, paths, batch, signal, done);
+        else await deleteSingly(client, paths, signal, done);
+      }
+      return deleted;
+    } catch (error) {
+      // Only the walk fails like this, at its root. In a later round another client has deleted the rest.
+      if (error instanceof NoNodeError && round > 1) return deleted;
+      if (error instanceof NoNodeError || !isRace(error) || round === roundsMax) {
+        throw failed(root, error, deleted);
+      }
+    }
+  }
+}
+
+/**
+ * @returns The paths of a subtree in portions, each znode after all that are below it.
+ * @throws As {@link walk}.
+ */
+async function* childrenFirst(
+  client: ZooKeeper,
+  root: string,
+  options: WalkOptions,
+): AsyncGenerator<readonly string[]> {
+  /** The path from the root to the newest znode. */
+  const open: string[] = [];
+  let portion: string[] = [];
+  for await (const batch of walk(client, root, options)) {
+    for (const { path, depth } of batch) {
+      while (open.length > depth) portion.push(open.pop()!);
+      open.push(path);
+    }
+    if (portion.length < portionMax) continue;
+    yield portion;
+    portion = [];
+  }
+  yield portion.concat(open.reverse());
+}
+
+async function deleteInBatches(
+  client: ZooKeeper,
+  paths: readonly string[],
+  batch: number,
+  signal: AbortSignal,
+  done: (count: number) => void,
+): Promise<void> {
+  const batches: string[][] = [];
+  let current: string[] = [];
+  let chars = 0;
+  for (const path of paths) {
+    if (current.length === batch || (current.length > 0 && chars + path.length > multiCharsMax)) {
+      batches.push(current);
+      current = [];
+      chars = 0;
+    }
+    current.push(path);
+    chars += path.length;
+  }
+  batches.push(current);
+  // The server executes them in this order, so children are deleted before their parents.
+  await forEachPipelined(batches, multisMax, signal, async (some) => {
+    const multi = client.multi();
+    for (const path of some) multi.delete(path);
+    await multi.commit();
+    done(some.length);
+  });
+}
+
+async function deleteSingly(
+  client: ZooKeeper,
+  paths: readonly string[],
+  signal: AbortSignal,
+  done: (count: number) => void,
+): Promise<void> {
+  await forEachPipelined(paths, walkRequestsMax, signal, async (path) => {
+    try {
+      await client.delete(path);
+      done(1);
+    } catch (error) {
+      if (!(error instanceof NoNodeError)) throw error;
+    }
+  });
+}
+
+/** @returns True if another client changed the subtree meanwhile: then another attempt can succeed. */
+function isRace(error: unknown): boolean {
+  const cause = error instanceof MultiError ? error.cause : error;
+  return cause instanceof NoNodeError || cause instanceof NotEmptyError;
+}
+
+function failed(root: string, error: unknown, deleted: number): unknown {
+  if (error instanceof NoAuthError && deleted > 0) {
+    const message = `Only ${
+      grouped(deleted)
+    } znodes below ${root} were deleted: ${error.path}: ${error.reason}`;
+    return failure(message, {
+      code: "NOAUTH",
+      path: error.path ?? root,
+      sentence: zkErrorSentence(error),
+      cause: error,
+    });
+  }
+  if (!(error instanceof MultiError)) return error;
+  const { path, reason } = error.cause;
+  const why = path !== null && isServersOwn(path) ? "it belongs to the server" : reason;
+  return failure(`Some znodes below ${root} were not deleted: ${path}: ${why}`, {
+    code: "PARTIAL",
+    path: root,
+    sentence: `Failed to delete some node(s) in the subtree!\n${error.cause.message}`,
+    cause: error,
+  });
+}

@@ -1,0 +1,202 @@
+/**
+ * A subtree as JSON, for `export` and `import`:
+ *
+ * ```json
+ * {
+ *   "format": "zoon subtree",
+ *   "version": 1,
+ *   "path": "/app",
+ *   "znode": {
+ *     "data": "x",
+ *     "children": { "port": { "data": "8080" }, "icon": { "data": { "base64": "AAEC" } } }
+ *   }
+ * }
+ * ```
+ *
+ * Data is text if it is UTF-8, else base64. A znode without `data` has null data. A znode without `acl` is
+ * open to everybody. A container has `"container": true`, and a TTL znode has `ttlMs`.
+ *
+ * `sequence` is the number of the next sequential child. It is written where it is higher than the number of
+ * children, unless there are children and none is sequential: a deleted setting should leave no trace in the
+ * file. Without it, the names of the children tell the number.
+ */
+import * as z from "zod/mini";
+import { type Acl, openAcl, Perms } from "../../../mod.ts";
+import { LineError } from "../../../src/base/text.ts";
+import { nearest } from "../../../src/base/nearest.ts";
+import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
+import { pathProblem } from "../../../src/protocol/path.ts";
+import { parseAclEntry, permsText } from "../kit/text/acl_text.ts";
+import { wrongUsage } from "../kit/errors.ts";
+import { lineOfKeys, parseJson } from "../kit/text/json_lines.ts";
+import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
+import { childCounts, type ZnodeContent } from "./subtree_copy.ts";
+
+const format = "zoon subtree";
+const version = 1;
+
+const znodeSchema = z.strictObject({
+  data: z.optional(z.union(
+    [z.string(), z.strictObject({ base64: z.string() })],
+    'it is text in quotes, or { "base64": "…" }',
+  )),
+  /** Entries such as `digest:bob:hash=:cdrwa`. */
+  acl: z.optional(z.array(z.string("an entry is text"), "it is a list").check(z.minLength(1, "it is empty"))),
+  container: z.optional(z.boolean("it is true or false")),
+  ttlMs: z.optional(
+    z.int("it is a whole number").check(z.gte(1, "it is too small"), z.lte(ttlMsMax, "it is too large")),
+  ),
+  sequence: z.optional(
+    z.int("it is a whole number").check(z.gte(0, "it is too small"), z.lte(0x7fff_ffff, "it is too large")),
+  ),
+  // Not a record of znodes: zod would drop a child that is named __proto__.
+  children: z.optional(z.custom<Record<string, unknown>>(
+    (value) => typeof value === "object" && value !== null && !Array.isArray(value),
+    "it is an object with a znode for each name",
+  )),
+}, "a znode is an object");
+
+const fileSchema = z.strictObject({
+  format: z.literal(format, `it must be "${format}"`),
+  version: z.literal(version, `this zoon reads only version ${version}`),
+  path: z.string("it is text"),
+  znode: z.unknown(),
+}, "the file is an object");
+
+type JsonZnode = z.infer<typeof znodeSchema>;
+
+/** @returns The subtree as indented JSON. @param nodes Parents before their children; the root first. */
+export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): string {
+  const made = new Map<string, JsonZnode>();
+  const children = childCounts(nodes);
+  const numbered = childCounts(nodes.filter(({ relativePath }) => /\d{10}$/.test(relativePath)));
+  for (const { relativePath, data, acl, kind, sequence } of nodes) {
+    const mayBeQueue = numbered.has(relativePath) || !children.has(relativePath);
+    const znode: JsonZnode = {
+      ...(data === null ? {} : { data: dataToJson(data) }),
+      ...(isOpen(acl)
+        ? {}
+        : { acl: acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permsText(perms)}`) }),
+      ...(typeof kind === "object" ? kind : kind === "container" ? { container: true } : {}),
+      ...(mayBeQueue && sequence !== undefined ? { sequence } : {}),
+    };
+    made.set(relativePath, znode);
+    if (relativePath === "") continue;
+    const slash = relativePath.lastIndexOf("/");
+    const parent = made.get(relativePath.slice(0, slash));
+    // Without a prototype, __proto__ is a name like any other.
+    if (parent !== undefined) {
+      (parent.children ??= Object.create(null))[relativePath.slice(slash + 1)] = znode;
+    }
+  }
+  return JSON.stringify({ format, version, path, znode: made.get("") }, null, 2);
+}
+
+function dataToJson(data: Uint8Array): string | { base64: string } {
+  return utf8Text(data) ?? { base64: toBase64(data) };
+}
+
+function isOpen(acl: readonly Acl[]): boolean {
+  return acl.length === 1 && acl[0].scheme === "world" && acl[0].perms === Perms.all;
+}
+
+/**
+ * Reads what {@link subtreeToJson} wrote.
+ * @returns Parents before their children.
+ * @throws {CliError} Says what is wrong, and where.
+ */
+export function subtreeFromJson(text: string): ZnodeContent[] {
+  try {
+    return znodesOf(checked(fileSchema, parseJson(text), []).znode);
+  } catch (error) {
+    if (error instanceof LineError) {
+      throw wrongUsage(`This is not JSON: line ${error.line}: ${error.message}`);
+    }
+    if (!(error instanceof WrongValue)) throw error;
+    const place = error.keys.length === 0 ? "" : `${error.keys.join(".")}: `;
+    const line = lineOfKeys(text, error.keys);
+    throw wrongUsage(
+      `This is not a subtree that "export" wrote: ${place}${error.message} (line ${line})`,
+    );
+  }
+}
+
+/** The keys that lead to a value. */
+type Keys = readonly PropertyKey[];
+
+class WrongValue extends Error {
+  readonly keys: Keys;
+
+  constructor(keys: Keys, message: string) {
+    super(message);
+    this.keys = keys;
+  }
+}
+
+function checked<S extends z.ZodMiniObject>(schema: S, value: unknown, keys: Keys): z.infer<S> {
+  const result = schema.safeParse(value);
+  if (result.success) return result.data;
+  const [issue] = result.error.issues;
+  if (issue.code !== "unrecognized_keys") throw new WrongValue([...keys, ...issue.path], issue.message);
+  const [key] = issue.keys;
+  const known = issue.path.length === 0 ? Object.keys(schema.shape) : ["base64"];
+  const near = nearest(key, known);
+  const advice = near === null ? `the keys are ${known.join(", ")}` : `did you mean "${near}"?`;
+  throw new WrongValue([...keys, ...issue.path, key], `unknown key ${JSON.stringify(key)}; ${advice}`);
+}
+
+function znodesOf(root: unknown): ZnodeContent[] {
+  const nodes: ZnodeContent[] = [];
+  // Grows while it is walked.
+  const waiting: [string, unknown, Keys][] = [["", root, ["znode"]]];
+  for (const [relativePath, value, keys] of waiting) {
+    const znode = checked(znodeSchema, value, keys);
+    nodes.push({
+      relativePath,
+      data: dataOf(znode, keys),
+      acl: aclOf(znode, keys),
+      kind: kindOf(znode, keys),
+      sequence: sequenceOf(znode),
+    });
+    for (const [name, child] of Object.entries(znode.children ?? {})) {
+      const childKeys = [...keys, "children", name];
+      if (name === "" || name.includes("/") || pathProblem(`/${name}`) !== null) {
+        throw new WrongValue(childKeys, `a znode cannot have the name ${JSON.stringify(name)}`);
+      }
+      waiting.push([`${relativePath}/${name}`, child, childKeys]);
+    }
+  }
+  return nodes;
+}
+
+function sequenceOf({ sequence, children = {} }: JsonZnode): number | undefined {
+  const names = Object.keys(children);
+  // A number without a leading zero is more likely a time.
+  const next = sequence ??
+    names.reduce((most, name) => Math.max(most, Number(/0\d{9}$/.exec(name)?.[0] ?? -1) + 1), 0);
+  return next > names.length ? next : undefined;
+}
+
+function dataOf({ data }: JsonZnode, keys: Keys): Uint8Array | null {
+  if (data === undefined) return null;
+  if (typeof data !== "string") return fromBase64(data.base64) ?? wrong(keys, "data", "it is not base64");
+  return data.isWellFormed()
+    ? new TextEncoder().encode(data)
+    : wrong(keys, "data", "it has half a character");
+}
+
+function aclOf({ acl: entries }: JsonZnode, keys: Keys): readonly Acl[] {
+  if (entries === undefined) return openAcl;
+  const complaints: string[] = [];
+  const acl = entries.flatMap((entry) => parseAclEntry(entry, complaints) ?? []);
+  return complaints.length === 0 ? acl : wrong(keys, "acl", complaints[0]);
+}
+
+function kindOf({ container, ttlMs }: JsonZnode, keys: Keys): ZnodeContent["kind"] {
+  if (ttlMs === undefined) return container === true ? "container" : "persistent";
+  return container === true ? wrong(keys, "ttlMs", "a container has no time to live") : { ttlMs };
+}
+
+function wrong(keys: Keys, key: string, message: string): never {
+  throw new WrongValue([...keys, key], message);
+}

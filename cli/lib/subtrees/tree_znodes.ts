@@ -1,0 +1,44 @@
+import { ownerKind, type OwnerRules, ttlMsOf } from "../../../src/protocol/create_mode.ts";
+import type { DataTree } from "../../../src/tree/data_tree.ts";
+import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
+import type { ZnodeContent } from "./subtree_copy.ts";
+
+const ownerRules: OwnerRules = { extendedTypes: true, emulate353Ttl: false };
+
+/**
+ * @param path A znode of the tree.
+ * @returns It and all below it, parents before their children. Ephemerals are left out.
+ */
+export function* znodesOf(tree: DataTree, path: string): Generator<ZnodeContent> {
+  const { store } = tree;
+  const top = store.findPath(path);
+  const waiting = top === noZnode ? [] : [top];
+  const prefix = path === "/" ? 0 : path.length;
+  for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
+    const znode = znodeOf(tree, ref, ref === top ? "" : store.pathOf(ref).slice(prefix));
+    let lasting = 0;
+    for (let child = store.firstChildOf(ref); child !== noZnode; child = store.nextSiblingOf(child)) {
+      waiting.push(child);
+      if (ownerKind(store.ownerOf(child), ownerRules) !== "ephemeral") lasting++;
+    }
+    if (znode !== null) yield znode.sequence === lasting ? { ...znode, sequence: undefined } : znode;
+  }
+}
+
+/** @returns Null for an ephemeral. */
+export function znodeOf(
+  { store, acls }: DataTree,
+  ref: ZnodeRef,
+  relativePath: string,
+): ZnodeContent | null {
+  const owner = store.ownerOf(ref);
+  const kind = ownerKind(owner, ownerRules);
+  if (kind === "ephemeral") return null;
+  return {
+    relativePath,
+    data: store.copyDataOf(ref),
+    acl: acls.get(store.aclKeyOf(ref)),
+    kind: kind === "ttl" ? { ttlMs: ttlMsOf(owner, ownerRules) } : kind,
+    sequence: store.cversionOf(ref) || undefined,
+  };
+}

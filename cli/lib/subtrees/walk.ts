@@ -1,0 +1,275 @@
+/**
+ * Walks a subtree with many requests in flight, so that 10^5 znodes do not take 10^5 round trips.
+ *
+ * The consumer gets the znodes depth first. The walk reads ahead in that same order, but only so far: its
+ * memory does not grow with the tree, apart from the names of the children on the way down. It is not a
+ * snapshot. Znodes that are deleted meanwhile are skipped.
+ */
+import { NoAuthError, NoNodeError, type Stat, type WatchListener, type ZooKeeper } from "../../../mod.ts";
+import { childPath } from "../../../src/protocol/path.ts";
+import { interrupted } from "../kit/errors.ts";
+import { collectIfLarge, pause } from "../kit/pause.ts";
+import { ChildList } from "./child_list.ts";
+import { StatBatches } from "./stat_batches.ts";
+import { kindOf } from "./znode_kind.ts";
+
+export const walkRequestsMax = 256;
+
+/**
+ * New requests are sent only when this number or fewer are in flight: many then share one packet. One new
+ * request per reply would cost client and server a system call each.
+ */
+const walkRequestsLow = walkRequestsMax / 2;
+
+/** Znodes that the walk reads ahead of its consumer. */
+const walkAheadMax = 20_000;
+
+/** Znodes that the consumer gets at once. */
+const batchMax = 1_000;
+
+/** Longer lists are read without the children's Stats, which take 68 bytes each. */
+export const childrenWithStatsMax = 200_000;
+
+export interface WalkOptions {
+  readonly signal: AbortSignal;
+  /** Levels below the root (default: all). */
+  readonly depth?: number;
+  /** The walk may read the data of small znodes, if that is the fastest way to their Stats. */
+  readonly readsData?: boolean;
+  /** Sets a watch on the children of every znode. */
+  readonly watch?: WatchListener;
+  /** Called with the number of znodes found so far. */
+  readonly onFound?: (count: number) => void;
+  /**
+   * Called for each znode below the root whose children this session may not list. Without it the walk fails
+   * there.
+   */
+  readonly onForbidden?: (path: string) => void;
+}
+
+export interface Visited {
+  readonly path: string;
+  /** 0 for the root. */
+  readonly depth: number;
+  /**
+   * Null if the znode could not be read, or was not read. With `readsData` all are read, except at the last
+   * level.
+   */
+  readonly stat: Stat | null;
+  /** Null if the walk does not go on below it. */
+  readonly children: ChildList | null;
+}
+
+/**
+ * @returns Batches of znodes. Each znode comes before the subtrees of its children, and those are sorted by
+ *   name.
+ * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
+ */
+export async function* walk(
+  client: ZooKeeper,
+  root: string,
+  options: WalkOptions,
+): AsyncGenerator<readonly Visited[]> {
+  // If this fails, the listing fails too, and says why.
+  const first = new Visit(root, 0, await client.exists(root).catch(() => null), null);
+  const reader = new ReadAhead(client, first, options);
+  const waiting = [first];
+  let batch: Visited[] = [];
+  for (let visit = waiting.pop(); visit !== undefined; visit = waiting.pop()) {
+    // The consumer gets what is known before the walk waits or fails.
+    if (visit.state !== "known" || visit.error !== null || batch.length === batchMax) {
+      if (batch.length > 0) yield batch;
+      batch = [];
+      await reader.waitFor(visit);
+      if (options.signal.aborted) throw interrupted();
+    }
+    reader.consume(visit, waiting);
+    const { error } = visit;
+    if (error instanceof NoNodeError && visit !== first) continue;
+    if (error !== null) {
+      if (visit === first || !(error instanceof NoAuthError) || options.onForbidden === undefined) {
+        throw error;
+      }
+      options.onForbidden(visit.path);
+    }
+    batch.push(visit);
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** Where a znode stands among its parent's children. */
+interface Origin {
+  readonly parent: Visit;
+  readonly siblings: ChildList;
+  readonly place: number;
+}
+
+class Visit implements Visited {
+  readonly path: string;
+  readonly depth: number;
+  readonly origin: Origin | null;
+  stat: Stat | null;
+  children: ChildList | null = null;
+  /** True if none of its children has children. */
+  hasOnlyLeaves = false;
+  error: unknown = null;
+  state: "waiting" | "asked" | "known" = "waiting";
+  /** What the consumer gets after this znode. A sibling is made only when the one before it is asked for. */
+  firstChild: Visit | null = null;
+  nextSibling: Visit | null = null;
+  /** Neighbours in the list of znodes that are not known yet. */
+  before: Visit | null = null;
+  after: Visit | null = null;
+
+  constructor(path: string, depth: number, stat: Stat | null, origin: Origin | null) {
+    this.path = path;
+    this.depth = depth;
+    this.stat = stat;
+    this.origin = origin;
+  }
+}
+
+function childVisit(parent: Visit, siblings: ChildList, place: number): Visit | null {
+  if (place === siblings.length) return null;
+  const path = childPath(parent.path, siblings.nameAt(place));
+  return new Visit(path, parent.depth + 1, siblings.statAt(place), { parent, siblings, place });
+}
+
+/**
+ * One count can save a request for each child. Only Zoon's servers are asked: some others end the connection
+ * at this request.
+ *
+ * @returns The number of znodes below a znode; null if it is not known.
+ */
+async function countBelow(client: ZooKeeper, path: string): Promise<number | null> {
+  return await kindOf(client, path) === null ? null : await client.getAllChildrenNumber(path);
+}
+
+/** Sends the requests in the order in which the consumer needs the replies. */
+class ReadAhead {
+  readonly #client: ZooKeeper;
+  readonly #options: WalkOptions;
+  readonly #stats: StatBatches | null;
+  /**
+   * First of the znodes that are not known yet, in the consumer's order. If the consumer waits, it waits for
+   * this one.
+   */
+  #first: Visit | null;
+  #awaited: { readonly visit: Visit; readonly wake: () => void } | null = null;
+  #inFlight = 0;
+  /** Known and not yet consumed. */
+  #ahead = 0;
+  #found = 1;
+
+  constructor(client: ZooKeeper, root: Visit, options: WalkOptions) {
+    this.#client = client;
+    this.#first = root;
+    this.#options = options;
+    this.#stats = options.readsData === true ? new StatBatches(client) : null;
+  }
+
+  /** Resolves when the znode is known, and in a later event-loop turn at the earliest. */
+  async waitFor(visit: Visit): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#awaited = { visit, wake: resolve };
+    this.#pump();
+    await (visit.state === "known" ? pause() : promise);
+    collectIfLarge();
+    this.#awaited = null;
+  }
+
+  /** Pushes the successors of a known znode on the consumer's stack, and drops the references to them. */
+  consume(visit: Visit, waiting: Visit[]): void {
+    if (visit.nextSibling !== null) waiting.push(visit.nextSibling);
+    if (visit.firstChild !== null) waiting.push(visit.firstChild);
+    visit.nextSibling = visit.firstChild = null;
+    this.#ahead--;
+  }
+
+  #pump(): void {
+    if (this.#inFlight > walkRequestsLow && this.#awaited?.visit.state !== "waiting") return;
+    for (let visit = this.#first; visit !== null;) {
+      const isFull = this.#inFlight >= walkRequestsMax || this.#ahead >= walkAheadMax;
+      if (isFull && visit !== this.#awaited?.visit) return;
+      visit = visit.state === "waiting" ? this.#ask(visit) : visit.after;
+    }
+  }
+
+  /** @returns The next znode that is not known. */
+  #ask(visit: Visit): Visit | null {
+    const { origin } = visit;
+    visit.nextSibling = origin && childVisit(origin.parent, origin.siblings, origin.place + 1);
+    this.#insert(visit.nextSibling, visit);
+    const next = visit.after;
+    if (this.#endsAt(visit)) {
+      this.#onKnown(visit);
+      return next;
+    }
+    visit.state = "asked";
+    this.#inFlight++;
+    void this.#read(visit);
+    return next;
+  }
+
+  /**
+   * True if there is no need to list a znode's children. The root is listed to see if it exists, and any
+   * znode to set a watch.
+   */
+  #endsAt({ origin, stat, depth }: Visit): boolean {
+    const { watch, depth: depthMax = Infinity } = this.#options;
+    if (origin === null) return false;
+    return depth >= depthMax ||
+      (watch === undefined && (stat?.numChildren === 0 || origin.parent.hasOnlyLeaves));
+  }
+
+  async #read(visit: Visit): Promise<void> {
+    try {
+      if (this.#stats !== null) visit.stat ??= await this.#stats.statOf(visit.path);
+      if (!this.#endsAt(visit)) {
+        const withStats = visit.stat !== null && visit.stat.numChildren <= childrenWithStatsMax;
+        const children = await ChildList.read(this.#client, visit.path, {
+          watch: this.#options.watch,
+          withStats,
+        });
+        if (children.length > childrenWithStatsMax && this.#stats === null) {
+          visit.hasOnlyLeaves = await countBelow(this.#client, visit.path) === children.length;
+        }
+        this.#onListed(visit, children);
+      }
+    } catch (error) {
+      visit.error = error;
+    }
+    this.#inFlight--;
+    this.#onKnown(visit);
+    this.#pump();
+  }
+
+  #onListed(visit: Visit, children: ChildList): void {
+    visit.stat = children.stat;
+    if (children.length === 0 || visit.depth >= (this.#options.depth ?? Infinity)) return;
+    visit.children = children;
+    visit.firstChild = childVisit(visit, children, 0);
+    this.#insert(visit.firstChild, visit);
+    this.#options.onFound?.(this.#found += children.length);
+  }
+
+  #onKnown(visit: Visit): void {
+    visit.state = "known";
+    this.#ahead++;
+    this.#link(visit.before, visit.after);
+    visit.before = visit.after = null;
+    if (visit === this.#awaited?.visit) this.#awaited.wake();
+  }
+
+  #insert(visit: Visit | null, before: Visit): void {
+    if (visit === null) return;
+    this.#link(visit, before.after);
+    this.#link(before, visit);
+  }
+
+  #link(before: Visit | null, after: Visit | null): void {
+    if (before === null) this.#first = after;
+    else before.after = after;
+    if (after !== null) after.before = before;
+  }
+}

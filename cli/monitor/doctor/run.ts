@@ -1,0 +1,73 @@
+import { hostsToAsk } from "../../lib/server_files/installed_server.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { askOrExplain } from "../../lib/kit/connect/diagnosis.ts";
+import { askWord } from "../../lib/kit/connect/four_letter_word.ts";
+import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { isScreen, type Paint, paintOf } from "../../lib/kit/text/style.ts";
+import { checkFiles } from "../../lib/checks/file_checks.ts";
+import type { Finding } from "../../lib/servers/finding.ts";
+import { checkLog } from "../../lib/checks/log_checks.ts";
+import { checkOpenPorts } from "../../lib/checks/open_port_checks.ts";
+import { checkQuorumPorts } from "../../lib/checks/quorum_port_check.ts";
+import { checkServers } from "../../lib/checks/server_checks.ts";
+import { examineServer } from "../../lib/servers/server_evidence.ts";
+
+/** Values of the flags of `zoon doctor`. */
+export interface DoctorFlags {
+  readonly zooCfg: string | undefined;
+  readonly server?: string;
+  readonly log?: string;
+  readonly timeout?: number;
+  readonly json?: true;
+}
+
+/** A frozen server shows at its first answer, which is short. Later ones may list thousands of clients. */
+const firstAnswerMsMax = 2000;
+const answerMsMax = 5000;
+
+const severities = ["error", "warning", "note"] as const;
+const styles = { error: "red", warning: "yellow", note: "dim" } as const;
+
+/**
+ * Examines files, servers or both, and prints what it found.
+ *
+ * @returns 0 when nothing was found, 1 for warnings, 2 for errors.
+ */
+export async function runDoctor(flags: DoctorFlags): Promise<number> {
+  const { zooCfg, server, log, timeout = answerMsMax, json } = flags;
+  const findings = zooCfg === undefined ? [] : await checkFiles(zooCfg, timeout);
+  if (log !== undefined) findings.push(...checkLog(log));
+  if ((zooCfg === undefined && log === undefined) || server !== undefined) {
+    const hosts = server ?? await hostsToAsk();
+    const addresses = await distinctServers(readConnectionString(hosts).servers);
+    const ask: typeof askWord = (address, word) =>
+      word === "srvr"
+        ? askOrExplain(address, word, flags.timeout ?? firstAnswerMsMax)
+        : askWord(address, word, timeout);
+    const evidence = await Promise.all(addresses.map(async (address) => {
+      const first = await examineServer(address, timeout, undefined, ask);
+      // It has got or lost its role between two words, so their replies do not fit together.
+      const isMixed = !first.isServing && (first.report !== undefined || first.figures?.has("server_state"));
+      return isMixed ? await examineServer(address, timeout, undefined, ask) : first;
+    }));
+    // A server that did not answer would only take another timeout.
+    const answering = addresses.filter((_, at) => evidence[at].problem === undefined);
+    const ports = await Promise.all([
+      checkQuorumPorts(addresses, evidence, timeout),
+      checkOpenPorts(answering, evidence, timeout),
+    ]);
+    findings.push(...checkServers(evidence), ...ports.flat());
+  }
+  findings.sort((one, other) => severities.indexOf(one.severity) - severities.indexOf(other.severity));
+  writeOut(json === true ? `${JSON.stringify({ findings })}\n` : findingsText(findings, paintOf(isScreen())));
+  const worst = findings[0]?.severity ?? "note";
+  return { note: 0, warning: 1, error: 2 }[worst];
+}
+
+function findingsText(findings: readonly Finding[], paint: Paint): string {
+  const lines = findings.map(({ severity, where, seen, advice }) =>
+    `${paint(styles[severity], severity)}  ${where}: ${seen}\n       → ${advice}\n`
+  );
+  const isWell = findings.every(({ severity }) => severity === "note");
+  return `${isWell ? "Nothing found.\n" : ""}${lines.join("")}`;
+}

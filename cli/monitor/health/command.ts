@@ -1,0 +1,34 @@
+import { Command } from "@commander-js/extra-typings";
+import { milliseconds } from "../../lib/kit/flags.ts";
+import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+
+const more = `
+For health probes of containers and load balancers: it needs neither a shell nor nc. Works with
+Apache's servers, too. Without -s it asks the server of the installed zoo.cfg, or of the container,
+else 127.0.0.1:2181. If that server speaks only TLS, it connects with the server's own certificate.
+
+--ready also fails while the server's disk hangs and the others go on without it. If all disks are
+slow, all servers stay ready. Without --ready a slow disk is only a warning.
+
+Exit code: 0 healthy, 1 not, 2 wrong usage.
+
+Examples:
+  $ zoon health                      # the server answers
+  $ zoon health --ready              # it serves clients: it leads or follows, or is alone
+  $ zoon health --ready zoo.cfg
+  $ zoon health -s 127.0.0.1:2182 --timeout 500`;
+
+/** `zoon health`: an exit code for probes. */
+export function defineHealthCommand() {
+  return withTlsFlags(new Command("health"))
+    .description("Tell by the exit code whether a server is healthy.")
+    .argument("[zoo_cfg]", "configuration of the server to ask")
+    .option("-s, --server <host:port>", "server to ask")
+    .option("--ready", "healthy only if the server also serves clients")
+    .option("--timeout <ms>", "how long to wait for the answer", milliseconds(600_000), 2_000)
+    .addHelpText("after", more)
+    .action(async (zooCfg, { server, ready, timeout }) => {
+      const { runHealth } = await import("./run.ts");
+      process.exitCode = await runHealth({ server, zooCfg }, ready === true, timeout);
+    });
+}

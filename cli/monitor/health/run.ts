@@ -1,0 +1,71 @@
+import { hasFallenBehind } from "../../../src/admin/sickness_text.ts";
+import { parseConnectionString } from "../../../src/client/connection_string.ts";
+import { BadArgumentsError } from "../../../src/client/errors.ts";
+import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { problemOf, sicknessAdvice, sicknessOf, statusOf } from "../../lib/servers/server_status.ts";
+import type { ServerFinding } from "../../lib/servers/server_report.ts";
+import { namedServers } from "../../lib/kit/connect/named_servers.ts";
+import { showText } from "../../lib/kit/text/show.ts";
+import { reachInstalled, reachNamed } from "../../lib/server_files/installed_server.ts";
+
+/**
+ * Asks one server for its state and prints it in one line.
+ *
+ * @param mustServe True if a server is not healthy unless it serves clients, and its disk keeps up.
+ * @throws {CliError} If the address is malformed.
+ */
+export async function runHealth(
+  { server, zooCfg }: { readonly server?: string; readonly zooCfg?: string },
+  mustServe: boolean,
+  timeoutMs: number,
+): Promise<ExitCode> {
+  const address = zooCfg === undefined ? server ?? ownServer() : reachNamed(zooCfg, server).own;
+  if (address === undefined) {
+    throw wrongUsage(
+      `the dataDir of ${zooCfg} has no readable myid of one of its servers: name the server with -s`,
+    );
+  }
+  const status = await statusOf(addressOf(address), timeoutMs);
+  const { finding } = status;
+  const sickness = sicknessOf(status);
+  const advice = sickness && showText(sicknessAdvice(sickness));
+  if (mustServe && hasFallenBehind(sickness)) {
+    writeErr(`zoon: ${status.server} is not ready: ${advice}\n`);
+    return ExitCode.failed;
+  }
+  if (advice !== undefined) writeErr(`zoon: warning: ${status.server}: ${advice}\n`);
+  if (isHealthy(finding, mustServe)) {
+    writeOut(`${finding.kind === "serving" ? finding.report.mode : "answers, serves no clients yet"}\n`);
+    return ExitCode.done;
+  }
+  writeErr(`zoon: ${status.server} ${problemOf(status)}\n`);
+  return ExitCode.failed;
+}
+
+/** `ZOON_SERVER` counts only if it names one server: a container may have it for its clients. */
+function ownServer(): string {
+  const named = namedServers();
+  if (named !== undefined && !named.includes(",")) return named;
+  return reachInstalled()?.own ?? (process.env.ZOO_PORT_NUMBER || "2181");
+}
+
+/**
+ * A server whose whitelist lacks `srvr` does answer. Whether it serves clients is unknown then, and it counts
+ * as healthy.
+ */
+function isHealthy({ kind }: ServerFinding, mustServe: boolean): boolean {
+  return kind === "serving" || kind === "forbidden" || (kind === "looking" && !mustServe);
+}
+
+/** A number alone is a port of this machine, as for the script `zookeeper-ready`. */
+function addressOf(text: string) {
+  try {
+    const { servers } = parseConnectionString(/^\d+$/.test(text) ? `127.0.0.1:${text}` : text);
+    if (servers.length === 1) return servers[0];
+  } catch (error) {
+    if (!(error instanceof BadArgumentsError)) throw error;
+    throw wrongUsage(error.message);
+  }
+  throw wrongUsage(`-s ${text}: name one server; "zoon status" asks several`);
+}

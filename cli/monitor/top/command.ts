@@ -1,0 +1,31 @@
+import { Command } from "@commander-js/extra-typings";
+import { durationMs, milliseconds, whole } from "../../lib/kit/flags.ts";
+import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+
+const more = `
+It sends the four-letter words srvr, mntr, cons and dirs to each server, Zoon's or Apache's. Without
+-s it asks the servers in ZOON_SERVER, the ensemble that "zoon ensemble" runs in ./zoon-ensemble, the
+members in the installed zoo.cfg, or else 127.0.0.1:2181. q or Ctrl-C ends it.
+
+If stdout is not a terminal, it measures one interval, prints the result and ends. With --json it
+prints one object per interval.
+
+Examples:
+  $ zoon top -s zk1:2181,zk2:2181,zk3:2181
+  $ zoon top --json --interval 10s | jq .writesPerSecond`;
+
+/** `zoon top`: live load of an ensemble. */
+export function defineTopCommand() {
+  return withTlsFlags(new Command("top"))
+    .description("Watch the load of an ensemble: rates, latencies, lag, busiest clients.")
+    .option("-s, --server <hosts>", "servers to watch: host:port,host:port…")
+    .option("-i, --interval <time>", "time between two measurements", durationMs, 2_000)
+    .option("-n, --count <n>", "end after this many measurements", whole(1, 1_000_000_000))
+    .option("--timeout <ms>", "how long each answer may take", milliseconds(600_000), 2_000)
+    .option("--json", "print one JSON object per interval")
+    .addHelpText("after", more)
+    .action(async (flags) => {
+      const { runTop } = await import("./run.ts");
+      process.exitCode = await runTop(flags);
+    });
+}

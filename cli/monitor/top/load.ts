@@ -1,0 +1,160 @@
+import type { SicknessStatus } from "../../../src/admin/status_view.ts";
+import { type ServerEvidence, waitingIn } from "../../lib/servers/server_evidence.ts";
+import { lagTxnsOf, rate, ratesBetween } from "../../lib/servers/server_rates.ts";
+import { waitingText } from "../../lib/servers/waiting.ts";
+
+/**
+ * Load of one server between two measurements. Undefined: not reported, or there is no earlier measurement.
+ */
+export interface ServerLoad {
+  /** `host:port`. */
+  readonly server: string;
+  /** `leader`, `follower` …, `looking`, `unknown` or `unreachable`. */
+  readonly state: string;
+  readonly problem?: string;
+  readonly sickness?: SicknessStatus;
+  readonly requestsPerSecond?: number;
+  /** Means over the interval; undefined if nothing happened. */
+  readonly readMs?: number;
+  readonly writeMs?: number;
+  readonly fsyncMs?: number;
+  readonly outstanding?: number;
+  readonly connections?: number;
+  readonly watches?: number;
+  readonly znodes?: number;
+  /**
+   * Txns that the leader has and this server does not yet. The servers are asked at slightly different times.
+   */
+  readonly lagTxns?: number;
+  readonly diskBytes?: number;
+}
+
+export interface ClientLoad {
+  readonly client: string;
+  readonly server: string;
+  readonly session: string;
+  readonly requestsPerSecond: number;
+  readonly queued: number;
+  readonly maxLatencyMs: number;
+  /** The last request, such as `GETD`. */
+  readonly lastRequest: string;
+}
+
+export interface EnsembleLoad {
+  /** Txns of the whole ensemble. */
+  readonly writesPerSecond?: number;
+  readonly requestsPerSecond?: number;
+  readonly servers: readonly ServerLoad[];
+  /** The 50 busiest, the busiest first. */
+  readonly clients: readonly ClientLoad[];
+}
+
+const clientsMax = 50;
+
+/** Answers of all servers at one time. */
+export interface Measurement {
+  /** From a clock that is never set back. */
+  readonly atMs: number;
+  readonly servers: readonly ServerEvidence[];
+}
+
+/** Compares two measurements of the same servers. Without an earlier one there are no rates. */
+export function loadBetween(earlier: Measurement | undefined, now: Measurement): EnsembleLoad {
+  const seconds = earlier === undefined ? NaN : (now.atMs - earlier.atMs) / 1000;
+  const servers = now.servers.map((server, at) =>
+    serverLoad(earlier?.servers[at], server, seconds, now.servers)
+  );
+  const rates = servers.flatMap(({ requestsPerSecond }) => requestsPerSecond ?? []);
+  const clients = now.servers.flatMap((server, at) => clientLoads(earlier?.servers[at], server, seconds));
+  return {
+    writesPerSecond: rate(
+      countOf(newestZxid(earlier?.servers ?? [])),
+      countOf(newestZxid(now.servers)),
+      seconds,
+    ),
+    requestsPerSecond: rates.length === 0 ? undefined : rates.reduce((sum, each) => sum + each, 0),
+    servers,
+    clients: clients.sort((one, other) => other.requestsPerSecond - one.requestsPerSecond).slice(
+      0,
+      clientsMax,
+    ),
+  };
+}
+
+function serverLoad(
+  before: ServerEvidence | undefined,
+  now: ServerEvidence,
+  seconds: number,
+  all: readonly ServerEvidence[],
+): ServerLoad {
+  const { server, report, problem, sickness, disk } = now;
+  const { latencyMs: _, ...rates } = ratesBetween(before, now, seconds);
+  const waiting = waitingIn(now, all);
+  const watches = now.figures?.get("watch_count");
+  return {
+    server,
+    state: stateOf(now),
+    problem: problem ?? (waiting && waitingText(waiting)),
+    sickness,
+    ...rates,
+    outstanding: report?.outstanding,
+    connections: report?.connections,
+    watches: watches === undefined ? undefined : Number(watches),
+    znodes: report?.znodes,
+    lagTxns: lagTxnsOf(report?.zxid, newestZxid(all)),
+    diskBytes: disk === undefined ? undefined : disk.snapshots + disk.log,
+  };
+}
+
+function stateOf({ report, problem, isServing, figures }: ServerEvidence): string {
+  if (problem !== undefined) return "unreachable";
+  if (!isServing) return "looking";
+  return report?.mode ?? figures?.get("server_state") ?? "unknown";
+}
+
+function newestZxid(servers: readonly ServerEvidence[]): string | undefined {
+  const zxids = servers.flatMap(({ report }) => report?.zxid ?? []);
+  return zxids.length === 0
+    ? undefined
+    : zxids.reduce((most, each) => BigInt(each) > BigInt(most) ? each : most);
+}
+
+/**
+ * @returns The txns of the zxid's epoch. A new epoch begins at 0, so the rate is unknown for one interval.
+ */
+function countOf(zxid: string | undefined): number | undefined {
+  return zxid === undefined ? undefined : Number(BigInt(zxid) & 0xffffffffn);
+}
+
+/** A line of `cons` that has a session. Connections without one are those that ask words. */
+const connectionPattern =
+  /^ \/(\S+)\[\d+\]\(queued=(\d+),recved=(\d+),sent=\d+,sid=(0x[0-9a-f]+),lop=(\w+).*,maxlat=(\d+)/;
+
+function clientLoads(
+  before: ServerEvidence | undefined,
+  now: ServerEvidence,
+  seconds: number,
+): ClientLoad[] {
+  const earlier = new Map(readConnections(before).map((each) => [`${each.client} ${each.session}`, each]));
+  return readConnections(now).flatMap(({ received, ...client }) => {
+    const start = earlier.get(`${client.client} ${client.session}`)?.received ?? 0;
+    const requestsPerSecond = rate(start, received, seconds) ?? 0;
+    return requestsPerSecond === 0 ? [] : [{ ...client, server: now.server, requestsPerSecond }];
+  });
+}
+
+function readConnections(server: ServerEvidence | undefined) {
+  return (server?.connections ?? []).flatMap((line) => {
+    const found = connectionPattern.exec(line);
+    if (found === null) return [];
+    const [, client, queued, received, session, lastRequest, maxLatency] = found;
+    return [{
+      client,
+      session,
+      queued: Number(queued),
+      received: Number(received),
+      lastRequest,
+      maxLatencyMs: Number(maxLatency),
+    }];
+  });
+}

@@ -1,0 +1,88 @@
+import { isatty } from "node:tty";
+import { type EvidenceWord, examineServer } from "../../lib/servers/server_evidence.ts";
+import { ExitCode } from "../../lib/kit/errors.ts";
+import { hostsToAsk } from "../../lib/server_files/installed_server.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { onStopAsked } from "../../lib/kit/process/stop_signals.ts";
+import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
+import { type EnsembleLoad, loadBetween, type Measurement } from "./load.ts";
+import { loadLines } from "./load_text.ts";
+
+export interface TopFlags {
+  readonly server?: string;
+  readonly interval: number;
+  readonly count?: number;
+  readonly timeout: number;
+  readonly json?: true;
+}
+
+const words: readonly EvidenceWord[] = ["srvr", "mntr", "cons", "dirs"];
+const shortestIntervalMs = 100;
+/** Keeps the shell's screen as it was: the terminal shows another one until `leaveScreen`. */
+const enterScreen = "\x1b[?1049h\x1b[?25l", leaveScreen = "\x1b[?25h\x1b[?1049l";
+const ctrlC = "\x03";
+
+/**
+ * Measures until the user ends it, or as often as asked.
+ *
+ * @returns 0 if a server answered the last time.
+ * @throws {CliError} The connection string is not valid.
+ */
+export async function runTop({ server, interval, count, timeout, json }: TopFlags): Promise<ExitCode> {
+  const hosts = server ?? await hostsToAsk();
+  const addresses = await distinctServers(readConnectionString(hosts).servers);
+  const measure = async (): Promise<Measurement> => {
+    const servers = await Promise.all(addresses.map((each) => examineServer(each, timeout, words)));
+    return { atMs: performance.now(), servers };
+  };
+  const isLive = json !== true && isScreen();
+  const times = count ?? (isLive || json === true ? Infinity : 1);
+  const stopped = Promise.withResolvers<"stopped">();
+  const pause = () => Promise.race([stopped.promise, Bun.sleep(Math.max(interval, shortestIntervalMs))]);
+  onStopAsked(false, () => stopped.resolve("stopped"));
+  const release = isLive ? takeScreen(() => stopped.resolve("stopped")) : () => {};
+  try {
+    let earlier = await measure();
+    if (isLive) draw(loadBetween(undefined, earlier));
+    for (let done = 0; done < times; done++) {
+      if (await pause() === "stopped") break;
+      const now = await measure();
+      const load = loadBetween(earlier, now);
+      if (isLive) draw(load);
+      else if (json === true) writeOut(`${JSON.stringify({ time: new Date().toISOString(), ...load })}\n`);
+      else writeOut(loadLines(load, { width: 80, rows: 24, paint: paintOf(false) }).join("\n") + "\n");
+      earlier = now;
+    }
+    return earlier.servers.some(({ isServing }) => isServing) ? ExitCode.done : ExitCode.failed;
+  } finally {
+    release();
+  }
+}
+
+/** Draws over the last picture, so that nothing flickers. */
+function draw(load: EnsembleLoad): void {
+  const [columns, rows] = [process.stdout.columns || 80, process.stdout.rows || 24];
+  // The last column and row stay free: some terminals scroll when they are filled.
+  const lines = loadLines(load, { width: columns - 1, rows: rows - 1, paint: paintOf(true) });
+  writeOut(`\x1b[H${lines.map((line) => `${line}\x1b[K\r\n`).join("")}\x1b[J`);
+}
+
+/** Takes the terminal's screen and keys. @returns Gives them back. */
+function takeScreen(stop: () => void): () => void {
+  writeOut(enterScreen);
+  const hasKeys = isatty(0);
+  if (hasKeys) {
+    process.stdin.setRawMode(true);
+    process.stdin.on("data", (keys: Buffer) => {
+      if (/q/i.test(keys.toString()) || keys.includes(ctrlC)) stop();
+    });
+  }
+  return () => {
+    if (hasKeys) {
+      process.stdin.setRawMode(false);
+      process.stdin.pause();
+    }
+    writeOut(leaveScreen);
+  };
+}

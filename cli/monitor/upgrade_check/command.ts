@@ -1,0 +1,28 @@
+import { Command } from "@commander-js/extra-typings";
+import { milliseconds } from "../../lib/kit/flags.ts";
+import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+
+const more = `
+Given addresses, it asks the running servers, Zoon's or Apache's, and prints the order in which to
+replace them. Given a zoo.cfg or its directory, it checks the configuration and loads the data as
+this version would; given a data directory, it only loads the data. It changes nothing.
+
+Exit code: 0 the upgrade can start, 1 correct the printed problems first, 2 wrong usage.
+
+Examples:
+  $ zoon upgrade-check zk1:2181,zk2:2181,zk3:2181
+  $ zoon upgrade-check /etc/zookeeper/conf`;
+
+/** `zoon upgrade-check`: whether this version can replace the running servers. */
+export function defineUpgradeCheckCommand() {
+  return withTlsFlags(new Command("upgrade-check"))
+    .description("Tell whether this version can replace the running servers, and in which order.")
+    .argument("<servers_or_path>", "host:port,host:port…, or a zoo.cfg, its directory or a data directory")
+    .option("--timeout <ms>", "how long each answer may take", milliseconds(600_000), 5_000)
+    .option("--json", "print one JSON object")
+    .addHelpText("after", more)
+    .action(async (target, flags) => {
+      const { runUpgradeCheck } = await import("./run.ts");
+      process.exitCode = await runUpgradeCheck(target, flags);
+    });
+}

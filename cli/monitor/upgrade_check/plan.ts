@@ -1,0 +1,89 @@
+import { zookeeperVersion, zoonVersion } from "../../../src/admin/version.ts";
+import { buildDate } from "../../../src/io/process_info.ts";
+import type { Finding } from "../../lib/servers/finding.ts";
+import { checkHealth } from "../../lib/checks/server_checks.ts";
+import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
+import type { ServerReport } from "../../lib/servers/server_report.ts";
+import { checkRunningTreeFit, treeLimitChanges } from "./tree_fit.ts";
+
+/** Whether and how to upgrade. */
+export interface UpgradePlan {
+  /** The data that was loaded, if there were files to check. */
+  readonly data?: string;
+  /** What has to be corrected first. */
+  readonly obstacles: readonly Finding[];
+  /** Servers to replace, in this order; those that run this version already are left out. */
+  readonly order: readonly { readonly server: string; readonly state: string; readonly version: string }[];
+  /** What will differ. */
+  readonly changes: readonly string[];
+}
+
+/** Version as `srvr` tells it, without the build date. */
+const thisVersion = `${zookeeperVersion}-zoon-${zoonVersion}`;
+
+/** True if the server runs this very build. */
+function isThisBuild({ version, built }: ServerReport): boolean {
+  return version === thisVersion && built === buildDate;
+}
+/** Order of replacement. The leader comes last, so that there is only one election. */
+const orderOfModes = ["observer", "read-only", "follower", "standalone", "leader"];
+
+/** Differences between Apache's server and Zoon with the same zoo.cfg. */
+export const changesFromApache: readonly string[] = [
+  "Old snapshots and logs are removed every hour: autopurge.purgeInterval is 1 by default, not 0",
+  "The HTTP port 8080 is open only with admin.enableServer=true or another admin key",
+  "JVM settings such as -Xmx have no effect",
+  "There is no JMX, and Java agents are not loaded: for Prometheus set metricsProvider.className",
+];
+
+/** Zoon's followers do not pass txns on to observers. */
+export const observerMasterAdvice =
+  "An Apache observer with observerMasterPort never joins Zoon's voters: replace the observers first, or remove that key from their zoo.cfg";
+
+/** @param servers Their replies to `srvr`, `conf`, `mntr` and `hash`. */
+export function planUpgrade(servers: readonly ServerEvidence[]): UpgradePlan {
+  const obstacles = checkHealth(servers).filter(({ severity }) => severity === "error");
+  for (const { server, report } of servers) {
+    const old = /^3\.[0-7]\./.exec(report?.version ?? "");
+    if (old === null || report?.mode === "standalone") continue;
+    obstacles.push({
+      severity: "error",
+      where: server,
+      seen: `runs ZooKeeper ${report?.version}; mixed ensembles are tested with 3.8 and 3.9`,
+      advice: "upgrade Apache's servers to 3.8 or 3.9 first",
+    });
+  }
+  obstacles.push(...missingFollowers(servers), ...servers.flatMap(checkRunningTreeFit));
+  const order = servers.flatMap(({ server, report }) =>
+    report === undefined || isThisBuild(report) ? [] : [{
+      server,
+      state: report.mode,
+      version: report.version === thisVersion ? `${thisVersion}, built on ${report.built}` : report.version,
+    }]
+  ).sort((one, other) => orderOfModes.indexOf(one.state) - orderOfModes.indexOf(other.state));
+  const isFromApache = order.some(({ version }) => !version.includes("-zoon-"));
+  // Without the word conf, an observer that is not named cannot be seen.
+  const mayHaveObservers = servers.some(({ report, members }) =>
+    report?.mode === "observer" ||
+    (report?.mode !== "standalone" && (members?.join().includes(":observer") ?? true))
+  );
+  const changes = isFromApache
+    ? [...changesFromApache, ...(mayHaveObservers ? [observerMasterAdvice] : [])]
+    : [];
+  return { obstacles, order, changes: [...changes, ...treeLimitChanges(servers)] };
+}
+
+/** While a voter is behind or down, stopping another one could end the quorum. */
+function missingFollowers(servers: readonly ServerEvidence[]): Finding[] {
+  const leader = servers.find(({ report }) => report?.mode === "leader");
+  const synced = leader?.figures?.get("synced_followers");
+  if (leader === undefined || synced === undefined) return [];
+  const voters = (leader.members ?? []).filter((line) => !/:observer\b/.test(line)).length;
+  if (Number(synced) >= voters - 1) return [];
+  return [{
+    severity: "error",
+    where: leader.server,
+    seen: `${synced} of ${voters - 1} followers are in step`,
+    advice: "wait for the others, or start them: each restart takes one more server away",
+  }];
+}

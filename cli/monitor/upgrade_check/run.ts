@@ -1,0 +1,162 @@
+import { existsSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { readEnvFiles } from "../../../src/config/env_files.ts";
+import { isAboutSecurity } from "../../../src/config/keys.ts";
+import { onlyInZoon } from "../../../src/config/only_in_zoon.ts";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { textOf } from "../../../src/config/shell_script.ts";
+import { ConfigError, loadServerConfig } from "../../../src/config/zoo_cfg.ts";
+import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
+import { zxidToHex } from "../../../src/protocol/zxid.ts";
+import { misplacedDataOf } from "../../lib/checks/data_checks.ts";
+import { checkConfig } from "../../lib/checks/file_checks.ts";
+import type { Finding } from "../../lib/servers/finding.ts";
+import { examineServer } from "../../lib/servers/server_evidence.ts";
+import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
+import { loadData } from "../../lib/kit/files/load_data.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { distinctServers, readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { configSources } from "../../lib/server_files/config_sources.ts";
+import { observerMasterAdvice, planUpgrade, type UpgradePlan } from "./plan.ts";
+import { checkTreeFit } from "./tree_fit.ts";
+
+/** Values of the flags of `zoon upgrade-check`. */
+export interface UpgradeCheckFlags {
+  readonly timeout: number;
+  readonly json?: true;
+}
+
+/**
+ * @returns 0 if the upgrade can start.
+ * @throws {CliError} If `target` names neither servers nor files of a server.
+ */
+export async function runUpgradeCheck(
+  target: string,
+  { timeout, json }: UpgradeCheckFlags,
+): Promise<ExitCode> {
+  const plan = existsSync(target) ? planForFiles(target) : await planForServers(target, timeout);
+  const mayGo = plan.obstacles.length === 0;
+  writeOut(json === true ? `${JSON.stringify({ mayUpgrade: mayGo, ...plan })}\n` : planText(plan));
+  return mayGo ? ExitCode.done : ExitCode.failed;
+}
+
+async function planForServers(hosts: string, timeoutMs: number): Promise<UpgradePlan> {
+  if (/^[./]/.test(hosts)) throw wrongUsage(`${hosts} does not exist`);
+  const addresses = await distinctServers(readConnectionString(hosts).servers);
+  const words = ["srvr", "conf", "mntr", "hash"] as const;
+  return planUpgrade(await Promise.all(addresses.map((each) => examineServer(each, timeoutMs, words))));
+}
+
+const logging = { logLevel: "info", logFormat: "text" } as const;
+
+/** @returns The file that zkServer.sh would use. `ZOOCFG` in zookeeper-env.sh may name it. */
+function zooCfgIn(directory: string): string {
+  const usual = join(directory, "zoo.cfg");
+  try {
+    const { apache } = readEnvFiles(usual, {}, configSources(usual, logging)).main;
+    const name = textOf(apache.valueOf("ZOOCFG") ?? []) || "zoo.cfg";
+    return name.includes("/") ? name : join(directory, name);
+  } catch (error) {
+    // The check of the configuration reports it.
+    if (error instanceof ConfigError) return usual;
+    throw error;
+  }
+}
+
+function planForFiles(path: string): UpgradePlan {
+  const zooCfg = statSync(path).isDirectory() ? zooCfgIn(path) : path;
+  const isDataDir = !existsSync(zooCfg) && existsSync(join(path, "version-2"));
+  if (!existsSync(zooCfg) && !isDataDir) {
+    throw wrongUsage(`${path} has neither a zoo.cfg nor data (version-2)`);
+  }
+  const findings = isDataDir ? [] : checkConfig(zooCfg).findings;
+  const obstacles: Finding[] = findings.filter(({ severity }) => severity === "error");
+  const changes = findings.filter(({ severity }) => severity === "warning").map(({ seen }) => seen);
+  if (obstacles.length > 0) return { obstacles, order: [], changes };
+  const { config, notices } = loadServerConfig(
+    isDataDir ? configSources(undefined, { ...logging, dataDir: path }) : configSources(zooCfg, logging),
+  );
+  for (const { message, fields: { setting, line, remedy, flags } } of notices) {
+    if (flags !== undefined) changes.push(`${message}: ${flags}`);
+    // Such a server could lock out its clients and the other members, or let everybody in.
+    if (message === onlyInZoon && isAboutSecurity(`${setting}`.split("=")[0])) {
+      const seen = `${setting} is a security setting that would take effect only in Zoon`;
+      obstacles.push({ severity: "error", where: `${line}`, seen, advice: `${remedy}` });
+    }
+  }
+  if (obstacles.length > 0) return { obstacles, order: [], changes };
+  if (servesObserversByPort(config)) {
+    const advice = `${observerMasterAdvice}. Then remove it here`;
+    return {
+      obstacles: [{ severity: "error", where: zooCfg, seen: "observerMasterPort is set", advice }],
+      order: [],
+      changes,
+    };
+  }
+  const { dataDir, dataLogDir } = config.storage;
+  const misplaced = misplacedDataOf(config);
+  if (misplaced !== undefined) {
+    const finding = {
+      severity: "error",
+      where: dataDir,
+      seen: misplaced,
+      advice: "run that command",
+    } as const;
+    return { obstacles: [finding], order: [], changes };
+  }
+  if (![dataDir, dataLogDir].some((directory) => existsSync(join(directory, "version-2")))) {
+    return { obstacles, order: [], changes, data: `${dataDir} has no data yet` };
+  }
+  const data = loadData(config);
+  if ("problem" in data) {
+    const advice = "restore a backup, or in an ensemble let the server copy the data from the others";
+    return {
+      obstacles: [{ severity: "error", where: dataDir, seen: data.problem, advice }],
+      order: [],
+      changes,
+    };
+  }
+  if (config.tree.bytesMax === undefined) {
+    obstacles.push(...checkTreeFit(dataDir, data.bytes, memoryLimit(config.memoryBytesMax)));
+  }
+  return {
+    obstacles,
+    order: [],
+    changes,
+    data: `${data.store.size} znodes load, up to zxid 0x${zxidToHex(data.lastProcessedZxid)}`,
+  };
+}
+
+/**
+ * True for a voter that observers may expect at its `observerMasterPort`. They need not be on the list of
+ * members.
+ */
+function servesObserversByPort({ settings, ensemble, serverId }: ServerConfig): boolean {
+  const isVoter =
+    ensemble?.membership.servers.some(({ id, observer }) => id === serverId && !observer) === true;
+  return isVoter && Number(settings.observerMasterPort ?? settings["zookeeper.observerMasterPort"]) > 0;
+}
+
+function planText({ obstacles, order, changes, data }: UpgradePlan): string {
+  const lines: string[] = [];
+  if (data !== undefined) lines.push(data);
+  if (obstacles.length > 0) {
+    lines.push(
+      "Not now:",
+      ...obstacles.map(({ where, seen, advice }) => `  ${where}: ${seen}\n    → ${advice}`),
+    );
+  } else if (order.length > 0) {
+    lines.push(
+      order.length === 1
+        ? "Replace this server:"
+        : "Replace one after another; wait each time until zoon status shows all in step:",
+    );
+    lines.push(
+      ...order.map(({ server, state, version }, at) => `  ${at + 1}. ${server}  ${state}, ${version}`),
+    );
+  } else {
+    lines.push(data === undefined ? "All run this version." : "Nothing speaks against it.");
+  }
+  if (changes.length > 0) lines.push("What changes:", ...changes.map((change) => `  ${change}`));
+  return `${lines.join("\n")}\n`;
+}

@@ -1,0 +1,59 @@
+/** Checks that a tree is within this version's default of `maxTreeBytes`. */
+import { memoryShares } from "../../../src/base/memory_budget.ts";
+import { znodeOverheadBytes } from "../../../src/tree/tree_bytes.ts";
+import { bytesText } from "../../lib/kit/text/quantities.ts";
+import type { Finding } from "../../lib/servers/finding.ts";
+import type { ServerEvidence } from "../../lib/servers/server_evidence.ts";
+import { treeSizeOf } from "../../lib/servers/server_report.ts";
+
+const mebibyte = 2 ** 20;
+const stepMib = 256;
+
+/** @returns The memory with which the default admits this tree, in MiB. */
+function neededMib(treeBytes: number): number {
+  let mib = stepMib;
+  while (memoryShares(mib * mebibyte).tree < treeBytes) mib += stepMib;
+  return mib;
+}
+
+/** @returns An obstacle if the tree is above the default for this memory. */
+export function checkTreeFit(where: string, treeBytes: number, memoryBytes: number): Finding[] {
+  const bytesMax = memoryShares(memoryBytes).tree;
+  if (treeBytes <= bytesMax) return [];
+  return [{
+    severity: "error",
+    where,
+    seen:
+      `the tree takes ${bytesText(treeBytes)}. With ${Math.round(memoryBytes / mebibyte)} MiB of memory ` +
+      `the default of maxTreeBytes is now ${bytesText(bytesMax)}, so writes would be refused`,
+    advice: `delete znodes. Or restart each server with ${
+      neededMib(treeBytes)
+    } MiB or more, or with maxTreeBytes in zoo.cfg`,
+  }];
+}
+
+/** Zoon 0.3 does not tell its memory, but that follows from its default: 95 % of (memory - 150 MiB). */
+export function checkRunningTreeFit({ server, report, figures }: ServerEvidence): Finding[] {
+  const size = figures && treeSizeOf(figures);
+  if (size === undefined || size.bytesMax === 0 || !report?.version.includes("-zoon-0.3.")) return [];
+  const memoryBytes = Math.min(size.bytesMax / 0.95 + 150 * mebibyte, 4 * size.bytesMax);
+  // People write round numbers, and memory comes in whole KiB.
+  const isRound = size.bytesMax % 1024 === 0 || size.bytesMax % 1000 === 0;
+  const isConfigured = isRound && (size.bytesMax / 0.95 + 2) % 1024 > 4;
+  return isConfigured ? [] : checkTreeFit(server, size.bytes, memoryBytes);
+}
+
+/** @returns What to say about a large tree on servers that tell neither a limit nor their memory. */
+export function treeLimitChanges(servers: readonly ServerEvidence[]): string[] {
+  const figures = servers.find(({ figures }) => figures?.has("znode_count") && !figures.has("tree_bytes"))
+    ?.figures;
+  if (figures === undefined) return [];
+  const bytes = Number(figures.get("approximate_data_size")) +
+    Number(figures.get("znode_count")) * znodeOverheadBytes;
+  const mib = neededMib(bytes);
+  return mib === stepMib ? [] : [
+    `maxTreeBytes limits the tree: for its ${
+      bytesText(bytes)
+    }, each server needs ${mib} MiB of memory or more`,
+  ];
+}

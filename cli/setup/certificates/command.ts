@@ -1,0 +1,35 @@
+import { Command } from "@commander-js/extra-typings";
+import { collect, whole } from "../../lib/kit/flags.ts";
+
+const more = `
+Creates an authority in DIR (ca.pem, ca.key), and for each host and client a file with its key and
+certificate, such as zk1.example.pem. Write further names and addresses of a host after commas;
+localhost is always included. Existing files stay, so run the command again for a new server. The
+files are PEM, which Apache's servers and clients accept, too. To use your own authority, put it
+into DIR as ca.pem and ca.key first.
+
+--renew replaces the certificates of the given hosts and clients, or all in DIR. --revoke adds a
+certificate to the list DIR/revoked.pem, which servers read if zoo.cfg names it as ssl.crl.location.
+
+Examples:
+  $ zoon certificates certs zk1.example,10.0.0.1 zk2.example,10.0.0.2 zk3.example,10.0.0.3
+  $ zoon certificates certs --client billing --client admin
+  $ zoon certificates certs --renew
+  $ zoon certificates certs --revoke billing`;
+
+/** `zoon certificates`: makes certificates for servers and clients. */
+export function defineCertificatesCommand() {
+  return new Command("certificates")
+    .description("Make certificates for servers and clients, and print the zoo.cfg that uses them.")
+    .argument("<dir>", "directory of the certificates")
+    .argument("[hosts...]", "servers by host name or address")
+    .option("--client <name>", "name of a client; may be repeated (default: client)", collect)
+    .option("--days <n>", "days until a new certificate expires (default: 365)", whole(1, 3650))
+    .option("--renew", "replace existing certificates")
+    .option("--revoke <name>", "revoke the certificate of a client or host; may be repeated", collect)
+    .addHelpText("after", more)
+    .action(async (directory, hosts, flags) => {
+      const { runCertificates } = await import("./run.ts");
+      process.exitCode = await runCertificates(directory, hosts, flags);
+    });
+}

@@ -1,0 +1,135 @@
+import { isIP } from "node:net";
+import { join, resolve } from "node:path";
+import { ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { selfName } from "../../lib/kit/self.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
+import { tableLines } from "../../lib/kit/text/table.ts";
+import type { Owner } from "../../lib/server_files/authority.ts";
+import {
+  type CertificateFile,
+  CertificateFiles,
+  checkNames,
+  shortAddress,
+} from "../../lib/server_files/certificate_files.ts";
+
+export interface CertificateFlags {
+  readonly client?: readonly string[];
+  readonly days?: number;
+  readonly renew?: boolean;
+  readonly revoke?: readonly string[];
+}
+
+/** Names by which every server can be reached from its own machine. */
+const ownHosts: readonly string[] = ["localhost", "127.0.0.1", "::1"];
+const securePort = 2281;
+
+/** @param hosts Servers; further names of a server follow after commas. @throws {CliError} */
+export async function runCertificates(
+  directory: string,
+  hosts: readonly string[],
+  { client, days = 365, renew = false, revoke = [] }: CertificateFlags,
+): Promise<ExitCode> {
+  const owners: Owner[] = [
+    ...hosts.map(serverOf),
+    ...(client ?? []).map((name) => ({ name: clientName(name) })),
+  ];
+  checkNames([...owners.map(({ name }) => name), ...revoke]);
+  const terms = { days, renew };
+  if (revoke.length > 0 && owners.length > 0) {
+    throw wrongUsage("--revoke goes without hosts and --client");
+  }
+  const files = await CertificateFiles.open(directory, terms);
+  if (revoke.length > 0) {
+    let list = "";
+    for (const name of revoke) list = await files.revoke(name);
+    writeOut(
+      `${revoke.join(", ")} revoked. Servers refuse them with this line in zoo.cfg, and an up-to-date file:
+
+  ssl.crl.location=${resolve(list)}
+`,
+    );
+    return ExitCode.done;
+  }
+  const there = files.all;
+  if (owners.length === 0 && renew) owners.push(...there.map(({ owner }) => owner));
+  else if (client === undefined && !there.some(({ owner }) => owner.hosts === undefined)) {
+    owners.push({ name: "client" });
+  }
+  const touched: CertificateFile[] = [];
+  for (const owner of owners) touched.push(await files.ensure(owner, terms));
+  const kept = there.filter(({ path }) => !touched.some((each) => each.path === path));
+  writeOut(`${reportText(directory, files.authority, [...touched, ...kept])}\n`);
+  return ExitCode.done;
+}
+
+/** @throws {CliError} If a name is no host name or address. */
+export function serverOf(text: string): Owner {
+  const names = text.toLowerCase().split(",").map((name) => name.trim());
+  for (const name of names) {
+    if (isIP(name) !== 0 || /^(?:\*\.)?(?!-)[a-z0-9_-]{1,63}(?:\.[a-z0-9_-]{1,63})*$/.test(name)) continue;
+    throw wrongUsage(
+      `"${name}" is no host name or address: write a server as zk1.example or zk1.example,10.0.0.1, without a port`,
+    );
+  }
+  const hosts = names.map(shortAddress);
+  return { name: hosts[0], hosts: [...new Set([...hosts, ...ownHosts])] };
+}
+
+/** @throws {CliError} If it cannot be a file's name. */
+function clientName(name: string): string {
+  if (/^[\p{L}\p{N}_][\p{L}\p{N}_ .@-]{0,62}$/u.test(name)) return name;
+  throw wrongUsage(`a client's name has letters, digits, blanks and . _ @ -, not "${name}"`);
+}
+
+function reportText(
+  directory: string,
+  authority: CertificateFile,
+  files: readonly CertificateFile[],
+): string {
+  const server = files.find(({ owner }) => owner.hosts !== undefined);
+  const client = files.find(({ owner }) => owner.hosts === undefined);
+  const ca = join(directory, "ca.pem");
+  const lines = tableLines(
+    [{ title: "file" }, { title: "" }, { title: "expires" }, { title: "for" }],
+    [authority, ...files].map((file) => [
+      file.path,
+      file.state,
+      file.expires.toISOString().slice(0, 10),
+      file === authority
+        ? "signing the others"
+        : file.owner.hosts?.join(", ") ?? `client CN=${file.owner.name}`,
+    ]),
+    { paint: paintOf(isScreen()) },
+  );
+  if (server !== undefined) {
+    lines.push(
+      "",
+      `zoo.cfg of ${server.owner.name} (each server has its own file and ca.pem):`,
+      "",
+      `  secureClientPort=${securePort}`,
+      `  ssl.keyStore.location=${resolve(server.path)}`,
+      `  ssl.trustStore.location=${resolve(ca)}`,
+      "",
+      "Remove clientPort from it once all clients use that port: it serves clients without a certificate, too.",
+      "",
+      "The same for connections between the servers of a new ensemble:",
+      "",
+      "  sslQuorum=true",
+      `  ssl.quorum.keyStore.location=${resolve(server.path)}`,
+      `  ssl.quorum.trustStore.location=${resolve(ca)}`,
+    );
+  }
+  if (client !== undefined) {
+    const host = server?.owner.name ?? "HOST";
+    const address = `${host.includes(":") ? `[${host}]` : host}:${securePort}`;
+    const identity = `--ca ${shellWord(ca)} --cert ${shellWord(client.path)}`;
+    lines.push("", "Clients:", "", `  ${selfName()} shell ${identity} -s ${address} whoami`);
+  }
+  lines.push(
+    "",
+    `${join(directory, "ca.key")} can sign further certificates: keep it away from the servers.`,
+  );
+  return lines.join("\n");
+}

@@ -1,0 +1,201 @@
+/**
+ * The environment variables of ZooKeeper's container images as a zoo.cfg: those of the official image
+ * `zookeeper`, of Bitnami's image and chart, and of Confluent's image. Their names do not collide; only
+ * `ZOO_SERVERS` has two forms, told apart by `server.N=`.
+ */
+import { knownKeyOf, prometheusProvider } from "../../../src/config/keys.ts";
+import { confluentLines } from "./confluent.ts";
+import { protectionOf } from "./security.ts";
+import { VariableError, type Variables } from "./variable_reader.ts";
+
+/** Files that a container's server starts from. */
+export interface ContainerFiles {
+  readonly zooCfg: string;
+  readonly dataDir: string;
+  readonly myId: string;
+  /** The variable that `myId` comes from; undefined without one. */
+  readonly idVariable: string | undefined;
+  /** Text of the JAAS file that zoo.cfg names; undefined without logins. */
+  readonly logins: string | undefined;
+  readonly logLevel: LogLevel;
+  readonly warnings: readonly string[];
+}
+
+/** Where an image has its files. */
+export interface ImagePaths {
+  readonly confDir: string;
+  readonly dataDir: string;
+  readonly dataLogDir: string | undefined;
+}
+
+type LogLevel = "debug" | "info" | "warn" | "error";
+const logLevels: Readonly<Record<string, LogLevel>> = {
+  ALL: "debug",
+  TRACE: "debug",
+  DEBUG: "debug",
+  INFO: "info",
+  WARN: "warn",
+  WARNING: "warn",
+  ERROR: "error",
+  FATAL: "error",
+};
+
+/** Keys of zoo.cfg with the variables that set them. The first variable with a value counts. */
+const keys: Readonly<Record<string, readonly string[]>> = {
+  tickTime: ["ZOO_TICK_TIME"],
+  initLimit: ["ZOO_INIT_LIMIT"],
+  syncLimit: ["ZOO_SYNC_LIMIT"],
+  maxClientCnxns: ["ZOO_MAX_CLIENT_CNXNS"],
+  maxCnxns: ["ZOO_MAX_CNXNS"],
+  maxSessionTimeout: ["ZOO_MAX_SESSION_TIMEOUT"],
+  preAllocSize: ["ZOO_PRE_ALLOC_SIZE"],
+  snapCount: ["ZOO_SNAPCOUNT"],
+  "autopurge.snapRetainCount": ["ZOO_AUTOPURGE_SNAPRETAINCOUNT", "ZOO_AUTOPURGE_RETAIN_COUNT"],
+  "autopurge.purgeInterval": ["ZOO_AUTOPURGE_PURGEINTERVAL", "ZOO_AUTOPURGE_INTERVAL"],
+  peerType: ["ZOO_PEER_TYPE"],
+  "4lw.commands.whitelist": ["ZOO_4LW_COMMANDS_WHITELIST"],
+  "admin.serverAddress": ["ZOO_ADMIN_SERVER_ADDRESS"],
+  "admin.serverPort": ["ZOO_ADMIN_SERVER_PORT_NUMBER"],
+};
+
+/** The same for keys whose variables are yes or no. */
+const flags: Readonly<Record<string, readonly string[]>> = {
+  standaloneEnabled: ["ZOO_STANDALONE_ENABLED"],
+  reconfigEnabled: ["ZOO_RECONFIG_ENABLED"],
+  quorumListenOnAllIPs: ["ZOO_LISTEN_ALLIPS_ENABLED"],
+  "admin.enableServer": ["ZOO_ADMINSERVER_ENABLED", "ZOO_ENABLE_ADMIN_SERVER"],
+};
+
+/** Each is used unless the user has set its key, by a variable or a flag. */
+const defaults = [
+  "tickTime=2000",
+  "initLimit=10",
+  "syncLimit=5",
+  "maxClientCnxns=60",
+  "4lw.commands.whitelist=ruok, srvr, mntr, isro, stat, conf",
+  "admin.enableServer=true",
+];
+
+/** The image sets these itself, and `own_user.ts` reads them. */
+const ownVariables = ["ZOO_USER", "ZOO_LOG_DIR"];
+
+/**
+ * @param flagKeys The keys that JVM flags set. A line of zoo.cfg would win over them.
+ * @throws {VariableError} If a variable is invalid.
+ */
+export function containerFiles(
+  variables: Variables,
+  paths: ImagePaths,
+  flagKeys: readonly string[],
+): ContainerFiles {
+  const { confDir, dataDir, dataLogDir } = paths;
+  const id = readId(variables);
+  const protection = protectionOf(variables, `${confDir}/zoo_jaas.conf`);
+  const given = [...confluentLines(variables), ...settingLines(variables), ...protection.lines];
+  const extra = extraLines(variables);
+  const port = variables.first("ZOO_PORT_NUMBER", "ZOOKEEPER_CLIENT_PORT");
+  const servers = serverLines(variables, port ?? "2181");
+  const listsServers = [...servers, ...extra].some((line) => /^(?:server\.\d|dynamicConfigFile=)/.test(line));
+  if (!listsServers && [...given, ...extra].includes("standaloneEnabled=false")) {
+    // An ensemble of one, as in the official image.
+    servers.push(`server.${id.myId}=localhost:2888:3888`);
+  }
+  if (variables.get("ZOOKEEPER_SERVERS") !== undefined && servers.length > 1 && id.idVariable === undefined) {
+    throw new VariableError(
+      "ZOOKEEPER_SERVER_ID",
+      "it is needed with ZOOKEEPER_SERVERS: this server's place in that list, from 1",
+    );
+  }
+  // With only a port for TLS, Confluent's image opens no other. Lines of the official image have the port
+  // themselves.
+  const hasPort = [...servers, ...extra].some((line) => /^server\.\d.*;/.test(line)) ||
+    (port === undefined && variables.get("ZOOKEEPER_SECURE_CLIENT_PORT") !== undefined);
+  const userKeys = new Set(
+    [...flagKeys, ...[...given, ...extra].map(keyOf)].map((key) => knownKeyOf(key) ?? key),
+  );
+  const lines = [
+    `dataDir=${dataDir}`,
+    ...(dataLogDir === undefined ? [] : [`dataLogDir=${dataLogDir}`]),
+    ...given,
+    ...[...defaults, ...protection.defaults, ...(hasPort ? [] : [`clientPort=${port ?? 2181}`])]
+      .filter((line) => !userKeys.has(keyOf(line))),
+    ...servers,
+    ...extra,
+  ];
+  const broken = lines.find((line) => line.includes("\n"));
+  if (broken !== undefined) throw new VariableError(keyOf(broken), "its value has more than one line");
+
+  const warnings: string[] = [];
+  const level = variables.first("ZOO_LOG_LEVEL", "ZOOKEEPER_LOG4J_ROOT_LOGLEVEL")?.toUpperCase() ?? "INFO";
+  if (!Object.hasOwn(logLevels, level)) warnings.push(`${level} is no level of the log: INFO is used`);
+  if (!listsServers && servers.length === 0 && Number(id.myId) > 1) {
+    warnings.push(
+      `${id.idVariable} is ${id.myId}, but no variable lists the servers: this one runs alone, with data of its own`,
+    );
+  }
+  const unread = variables.unread.filter((name) => !ownVariables.includes(name));
+  if (unread.length > 0) warnings.push(`these variables have no effect: ${unread.join(", ")}`);
+  const logLevel = logLevels[level] ?? "info";
+  return { zooCfg: `${lines.join("\n")}\n`, dataDir, ...id, logins: protection.logins, logLevel, warnings };
+}
+
+function keyOf(line: string): string {
+  return line.split("=")[0];
+}
+
+function settingLines(variables: Variables): string[] {
+  const values = [
+    ...Object.entries(keys).map(([key, names]) => [key, variables.first(...names)]),
+    ...Object.entries(flags).map((
+      [key, [name, other = name]],
+    ) => [key, variables.isYes(name) ?? variables.isYes(other)]),
+    ...(variables.isYes("ZOO_ENABLE_PROMETHEUS_METRICS")
+      ? [
+        ["metricsProvider.className", prometheusProvider],
+        ["metricsProvider.httpPort", variables.get("ZOO_PROMETHEUS_METRICS_PORT_NUMBER")],
+      ]
+      : []),
+  ];
+  return values.filter(([, value]) => value !== undefined).map(([key, value]) => `${key}=${value}`);
+}
+
+/** Bitnami's `ZOO_CFG_a_b=v` for the key `a.b`, then the official image's `ZOO_CFG_EXTRA`. */
+function extraLines(variables: Variables): string[] {
+  const named = variables.names.filter((name) => /^ZOO_CFG_(?!EXTRA(?:_FILE)?$)/.test(name))
+    .map((name) => `${name.slice("ZOO_CFG_".length).replaceAll("_", ".")}=${variables.get(name) ?? ""}`);
+  return [...named, ...words(variables.get("ZOO_CFG_EXTRA") ?? "")];
+}
+
+function readId(variables: Variables): Pick<ContainerFiles, "myId" | "idVariable"> {
+  const idVariable = ["ZOO_MY_ID", "ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID"].find((name) =>
+    variables.get(name) !== undefined
+  );
+  if (idVariable === undefined) return { myId: "1", idVariable };
+  const myId = variables.get(idVariable) ?? "";
+  if (!/^\d{1,19}$/.test(myId)) throw new VariableError(idVariable, `"${myId}" is not a server's number`);
+  return { myId, idVariable };
+}
+
+/**
+ * Reads `server.1=zk1:2888:3888;2181 …` (official), `zk1:2888:3888::1,zk2:2888:3888::2` (Bitnami), or
+ * `zk1:2888:3888;zk2:2888:3888` (Confluent). In Confluent's image each server has a client port of its own.
+ */
+function serverLines(variables: Variables, clientPort: string): string[] {
+  const name = variables.get("ZOO_SERVERS") === undefined ? "ZOOKEEPER_SERVERS" : "ZOO_SERVERS";
+  const text = variables.get(name) ?? "";
+  if (/^server\.\d+=/.test(text)) return text.split(/[\s,]+/).filter((word) => word !== "");
+  const servers = text.split(/[\s,;]+/).filter((word) => word !== "");
+  if (servers.length < 2) return [];
+  return servers.map((server, index) => {
+    const [, address, id = index + 1] =
+      /^((?:\[.+\]|[^:]+):\d+:\d+(?::[a-z]+)?)(?:::(\d+))?$/i.exec(server) ?? [];
+    if (address === undefined) {
+      throw new VariableError(name, `"${server}" must be host:2888:3888, or host:2888:3888::id`);
+    }
+    return `server.${id}=${address}${name === "ZOO_SERVERS" ? `;${clientPort}` : ""}`;
+  });
+}
+
+function words(text: string): string[] {
+  return text.split(/\s+/).filter((word) => word !== "");
+}

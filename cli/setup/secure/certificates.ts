@@ -1,0 +1,111 @@
+/**
+ * The certificates of `zoon secure`. Files that are there are only checked. Missing ones are made if the
+ * directory can sign them.
+ */
+import { X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { TlsOptions } from "../../../mod.ts";
+import { nodeDialer } from "../../../src/io/network/node_network.ts";
+import { ownCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
+import { pemBlocks } from "../../../src/tls/pem.ts";
+import { isPem, serverTls, tlsOptions } from "../../lib/kit/connect/client_tls.ts";
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { passwordVariable, tlsVariables } from "../../lib/kit/connect/tls_flags.ts";
+import type { Owner } from "../../lib/server_files/authority.ts";
+import { CertificateFiles, fileName } from "../../lib/server_files/certificate_files.ts";
+
+export interface Certificates {
+  /** Paths of the authority's certificate, and of the key and certificate of this command. */
+  readonly ca: string;
+  readonly client: string;
+  /** How this command connects. */
+  readonly tls: TlsOptions;
+  /** The file of each host that has one in the directory. */
+  readonly ofHosts: ReadonlyMap<string, string>;
+}
+
+const terms = { days: 365, renew: false };
+
+/** @throws {CliError} If a file cannot be read or made, or if servers would refuse it. */
+export async function prepareCertificates(
+  directory: string,
+  hosts: readonly string[],
+): Promise<Certificates> {
+  const pathOf = (name: string) => join(directory, `${fileName(name)}.pem`);
+  const ca = process.env[tlsVariables.ca] || pathOf("ca");
+  const client = process.env[tlsVariables.cert] || pathOf("client");
+  if (isPem(ca) || isPem(client)) throw wrongUsage("ZOON_CA and ZOON_CERT must name files for this command");
+  const isNew = ![ca, client, ...hosts.map(pathOf)].some((path) => existsSync(path));
+  const canSign = ca === pathOf("ca") && (isNew || existsSync(join(directory, "ca.key")));
+  if (!canSign && !existsSync(ca)) {
+    throw failure(`there is no ${ca}: put the certificate of your authority there, or name it by --ca`);
+  }
+  const remedy = (name: string) =>
+    canSign
+      ? `"zoon certificates ${directory} ${name} --renew" replaces it`
+      : "get another one from your authority";
+
+  const trusted = !existsSync(ca) ? [] : certificatesIn(
+    tlsOptions({ [passwordVariable]: process.env[passwordVariable], [tlsVariables.ca]: ca })!.ca,
+  );
+  if (trusted.length > 0 && !trusted.some(isValid)) throw failure(`${ca} has expired: ${remedy(hosts[0])}`);
+  const owners: Owner[] = hosts.map((name) => ({ name, hosts: [name, "localhost", "127.0.0.1", "::1"] }));
+  if (client === pathOf("client")) owners.push({ name: "client" });
+  const missing = owners.filter(({ name }) => !existsSync(pathOf(name)));
+  if (canSign && missing.length > 0) {
+    const files = await CertificateFiles.open(directory, terms);
+    for (const owner of missing) await files.ensure(owner, terms);
+  }
+  if (!existsSync(client)) {
+    throw failure(
+      `there is no ${client}: put the key and certificate of a client there, or name them by --cert and --key`,
+    );
+  }
+
+  const tls = tlsOptions({ ...process.env, [tlsVariables.ca]: ca, [tlsVariables.cert]: client })!;
+  const authorities = certificatesIn(tls.ca);
+  const ofHosts = new Map(
+    hosts.map((host) => [host, pathOf(host)] as const).filter(([, path]) => existsSync(path)),
+  );
+  for (const [host, path] of ofHosts) {
+    const { cert } = serverTls(path);
+    const problem = chainProblem(cert, authorities, ca) ??
+      await ownCertificateProblem(cert, [host], (name) => nodeDialer.resolve(name).catch(() => []));
+    if (problem !== undefined) throw failure(`servers would refuse ${path}: ${problem}; ${remedy(host)}`);
+  }
+  const problem = chainProblem(tls.cert!, authorities, ca);
+  if (problem !== undefined) {
+    throw failure(`servers would refuse ${client}: ${problem}; ${remedy("--client client")}`);
+  }
+  return { ca, client, tls, ofHosts };
+}
+
+function certificatesIn(pem: TlsOptions["ca"]): X509Certificate[] {
+  return [pem ?? []].flat().flatMap(pemBlocks).map(({ text }) => new X509Certificate(text));
+}
+
+function isValid({ validFrom, validTo }: X509Certificate): boolean {
+  return Date.parse(validFrom) <= Date.now() && Date.now() < Date.parse(validTo);
+}
+
+/**
+ * @param chain A certificate, then those that signed it.
+ * @returns Why it does not lead to an authority; undefined if it does.
+ */
+function chainProblem(
+  chain: string,
+  authorities: readonly X509Certificate[],
+  ca: string,
+): string | undefined {
+  const [own, ...others] = certificatesIn(chain);
+  if (!isValid(own)) return `it is valid from ${own.validFrom} to ${own.validTo}`;
+  const isTrusted = (certificate: X509Certificate, left: readonly X509Certificate[]): boolean =>
+    authorities.some((each) => each.raw.equals(certificate.raw) || certificate.verify(each.publicKey)) ||
+    left.some((each) =>
+      certificate.verify(each.publicKey) && isTrusted(each, left.filter((other) => other !== each))
+    );
+  if (isTrusted(own, others)) return undefined;
+  const issuer = own.issuer.replaceAll("\n", ", ");
+  return `it is signed by ${issuer}, and neither ${ca} nor the file itself has the certificates that lead there`;
+}

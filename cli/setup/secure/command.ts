@@ -1,0 +1,42 @@
+import { Command } from "@commander-js/extra-typings";
+import { whole } from "../../lib/kit/flags.ts";
+import { withTlsFlags } from "../../lib/kit/connect/tls_flags.ts";
+
+const more = `
+It makes certificates in DIR, and says for each step which lines of zoo.cfg to change and which
+server to restart. It waits for each restart, and checks that the server is back before it names
+the next. It changes nothing on the servers itself. Clients are served all the time.
+
+  1  each server understands TLS, from clients and from other servers
+  2  the servers connect to each other by TLS
+  3  the ports without TLS are closed; before that, let all clients use the port with TLS
+
+At the end it tries each port of each member without a certificate. Exit code 0 means that none
+answers.
+
+To use the certificates of your own authority, put ca.pem, client.pem and a HOST.pem for each server
+into DIR, or name the first two by --ca and --cert. It then checks them, and creates none.
+
+Name the servers as their server.N lines do, since the certificates are made for these names.
+Ctrl-C stops it between two servers. Call it again to continue: it finds the steps that are done.
+On Apache's servers it cannot see whether step 2 is done. If it is, continue with --step 3.
+
+Examples:
+  $ zoon secure certs -s zk1:2181,zk2:2181,zk3:2181
+  $ zoon secure certs -s zk1:2181,zk2:2181,zk3:2181 --step 3`;
+
+/** `zoon secure`: guides an operator while a running ensemble changes to TLS. */
+export function defineSecureCommand() {
+  return withTlsFlags(new Command("secure"))
+    .description("Switch a running ensemble to TLS, step by step, without downtime.")
+    .argument("<dir>", "directory of the certificates")
+    .option("-s, --server <hosts>", "all servers: host:port,host:port…")
+    .option("--secure-port <port>", "port for clients with TLS", whole(1, 65_535), 2281)
+    .option("--path <dir>", "where the servers will have their certificates", "/etc/zookeeper")
+    .option("--step <n>", "begin with this step", whole(1, 3))
+    .addHelpText("after", more)
+    .action(async (directory, flags) => {
+      const { runSecure } = await import("./run.ts");
+      process.exitCode = await runSecure(directory, flags);
+    });
+}

@@ -1,0 +1,143 @@
+import { openClient, type TlsOptions } from "../../../mod.ts";
+import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
+import { failure } from "../../lib/kit/errors.ts";
+import { askWord, type WordAnswer } from "../../lib/kit/connect/four_letter_word.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { distinct, type EnsemblePorts, findPorts } from "../../lib/servers/ensemble_ports.ts";
+import { findingOf } from "../../lib/servers/server_report.ts";
+
+/** One change of all servers. */
+export interface Step {
+  readonly title: string;
+  /** What to do with zoo.cfg. @param file The server's own certificate. */
+  advice(file: string): readonly string[];
+  /**
+   * @returns What the server still lacks; null if nothing. Undefined if that cannot be seen: then a restart
+   *   counts as proof.
+   */
+  lacks(server: ServerAddress): Promise<string | null | undefined>;
+}
+
+const pollMs = 300;
+export const answerMs = 2_000;
+/** If the servers do not serve again this long after a restart, the operator is told. */
+const slowMs = 20_000;
+
+/** The servers of an ensemble that an operator restarts one after another, as clients see them. */
+export class RestartedServers {
+  readonly #servers: readonly ServerAddress[];
+  readonly #securePort: number;
+  readonly #tls: TlsOptions;
+
+  constructor(servers: readonly ServerAddress[], securePort: number, tls: TlsOptions) {
+    this.#servers = servers;
+    this.#securePort = securePort;
+    this.#tls = tls;
+  }
+
+  /** @returns The server's port for clients with TLS. */
+  secured({ host }: ServerAddress): ServerAddress {
+    return { host, port: this.#securePort };
+  }
+
+  /** @returns The reply to `srvr` at that port. */
+  askSecurely(server: ServerAddress): Promise<WordAnswer> {
+    return askWord(this.secured(server), "srvr", answerMs, this.#tls);
+  }
+
+  /** Finds all ports of all members, by TLS as soon as all servers speak it. */
+  async findPorts(): Promise<EnsemblePorts> {
+    const modes = await Promise.all(this.#servers.map((server) => this.#modeOf(server, true)));
+    const found = modes.includes(null)
+      ? await findPorts(this.#servers, null, answerMs)
+      : await findPorts(this.#servers.map((server) => this.secured(server)), this.#tls, answerMs);
+    const named = this.#servers.map((server) => ({ ...server, kind: "client" as const }));
+    return { ...found, ports: distinct([...named, ...found.ports]) };
+  }
+
+  /** @throws {CliError} A server does not serve: restarting another one could end the quorum. */
+  async requireAll(): Promise<void> {
+    const down = await this.#down();
+    if (down.length === 0) return;
+    throw failure(
+      `${down.join(", ")} ${
+        down.length === 1 ? "does" : "do"
+      } not serve: start all servers first, since each step ` +
+        "restarts one after another. They must also allow the word srvr (4lw.commands.whitelist)",
+    );
+  }
+
+  /**
+   * Names one server after another, the leader last, and waits until each has restarted and all serve again.
+   */
+  async restartEach(step: Step): Promise<void> {
+    const modes = await Promise.all(this.#servers.map((server) => this.#anyModeOf(server)));
+    const leaderLast = this.#servers
+      .map((server, at) => ({ server, mode: modes[at] }))
+      .sort((one, other) => Number(one.mode === "leader") - Number(other.mode === "leader"));
+    for (const { server, mode } of leaderLast) {
+      const name = formatServer(server);
+      if (await step.lacks(server) === null) {
+        writeOut(`  ${name} is done\n`);
+        continue;
+      }
+      let request = `Restart ${name}${mode === null ? "" : ` (${mode})`} …`;
+      for (;;) {
+        const restart = await this.#watchFor(server);
+        writeOut(`  ${request}\n`);
+        await restart.done;
+        await this.#untilAllServe();
+        const lack = await step.lacks(server);
+        if (typeof lack !== "string") break;
+        request = `${name} is back, but ${lack}. Correct its zoo.cfg, and restart it again …`;
+      }
+      writeOut(`  ${name} is back, as ${await this.#anyModeOf(server)}\n`);
+    }
+  }
+
+  async #down(): Promise<string[]> {
+    const modes = await Promise.all(this.#servers.map((server) => this.#anyModeOf(server)));
+    return this.#servers.filter((_, at) => modes[at] === null).map(formatServer);
+  }
+
+  async #untilAllServe(): Promise<void> {
+    let tellAtMs = performance.now() + slowMs;
+    for (let down; (down = await this.#down()).length > 0; await Bun.sleep(pollMs)) {
+      if (performance.now() < tellAtMs) continue;
+      writeOut(
+        `  Still waiting for ${
+          down.join(", ")
+        }. The log says why; do all servers have the lines of the steps before?\n`,
+      );
+      tellAtMs = Infinity;
+    }
+  }
+
+  /** Connects to a server. @returns `done` resolves when the server ends that connection. */
+  async #watchFor(server: ServerAddress): Promise<{ readonly done: Promise<void> }> {
+    const isOpen = await this.#modeOf(server, false) !== null;
+    const address = formatServer(isOpen ? server : this.secured(server));
+    const client = openClient(address, isOpen ? {} : { tls: this.#tls });
+    await client.connected();
+    return {
+      done: new Promise((done) =>
+        client.onState(() => {
+          done();
+          void client.close();
+        })
+      ),
+    };
+  }
+
+  async #anyModeOf(server: ServerAddress): Promise<string | null> {
+    return await this.#modeOf(server, false) ?? await this.#modeOf(server, true);
+  }
+
+  /** @returns What the server does for clients; null if it does not serve them there. */
+  async #modeOf(server: ServerAddress, securely: boolean): Promise<string | null> {
+    const finding = findingOf(
+      await (securely ? this.askSecurely(server) : askWord(server, "srvr", answerMs, null)),
+    );
+    return finding.kind === "serving" ? finding.report.mode : null;
+  }
+}

@@ -1,0 +1,105 @@
+import { basename, join } from "node:path";
+import { formatServer, type ServerAddress } from "../../../src/client/connection_string.ts";
+import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { namedServers } from "../../lib/kit/connect/named_servers.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { selfName } from "../../lib/kit/self.ts";
+import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { openPortAdvice, openPortText, portName, tryPorts } from "../../lib/servers/port_probes.ts";
+import { type Certificates, prepareCertificates } from "./certificates.ts";
+import { answerMs, RestartedServers, type Step } from "./restarted_servers.ts";
+import { stepsOf } from "./steps.ts";
+
+export interface SecureFlags {
+  readonly server?: string;
+  readonly securePort: number;
+  readonly path: string;
+  readonly step?: number;
+}
+
+/**
+ * @returns 0 when the last step is done, and no port of any member answers without a certificate.
+ * @throws {CliError}
+ */
+export async function runSecure(directory: string, flags: SecureFlags): Promise<ExitCode> {
+  const hosts = flags.server ?? namedServers();
+  if (hosts === undefined) throw wrongUsage("name all servers: -s host:port,host:port…");
+  const { servers } = readConnectionString(hosts);
+  const names = [...new Set(servers.map(({ host }) => host))];
+  const certificates = await prepareCertificates(directory, names);
+  const ensemble = new RestartedServers(servers, flags.securePort, certificates.tls);
+  await ensemble.requireAll();
+  const members =
+    (await ensemble.findPorts()).membership?.servers.map(({ addresses }) => addresses[0].host) ?? [];
+  if (members.length > servers.length) {
+    throw wrongUsage(
+      `the ensemble has ${members.length} members (${members.join(", ")}): name all of them by -s`,
+    );
+  }
+
+  const steps = stepsOf(ensemble, flags.securePort, flags.path);
+  const first = await firstStep(steps, servers, flags.step ?? 1);
+  if (first === 1) writeOut(copiesText(certificates, names, flags.path));
+  for (const [at, step] of steps.entries()) {
+    if (at + 1 < first) continue;
+    writeOut(`\nStep ${at + 1} of ${steps.length}: ${step.title}\n`);
+    for (const name of names) {
+      const file = join(flags.path, basename(certificates.ofHosts.get(name) ?? `${name}.pem`));
+      writeOut(`\n  zoo.cfg of ${name}:\n${step.advice(file).map((line) => `    ${line}\n`).join("")}`);
+    }
+    writeOut("\n");
+    await ensemble.restartEach(step);
+  }
+
+  const tried = await requireClosed(ensemble);
+  const identity = `--ca ${shellWord(certificates.ca)} --cert ${shellWord(certificates.client)}`;
+  writeOut(`
+All servers use TLS. ${tried} ports were tried, and none answers without a certificate. Clients connect with one:
+
+  ${selfName()} shell ${identity} -s ${formatServer(ensemble.secured(servers[0]))} ls /
+`);
+  return ExitCode.done;
+}
+
+/**
+ * @param asked The steps before this one count as done, unless a server shows that they are not.
+ * @returns A step from 1 on.
+ */
+async function firstStep(
+  steps: readonly Step[],
+  servers: readonly ServerAddress[],
+  asked: number,
+): Promise<number> {
+  for (const [at, step] of steps.entries()) {
+    const lacks = await Promise.all(servers.map((server) => step.lacks(server)));
+    if (lacks.some((lack) => at + 1 < asked ? typeof lack === "string" : lack !== null)) return at + 1;
+  }
+  return steps.length + 1;
+}
+
+function copiesText({ ca, ofHosts }: Certificates, names: readonly string[], path: string): string {
+  const copies = names.map((name) =>
+    `  ${
+      ofHosts.get(name) ?? `the key and certificate of ${name} (not found here, so not checked)`
+    } and ${ca} to ${name}:${path}/`
+  );
+  return `Copy these files, readable for the servers' user only:\n\n${copies.join("\n")}\n`;
+}
+
+/** @returns The number of ports that were tried. @throws {CliError} If one is open, or cannot be tried. */
+async function requireClosed(ensemble: RestartedServers): Promise<number> {
+  const { ports, problem } = await ensemble.findPorts();
+  const tried = await tryPorts(ports, answerMs, { needsTls: true });
+  const open = tried.filter((port) => port.open !== undefined)
+    .map((port) => `\n  ${openPortText(port)}; ${openPortAdvice(port)}`);
+  if (open.length > 0) throw failure(`the ensemble is not secure yet:${open.join("")}`);
+  const unknown = tried.flatMap((port) =>
+    port.problem === undefined ? [] : `${portName(port)}: ${port.problem}`
+  );
+  if (problem === undefined && unknown.length === 0) return tried.length;
+  throw failure(
+    "all steps are done, but it is not proven that all ports are closed. If a firewall is in between, run this command on a " +
+      `server, too:\n  ${[problem ?? [], unknown].flat().join("\n  ")}`,
+  );
+}

@@ -1,0 +1,63 @@
+import { join } from "node:path";
+import { tlsLineNames } from "../../../src/admin/words/tls_lines.ts";
+import type { ServerAddress } from "../../../src/client/connection_string.ts";
+import { openPortAdvice, openPortText, portName, tryPorts } from "../../lib/servers/port_probes.ts";
+import { findingOf, pairsOf } from "../../lib/servers/server_report.ts";
+import { answerMs, type RestartedServers, type Step } from "./restarted_servers.ts";
+
+/**
+ * @param path Where the servers have their certificates.
+ * @returns The three steps, each with the measurement that shows it done.
+ */
+export function stepsOf(ensemble: RestartedServers, securePort: number, path: string): readonly Step[] {
+  const ca = join(path, "ca.pem");
+  const tryPortsOf = async ({ host }: ServerAddress) => {
+    const { ports } = await ensemble.findPorts();
+    return await tryPorts(ports.filter((port) => port.host === host), answerMs, { needsTls: true });
+  };
+  return [
+    {
+      title: "each server understands TLS. Add these lines:",
+      advice: (file) => [
+        `secureClientPort=${securePort}`,
+        `ssl.keyStore.location=${file}`,
+        `ssl.trustStore.location=${ca}`,
+        "portUnification=true",
+        `ssl.quorum.keyStore.location=${file}`,
+        `ssl.quorum.trustStore.location=${ca}`,
+      ],
+      async lacks(server) {
+        const finding = findingOf(await ensemble.askSecurely(server));
+        if (finding.kind === "unreachable") return `its port ${securePort}: ${finding.problem}`;
+        const plain = (await tryPortsOf(server))
+          .find(({ kind, speaksTls, problem }) => kind === "election" && !speaksTls && problem === undefined);
+        return plain === undefined ? null : `${portName(plain)} speaks no TLS: it needs portUnification=true`;
+      },
+    },
+    {
+      title: "the servers connect to each other by TLS. Add this line:",
+      advice: () => ["sslQuorum=true"],
+      async lacks(server) {
+        const answer = await ensemble.askSecurely(server);
+        const srvr = pairsOf(answer.kind === "text" ? answer.text : "", ": ");
+        const dials = srvr.get(tlsLineNames.dialsByTls);
+        if (dials === "false") return "it connects to other servers without TLS: it needs sslQuorum=true";
+        if (dials === "true" || srvr.get("Mode") === "standalone") return null;
+        // Apache's servers do not tell. But a server refuses peers without TLS only if sslQuorum=true.
+        const port = (await tryPortsOf(server)).find(({ kind }) => kind === "election");
+        return port?.speaksTls && port.open !== "without TLS" ? null : undefined;
+      },
+    },
+    {
+      title: `the ports without TLS are closed. First let all clients use port ${securePort}. Then remove:`,
+      advice: () => [
+        "portUnification=true",
+        "clientPort=… and clientPortAddress=…, or what follows ; in the server.N lines",
+      ],
+      async lacks(server) {
+        const open = (await tryPortsOf(server)).filter((port) => port.open !== undefined);
+        return open.length === 0 ? null : `${openPortText(open[0])}; ${openPortAdvice(open[0])}`;
+      },
+    },
+  ];
+}

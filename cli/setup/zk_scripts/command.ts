@@ -1,0 +1,46 @@
+import { Command } from "@commander-js/extra-typings";
+import { whole } from "../../lib/kit/flags.ts";
+import { scriptNames } from "./names.ts";
+
+const linksHelp = `
+Each script sources zookeeper-env.sh and java.env, and does what ZooKeeper's script of its name does.
+A system without a shell gets links to zoon instead. The names are:
+  ${scriptNames.join(", ")}
+
+Example:
+  $ sudo zoon install-links /usr/local/bin`;
+
+/** `zoon install-links DIR`: ZooKeeper's script names, for the scripts and habits that use them. */
+export function defineInstallLinksCommand() {
+  return new Command("install-links")
+    .description("Write replacements for ZooKeeper's scripts, such as zkServer.sh.")
+    .argument("<dir>", "directory for the scripts")
+    .addHelpText("after", linksHelp)
+    .action(async (directory) => {
+      const { installLinks } = await import("./install_links.ts");
+      installLinks(directory);
+    });
+}
+
+/** `zkServer.sh`; hidden in the help of `zoon`. */
+export function defineZkServerCommand() {
+  return new Command("zk-server")
+    .description("Do what zkServer.sh does.")
+    .argument("[action]", "start, start-foreground, stop, restart, status, version or print-cmd")
+    .argument("[zoo_cfg]", "name of the file in the configuration directory, or a path")
+    .addHelpText("after", "\n--config DIR names the configuration directory; $ZOOCFGDIR otherwise.")
+    .action(async (action, file) => {
+      const { runZkServer } = await import("./zk_server.ts");
+      process.exitCode = await runZkServer(action, file);
+    });
+}
+
+/** `zkServer-initialize.sh`; hidden in the help of `zoon`. */
+export function defineInitializeCommand() {
+  return new Command("zk-server-initialize")
+    .description("Create the data directories of a new server, as zkServer-initialize.sh does.")
+    .option("--configfile <file>", "the server's zoo.cfg")
+    .option("--myid <n>", "its id in the ensemble", whole(0, 1e15 - 1))
+    .option("--force", "delete the data that is there")
+    .action(async (flags) => (await import("./initialize.ts")).initialize(flags));
+}

@@ -1,0 +1,56 @@
+import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { failure } from "../../lib/kit/errors.ts";
+import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { refuseUsed } from "../../lib/server_files/data_user.ts";
+import { storageOf } from "../../lib/server_files/server_storage.ts";
+import { nodeDisk } from "../../../src/io/node_disk.ts";
+import { processIdentity } from "../../../src/io/process/process_identity.ts";
+import { lockDataDirs } from "../../../src/storage/data_lock.ts";
+import { storageFailure } from "../../lib/server_files/storage_failure.ts";
+import { configPath, dataDirOf, valuesOf } from "../../lib/server_files/installation.ts";
+
+interface InitializeFlags {
+  readonly configfile?: string;
+  readonly myid?: number;
+  readonly force?: true;
+}
+
+/**
+ * Does what ZooKeeper's zkServer-initialize.sh does: creates empty data directories, `myid`, and the file
+ * `initialize`, which lets a server start without data.
+ *
+ * @throws {CliError}
+ */
+export function initialize({ configfile: zooCfg = configPath(), myid, force }: InitializeFlags): void {
+  if (!existsSync(zooCfg)) throw failure(`${zooCfg} does not exist: name the zoo.cfg with --configfile`);
+  const dataDir = dataDirOf(zooCfg);
+  const directories = [...new Set([dataDir, valuesOf(zooCfg).dataLogDir ?? dataDir])];
+  const used = directories.filter((each) => existsSync(join(each, "version-2")));
+  if (used.length > 0 && !force) {
+    throw failure(`ZooKeeper data directory already exists at ${used[0]}. With --force its data is deleted`);
+  }
+  refuseUsed(used.map((each) => storageOf(each)));
+  try {
+    lockDataDirs(nodeDisk, used, processIdentity).release();
+  } catch (error) {
+    throw storageFailure(error);
+  }
+  try {
+    for (const directory of directories) {
+      rmSync(join(directory, "version-2"), { recursive: true, force: true });
+      mkdirSync(join(directory, "version-2"), { recursive: true });
+    }
+    if (myid !== undefined) writeFileSync(join(dataDir, "myid"), `${myid}\n`);
+    else rmSync(join(dataDir, "myid"), { force: true });
+    writeFileSync(join(dataDir, "initialize"), "");
+  } catch (error) {
+    throw failure(`cannot write ${(error as NodeJS.ErrnoException).path}: ${fileReason(error)}`);
+  }
+  writeOut(
+    myid === undefined
+      ? `No myid provided. A member of an ensemble needs its id in ${join(dataDir, "myid")}\n`
+      : `Using myid of ${myid}\n`,
+  );
+}

@@ -1,0 +1,58 @@
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { join } from "node:path";
+import { CliError, failure } from "../../lib/kit/errors.ts";
+import { fileReason } from "../../lib/kit/files/file_reason.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { selfCommand } from "../../lib/kit/self.ts";
+import { scriptNames } from "./names.ts";
+import { scriptHead, scriptText } from "./script_text.ts";
+
+/**
+ * Writes a script for each name, or on a system without a shell a link to this program. It replaces links
+ * and its own scripts. If another file has one of the names, it changes nothing: that may be Apache's script.
+ *
+ * @throws {CliError}
+ */
+export function installLinks(directory: string): void {
+  try {
+    mkdirSync(directory, { recursive: true });
+    const foreign = scriptNames.filter((name) => isForeign(join(directory, name)));
+    if (foreign.length > 0) {
+      throw failure(
+        `${directory} has files that Zoon did not write. Move them away first: ${foreign.join(" ")}`,
+      );
+    }
+    for (const name of scriptNames) install(name, join(directory, name));
+  } catch (error) {
+    if (error instanceof CliError) throw error;
+    throw failure(`cannot write the scripts into ${directory}: ${fileReason(error)}`);
+  }
+}
+
+function isForeign(path: string): boolean {
+  const present = lstatSync(path, { throwIfNoEntry: false });
+  if (present === undefined || present.isSymbolicLink()) return false;
+  return !present.isFile() || !readFileSync(path, "utf8").startsWith(scriptHead);
+}
+
+/** Renames a new file, since writing to a link would overwrite the program that it leads to. */
+function install(name: string, path: string): void {
+  const partial = `${path}.${process.pid}.part`;
+  try {
+    if (!existsSync("/bin/sh")) symlinkSync(process.execPath, partial);
+    else writeFileSync(partial, scriptText(name, selfCommand()), { mode: 0o755, flag: "wx" });
+    renameSync(partial, path);
+  } finally {
+    rmSync(partial, { force: true });
+  }
+  writeOut(`${path} -> ${selfCommand().join(" ")}\n`);
+}

@@ -1,0 +1,40 @@
+/** What happens if `zkServer.sh` or a similar name is a link to this program, and not a script. */
+import { existsSync } from "node:fs";
+import { basename, dirname, resolve } from "node:path";
+import { envFilesVariable } from "../../../src/config/env_files.ts";
+import { flagVariables } from "../../lib/kit/connect/apache_client_settings.ts";
+import { selfCommand } from "../../lib/kit/self.ts";
+import { configDirectory, envFileVariable } from "../../lib/server_files/installation.ts";
+import { scriptText } from "./script_text.ts";
+
+/**
+ * Replaces this process by a shell that runs the script of this name. On a system without a shell, it sets
+ * the variables that the script would export, and returns.
+ *
+ * @param calledAs The link's path, or its name if it was found through `PATH`.
+ * @returns The arguments without `--config DIR`.
+ */
+export function enterByLink(calledAs: string, words: readonly string[]): readonly string[] {
+  const { env } = process, name = basename(calledAs);
+  const link = name === calledAs ? Bun.which(name) ?? name : calledAs;
+  if (existsSync("/bin/sh")) {
+    const shell = Bun.which("bash") ?? ["/bin/bash", "/usr/bin/bash"].find(existsSync) ?? "/bin/sh";
+    process.execve?.(
+      shell,
+      ["sh", "-c", scriptText(name, selfCommand()), link, ...words],
+      env as Record<string, string>,
+    );
+  }
+  const isServer = name === "zkServer.sh";
+  const all = isServer ? words.flatMap((word) => /^(--config)=(.*)/s.exec(word)?.slice(1) ?? word) : words;
+  const at = all.slice(0, isServer ? -1 : 1).indexOf("--config");
+  const rest = at < 0 ? all : all.toSpliced(at, 2);
+  env.ZOOBINDIR = resolve(dirname(link));
+  env.ZOOCFGDIR = (at >= 0 && all[at + 1]) || configDirectory(isServer ? rest[1] : undefined);
+  env[envFilesVariable] = "unread";
+  // A server reads its flags itself.
+  for (const each of name === "zkCli.sh" ? flagVariables : ["ZOOCFG"]) {
+    env[each] = envFileVariable(each) ?? "";
+  }
+  return rest;
+}

@@ -1,0 +1,246 @@
+import { spawn } from "node:child_process";
+import { existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
+import { dirname, join } from "node:path";
+import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { userName } from "../../../src/io/process_info.ts";
+import { zookeeperVersion } from "../../../src/admin/version.ts";
+import type { TlsOptions } from "../../../src/client/types.ts";
+import { envFilesVariable } from "../../../src/config/env_files.ts";
+import { apacheVariables } from "../../../src/config/java_flags.ts";
+import type { KnownValues } from "../../../src/config/keys.ts";
+import { plainText, secretText } from "../../../src/base/text.ts";
+import { clientTls, serverTls } from "../../lib/kit/connect/client_tls.ts";
+import { askWord } from "../../lib/kit/connect/four_letter_word.ts";
+import { installedAddresses } from "../../lib/kit/connect/installed_addresses.ts";
+import { selfCommand } from "../../lib/kit/self.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { readNamedFile } from "../../lib/kit/files/read_named_file.ts";
+import { ExitCode, failure } from "../../lib/kit/errors.ts";
+import { writeErr, writeOut } from "../../lib/kit/output.ts";
+import { findingOf } from "../../lib/servers/server_report.ts";
+import {
+  absolute,
+  configOf,
+  configPath,
+  dataDirOf,
+  envFileVariable,
+  installation,
+  valuesOf,
+} from "../../lib/server_files/installation.ts";
+
+const usage =
+  "Usage: zkServer.sh [--config <conf-dir>] {start|start-foreground|stop|version|restart|status|print-cmd}\n";
+const logging = { logLevel: "info", logFormat: "text" } as const;
+
+/** How long a server may take to stop, and how long it must run to count as started, ms. */
+const stopMs = 30_000;
+const startMs = 1_000;
+/** How long a server may take to tell its status, ms. */
+const statusMs = 5_000;
+
+/** Does what ZooKeeper's zkServer.sh does. Scripts search its output, so that is the same. */
+export async function runZkServer(
+  action: string | undefined,
+  file: string | undefined,
+): Promise<ExitCode> {
+  if (action === "version") return say(`Apache ZooKeeper, version ${zookeeperVersion}\n`);
+  const zooCfg = configPath(file);
+  writeErr(`Using config: ${zooCfg}\n`);
+  switch (action) {
+    case "start-foreground":
+      if (process.platform !== "win32") {
+        process.execve?.(process.execPath, serverCommand(zooCfg), process.env as Record<string, string>);
+      }
+      await (await import("../../lib/servers/run_server.ts")).runServer(zooCfg, logging);
+      return ExitCode.done;
+    case "start":
+      return await start(zooCfg);
+    case "stop":
+      return await stop(zooCfg);
+    case "restart":
+      // A server that could not start again keeps running.
+      configOf(zooCfg);
+      await stop(zooCfg);
+      return await start(zooCfg);
+    case "status":
+      return await status(zooCfg);
+    case "print-cmd":
+      return say(commandText(zooCfg));
+    default:
+      writeErr(usage);
+      return ExitCode.done;
+  }
+}
+
+/** Watchdogs look for Apache's main class in the list of processes. */
+function serverCommand(zooCfg: string): string[] {
+  return [
+    ...selfCommand(),
+    "server",
+    "--main-class=org.apache.zookeeper.server.quorum.QuorumPeerMain",
+    zooCfg,
+  ];
+}
+
+/** @returns A line for a shell that starts the server with the flags that it would get from this script. */
+function commandText(zooCfg: string): string {
+  const { env } = process;
+  const flags = [...apacheVariables, "ZOO_DATADIR_AUTOCREATE_DISABLE"].filter((name) => env[name]);
+  const variables = [...flags, "ZOOCFGDIR", envFilesVariable].map((name) =>
+    `${name}=${shellWord(env[name] ?? "")}`
+  );
+  const command = [...selfCommand().map((word) => `"${word}"`), "server", `"${zooCfg}"`];
+  return `${(flags.length === 0 ? command : ["env", ...variables, ...command]).join(" ")}\n`;
+}
+
+function pidFile(zooCfg: string): string {
+  return absolute(envFileVariable("ZOOPIDFILE", zooCfg) ?? join(dataDirOf(zooCfg), "zookeeper_server.pid"));
+}
+
+/** The process that a pid file names, if it still runs. */
+function runningPid(path: string): number | undefined {
+  const pid = existsSync(path) ? Number(plainText(readFileSync(path))) : 0;
+  return Number.isInteger(pid) && pid > 0 && isRunning(pid) ? pid : undefined;
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === "EPERM";
+  }
+}
+
+async function start(zooCfg: string): Promise<ExitCode> {
+  const config = configOf(zooCfg);
+  const { dataDir, dataLogDir, createDirectories } = config.storage;
+  // The server checks this too, but by then the pid file would have created the directory.
+  const missing = [dataDir, dataLogDir].find((each) =>
+    !createDirectories && !existsSync(join(each, "version-2"))
+  );
+  if (missing !== undefined) {
+    throw failure(
+      `ZooKeeper data directory is missing at ${missing}, and must not be created automatically. ` +
+        "Correct the path, or for a new server run zkServer-initialize.sh",
+    );
+  }
+  const path = pidFile(zooCfg);
+  writeOut("Starting zookeeper ... ");
+  const running = runningPid(path);
+  if (running !== undefined) {
+    writeOut(`already running as process ${running}.\n`);
+    return ExitCode.failed;
+  }
+  const { log, output } = openLog(zooCfg, config);
+  // Do this before the server starts, so that "stop" can always find a running server.
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, "");
+  const child = spawn(process.execPath, serverCommand(zooCfg).slice(1), {
+    env: process.env,
+    detached: true,
+    stdio: ["ignore", output, output],
+  });
+  writeFileSync(path, String(child.pid ?? ""));
+  const ended = new Promise<boolean>((done) =>
+    child.once("exit", () => done(true)).once("error", () => done(true))
+  );
+  const failed = await Promise.race([ended, Bun.sleep(startMs).then(() => false)]);
+  if (failed || child.pid === undefined) {
+    rmSync(path, { force: true });
+    writeOut(`FAILED TO START\n`);
+    writeErr(`See ${log}\n`);
+    return ExitCode.failed;
+  }
+  child.unref();
+  return say("STARTED\n");
+}
+
+/**
+ * Opens the file for the server's output. Without `ZOO_LOG_DIR` it is in the first of these that this user
+ * may write to: `logs` next to `bin` and `conf`, the current directory, the data directory.
+ */
+function openLog(
+  zooCfg: string,
+  { storage }: ServerConfig,
+): { readonly log: string; readonly output: number } {
+  const given = envFileVariable("ZOO_LOG_DIR", zooCfg);
+  const name = `zookeeper-${userName()}-server-${hostname()}.out`;
+  const open = (directory: string) => {
+    const log = join(absolute(directory), name);
+    mkdirSync(dirname(log), { recursive: true });
+    return { log, output: openSync(log, "a") };
+  };
+  if (given !== undefined) return open(given);
+  for (
+    const directory of existsSync(join(installation(), "conf")) ? [join(installation(), "logs"), "."] : ["."]
+  ) {
+    try {
+      return open(directory);
+    } catch {
+      continue;
+    }
+  }
+  return open(storage.dataDir);
+}
+
+async function stop(zooCfg: string): Promise<ExitCode> {
+  const path = pidFile(zooCfg);
+  writeOut("Stopping zookeeper ... ");
+  if (!existsSync(path)) return say(`no zookeeper to stop (could not find file ${path})\n`);
+  const pid = runningPid(path);
+  if (pid !== undefined) {
+    process.kill(pid, "SIGTERM");
+    const dueMs = performance.now() + stopMs;
+    while (isRunning(pid) && performance.now() < dueMs) await Bun.sleep(20);
+    if (isRunning(pid)) {
+      writeOut("FAILED\n");
+      writeErr(`Process ${pid} still runs after ${stopMs / 1000} s\n`);
+      return ExitCode.failed;
+    }
+  }
+  rmSync(path, { force: true });
+  return say("STOPPED\n");
+}
+
+async function status(zooCfg: string): Promise<ExitCode> {
+  const values = valuesOf(zooCfg);
+  const { listening: address, isSecure } = installedAddresses(zooCfg, false) ?? portOf(configOf(zooCfg));
+  if (address === undefined) {
+    writeOut("Unable to find either secure or unsecure client port in any configs. Terminating.\n");
+    return ExitCode.failed;
+  }
+  const host = address.host === "" || address.host === "0.0.0.0" ? "localhost" : address.host;
+  writeOut(`Client port found: ${address.port}. Client address: ${host}. Client SSL: ${isSecure}.\n`);
+  const identity = isSecure ? clientTls() ?? identityOf(values) : null;
+  const finding = findingOf(await askWord({ host, port: address.port }, "srvr", statusMs, identity));
+  if (finding.kind === "serving") return say(`Mode: ${finding.report.mode}\n`);
+  writeOut("Error contacting service. It is probably not running.\n");
+  return ExitCode.failed;
+}
+
+/** For a zoo.cfg without a port. A JVM flag may have one. */
+function portOf({ client, tls }: ServerConfig) {
+  return { listening: client ?? tls?.port, isSecure: client === undefined };
+}
+
+/**
+ * The server's own certificate, by which this command can ask it. The server's name is not checked: nothing
+ * but its role is read.
+ */
+function identityOf(values: KnownValues): TlsOptions & { readonly rejectUnauthorized: boolean } {
+  const {
+    "ssl.keyStore.location": path,
+    "ssl.keyStore.password": password,
+    "ssl.keyStore.passwordPath": passwordPath,
+  } = values;
+  if (path === undefined) return { rejectUnauthorized: false };
+  const secret = passwordPath === undefined ? password : secretText(readNamedFile(passwordPath));
+  return { ...serverTls(path, secret), rejectUnauthorized: false };
+}
+
+function say(text: string): ExitCode {
+  writeOut(text);
+  return ExitCode.done;
+}

@@ -1,0 +1,20 @@
+import { expect, spyOn, test } from "bun:test";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { NewFile } from "../../../../../cli/data/backup/new_file.ts";
+
+test("a backup pauses after each 256 KB, so that a server on the same disk gets its turn", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "zoon-new-file-"));
+  const umask = spyOn(process, "umask").mockReturnValue(0);
+  const once = spyOn(process, "once").mockReturnValue(process);
+  const sleep = spyOn(Bun, "sleep").mockResolvedValue();
+  try {
+    const file = new NewFile(join(directory, "backup"));
+    for (let chunks = 0; chunks < 9; chunks++) await file.write(new Uint8Array(64 * 1024));
+    expect([sleep.mock.calls.length, await file.finish()]).toEqual([2, 9 * 64 * 1024]);
+  } finally {
+    for (const spy of [umask, once, sleep]) spy.mockRestore();
+    rmSync(directory, { recursive: true });
+  }
+});

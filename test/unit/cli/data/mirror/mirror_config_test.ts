@@ -1,0 +1,46 @@
+import { afterAll, expect, test } from "bun:test";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { mirrorConfig } from "../../../../../cli/data/mirror/mirror_config.ts";
+import { promoteMirror } from "../../../../../cli/data/mirror/promote.ts";
+import { parseMembershipText } from "../../../../../src/quorum/membership_text.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "zoon-mirror-"));
+afterAll(() => rmSync(directory, { recursive: true }));
+
+const told = parseMembershipText("server.1=zk1:2888:3888:participant;0.0.0.0:2181\nversion=100000000");
+
+function configWith(lines: readonly string[], membership?: typeof told) {
+  const file = join(directory, "zoo.cfg");
+  writeFileSync(file, lines.join("\n"));
+  return mirrorConfig({ directory, membership, file, client: undefined });
+}
+
+test("a member's zoo.cfg gives only what connections between servers need", () => {
+  const { client, storage, ensemble } = configWith([
+    "dataDir=/var/lib/zookeeper",
+    "dataLogDir=/var/log/zookeeper",
+    "clientPort=2181",
+    "sslQuorum=true",
+    "ssl.quorum.keyStore.location=/keys/own.pem",
+    "ssl.quorum.trustStore.location=/keys/ca.pem",
+  ], told);
+  expect([client, storage.dataDir, storage.dataLogDir]).toEqual([undefined, directory, directory]);
+  expect(ensemble?.tls?.keyStore.path).toBe("/keys/own.pem");
+  expect([ensemble?.membership, ensemble?.reconfigEnabled]).toEqual([told, true]);
+});
+
+test("servers that it lists win over those that the source tells, and stay", () => {
+  const { ensemble } = configWith(["server.7=outside:2888:3888"], told);
+  expect(ensemble?.membership.servers.map(({ id }) => id)).toEqual([7]);
+  expect(ensemble?.reconfigEnabled).toBe(false);
+});
+
+test("without any list of servers the message names the flag", () => {
+  expect(() => configWith([])).toThrow(/by --config/);
+});
+
+test("only a copy that zoon mirror made can be promoted", () => {
+  expect(() => promoteMirror([directory], {})).toThrow(/no copy that zoon mirror has made/);
+});

@@ -1,0 +1,181 @@
+/** What `zoon doctor zoo.cfg` finds in the file, its directories and the network. */
+import { chownSync, mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, expect, test } from "bun:test";
+import { checkData } from "../../../../../cli/lib/checks/data_checks.ts";
+import { checkConfig } from "../../../../../cli/lib/checks/file_checks.ts";
+import { checkNetwork } from "../../../../../cli/lib/checks/network_checks.ts";
+import { freePort } from "../../../../../testing/free_port.ts";
+
+const scratch = mkdtempSync(join(tmpdir(), "zoon-doctor-"));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
+let directories = 0;
+
+/** Examines a zoo.cfg with these lines. `files` are sizes of files in version-2. */
+function examine(lines: readonly string[], files: Readonly<Record<string, number>> = {}) {
+  const dataDir = join(scratch, String(++directories));
+  mkdirSync(join(dataDir, "version-2"), { recursive: true });
+  writeFileSync(join(dataDir, "myid"), "1");
+  for (const [name, bytes] of Object.entries(files)) {
+    writeFileSync(join(dataDir, "version-2", name), new Uint8Array(bytes));
+  }
+  const zooCfg = join(dataDir, "zoo.cfg");
+  writeFileSync(zooCfg, [`dataDir=${dataDir}`, "clientPort=2181", ...lines].join("\n"));
+  const { config, findings } = checkConfig(zooCfg);
+  return {
+    config: config!,
+    dataDir,
+    seen: findings.map((finding) => `${finding.seen} → ${finding.advice}`).join("\n"),
+  };
+}
+
+const members = (...hosts: string[]) => [
+  "initLimit=1",
+  "syncLimit=1",
+  ...hosts.map((host, index) => `server.${index + 1}=${host}:2888:3888`),
+];
+
+test("many snapshots and too little space are reported", () => {
+  const many = Object.fromEntries(Array.from({ length: 11 }, (_, index) => [`snapshot.${index}`, 1000]));
+  expect(examine([], many).seen).toContain("11 snapshots and 0 logs take 11 KB → zoon purge");
+  expect(examine(["preAllocSize=2000000000"]).seen).toContain("left, and the next snapshot and log need");
+});
+
+test("a key that Apache takes only as a JVM flag need not be removed", () => {
+  expect(examine(["znode.container.checkIntervalMs=1000"]).seen)
+    .toContain("-Dznode.container.checkIntervalMs=1000 → nothing, if all servers run Zoon");
+});
+
+test("a port that two lines name is reported, unless both are for HTTP", () => {
+  const secure = ["secureClientPort=2181", "ssl.keyStore.location=/none", "ssl.clientAuth=none"];
+  expect(examine(secure).seen).toContain("clientPort and secureClientPort are the same port, 2181");
+  expect(examine(["admin.serverPort=2181"]).seen).toContain(
+    "clientPort and admin.serverPort are the same port",
+  );
+  const metrics =
+    "metricsProvider.className=org.apache.zookeeper.metrics.prometheus.PrometheusMetricsProvider";
+  const shared = ["admin.serverPort=7000", metrics];
+  expect(examine(shared).seen).not.toContain("the same port");
+});
+
+test("snapshots and logs in dataDir itself are reported with the command that moves them", () => {
+  const { config, dataDir } = examine([]);
+  writeFileSync(join(dataDir, "log.1"), "");
+  const seen: string[] = [];
+  const add = (_severity: string, text: string) => void seen.push(text);
+  expect(checkData(config, add)).toBeUndefined();
+  expect(seen[0]).toContain(`run: mv ${dataDir}/log.* ${dataDir}/version-2/.`);
+  writeFileSync(join(dataDir, "version-2", "snapshot.5"), "");
+  checkData(config, add);
+  expect(seen.slice(1).join()).not.toContain("run: mv");
+});
+
+test("old data that moved long ago is reported", () => {
+  const { dataDir, config } = examine([]);
+  const old = join(dataDir, "version-2.before-20261201T000000");
+  for (const path of [old, join(dataDir, "version-2.before-20261221T000000")]) mkdirSync(path);
+  utimesSync(old, 0, 0);
+  const { findings } = checkConfig(config.configFile!);
+  expect(findings.map(({ advice }) => advice)).toEqual([`rm -r ${old}, if nobody needs it`]);
+});
+
+test("that nothing is purged keeps nobody from an upgrade", () => {
+  const many = Object.fromEntries(Array.from({ length: 11 }, (_, index) => [`snapshot.${index}`, 1000]));
+  const { config } = examine(["autopurge.purgeInterval=0"], many);
+  expect(checkConfig(config.configFile!).findings.map(({ severity }) => severity)).toEqual(["warning"]);
+});
+
+test("access that is open to everybody is reported", () => {
+  const { seen } = examine(["skipACL=yes", "4lw.commands.whitelist=*", "admin.enableServer=true"]);
+  expect(seen).toContain("→ remove skipACL");
+  expect(seen).toContain("every four-letter word is answered, on every address");
+  expect(seen).toContain("the HTTP port 8080 is open on every address");
+  const closed = examine([
+    "admin.forceHttps=true",
+    "admin.needClientAuth=true",
+    "ssl.quorum.keyStore.location=/server.pem",
+    "ssl.quorum.trustStore.location=/ca.pem",
+  ]);
+  expect(closed.seen).not.toContain("the HTTP port");
+});
+
+test("a port without TLS beside a protected one is reported", () => {
+  const secure = [
+    "secureClientPort=2281",
+    "ssl.keyStore.location=/server.pem",
+    "ssl.trustStore.location=/ca.pem",
+  ];
+  expect(examine(secure).seen).toContain("clients need no certificate at port 2181");
+  expect(examine([]).seen).not.toContain("certificate");
+});
+
+test("the id of another machine is reported", async () => {
+  const { config } = examine(members("127.0.0.1", "127.0.0.2", "127.0.0.3"));
+  const seen: string[] = [];
+  const add = (_: string, text: string) => void seen.push(text);
+  const membership = {
+    ...config.ensemble!.membership,
+    servers: config.ensemble!.membership.servers.slice(0, 2),
+  };
+  const ensemble = { ...config.ensemble!, membership };
+  const look = (own: string) =>
+    checkNetwork(
+      { ...config, ensemble },
+      1,
+      add,
+      (host) => Promise.resolve([host]),
+      (address) => address === own,
+    );
+  await look("127.0.0.1");
+  expect(seen.filter((text) => text.includes("this is server"))).toEqual([]);
+  await look("127.0.0.2");
+  expect(seen).toContain(
+    "this is server 1, but the address of server.2 is this machine's: two servers may share one id",
+  );
+});
+
+test("too few members and a short initLimit are reported", () => {
+  const { seen } = examine(["tickTime=10", ...members("a", "b")], { "snapshot.5": 2_000_000 });
+  expect(seen).toContain("2 servers vote");
+  expect(seen).toContain("a follower has 0.01 s to copy 2.0 MB (initLimit × tickTime) → initLimit=8");
+});
+
+test("names without an address, voters on one machine, and an own name that is loopback are reported", async () => {
+  const { config } = examine(members("own", "twin", "sister", "lost"));
+  const port = await freePort();
+  const servers = config.ensemble!.membership.servers.map((server) => ({
+    ...server,
+    addresses: server.addresses.map((address) => ({ ...address, electionPort: port })),
+  }));
+  const ensemble = { ...config.ensemble!, membership: { ...config.ensemble!.membership, servers } };
+  const addresses: Record<string, string[]> = {
+    own: ["127.0.1.1"],
+    twin: ["127.0.0.1"],
+    sister: ["127.0.0.1"],
+    lost: [],
+  };
+  const seen: string[] = [];
+  await checkNetwork(
+    { ...config, ensemble },
+    1000,
+    (_, text) => void seen.push(text),
+    (host) => Promise.resolve(addresses[host]),
+  );
+  expect(seen).toEqual([
+    "server.1 is this server, and its name own means 127.0.1.1 here: others cannot connect",
+    `server.2 cannot be reached at its election port 127.0.0.1:${port}: nothing listens there`,
+    `server.3 cannot be reached at its election port 127.0.0.1:${port}: nothing listens there`,
+    "server.4: the name lost has no address",
+    "twin and sister are one machine, 127.0.0.1: if it fails, so may the quorum",
+  ]);
+});
+
+test.skipIf(process.getuid?.() !== 0)("files that the server's user cannot write", () => {
+  const { config, dataDir } = examine([], { "log.1": 16 });
+  chownSync(dataDir, 1000, 1000);
+  const seen: string[] = [];
+  checkData(config, (_severity, text, advice) => void seen.push(`${text} → ${advice}`));
+  expect(seen[0]).toStartWith(`2 files belong to another user than ${dataDir} does, such as`);
+  expect(seen[0]).toEndWith(`→ chown -R --reference=${dataDir} ${dataDir}/version-2`);
+});

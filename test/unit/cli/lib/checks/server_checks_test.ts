@@ -1,0 +1,204 @@
+import { describe, expect, test } from "bun:test";
+import { checkMembers, checkServers } from "../../../../../cli/lib/checks/server_checks.ts";
+import type { ServerEvidence } from "../../../../../cli/lib/servers/server_evidence.ts";
+import type { ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
+
+const members = ["server.1=a:1:2;3", "server.2=b:1:2;3", "server.3=c:1:2;3"];
+
+function well(id: number, more: Partial<ServerEvidence> = {}): ServerEvidence {
+  return {
+    server: `zk${id}:2181`,
+    isServing: true,
+    refused: [],
+    conf: new Map([["serverId", String(id)], ["maxClientCnxns", "60"], ["maxSessionTimeout", "40000"]]),
+    members,
+    figures: new Map([["server_state", id === 1 ? "leader" : "follower"], ["avg_fsynctime", "0.4"]]),
+    connections: [" /10.0.0.9:4000[1](queued=0,recved=1,sent=1,sid=0x1,to=30000,lzxid=0x1)"],
+    digests: new Map([["80", "-5"]]),
+    ...more,
+  };
+}
+
+const seen = (...servers: ServerEvidence[]) =>
+  checkServers(servers).map((each) => `${each.where}: ${each.seen}`);
+
+test("a healthy ensemble has no findings", () => {
+  expect(seen(well(1), well(2), well(3))).toEqual([]);
+});
+
+test("a disk is slow by its last fsyncs, and one that has recovered is only a note", () => {
+  const found = (figures: Record<string, number>) =>
+    checkServers([well(1, { figures: new Map(Object.entries(figures).map(([name, n]) => [name, `${n}`])) })])
+      .map(({ severity, seen }) => `${severity}: ${seen}`);
+  expect(found({ recent_fsync_ms: 310.9, avg_fsynctime: 1 })).toEqual([
+    "warning: its disk is slow: an fsync takes 311 ms",
+  ]);
+  expect(found({ recent_fsync_ms: 20, avg_fsynctime: 1 })).toEqual([]);
+  expect(found({ recent_fsync_ms: 1, avg_fsynctime: 13, max_fsynctime: 2585 })).toEqual([
+    "note: its disk is quick now, but the slowest fsync since its start took 2585 ms",
+  ]);
+  expect(found({ recent_fsync_ms: 25, avg_fsynctime: 25, max_fsynctime: 40 })).toEqual([
+    "warning: its disk is slow: an fsync takes 25 ms, the slowest took 40 ms",
+  ]);
+});
+
+test("frequent elections are found by their recent number, or else by the counter", () => {
+  const found = (figures: Record<string, number>) =>
+    seen(well(1), well(2, { figures: new Map(Object.entries(figures).map(([name, n]) => [name, `${n}`])) }));
+  const week = 7 * 86_400_000;
+  expect(found({ recent_elections: 10, looking_count: 11, uptime: week })).toEqual([
+    "zk2:2181: elections are frequent: 10 in the last five minutes",
+  ]);
+  expect(found({ looking_count: 11, uptime: week, leader_uptime: 2_000 })).toEqual([
+    "zk2:2181: elections are frequent: 11 since the start, the last one 2 s ago",
+  ]);
+  expect(found({ looking_count: 10 })).toEqual(["zk2:2181: elections are frequent: 10 since the start"]);
+  expect(found({ recent_elections: 3, looking_count: 50, uptime: 1_000 })).toEqual([]);
+  expect(found({ looking_count: 50, uptime: week })).toEqual([]);
+  expect(found({ looking_count: 4, uptime: 1_000 })).toEqual([]);
+});
+
+test("clients that sit on some servers only are noted, with the command that spreads them", () => {
+  const check = (...counts: number[]) =>
+    checkServers(
+      counts.map((connections, at) =>
+        well(at + 1, {
+          members: [],
+          report: { mode: at === 3 ? "observer" : "follower", connections } as ServerReport,
+        })
+      ),
+    );
+  expect(check(31, 29, 0)).toMatchObject([{
+    severity: "note",
+    seen: "clients are spread unevenly: 31, 29, 0",
+    advice: expect.stringMatching(/zk1:2181 and zk2:2181.*"percentage": 67.*shed_connections/),
+  }]);
+  expect([check(25, 22, 13), check(5, 4, 0), check(20, 20, 20, 0), check(500)].flat()).toEqual([]);
+});
+
+test("servers with the same maxTreeBytes share one finding about it", () => {
+  const sized = (id: number, limit: number) =>
+    well(id, {
+      figures: new Map([["tree_bytes", "80000"], ["max_tree_bytes", `${limit}`], [
+        "tree_full_refused_writes",
+        "0",
+      ]]),
+    });
+  const found = (...limits: number[]) =>
+    checkServers(limits.map((limit, at) => sized(at + 1, limit))).map(({ severity, where }) =>
+      `${severity} ${where}`
+    );
+  expect(found(100_000, 100_000, 50_000)).toEqual(["warning zk1:2181, zk2:2181", "error zk3:2181"]);
+  expect(found(0, 101_000, 0)).toEqual([]);
+});
+
+describe("one server", () => {
+  const figures = (name: string, value: string) => ({ figures: new Map([[name, value]]) });
+  const many = (count: number, timeout = 30000) => ({
+    connections: Array.from(
+      { length: count },
+      (_, i) => ` /10.0.0.9:${i}[1](queued=0,to=${timeout},lzxid=0x1)`,
+    ),
+  });
+
+  const cases: [string, Partial<ServerEvidence>, string][] = [
+    ["is dead", { problem: "connection refused" }, "does not answer: connection refused"],
+    ["has no quorum", { isServing: false }, "runs, but has no quorum and serves no clients"],
+    ["has a full disk", figures("disk_error_code", "ENOSPC"), "its disk is full (ENOSPC)"],
+    [
+      "has healed itself",
+      {
+        figures: new Map([
+          ["healed_at_ms", "1795224368775"],
+          ["healed_by_server", "3"],
+          ["healed_reason", "An entry lacks its end"],
+          ["digest_mismatches_count", "3"],
+        ]),
+      },
+      "it healed itself at 2026-11-21T01:26:08.775Z with the data of server 3. Before: An entry lacks its end",
+    ],
+    [
+      "waits for data",
+      {
+        figures: new Map([
+          ["healing_reason", "its disk is empty"],
+          ["healing_awaits_servers", "1,3"],
+          ["digest_mismatches_count", "3"],
+        ]),
+      },
+      "it needs the data of a leader (its disk is empty)",
+    ],
+    ["refuses words", { refused: ["cons", "hash"] }, "may not answer cons, hash"],
+    ["has a slow disk", figures("avg_fsynctime", "25.5"), "an fsync takes 25.5 ms"],
+    [
+      "is standalone and has another tree than its txns say",
+      { figures: new Map([["server_state", "standalone"], ["digest_mismatches_count", "3"]]) },
+      "differed from the digest in its own txns 3 times",
+    ],
+    [
+      "has few sequence numbers left",
+      { figures: new Map([["sequence_path", "/l"], ["sequence_numbers_left", "7"]]) },
+      "/l has 7 of 2147483647 sequence numbers left",
+    ],
+    ["has another tree", figures("digest_mismatches_count", "3"), "differed from the leader's at 3 txns"],
+    ["is overloaded", figures("outstanding_requests", "900"), "900 requests wait"],
+    ["has a greedy client", many(55), "10.0.0.9 has 55 connections, and 60 are allowed"],
+    ["refused clients", figures("connection_rejected", "7"), "7 connections were refused since its start"],
+    [
+      "sends large replies",
+      figures("max_client_response_size", "900000"),
+      "a reply took 900 KB, and clients take 1.0 MB",
+    ],
+    ["refused requests", figures("large_requests_rejected", "2"), "2 requests were refused as too large"],
+    ["cuts timeouts", many(6, 40000), "6 of 6 clients have the session timeout 40000 ms"],
+    ["has a foreign id", { conf: new Map([["serverId", "9"]]) }, "its id is 9, which is not on its own list"],
+  ];
+  test.each(cases)("that %s", (_name, more, expected) => {
+    const found = seen(well(2, more));
+    expect(found).toHaveLength(1);
+    expect(found[0]).toContain(expected);
+  });
+
+  test("that runs out of file descriptors", () => {
+    const full = new Map([["open_file_descriptor_count", "900"], ["max_file_descriptor_count", "1024"]]);
+    expect(seen(well(2, { figures: full }))).toEqual(["zk2:2181: 900 of 1024 file descriptors are in use"]);
+  });
+});
+
+describe("several servers", () => {
+  test("whose lists differ", () => {
+    expect(seen(well(1), well(2, { members: members.slice(0, 2) }))[0]).toBe(
+      "zk1:2181 | zk2:2181: their lists of servers differ",
+    );
+  });
+
+  test("of which one does not follow the leader", () => {
+    const [finding] = checkServers([well(1), { server: "zk2:2181", isServing: false, refused: [] }]);
+    expect(finding.seen).toBe("runs, but does not follow zk1:2181, which leads");
+    expect(finding.advice).toEndWith(`list of servers: ${members.join(" ")}`);
+  });
+
+  test("that share an id, as where ZOO_MY_ID was forgotten", () => {
+    expect(seen(well(1), well(2, { conf: well(1).conf }))).toContain(
+      "zk1:2181, zk2:2181: they share the id 1",
+    );
+  });
+
+  test("whose trees differ at the same zxid", () => {
+    expect(seen(well(1), well(2, { digests: new Map([["80", "7"]]) }))).toEqual([
+      "zk1:2181, zk2:2181: their trees differ at zxid 0x80",
+    ]);
+  });
+
+  test("of which two lead", () => {
+    expect(seen(well(1), well(2, { figures: well(1).figures }))[0]).toContain("several lead");
+  });
+});
+
+test("an even number of voters and voters on one machine are reported; observers do not count", () => {
+  const found = checkMembers(["server.1=a:1:2", "server.2=a:3:4", "server.3=b:1:2:observer"], "zoo.cfg");
+  expect(found.map((each) => each.seen)).toEqual([
+    "2 servers vote: that survives no more failures than 1 do",
+    "2 voters are on a: if it fails, so may the quorum",
+  ]);
+});

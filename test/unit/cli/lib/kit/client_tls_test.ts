@@ -1,0 +1,101 @@
+import { describe, expect, test } from "bun:test";
+import { X509Certificate } from "node:crypto";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { tlsOptions } from "../../../../../cli/lib/kit/connect/client_tls.ts";
+import { CliError } from "../../../../../cli/lib/kit/errors.ts";
+
+const store = (name: string) => new URL(`../../../tls/stores/${name}`, import.meta.url).pathname;
+
+describe("TLS of commands", () => {
+  test("is off unless something asks for it", () => {
+    expect(tlsOptions({})).toBeUndefined();
+    expect(tlsOptions({ ZOON_TLS: "false" })).toBeUndefined();
+    expect(tlsOptions({ ZOON_TLS: "true" })).toEqual({});
+  });
+
+  test("takes authority, certificate and key from files of any format", () => {
+    for (const ca of ["ca.pem", "openssl_trust.p12", "trust.jks"]) {
+      const options = tlsOptions({ ZOON_CA: store(ca), ZOON_KEY_PASSWORD: "changeit" });
+      expect(options?.ca).toHaveLength(1);
+    }
+    for (const cert of ["client.pem", "keytool.p12"]) {
+      const options = tlsOptions({ ZOON_CERT: store(cert), ZOON_KEY_PASSWORD: "changeit" });
+      expect([options?.cert, options?.key]).toEqual([
+        expect.stringContaining("BEGIN CERTIFICATE"),
+        expect.stringContaining("PRIVATE KEY"),
+      ]);
+    }
+  });
+
+  test("comes from the properties file of Apache's shell, however its lines are written", () => {
+    const directory = mkdtempSync(join(tmpdir(), "zoon-tls-"));
+    const file = join(directory, "client.properties");
+    const stores = `zookeeper.ssl.trustStore.location ${
+      store("trust.jks")
+    }\nzookeeper.ssl.trustStore.password=changeit\n`;
+    writeFileSync(file, `zookeeper.client.secure: true\n${stores}`);
+    expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
+    writeFileSync(file, stores);
+    expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })).toBeUndefined();
+    rmSync(directory, { recursive: true });
+  });
+
+  test("comes from the flags of zkCli.sh, and from Kafka's file, too", () => {
+    const stores = [`trustStore.location=${store("trust.jks")}`, "trustStore.password=changeit"];
+    const flags = ["client.secure=true", ...stores.map((line) => `ssl.${line}`)];
+    const variable = flags.map((flag) => `-Dzookeeper.${flag}`).join(" ");
+    expect(tlsOptions({ CLIENT_JVMFLAGS: variable })?.ca).toHaveLength(1);
+    expect(() => tlsOptions({ CLIENT_JVMFLAGS: '-Xmx1g "-Dzookeeper.client.secure=yes"' })).toThrow(
+      "CLIENT_JVMFLAGS: client.secure=yes must be true or false",
+    );
+    const directory = mkdtempSync(join(tmpdir(), "zoon-tls-"));
+    const file = join(directory, "zookeeper-tls.properties");
+    const kafka = stores.map((line) => `zookeeper.ssl.${line.replace("trustStore", "truststore")}\n`);
+    writeFileSync(file, `zookeeper.ssl.client.enable=true\n${kafka.join("")}`);
+    expect(tlsOptions({ ZOON_CLIENT_CONFIGURATION: file })?.ca).toHaveLength(1);
+    rmSync(directory, { recursive: true });
+  });
+
+  test("is refused if Apache's settings ask for a check that is missing here", () => {
+    const flags = (setting: string) => `-Dzookeeper.client.secure=true -Dzookeeper.${setting}`;
+    expect(tlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=false") })).toEqual({});
+    expect(() => tlsOptions({ CLIENT_JVMFLAGS: flags("ssl.crl=true") })).toThrow(
+      "CLIENT_JVMFLAGS: ssl.crl=true asks for lists of revoked certificates",
+    );
+  });
+
+  test("uses the key that is valid and for clients, if a store has several", () => {
+    const options = tlsOptions({ ZOON_CERT: store("three_keys.p12"), ZOON_KEY_PASSWORD: "changeit" });
+    expect(new X509Certificate(options!.cert!).subject).toBe("CN=client");
+  });
+
+  test("is refused with the file's name if that cannot be used", () => {
+    expect(() => tlsOptions({ ZOON_CA: "/none.pem" })).toThrow(CliError);
+    expect(() => tlsOptions({ ZOON_CERT: store("ca.pem") })).toThrow(
+      "ca.pem has no private key: name it by --key",
+    );
+    expect(() => tlsOptions({ ZOON_CERT: store("encrypted.pem"), ZOON_KEY_PASSWORD: "wrong" })).toThrow(
+      "encrypted.pem cannot be used: the password of its key is wrong or missing",
+    );
+    expect(() => tlsOptions({ ZOON_CERT: store("ca.pem"), ZOON_KEY: store("server.pem") })).toThrow(
+      "server.pem has no private key",
+    );
+  });
+});
+
+test("a damaged certificate of an authority is named, in plain words", () => {
+  const ca = join(mkdtempSync(join(tmpdir(), "zoon-ca-")), "ca.pem");
+  writeFileSync(ca, "-----BEGIN CERTIFICATE-----\nAAAAAAAA\n-----END CERTIFICATE-----\n");
+  expect(() => tlsOptions({ ZOON_CA: ca })).toThrow(`cannot read ${ca}: a key or certificate is damaged`);
+  rmSync(dirname(ca), { recursive: true });
+});
+
+test("a variable may hold PEM itself, and no message repeats it", () => {
+  const inVariable = (name: string) => readFileSync(store(name), "utf8").replaceAll("\n", "\\n");
+  expect(tlsOptions({ ZOON_CA: inVariable("ca.pem"), ZOON_CERT: btoa(inVariable("plain.pem")) }))
+    .toEqual(tlsOptions({ ZOON_CA: store("ca.pem"), ZOON_CERT: store("plain.pem") }));
+  expect(() => tlsOptions({ ZOON_CERT: inVariable("encrypted.pem") }))
+    .toThrow(/^the PEM text in the variable cannot be used: the password of its key is wrong or missing$/);
+});

@@ -1,0 +1,31 @@
+import { describe, expect, test } from "bun:test";
+import { CliError } from "../../../../../cli/lib/kit/errors.ts";
+import { linesOf } from "../../../../../cli/lib/kit/text/lines.ts";
+
+async function* inPieces(bytes: Uint8Array, size: number) {
+  for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
+}
+const read = (bytes: Uint8Array, size = 3) => Array.fromAsync(linesOf(inPieces(bytes, size)));
+
+describe("a script for the shell", () => {
+  const text = "create /a zo\u00eb\r\n\r\nls /";
+  const lines = ["create /a zo\u00eb", "", "ls /"];
+  const utf16 = Uint8Array.from([0xff, 0xfe, ...[...text].flatMap((char) => [char.charCodeAt(0), 0])]);
+
+  test("is read as Linux, Windows, Notepad and PowerShell write it", async () => {
+    expect(await read(new TextEncoder().encode(text))).toEqual(lines);
+    expect(await read(new TextEncoder().encode(`\ufeff${text}\n`))).toEqual(lines);
+    expect(await read(utf16)).toEqual(lines);
+    expect(await read(utf16, 1)).toEqual(lines);
+    expect(await read(new TextEncoder().encode(text.replaceAll("\n", "")))).toEqual(lines);
+    expect(await read(new TextEncoder().encode(text.replace("ls /", "\ufeffls /\r")))).toEqual(lines);
+    expect(await read(new Uint8Array())).toEqual([]);
+  });
+
+  test("is refused in a legacy code page: its data would be stored with other characters", async () => {
+    const legacy = Uint8Array.from(text, (char) => char.charCodeAt(0));
+    const error = await read(legacy).catch((thrown) => thrown);
+    expect(error).toBeInstanceOf(CliError);
+    expect(error.message).toBe("the script is not UTF-8, at line 1 or below: save it as UTF-8");
+  });
+});

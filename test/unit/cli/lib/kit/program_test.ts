@@ -1,0 +1,147 @@
+import { describe, expect, test } from "bun:test";
+import { Command } from "@commander-js/extra-typings";
+import { loadCommands } from "../../../../../cli/command_table.ts";
+import { CliError, ExitCode } from "../../../../../cli/lib/kit/errors.ts";
+import { defineBenchCommand } from "../../../../../cli/bench/command.ts";
+import { defineEnsembleCommand } from "../../../../../cli/ensemble/command.ts";
+import { defineServerCommand } from "../../../../../cli/server/command.ts";
+import { defineShellCommand } from "../../../../../cli/shell/command.ts";
+import { defineStatusCommand } from "../../../../../cli/monitor/status/command.ts";
+import { defineCompletionCommand } from "../../../../../cli/setup/completion/command.ts";
+import { zoonVersion } from "../../../../../src/admin/version.ts";
+import { run } from "../../_run.ts";
+
+const commands = () => [
+  defineServerCommand(),
+  defineEnsembleCommand(),
+  defineShellCommand(),
+  defineStatusCommand(),
+  defineCompletionCommand(),
+];
+
+describe("zoon", () => {
+  test("--version prints one line that begins with name and version", async () => {
+    const { out, exitCode } = await run(commands(), ["--version"]);
+    expect(out).toStartWith(`zoon ${zoonVersion} (speaks ZooKeeper `);
+    expect(out.trimEnd()).not.toContain("\n");
+    expect(exitCode).toBe(0);
+  });
+
+  test("-h lists every command and ends with an example", async () => {
+    const { out, exitCode } = await run(commands(), ["-h"]);
+    for (const command of commands()) expect(out).toContain(command.name());
+    expect(out).toMatch(/Examples:\n {2}\$ zoon /);
+    expect(exitCode).toBe(0);
+  });
+
+  test("-h of each command, and of each of its own commands, has an example", async () => {
+    const all = commands().flatMap((command) => [
+      [command.name()],
+      ...command.commands.map((child) => [command.name(), child.name()]),
+    ]);
+    expect(all).toContainEqual(["ensemble", "kill"]);
+    for (const words of all) {
+      const { out, exitCode } = await run(commands(), [...words, "-h"]);
+      expect(out).toMatch(new RegExp(`Examples?:\\n {2}\\$ .*zoon ${words.join(" ")}`));
+      expect(exitCode).toBe(0);
+    }
+  });
+
+  test("the help tells what each argument of a command is", async () => {
+    const { groups } = await loadCommands("--help");
+    const all = Object.values(groups).flat().flatMap((command) => [command, ...command.commands]);
+    const described = all.flatMap((command) => command.registeredArguments);
+    expect(described.length).toBeGreaterThan(20);
+    expect(described.filter((each) => each.description === "" || /^(words|args)$/.test(each.name()))).toEqual(
+      [],
+    );
+  });
+
+  test("help prints the same as -h of a command, also of a command's own one", async () => {
+    for (const words of [["status"], ["ensemble", "kill"]]) {
+      expect(await run(commands(), ["help", ...words])).toEqual(await run(commands(), [...words, "-h"]));
+    }
+  });
+
+  test("help of an unknown command suggests the nearest one", async () => {
+    const { err, exitCode } = await run(commands(), ["help", "serer"]);
+    expect(err).toContain("unknown command 'serer'\n(Did you mean server?)");
+    expect(exitCode).toBe(2);
+  });
+
+  test("-h tells defaults in words", async () => {
+    for (const name of ["bench", "shell", "status"]) {
+      const { out } = await run([...commands(), defineBenchCommand()], [name, "-h"]);
+      expect(out).toMatch(/\(default:\s/);
+      expect(out).not.toMatch(/default:\s+[{[]/);
+      expect(out).not.toContain("unless told");
+    }
+  });
+
+  test("suggests the nearest command for an unknown one", async () => {
+    const { err, out, exitCode } = await run(commands(), ["serer"]);
+    expect(err).toContain("unknown command 'serer'\n(Did you mean server?)");
+    expect(out).toBe("");
+    expect(exitCode).toBe(ExitCode.usage);
+  });
+
+  test("names extra arguments, and the subcommands of a command", async () => {
+    for (
+      const [words, message] of [
+        [["status", "-s", "127.0.0.1:1", "zoo.cfg", "a", "b"], /^error: status does not take "a b"$/m],
+        [["server", "zoo.cfg", "x"], /^error: server does not take "x"$/m],
+        [["bench", "chek"], /^error: bench does not take "chek"; its commands are check, compare$/m],
+      ] as const
+    ) {
+      const { err, out, exitCode } = await run([...commands(), defineBenchCommand()], words);
+      expect(err).toMatch(message);
+      expect(out).toBe("");
+      expect(exitCode).toBe(ExitCode.usage);
+    }
+  });
+
+  test("suggests the nearest flag for an unknown one", async () => {
+    const { err, exitCode } = await run(commands(), ["server", "--client-prt", "1"]);
+    expect(err).toContain("(Did you mean --client-port?)");
+    expect(exitCode).toBe(ExitCode.usage);
+  });
+
+  test("without a command, with too many words or a wrong choice, is wrong usage", async () => {
+    for (
+      const words of [[], ["server", "a", "b"], ["server", "--log-level", "loud"], ["server", "--id"], [
+        "completion",
+      ]]
+    ) {
+      const { err, exitCode } = await run(commands(), words);
+      expect(err).not.toBe("");
+      expect(exitCode).toBe(ExitCode.usage);
+    }
+  });
+});
+
+describe("a command that fails", () => {
+  const failing = (error: Error) =>
+    new Command("fail").action(() => {
+      throw error;
+    });
+
+  test("tells its message and gives its exit code", async () => {
+    const { err, exitCode } = await run([failing(new CliError(ExitCode.failed, "the port is busy"))], [
+      "fail",
+    ]);
+    expect(err).toBe("the port is busy\n");
+    expect(exitCode).toBe(1);
+  });
+
+  test("because of a bug shows the stack", async () => {
+    const { err, exitCode } = await run([failing(new TypeError("x is undefined"))], ["fail"]);
+    expect(err).toStartWith("this is a bug in zoon: TypeError: x is undefined\n");
+    expect(err).toContain("program_test.ts");
+    expect(exitCode).toBe(1);
+  });
+
+  test("that does not fail leaves the exit code alone", async () => {
+    const { exitCode } = await run([new Command("fine").action(() => {})], ["fine"]);
+    expect(exitCode).toBeUndefined();
+  });
+});

@@ -1,0 +1,149 @@
+import "reflect-metadata/lite";
+import { afterEach, beforeEach, describe, expect, setDefaultTimeout, test } from "bun:test";
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CertificateFiles, checkNames } from "../../../../../cli/lib/server_files/certificate_files.ts";
+import { serverOf } from "../../../../../cli/setup/certificates/run.ts";
+import { passwordVariable } from "../../../../../cli/lib/kit/connect/tls_flags.ts";
+
+// Loading the library and making keys takes a while on a busy machine.
+setDefaultTimeout(30_000);
+
+// Loaded last, as it needs the first import.
+const { BasicConstraintsExtension, X509CertificateGenerator, X509Crl } = await import("@peculiar/x509");
+
+const terms = { days: 365, renew: false };
+const renewal = { days: 30, renew: true };
+let directory = "";
+
+beforeEach(() => {
+  directory = mkdtempSync(join(tmpdir(), "zoon-certificates-"));
+});
+afterEach(() => {
+  delete process.env[passwordVariable];
+  rmSync(directory, { recursive: true });
+});
+
+const certificateIn = (name: string) => new X509Certificate(readFileSync(join(directory, name)));
+const modeOf = (name: string) => statSync(join(directory, name)).mode & 0o777;
+
+describe("the certificates of a directory", () => {
+  test("are signed by its authority for the names of their owners, and only their keys are secret", async () => {
+    const files = await CertificateFiles.open(directory, terms);
+    await files.ensure(serverOf("ZK1.example,10.0.0.1,2001:db8::0001"), terms);
+    await files.ensure({ name: "client" }, terms);
+    const { publicKey } = certificateIn("ca.pem");
+    const server = certificateIn("zk1.example.pem");
+    expect([server.verify(publicKey), certificateIn("client.pem").verify(publicKey)]).toEqual([true, true]);
+    for (const address of ["10.0.0.1", "2001:db8::1", "127.0.0.1", "::1"]) {
+      expect(server.checkIP(address), address).toBeDefined();
+    }
+    expect([server.checkHost("zk1.example"), server.checkHost("zk2.example")]).toEqual([
+      "zk1.example",
+      undefined,
+    ]);
+    expect(server.checkPrivateKey(createPrivateKey(readFileSync(join(directory, "zk1.example.pem"))))).toBe(
+      true,
+    );
+    expect(["ca.key", "ca.pem", "client.pem", "zk1.example.pem"].map(modeOf)).toEqual([
+      0o600,
+      0o644,
+      0o600,
+      0o600,
+    ]);
+  });
+
+  test("stay until they are renewed, and then keep their names", async () => {
+    const first = await CertificateFiles.open(directory, terms);
+    await first.ensure(serverOf("zk1.example"), terms);
+    const { serialNumber } = certificateIn("zk1.example.pem");
+    const again = await CertificateFiles.open(directory, terms);
+    expect((await again.ensure(serverOf("zk1.example"), terms)).state).toBe("kept");
+    await expect(again.ensure(serverOf("zk1.example,zk1"), terms)).rejects.toThrow("without the name zk1");
+    expect(certificateIn("zk1.example.pem").serialNumber).toBe(serialNumber);
+    expect(await again.ensure(serverOf("zk1.example,zk1"), renewal)).toMatchObject({
+      state: "renewed",
+      owner: { name: "zk1.example", hosts: ["zk1.example", "localhost", "127.0.0.1", "::1", "zk1"] },
+    });
+    expect(certificateIn("zk1.example.pem").serialNumber).not.toBe(serialNumber);
+  });
+
+  test("can be revoked one after the other", async () => {
+    const files = await CertificateFiles.open(directory, terms);
+    const serials: string[] = [];
+    for (const name of ["ada", "bob"]) {
+      await files.ensure({ name }, terms);
+      serials.push(certificateIn(`${name}.pem`).serialNumber.toLowerCase());
+      await files.revoke(name);
+    }
+    const list = new X509Crl(readFileSync(join(directory, "revoked.pem"), "utf8"));
+    expect(list.entries.map(({ serialNumber }) => serialNumber.replace(/^00/, ""))).toEqual(serials);
+    expect(readdirSync(join(directory, "revoked"))).toHaveLength(2);
+    expect((await files.ensure({ name: "ada" }, terms)).state).toBe("new");
+  });
+});
+
+describe("the authority", () => {
+  test("is renewed before it ends, and what it signed stays valid", async () => {
+    const files = await CertificateFiles.open(directory, terms);
+    await files.ensure({ name: "client" }, terms);
+    const { serialNumber } = certificateIn("ca.pem");
+    const { authority } = await CertificateFiles.open(directory, { days: 4000, renew: true });
+    expect(authority.state).toBe("renewed");
+    const renewed = certificateIn("ca.pem");
+    expect(renewed.serialNumber).not.toBe(serialNumber);
+    expect(certificateIn("client.pem").verify(renewed.publicKey)).toBe(true);
+    expect(certificateIn("client.pem").checkIssued(renewed)).toBe(true);
+  });
+
+  test("may be one of the user's own, with an encrypted RSA key", async () => {
+    const algorithm = {
+      name: "RSASSA-PKCS1-v1_5",
+      hash: "SHA-256",
+      modulusLength: 2048,
+      publicExponent: new Uint8Array([1, 0, 1]),
+    };
+    const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
+    const certificate = await X509CertificateGenerator.createSelfSigned({
+      name: "CN=Our CA,O=Example",
+      keys,
+      extensions: [new BasicConstraintsExtension(true, undefined, true)],
+    });
+    const key = createPrivateKey({
+      key: Buffer.from(await crypto.subtle.exportKey("pkcs8", keys.privateKey)),
+      format: "der",
+      type: "pkcs8",
+    }).export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "secret" });
+    writeFileSync(join(directory, "ca.pem"), certificate.toString("pem"));
+    writeFileSync(join(directory, "ca.key"), key);
+    await expect(CertificateFiles.open(directory, terms)).rejects.toThrow(passwordVariable);
+    process.env[passwordVariable] = "secret";
+    const files = await CertificateFiles.open(directory, terms);
+    await files.ensure({ name: "client" }, terms);
+    expect(certificateIn("client.pem").verify(certificateIn("ca.pem").publicKey)).toBe(true);
+  });
+
+  test("needs both of its files, and they belong together", async () => {
+    await CertificateFiles.open(directory, terms);
+    const key = readFileSync(join(directory, "ca.key"));
+    rmSync(join(directory, "ca.key"));
+    await expect(CertificateFiles.open(directory, terms)).rejects.toThrow("ca.key is missing");
+    const other = join(directory, "other");
+    await CertificateFiles.open(other, terms);
+    writeFileSync(join(other, "ca.key"), key);
+    await expect(CertificateFiles.open(other, terms)).rejects.toThrow("is not the key of");
+    writeFileSync(join(other, "ca.key"), "nonsense");
+    await expect(CertificateFiles.open(other, terms)).rejects.toThrow("cannot use the key");
+  });
+});
+
+test.each(["zk1:2181", "", "a b", "../zk1", "zk1/x", "-x"])("%p is no host", (text) => {
+  expect(() => serverOf(text)).toThrow("no host name or address");
+});
+
+test("a name has one file", () => {
+  expect(() => checkNames(["zk1", "ca"])).toThrow("belongs to the authority");
+  expect(() => checkNames(["zk1", "zk1"])).toThrow("named twice");
+});

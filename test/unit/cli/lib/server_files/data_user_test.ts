@@ -1,0 +1,42 @@
+/** A server that locks nothing, as Apache's, is found by what it has open, or by its command line. */
+import { afterAll, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { findDataUser } from "../../../../../cli/lib/server_files/data_user.ts";
+import { storageOf } from "../../../../../cli/lib/server_files/server_storage.ts";
+
+const scratch = mkdtempSync(join(tmpdir(), "zoon-data-user-"));
+afterAll(() => rmSync(scratch, { recursive: true }));
+
+const dataDir = join(scratch, "data");
+mkdirSync(join(dataDir, "version-2"), { recursive: true });
+const storage = storageOf(dataDir);
+
+/** A /proc with one process. */
+function procWith(name: string, files: { readonly open?: string; readonly cmdline?: string }): string {
+  const proc = join(scratch, name);
+  const directory = join(proc, "4711");
+  mkdirSync(join(directory, "fd"), { recursive: true });
+  writeFileSync(join(directory, "comm"), "java\n");
+  writeFileSync(join(directory, "cmdline"), files.cmdline ?? "java\0");
+  if (files.open !== undefined) symlinkSync(files.open, join(directory, "fd", "7"));
+  return proc;
+}
+
+test("a process that has a file of the directory open uses it", () => {
+  const log = join(dataDir, "version-2", "log.1");
+  expect(findDataUser(storage, procWith("open", { open: log }))).toBe(`process 4711 (java) has ${log} open`);
+  expect(findDataUser(storage, procWith("other", { open: `${dataDir}-2/version-2/log.1` }))).toBeUndefined();
+});
+
+test.each([
+  ["zoo.cfg", ["org.apache.zookeeper.server.quorum.QuorumPeerMain", "../zoo.cfg"]],
+  ["a port and a directory", ["org.apache.zookeeper.server.ZooKeeperServerMain", "2181", ".", "2000"]],
+])("an Apache server that has written nothing yet is found by %s", (_, words) => {
+  writeFileSync(join(scratch, "zoo.cfg"), `dataDir=${dataDir}\nclientPort=2181\n`);
+  const proc = procWith(words[0], { cmdline: `java\0${words.join("\0")}\0` });
+  symlinkSync(dataDir, join(proc, "4711", "cwd"));
+  expect(findDataUser(storage, proc)).toBe("process 4711 is an Apache ZooKeeper server of this directory");
+  expect(findDataUser(storageOf(scratch + "-2"), proc)).toBeUndefined();
+});

@@ -1,0 +1,31 @@
+import { expect, test } from "bun:test";
+import { statusOf } from "../../../../kit/status.ts";
+import { plain } from "../../../../../cli/lib/kit/text/style.ts";
+import { readMntr, readSrvr } from "../../../../../cli/lib/servers/server_report.ts";
+import { statusText } from "../../../../../cli/lib/servers/status_text.ts";
+import { prometheusText } from "../../../../../src/admin/http/prometheus.ts";
+import { mntr } from "../../../../../src/admin/words/mntr.ts";
+import { srvr } from "../../../../../src/admin/words/stat.ts";
+
+test("a certificate that ends within 30 days is in mntr, for Prometheus, and named by zoon status", () => {
+  const textOf = (certificateDaysLeft?: number) => {
+    const view = statusOf({ certificateDaysLeft });
+    expect(prometheusText(view).includes(`zoon_tls_certificate_days_left ${certificateDaysLeft}.0\n`)).toBe(
+      certificateDaysLeft !== undefined,
+    );
+    const status = { server: "a:1", finding: readSrvr(srvr(view)), monitor: readMntr(mntr(view)) };
+    return statusText([status], plain, Infinity);
+  };
+  for (const days of [undefined, 30]) expect(textOf(days)).toEndWith("serves, standalone.\n");
+  expect(textOf(1)).toContain("\na:1: a certificate for TLS expires in 1 day.");
+  expect(textOf(0)).toContain("expires in less than a day");
+  expect(textOf(-1)).toContain("a certificate for TLS has expired");
+});
+
+test("zoon status asks for the others if it knows only a follower", () => {
+  const view = statusOf({ mode: "follower" });
+  const status = { server: "a:1", finding: readSrvr(srvr(view)), monitor: readMntr(mntr(view)) };
+  expect(statusText([status], plain, Infinity)).toEndWith(
+    "\na:1 is a follower: name the others with -s to see the leader.\n",
+  );
+});

@@ -1,0 +1,224 @@
+import { describe, expect, test } from "bun:test";
+import type { MonitorReport, ServerReport } from "../../../../../cli/lib/servers/server_report.ts";
+import { plain } from "../../../../../cli/lib/kit/text/style.ts";
+import type { ServerStatus } from "../../../../../cli/lib/servers/server_status.ts";
+import { durationText } from "../../../../../cli/lib/kit/text/quantities.ts";
+import { statusText } from "../../../../../cli/lib/servers/status_text.ts";
+
+const report: ServerReport = {
+  mode: "follower",
+  version: "3.9.5",
+  zxid: "0x100000003",
+  latencyMs: { min: 0, avg: 0.4567, max: 12 },
+  received: 5,
+  sent: 5,
+  connections: 2,
+  outstanding: 0,
+  znodes: 6,
+};
+const monitor: MonitorReport = {
+  uptimeMs: 65_000,
+  ephemerals: 0,
+  watches: 0,
+  dataBytes: 100,
+  syncedFollowers: undefined,
+  syncedNonVotingFollowers: undefined,
+  syncedObservers: undefined,
+  learners: undefined,
+};
+
+function serving(server: string, mode: ServerReport["mode"], more: Partial<MonitorReport> | null = {}) {
+  const status: ServerStatus = {
+    server,
+    finding: { kind: "serving", report: { ...report, mode } },
+    monitor: more === null ? null : { ...monitor, ...more },
+  };
+  return status;
+}
+
+const text = (servers: readonly ServerStatus[], width = Infinity) => statusText(servers, plain, width);
+
+describe("statusText()", () => {
+  test("is one table with the leader named below", () => {
+    const servers = [
+      serving("zk1:2181", "follower"),
+      serving("zk2:2181", "leader", { syncedFollowers: 1, learners: 1 }),
+    ];
+    expect(text(servers)).toBe(
+      "server    state     zxid         latency min/avg/max ms  connections  outstanding  znodes     uptime  version\n" +
+        "zk1:2181  follower  0x100000003  0/0.46/12                         2            0       6  1 min 5 s  3.9.5\n" +
+        "zk2:2181  leader    0x100000003  0/0.46/12                         2            0       6  1 min 5 s  3.9.5\n" +
+        "\n" +
+        "zk2:2181 leads, with 1 follower in step.\n",
+    );
+  });
+
+  test("names a server with digest mismatches", () => {
+    const servers = [serving("a:1", "leader"), serving("b:1", "follower", { digestMismatches: 2 })];
+    expect(text(servers)).toContain(
+      "\nb:1: its data did not match the digests of its txns (2 digest mismatches since its start). See its log.\n",
+    );
+    expect(text(servers)).not.toContain("a:1: its data");
+  });
+
+  test("says why a server reports no numbers", () => {
+    const servers: ServerStatus[] = [
+      { server: "a:1", finding: { kind: "looking" }, monitor: null },
+      { server: "b:1", finding: { kind: "forbidden" }, monitor: null },
+      {
+        server: "c:1",
+        finding: { kind: "unreachable", problem: "no such host", nothingListens: true },
+        monitor: null,
+      },
+    ];
+    const shown = text(servers);
+    expect(shown).toContain("a:1: runs, but serves no clients");
+    expect(shown).toContain("b:1: runs, but may not tell: add srvr to its 4lw.commands.whitelist\n");
+    expect(shown).toContain("c:1: no such host\n");
+    expect(shown).toEndWith(
+      "\nNo leader: 2 of 3 servers run. An election needs a quorum of the voters; observers do not count.\n",
+    );
+  });
+
+  test("says for whom a server waits that needs data", () => {
+    const waiting = { seen: "it waits for server 1. It has an empty disk", next: "start server 1" };
+    const status: ServerStatus = { server: "b:1", finding: { kind: "looking", waiting }, monitor: null };
+    expect(text([status])).toContain(
+      `b:1: runs, but serves no clients: ${waiting.seen}. Next: start server 1`,
+    );
+    const whole: ServerStatus = { server: "a:1", finding: { kind: "looking" }, monitor: null };
+    expect(text([whole, status, status])).toContain(
+      "No leader: 3 of 3 servers run, and they say above what comes next.\n",
+    );
+  });
+
+  test("names the leader that a server does not follow", () => {
+    const lost: ServerStatus = { server: "b:1", finding: { kind: "looking" }, monitor: null };
+    expect(text([serving("a:1", "leader"), lost])).toContain(
+      "\nb:1: runs, but serves no clients: it does not follow a:1",
+    );
+  });
+
+  test("tells how many servers are missing when there is no leader", () => {
+    const looking: ServerStatus = { server: "a:1", finding: { kind: "looking" }, monitor: null };
+    const gone = (server: string): ServerStatus => ({
+      server,
+      finding: { kind: "unreachable", problem: "connection refused", nothingListens: true },
+      monitor: null,
+    });
+    const member = (hasThis: boolean): ServerStatus => ({
+      ...looking,
+      finding: { kind: "looking", voters: { count: 3, hasThis } },
+    });
+    const down = [gone("b:1"), gone("c:1")];
+    expect(text([member(true), ...down])).toEndWith("\nNo leader: 1 of 3 servers runs, and 2 are needed.\n");
+    const ofVoters = "\nNo leader: 1 of 3 voters runs, and 2 are needed.\n";
+    expect(text([member(true), member(false), ...down])).toEndWith(ofVoters);
+    expect(statusText([looking, ...down, gone("d:1")], plain, Infinity, ["a:1", "b:1", "c:1"])).toEndWith(
+      ofVoters,
+    );
+    expect(text([member(true), member(true), ...down])).toContain("2 of 3 voters run, which is enough");
+    expect(text([gone("a:1")])).toEndWith("\nNo leader: the server does not answer.\n");
+    expect(text([looking])).toContain("No leader: this server has no quorum.");
+  });
+
+  test("shows learners without a vote", () => {
+    const led = (monitor: Partial<MonitorReport>) => text([serving("a:1", "leader", monitor)]);
+    expect(led({ syncedFollowers: 2, syncedNonVotingFollowers: 0, syncedObservers: 0 }))
+      .toEndWith("\na:1 leads, with 2 followers in step.\n");
+    expect(led({ syncedFollowers: 2, syncedNonVotingFollowers: 1, syncedObservers: 0 }))
+      .toEndWith("\na:1 leads, with 2 followers (1 of them without a vote) in step.\n");
+    expect(led({ syncedFollowers: 0, syncedNonVotingFollowers: 0, syncedObservers: 1 }))
+      .toEndWith("\na:1 leads, with 0 followers and 1 observer in step.\n");
+    expect(led({ syncedFollowers: 3, syncedNonVotingFollowers: 1, syncedObservers: 2 }))
+      .toEndWith("\na:1 leads, with 3 followers (1 of them without a vote) and 2 observers in step.\n");
+  });
+
+  test("does not call followers in step if the leader still counts one that looks for a leader", () => {
+    const led = (syncedFollowers: number) =>
+      text([
+        serving("a:1", "leader", { syncedFollowers }),
+        serving("b:1", "follower"),
+        { server: "c:1", finding: { kind: "looking" }, monitor },
+      ]);
+    expect(led(2)).toContain("a:1 leads, with 2 followers.\n");
+    expect(led(1)).toContain("a:1 leads, with 1 follower in step.\n");
+  });
+
+  test("asks for mntr where a server may not answer it", () => {
+    const shown = text([serving("a:1", "leader", null), serving("b:1", "follower")]);
+    expect(shown).toContain("\na:1 leads.\n");
+    expect(shown).toEndWith(
+      "Add mntr to the 4lw.commands.whitelist of a:1 to see faults of disks, ports and the tree.\n",
+    );
+  });
+
+  test("says that a server's disk is full, or refuses writes for another reason", () => {
+    const shown = text([
+      serving("a:1", "leader", { diskError: "ENOSPC" }),
+      serving("b:1", "follower", { diskError: "EIO" }),
+    ]);
+    expect(shown).toContain("a:1: its disk is full (ENOSPC). Writes fail, reads still work.\n");
+    expect(shown).toContain("b:1: its disk refuses writes (EIO). ");
+  });
+
+  test("warns about several leaders, and about a standalone server among others", () => {
+    expect(text([serving("a:1", "leader"), serving("b:1", "leader")])).toContain(
+      "a:1 and b:1 all say that they lead: ",
+    );
+    expect(text([serving("a:1", "standalone"), serving("b:1", "follower")])).toContain(
+      "a:1 is standalone: it forms no ensemble with the others.",
+    );
+    expect(text([serving("a:1", "standalone")])).toEndWith("\na:1 serves, standalone.\n");
+  });
+
+  test("fits a terminal by leaving out uptime, then outstanding, then version", () => {
+    const heads = [104, 95, 80].map((width) => text([serving("zk1:2181", "leader")], width).split("\n")[0]);
+    expect(heads[0]).not.toContain("uptime");
+    expect(heads[0]).toContain("outstanding");
+    expect(heads[1]).not.toContain("outstanding");
+    expect(heads[1]).toContain("version");
+    expect(heads[2]).toBe("server    state   zxid         latency min/avg/max ms  connections  znodes");
+  });
+
+  test.each([80, 60, 40, 30, 12])("no line is wider than a terminal of %p columns", (width) => {
+    const long = "zookeeper-0.zookeeper-headless.default.svc.cluster.local:2181";
+    const lists = [
+      ["127.0.0.1:22181", "127.0.0.1:22182", "127.0.0.1:22183"],
+      [long, "b:1", "c:1"],
+    ];
+    for (const servers of lists) {
+      const shown = text([
+        ...servers.slice(1).map((server) => serving(server, "follower")),
+        serving(servers[0], "leader", null),
+        { server: "d:1", finding: { kind: "looking" }, monitor: null },
+      ], width);
+      // A single word, such as a server's name in a sentence, may be longer than the terminal.
+      const wide = shown.split("\n").filter((line) => line.includes(" ") && Bun.stringWidth(line) > width);
+      expect(wide).toEqual([]);
+    }
+  });
+
+  test("shows nothing a terminal would act on, whatever a server answers", () => {
+    const evil: ServerStatus = {
+      server: "a:1",
+      finding: { kind: "serving", report: { ...report, version: "\x1b[2J" } },
+      monitor,
+    };
+    expect(text([evil])).not.toContain("\x1b");
+  });
+});
+
+test("durationText() has two units at most", () => {
+  const units = [0, 999, 1_000, 61_000, 3_600_000, 3_661_000, 90_000_000, 86_400_000 * 400];
+  expect(units.map(durationText)).toEqual([
+    "0 s",
+    "0 s",
+    "1 s",
+    "1 min 1 s",
+    "1 h",
+    "1 h 1 min",
+    "1 d 1 h",
+    "400 d",
+  ]);
+});

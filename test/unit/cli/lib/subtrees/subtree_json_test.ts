@@ -1,0 +1,60 @@
+import { expect, test } from "bun:test";
+import { parseJson } from "../../../../../cli/lib/kit/text/json_lines.ts";
+import { subtreeFromJson, subtreeToJson } from "../../../../../cli/lib/subtrees/subtree_json.ts";
+import { openAcl } from "../../../../../mod.ts";
+import { Chance } from "../../../../kit/chance.ts";
+
+const fileWith = (znode: string) =>
+  `{"format": "zoon subtree", "version": 1, "path": "/a",\n"znode":\n${znode}\n}`;
+
+test("names that objects have by themselves, and the kinds of znodes, come back from an export", () => {
+  const nodes = ([["", "persistent"], ["/__proto__", "container"], ["/constructor", { ttlMs: 5 }], [
+    "/__proto__/x",
+    "persistent",
+  ]] as const)
+    .map(([relativePath, kind]) => ({
+      relativePath,
+      data: Uint8Array.of(0xef, 0xbb, 0xbf),
+      acl: openAcl,
+      kind,
+    }));
+  expect(subtreeFromJson(subtreeToJson("/a", nodes))).toEqual(nodes);
+});
+
+test.each([
+  ['{"acls": []}', 'unknown key "acls"; did you mean "acl"? (line 3)'],
+  [
+    '{"children": {"b": {\n"value": 1}}}',
+    'znode.children.b.value: unknown key "value"; the keys are data, acl',
+  ],
+  ['{"children": {"__proto__": {\n"dta": ""}}}', 'did you mean "data"? (line 4)'],
+  ['{"data": {"base64": "AA", "hex": "00"}}', "znode.data"],
+  ['{\n"data": 8080}', 'it is text in quotes, or { "base64": "…" } (line 4)'],
+  ['{"data": "\\ud800"}', "half a character"],
+  ['{"acl": []}', "znode.acl: it is empty"],
+  ['{"acl": ["world:anyone:x"]}', "Unknown perm type: x (line 3)"],
+  ['{"children": {"b/c": {}}}', 'a znode cannot have the name "b/c"'],
+  ['{"children": {"b": {},\n"b": {}}}', 'line 4: the key "b" is given twice'],
+  ['{"data": "C:\\dir"}', "line 3: expected an escape"],
+  ['{"data": "x",\n}', 'line 4: expected a key in double quotes, found "}"'],
+])("import refuses %j", (znode, message) => {
+  expect(() => subtreeFromJson(fileWith(znode))).toThrow(message);
+});
+
+test("the scanner accepts what JSON.parse accepts, and gives a line for all else", () => {
+  const whole = '{"a": [1, -2.5e3, true, null], "b\\n\\u00e9": {"c": ""}}';
+  for (let seed = 1; seed <= 3_000; seed++) {
+    const chance = new Chance(seed);
+    const at = chance.whole(0, whole.length);
+    const text = whole.slice(0, at) + chance.pick(["", ...'{}[]",:\\0.e- \n']) +
+      whole.slice(at + chance.whole(0, 2));
+    let expected: unknown;
+    try {
+      expected = JSON.parse(text);
+    } catch {
+      expect(() => parseJson(text), text).toThrow(expect.objectContaining({ line: expect.any(Number) }));
+      continue;
+    }
+    expect(parseJson(text)).toEqual(expected);
+  }
+});

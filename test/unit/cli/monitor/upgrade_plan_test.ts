@@ -1,0 +1,45 @@
+import { expect, test } from "bun:test";
+import { planUpgrade } from "../../../../cli/monitor/upgrade_check/plan.ts";
+import type { ServerEvidence } from "../../../../cli/lib/servers/server_evidence.ts";
+import { readSrvr } from "../../../../cli/lib/servers/server_report.ts";
+import { fullVersion } from "../../../../src/admin/version.ts";
+import { buildDate } from "../../../../src/io/process_info.ts";
+
+/** A standalone server of this version. */
+function serverBuilt(date: string): ServerEvidence {
+  const finding = readSrvr(`Zookeeper version: ${fullVersion(date)}
+Latency min/avg/max: 0/0.0/0
+Zxid: 0x1
+Mode: standalone
+`);
+  if (finding.kind !== "serving") throw new Error(finding.kind);
+  return { server: "zk1:2181", isServing: true, refused: [], report: finding.report };
+}
+
+test("another build of the same version is replaced, this one is not", () => {
+  expect(planUpgrade([serverBuilt(buildDate)]).order).toEqual([]);
+  const [{ version }] = planUpgrade([serverBuilt("2026-01-01 00:00 UTC")]).order;
+  expect(version).toEndWith(", built on 2026-01-01 00:00 UTC");
+});
+
+function planWith(version: string, figures: Record<string, number>) {
+  const server = serverBuilt(buildDate);
+  return planUpgrade([{
+    ...server,
+    report: { ...server.report!, version },
+    figures: new Map(Object.entries(figures).map(([name, value]) => [name, String(value)])),
+  }]);
+}
+
+test("a tree above the new default of maxTreeBytes is an obstacle, unless zoo.cfg has a value", () => {
+  const seen = (tree_bytes: number, max_tree_bytes: number) =>
+    planWith("3.9.5-zoon-0.3.0", { tree_bytes, max_tree_bytes }).obstacles.map(({ seen }) => seen);
+  const oldDefault = Math.floor(0.95 * (512 - 150) * 2 ** 20);
+  expect(seen(250e6, oldDefault)).toEqual([expect.stringContaining("With 512 MiB of memory")]);
+  expect([seen(100e6, oldDefault), seen(250e6, 300 * 2 ** 20), seen(250e6, 0)]).toEqual([[], [], []]);
+});
+
+test("for Apache's servers the plan names the memory that their tree needs", () => {
+  const { changes } = planWith("3.9.5", { znode_count: 1e6, approximate_data_size: 200e6 });
+  expect(changes.at(-1)).toContain("needs 768 MiB");
+});
