@@ -15,4 +15,4 @@ export {
   type EnsembleOptions,
   type EnsembleServer,
   startEnsemble,
-} from "./testing/ensemble.ts";
+} from "./local_ensemble/ensemble.ts";

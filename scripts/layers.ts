@@ -40,7 +40,7 @@ export const layers: Readonly<Record<string, number>> = {
   io: 10,
   "mod.ts": 11,
   "recipes.ts": 11,
-  testing: 12,
+  local_ensemble: 12,
   "testing.ts": 13,
   cli: 14,
 };
@@ -68,7 +68,7 @@ export interface Violation {
 /** The folder that decides a file's layer; undefined for files outside the layers. */
 function folderOf(file: string): string | undefined {
   const parts = file.split("/");
-  if (parts.length === 1 || parts[0] === "cli" || parts[0] === "testing") return parts[0];
+  if (parts.length === 1 || parts[0] === "cli" || parts[0] === "local_ensemble") return parts[0];
   return parts[0] === "src" && parts.length > 2 ? parts[1] : undefined;
 }
 
@@ -213,7 +213,7 @@ interface ResolvedImport {
 
 /** Reads the imports of all files that have a layer, and of test/kit, which must be free of cycles. */
 function readImports(): Imports {
-  const files = ["src", "cli", "testing", "test/kit"].flatMap((folder) =>
+  const files = ["src", "cli", "local_ensemble", "test/kit"].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
       .filter((name) => /\.tsx?$/.test(name)).map((name) => posix.join(folder, name.replaceAll("\\", "/")))
   ).concat(entryPoints);
@@ -251,7 +251,7 @@ if (import.meta.main) {
     const list = [...byLayer].map(([layer, folders]) => `  ${layer}  ${folders.join("  ")}`).reverse();
     console.log(`Usage: bun scripts/layers.ts
 
-Checks that imports in src/, cli/, testing/ and the package's entry points point to a lower layer or stay in their folder,
+Checks that imports in src/, cli/, local_ensemble/ and the package's entry points point to a lower layer or stay in their folder,
 that commands import nothing from each other, that no files import each other in a cycle, and that inside src/ only io/ imports modules of the runtime.
 Prints FILE:LINE: what is wrong.
 

@@ -7,7 +7,17 @@ import { binary, buildHere } from "./build.ts";
 import { root } from "./suites.ts";
 
 /** What the executable is made of. Folders count, too, since their time changes when a file is deleted. */
-const sources = ["cli", "src", "web", "scripts", "mod.ts", "recipes.ts", "package-lock.json"];
+const sources = [
+  "cli",
+  "local_ensemble",
+  "packaging",
+  "src",
+  "web",
+  "scripts",
+  "mod.ts",
+  "recipes.ts",
+  "package-lock.json",
+];
 
 /**
  * @returns True if the executable is newer than all its sources, and than the commit whose name it prints.

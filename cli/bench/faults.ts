@@ -1,5 +1,5 @@
 /** Causes faults while a load runs, undoes them, and reports what clients suffered. */
-import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
+import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { failure, wrongUsage } from "../lib/kit/errors.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import { selfName } from "../lib/kit/self.ts";

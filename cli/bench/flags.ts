@@ -3,7 +3,7 @@
  * flag.
  */
 import { InvalidArgumentError } from "@commander-js/extra-typings";
-import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
+import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { durationMs, milliseconds, whole } from "../lib/kit/flags.ts";
 import { votersMax } from "../lib/servers/ensemble_limits.ts";
 import { type MixPart, type OperationName, operationNames, parseMix } from "./load/operations.ts";

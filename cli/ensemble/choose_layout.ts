@@ -1,5 +1,5 @@
 /** Chooses the size and the ports of a local ensemble from the flags and the existing ensemble. */
-import { reserveBlocks } from "../../testing/free_port.ts";
+import { reserveBlocks } from "../../local_ensemble/free_port.ts";
 import { failure } from "../lib/kit/errors.ts";
 import { selfName } from "../lib/kit/self.ts";
 import type { EnsembleFlags } from "./flags.ts";

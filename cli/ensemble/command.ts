@@ -1,6 +1,6 @@
 import { Command, Option } from "@commander-js/extra-typings";
 import { nearest } from "../../src/base/nearest.ts";
-import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
+import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { collect, milliseconds, whole } from "../lib/kit/flags.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";

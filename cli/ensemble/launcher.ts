@@ -1,6 +1,6 @@
 import { readElection } from "../../src/admin/election_text.ts";
-import { fsyncDelayMs } from "../../testing/fsync_delay.ts";
-import { LocalEnsemble } from "../../testing/local_ensemble.ts";
+import { fsyncDelayMs } from "../../local_ensemble/fsync_delay.ts";
+import { LocalEnsemble } from "../../local_ensemble/local_ensemble.ts";
 import type {
   ControlReply,
   ControlRequest,

@@ -2,7 +2,7 @@
 import { beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { zoonBinary } from "../interop/apache_server.ts";
 import { freshPath, type Run, runZoon } from "./process.ts";
 

@@ -2,7 +2,7 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
 import { connect, Perms } from "../../mod.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
 import { checkLog } from "../../cli/lib/checks/log_checks.ts";
 import { connect } from "../../mod.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { until } from "../wire/until.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
 

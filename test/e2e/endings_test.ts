@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { zoonBinary } from "../interop/apache_server.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { ByteWriter } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";

@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import { connect as dialSecurely } from "node:tls";
 import { connect } from "../../mod.ts";
 import { until } from "../wire/until.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { freshPath, runZoon } from "./process.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;

@@ -3,7 +3,7 @@
  */
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
 
 test.skipIf(process.platform !== "linux")(

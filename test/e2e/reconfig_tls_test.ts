@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connectionProblem } from "../../cli/lib/kit/connect/connection_problem.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { until } from "../wire/until.ts";
 import { freshPath, readyPattern, runZoon } from "./process.ts";
 

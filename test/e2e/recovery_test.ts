@@ -7,7 +7,7 @@ import { execSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { until } from "../wire/until.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { freshPath, runZoon } from "./process.ts";

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { until } from "../wire/until.ts";
 import { freshPath, readyPattern, type Run, runZoon } from "./process.ts";
 

@@ -14,7 +14,7 @@ import {
   zoonCommand,
 } from "./shell_harness.ts";
 import { TerminalRun } from "./terminal.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;

@@ -5,7 +5,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { shellWord } from "../../cli/lib/kit/text/shell_word.ts";
 import { connect } from "../../mod.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts";
 import { Chance } from "../kit/chance.ts";
 import {

@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, setDefaultTimeout, test } from "bun:test";
 import { symlinkSync, writeFileSync } from "node:fs";
 import { connect as dial, createServer } from "node:net";
 import { join } from "node:path";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { zoonBinary } from "../interop/apache_server.ts";
 import {
   RunningProcess,

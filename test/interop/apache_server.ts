@@ -15,8 +15,8 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { fourLetterWord } from "../../testing/four_letter_word.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { type ApacheVersion, ensureApache } from "./apache_install.ts";
 
 export { type ApacheVersion, apacheVersions, ensureApache } from "./apache_install.ts";

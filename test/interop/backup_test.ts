@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { freshPath, runZoon, startServer } from "../e2e/process.ts";
 import { type RunningServer, startApache } from "./apache_server.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 
 setDefaultTimeout(90_000);
 

@@ -4,8 +4,8 @@
  */
 import { lastSync, type SyncKind } from "./ensemble_checks.ts";
 import { checkReplies } from "./check_replies.ts";
-import { freePort } from "../../testing/free_port.ts";
-import type { Mode } from "../../testing/local_server.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
+import type { Mode } from "../../local_ensemble/local_server.ts";
 import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { securedEnsemble } from "./secured_ensemble.ts";
 import { figuresOf, type LoadFigures, type StockClient, StockLoad } from "./stock_load.ts";

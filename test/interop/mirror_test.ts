@@ -5,7 +5,7 @@
 import { expect, test } from "bun:test";
 import { cpSync, writeFileSync } from "node:fs";
 import { openClient, type ZooKeeper } from "../../mod.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { freshPath, type Run, runZoon } from "../e2e/process.ts";
 import type { Target } from "../wire/connection.ts";
 import { until } from "../wire/until.ts";

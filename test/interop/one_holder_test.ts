@@ -1,7 +1,7 @@
 /** Servers are cut off while their clients hold locks. Nobody else gets a lock while its holder trusts it. */
 import { expect, test } from "bun:test";
 import { join } from "node:path";
-import { both } from "../../testing/links.ts";
+import { both } from "../../local_ensemble/links.ts";
 import { alike, createEnsemble, type Ensemble, type Member, startLedByLast } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import { ensureKazoo, javaProgram, runProgram } from "./client_programs.ts";

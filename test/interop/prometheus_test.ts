@@ -6,7 +6,7 @@ import { expect, test } from "bun:test";
 import { freshPath, readyPattern, runZoon } from "../e2e/process.ts";
 import { WireSession } from "../wire/session.ts";
 import { until } from "../wire/until.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { ensurePrometheus } from "./prometheus_install.ts";
 import { absentFamilies, alertConditions, dashboardQueries } from "./prometheus_queries.ts";
 

@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect, type NodeData, type ZooKeeper } from "../../mod.ts";
-import { freePorts } from "../../testing/local_ensemble.ts";
+import { freePorts } from "../../local_ensemble/local_ensemble.ts";
 import { type Ensemble, type Member, planOf } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import type { Flavor } from "./target.ts";

@@ -10,7 +10,7 @@ import {
   type ReconfigRequest,
   type ZooKeeper,
 } from "../../mod.ts";
-import { freePorts } from "../../testing/local_ensemble.ts";
+import { freePorts } from "../../local_ensemble/local_ensemble.ts";
 import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import {

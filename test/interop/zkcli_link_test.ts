@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
-import { freePort } from "../../testing/free_port.ts";
+import { freePort } from "../../local_ensemble/free_port.ts";
 import { Chance } from "../kit/chance.ts";
 import { ensureApache, type RunningServer, zoonBinary } from "./apache_server.ts";
 import { type Program, runProgram } from "./client_programs.ts";

@@ -3,8 +3,12 @@
  * the other.
  */
 import { join } from "node:path";
-import { LocalEnsemble, type LocalEnsembleOptions, type ServerPlan } from "../../testing/local_ensemble.ts";
-import { type Cfg, LocalServer, type Mode, type ServerPlace } from "../../testing/local_server.ts";
+import {
+  LocalEnsemble,
+  type LocalEnsembleOptions,
+  type ServerPlan,
+} from "../../local_ensemble/local_ensemble.ts";
+import { type Cfg, LocalServer, type Mode, type ServerPlace } from "../../local_ensemble/local_server.ts";
 import { apacheCommand, type ApacheVersion, zoonBinary } from "../interop/apache_server.ts";
 import type { Flavor } from "../interop/target.ts";
 import { superCfg } from "../interop/tree_dump.ts";

@@ -3,7 +3,7 @@
  * ends.
  */
 import { z } from "zod";
-import { fsyncDelayMs } from "../../../testing/fsync_delay.ts";
+import { fsyncDelayMs } from "../../../local_ensemble/fsync_delay.ts";
 import { nodeView } from "./node_view.ts";
 
 /** Commands for single nodes. */

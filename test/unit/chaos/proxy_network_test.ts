@@ -3,10 +3,10 @@
  */
 import { afterEach, describe, expect, test } from "bun:test";
 import { connect, createServer, type Server, type Socket } from "node:net";
-import { both, link } from "../../../testing/links.ts";
-import { HandshakeRewriter } from "../../../testing/handshake_rewriter.ts";
-import { freePorts } from "../../../testing/local_ensemble.ts";
-import { ProxyNetwork } from "../../../testing/proxy_network.ts";
+import { both, link } from "../../../local_ensemble/links.ts";
+import { HandshakeRewriter } from "../../../local_ensemble/handshake_rewriter.ts";
+import { freePorts } from "../../../local_ensemble/local_ensemble.ts";
+import { ProxyNetwork } from "../../../local_ensemble/proxy_network.ts";
 
 const cleanUp: (() => unknown)[] = [];
 afterEach(async () => {

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from "bun:test";
 import { checkData } from "../../../../../cli/lib/checks/data_checks.ts";
 import { checkConfig } from "../../../../../cli/lib/checks/file_checks.ts";
 import { checkNetwork } from "../../../../../cli/lib/checks/network_checks.ts";
-import { freePort } from "../../../../../testing/free_port.ts";
+import { freePort } from "../../../../../local_ensemble/free_port.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "zoon-doctor-"));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));

@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { freePort } from "../../../testing/free_port.ts";
+import { freePort } from "../../../local_ensemble/free_port.ts";
 
 async function ports(count: number): Promise<number[]> {
   const found: number[] = [];
@@ -8,7 +8,7 @@ async function ports(count: number): Promise<number[]> {
 }
 
 test("processes that run at the same time get different ports", async () => {
-  const module = JSON.stringify(new URL("../../../testing/free_port.ts", import.meta.url).pathname);
+  const module = JSON.stringify(new URL("../../../local_ensemble/free_port.ts", import.meta.url).pathname);
   const program = `import { freePort } from ${module};
     const ports = [];
     while (ports.length < 150) ports.push(await freePort());

@@ -1,7 +1,7 @@
 /** The messages between a test and the process that runs its servers. */
 
 /** The first message. */
-export interface KeeperOptions {
+export interface SupervisorOptions {
   /** The words that start the `zoon` command. */
   readonly command: readonly string[];
   /** Number of servers. */
@@ -11,7 +11,7 @@ export interface KeeperOptions {
 }
 
 /** Every further message. */
-export interface KeeperOrder {
+export interface SupervisorOrder {
   readonly action: "kill" | "start" | "pause" | "resume" | "cut" | "heal" | "delayFsyncs" | "leader";
   /** Its id; 0 for `leader`. */
   readonly server: number;
@@ -29,7 +29,7 @@ export interface KeptServerPlace {
 }
 
 /** The answer to a message. Answers may come in another order than the messages. */
-export interface KeeperAnswer {
+export interface SupervisorAnswer {
   /** Why the order failed. */
   readonly problem?: string;
   readonly leader?: number | null;

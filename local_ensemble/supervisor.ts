@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import type { KeeperAnswer, KeeperOptions, KeeperOrder } from "./keeper_protocol.ts";
+import type { SupervisorAnswer, SupervisorOptions, SupervisorOrder } from "./supervisor_protocol.ts";
 import { both, clients } from "./links.ts";
 import { LocalEnsemble } from "./local_ensemble.ts";
 import { LocalServer, type ServerPlace } from "./local_server.ts";
@@ -59,7 +59,7 @@ let ensemble: LocalEnsemble<LocalServer>;
 const cut = new Set<number>();
 
 /** @returns The servers' addresses. */
-async function start({ command, servers, config }: KeeperOptions): Promise<KeeperAnswer> {
+async function start({ command, servers, config }: SupervisorOptions): Promise<SupervisorAnswer> {
   const make = (place: ServerPlace) =>
     new LocalServer(place, {
       command: (zooCfg) => [...command, "server", zooCfg, "--exit-with-parent", "--faults-by-stdin"],
@@ -79,7 +79,7 @@ async function ready(server: LocalServer): Promise<void> {
   throw new Error([`server ${server.id} did not start:`, ...lastLines].join("\n"));
 }
 
-async function carryOut({ action, server: id, delayMs = 0 }: KeeperOrder): Promise<KeeperAnswer> {
+async function carryOut({ action, server: id, delayMs = 0 }: SupervisorOrder): Promise<SupervisorAnswer> {
   if (action === "leader") return { leader: (await ensemble.leader(reachable()))?.id ?? null };
   const server = ensemble.member(id);
   switch (action) {
@@ -139,7 +139,7 @@ async function end(): Promise<void> {
 
 // This variable makes the zoon executable run this file. The servers must not inherit it.
 delete process.env.BUN_BE_BUN;
-const answer = (number: number, content: KeeperAnswer) =>
+const answer = (number: number, content: SupervisorAnswer) =>
   process.stdout.write(`${JSON.stringify({ ...content, number })}\n`);
 // The test may have ended. Then stdin ends, too, and that is handled below.
 process.stdout.on("error", () => {});

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lastReason } from "../../../cli/ensemble/log_reason.ts";
-import { LocalServer } from "../../../testing/local_server.ts";
+import { LocalServer } from "../../../local_ensemble/local_server.ts";
 
 let home = "";
 beforeEach(() => {

@@ -8,7 +8,12 @@ import { fileURLToPath } from "node:url";
 import { connect, type ZooKeeper } from "../mod.ts";
 import { zoonCommand } from "../src/io/zoon_program.ts";
 import { fsyncDelayMs } from "./fsync_delay.ts";
-import type { KeeperAnswer, KeeperOptions, KeeperOrder, KeptServerPlace } from "./keeper_protocol.ts";
+import type {
+  KeptServerPlace,
+  SupervisorAnswer,
+  SupervisorOptions,
+  SupervisorOrder,
+} from "./supervisor_protocol.ts";
 import { optionsProblem } from "../src/client/arguments.ts";
 
 /** What {@linkcode startEnsemble} starts. */
@@ -112,13 +117,13 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
   const own = Object.keys(config).find((key) => ownKeys.test(key));
   if (own !== undefined) throw new RangeError(`"${own}" is set by startEnsemble() itself`);
   const command = await zoonCommand((message) => process.stderr.write(`${message}\n`));
-  const keeper = new KeeperProcess(command[0]);
+  const supervisor = new SupervisorProcess(command[0]);
   try {
     const text = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, String(value)]));
-    const started = await keeper.ask({ command, servers, config: text });
-    return new RunningEnsemble(keeper, started.servers ?? []);
+    const started = await supervisor.ask({ command, servers, config: text });
+    return new RunningEnsemble(supervisor, started.servers ?? []);
   } catch (error) {
-    await keeper.end();
+    await supervisor.end();
     throw error;
   }
 }
@@ -126,14 +131,14 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
 class RunningEnsemble implements Ensemble {
   readonly connectionString: string;
   readonly servers: readonly EnsembleServer[];
-  readonly #keeper: KeeperProcess;
+  readonly #supervisor: SupervisorProcess;
 
-  constructor(keeper: KeeperProcess, places: readonly KeptServerPlace[]) {
-    this.#keeper = keeper;
+  constructor(supervisor: SupervisorProcess, places: readonly KeptServerPlace[]) {
+    this.#supervisor = supervisor;
     this.connectionString = places.map(({ address }) => address).join(",");
     this.servers = places.map(({ id, address, log }): EnsembleServer => {
-      const order = (action: KeeperOrder["action"], delayMs = 0) => async () => {
-        await keeper.ask({ action, server: id, delayMs });
+      const order = (action: SupervisorOrder["action"], delayMs = 0) => async () => {
+        await supervisor.ask({ action, server: id, delayMs });
         // Connections that broke are reported in this turn of the event loop. So clients know it before the
         // test goes on.
         await new Promise((done) => setImmediate(done));
@@ -163,7 +168,7 @@ class RunningEnsemble implements Ensemble {
 
   async leader(): Promise<EnsembleServer> {
     for (;;) {
-      const { leader } = await this.#keeper.ask({ action: "leader", server: 0 });
+      const { leader } = await this.#supervisor.ask({ action: "leader", server: 0 });
       const server = this.servers.find(({ id }) => id === leader);
       if (server !== undefined) return server;
       await new Promise((done) => setTimeout(done, leaderPollMs));
@@ -188,7 +193,7 @@ class RunningEnsemble implements Ensemble {
   }
 
   async stop(): Promise<void> {
-    await this.#keeper.end();
+    await this.#supervisor.end();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -200,18 +205,18 @@ function isOver({ state }: ZooKeeper): boolean {
   return state === "expired" || state === "closed" || state === "authFailed";
 }
 
-/** The process that runs `keeper.ts`, seen from the test. */
-class KeeperProcess {
+/** The process that runs `supervisor.ts`, seen from the test. */
+class SupervisorProcess {
   readonly #child: ChildProcess;
   readonly #ended: Promise<void>;
-  readonly #waiting = new Map<number, { done(answer: KeeperAnswer): void; fail(error: Error): void }>();
+  readonly #waiting = new Map<number, { done(answer: SupervisorAnswer): void; fail(error: Error): void }>();
   #count = 0;
 
   constructor(bun: string) {
     const file = fileURLToPath(
-      new URL(`./keeper${extname(fileURLToPath(import.meta.url))}`, import.meta.url),
+      new URL(`./supervisor${extname(fileURLToPath(import.meta.url))}`, import.meta.url),
     );
-    // Detached, so that Ctrl-C ends only the test. The keeper ends when its stdin does.
+    // Detached, so that Ctrl-C ends only the test. The supervisor ends when its stdin does.
     const child = spawn(bun, [file], {
       stdio: ["pipe", "pipe", "inherit"],
       detached: true,
@@ -239,7 +244,7 @@ class KeeperProcess {
     });
   }
 
-  ask(message: KeeperOptions | KeeperOrder): Promise<KeeperAnswer> {
+  ask(message: SupervisorOptions | SupervisorOrder): Promise<SupervisorAnswer> {
     return new Promise((done, fail) => {
       if (this.#child.exitCode !== null || this.#child.signalCode !== null) {
         return fail(new Error("the ensemble has ended"));
