@@ -3,9 +3,10 @@ import { Command } from "@commander-js/extra-typings";
 import { readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { binary } from "../scripts/build.ts";
-import { bin, root, runCommand } from "../scripts/suites.ts";
-import { withSection } from "../scripts/doc_section.ts";
+import { binary } from "../packaging/executable/build.ts";
+import { bin, root } from "../packaging/repository.ts";
+import { runCommand } from "../test/kit/suites.ts";
+import { withSection } from "../test/kit/doc_section.ts";
 import { readmeFile, readmeWithHeadline } from "./headline.ts";
 import { Rig, type RigOptions } from "./rig.ts";
 

@@ -5,8 +5,8 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { withSection } from "../scripts/doc_section.ts";
-import { root } from "../scripts/suites.ts";
+import { withSection } from "../test/kit/doc_section.ts";
+import { root } from "../packaging/repository.ts";
 import { tableText } from "./markdown.ts";
 
 export const readmeFile: string = join(root, "README.md");

@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { whole } from "../cli/lib/kit/flags.ts";
-import { buildRelease } from "../scripts/build_release.ts";
+import { buildRelease } from "../packaging/executable/earlier_release.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { failoverRows } from "./failover.ts";
 import { largeTreeRows, memoryRows } from "./large_tree.ts";

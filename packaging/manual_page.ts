@@ -4,7 +4,7 @@ import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { loadCommands } from "../cli/command_table.ts";
 import { buildProgram } from "../cli/lib/kit/program.ts";
 import manifest from "../package.json";
-import { root } from "../scripts/suites.ts";
+import { root } from "./repository.ts";
 
 /** @returns The page in the format of man(7). */
 export async function manualPage(): Promise<string> {

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import manifest from "../package.json";
-import { root } from "../scripts/suites.ts";
+import { root } from "./repository.ts";
 import { bundledPackages, type Part, partOf, runtimeParts } from "./parts_list.ts";
 
 export const noticesName = "NOTICES.txt";
@@ -37,7 +37,7 @@ Bun's own list of them is at https://github.com/oven-sh/bun/blob/bun-v${bun.vers
 
 JavaScriptCore and TinyCC are under the GNU Lesser General Public License, which is at the end of this file. You may
 run Zoon with changed versions of them. Build Bun with your versions, as Bun's list describes. Then, in Zoon's
-sources, "bun cli/main.ts" runs Zoon, and "bun scripts/build.ts" makes an executable with that Bun.
+sources, "bun cli/main.ts" runs Zoon, and "bun packaging/executable/build.ts" makes an executable with that Bun.
 
 ${mitNotice(bun)}`,
   );

@@ -2,8 +2,8 @@
 import { join } from "node:path";
 import lock from "../package-lock.json";
 import manifest from "../package.json";
-import { mainFile } from "../scripts/build.ts";
-import { root } from "../scripts/suites.ts";
+import { mainFile } from "./executable/build.ts";
+import { root } from "./repository.ts";
 
 export interface Part {
   readonly type: "library" | "platform";

@@ -3,7 +3,8 @@
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { entryPoints } from "./layers.ts";
-import { bin, commandSuite, root, runSuites, type Suite, tsc } from "./suites.ts";
+import { bin, root, tsc } from "../packaging/repository.ts";
+import { commandSuite, runSuites, type Suite } from "../test/kit/suites.ts";
 
 export function checks(): Suite[] {
   return [
@@ -13,7 +14,7 @@ export function checks(): Suite[] {
     // The console's page runs in a browser.
     commandSuite("types of the page", process.execPath, [tsc, "--project", "web"]),
     // A put-back bug that no longer fits the sources would silently prove nothing.
-    commandSuite("mutations", process.execPath, [join(root, "scripts", "mutations.ts"), "--check"]),
+    commandSuite("mutations", process.execPath, ["test/mutations/main.ts", "--check"]),
     commandSuite("layers", process.execPath, [join(root, "scripts", "layers.ts")]),
     // The client must load in Deno, too, which is stricter about type imports.
     commandSuite("types in Deno", bin("deno"), [
@@ -31,7 +32,7 @@ if (import.meta.main) {
     console.log(`Usage: npm run check
 
 Checks format (deno fmt), lint (deno lint), types (tsc, deno check) and import layers (scripts/layers.ts),
-and that the bugs of scripts/mutations.ts still fit the sources.
+and that the bugs of test/mutations/main.ts still fit the sources.
 "npm run fmt" repairs the format.`);
     process.exit(0);
   }

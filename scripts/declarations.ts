@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { root, tsc } from "./suites.ts";
+import { root, tsc } from "../packaging/repository.ts";
 
 /** A statement or a member. */
 export interface Declaration {

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import type { KeyRow } from "../src/config/key_row.ts";
 import { knownKeys } from "../src/config/keys.ts";
 import { otherKeys, workingKeys } from "./key_texts.ts";
-import { root } from "./suites.ts";
+import { root } from "../packaging/repository.ts";
 
 export const keyPageFile: string = join(root, "docs", "guide", "keys.md");
 

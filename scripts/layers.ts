@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { bin, root } from "./suites.ts";
+import { bin, root } from "../packaging/repository.ts";
 
 /** Folder → layer. A file may import from its own folder and from layers below. */
 export const layers: Readonly<Record<string, number>> = {

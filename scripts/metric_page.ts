@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { prometheusText } from "../src/admin/http/prometheus.ts";
 import { statusWithAllMetrics } from "../test/kit/status.ts";
 import { metricTexts } from "./metric_texts.ts";
-import { root } from "./suites.ts";
+import { root } from "../packaging/repository.ts";
 
 export const metricPageFile: string = join(root, "docs", "guide", "metrics.md");
 

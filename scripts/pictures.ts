@@ -11,7 +11,7 @@ import { connect } from "../mod.ts";
 import { Election, Group, Mutex, Services } from "../recipes.ts";
 import { Browser, chromium } from "../test/e2e/browser.ts";
 import { zoonBinary } from "../test/interop/apache_server.ts";
-import { root } from "./suites.ts";
+import { root } from "../packaging/repository.ts";
 
 const config = {
   name: "payments",

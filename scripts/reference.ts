@@ -14,7 +14,7 @@ import {
   nameOf,
   readModules,
 } from "./declarations.ts";
-import { root } from "./suites.ts";
+import { root } from "../packaging/repository.ts";
 
 const folder = join(root, "docs", "reference");
 

@@ -3,8 +3,8 @@
 import { spawn, spawnSync } from "node:child_process";
 import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { binary, buildHere } from "./build.ts";
-import { root } from "./suites.ts";
+import { binary, buildHere } from "../packaging/executable/build.ts";
+import { root } from "../packaging/repository.ts";
 
 /** What the executable is made of. Folders count, too, since their time changes when a file is deleted. */
 const sources = [

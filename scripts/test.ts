@@ -5,9 +5,17 @@
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { buildHere } from "./build.ts";
+import { buildHere } from "../packaging/executable/build.ts";
 import { checks } from "./check.ts";
-import { bunTestSuite, commandSuite, resultsOf, root, scriptSuite, type Suite, summarize } from "./suites.ts";
+import { root } from "../packaging/repository.ts";
+import {
+  bunTestSuite,
+  commandSuite,
+  resultsOf,
+  scriptSuite,
+  type Suite,
+  summarize,
+} from "../test/kit/suites.ts";
 import { quickVariable } from "../test/kit/quick_run.ts";
 
 type Groups = Record<string, (isQuick: boolean) => Suite[]>;
@@ -53,25 +61,26 @@ const suites: Groups = {
     // Long limits: on a slow machine only hanging tests fail.
     bunTestSuite("unit", "test/unit", { testTimeoutMs: 60_000, env: environmentOf(isQuick) }),
     bunTestSuite("differential", "test/differential", { testTimeoutMs: 60_000 }),
+    bunTestSuite("scripts", "scripts/tests", { testTimeoutMs: 60_000 }),
   ],
   check: checks,
   conformance: () => [
-    scriptSuite("conformance", "scripts/conformance.ts", []),
+    scriptSuite("conformance", "test/conformance/main.ts", []),
     ...(process.platform === "linux"
-      ? [scriptSuite("two processes", "scripts/conformance.ts", ["--workers", "2"])]
+      ? [scriptSuite("two processes", "test/conformance/main.ts", ["--workers", "2"])]
       : []),
   ],
-  // A fixed seed, so that failures repeat. "bun scripts/fuzz.ts" uses new ones.
+  // A fixed seed, so that failures repeat. "bun test/fuzz/main.ts" uses new ones.
   fuzz: (isQuick) => [
     commandSuite("fuzz", process.execPath, [
-      "scripts/fuzz.ts",
+      "test/fuzz/main.ts",
       "--seed",
       "1",
       "--seconds",
       isQuick ? "2" : "10",
     ]),
     commandSuite("fuzz between servers", process.execPath, [
-      "scripts/fuzz.ts",
+      "test/fuzz/main.ts",
       "--port",
       "quorum,election",
       "--seed",
@@ -87,8 +96,8 @@ const suites: Groups = {
       testTimeoutMs: 60_000,
     }),
     // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
-    scriptSuite("simulation", "scripts/sim.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "400"]),
-    scriptSuite("liveness", "scripts/sim.ts", [
+    scriptSuite("simulation", "test/simulation/main.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "400"]),
+    scriptSuite("liveness", "test/simulation/main.ts", [
       "--liveness",
       "--seed",
       "1",
@@ -97,7 +106,7 @@ const suites: Groups = {
     ]),
     scriptSuite(
       "operator",
-      "scripts/operator_sim.ts",
+      "test/simulation/operator/main.ts",
       isQuick ? ["--seeds", "10"] : "--steps 3 --no-small --markers --every 127 --seeds 60".split(" "),
     ),
   ],

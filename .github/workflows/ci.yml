@@ -70,7 +70,7 @@ jobs:
         with:
           node-version: 24
       - run: npm run sim -- --seconds 3000
-      - run: node scripts/bootstrap.mjs scripts/operator_sim.ts --seed "$(date +%s)" --seeds 2000
+      - run: node scripts/bootstrap.mjs test/simulation/operator/main.ts --seed "$(date +%s)" --seeds 2000
 
   long:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
@@ -79,7 +79,7 @@ jobs:
       matrix:
         command:
           - npm run test:interop -- --long
-          - node scripts/bootstrap.mjs scripts/mutations.ts --jobs 2
+          - node scripts/bootstrap.mjs test/mutations/main.ts --jobs 2
     runs-on: ubuntu-24.04
     container:
       image: node:24-bookworm

@@ -24,7 +24,7 @@ import { gzipSync } from "node:zlib";
 import { scriptNames } from "../../cli/setup/zk_scripts/names.ts";
 import { scriptText } from "../../cli/setup/zk_scripts/script_text.ts";
 import manifest from "../../package.json";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../repository.ts";
 import { noticesName, noticesText } from "../notices.ts";
 
 const debianPackages = [

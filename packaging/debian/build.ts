@@ -9,8 +9,8 @@ import { gzipSync } from "node:zlib";
 import { scriptNames } from "../../cli/setup/zk_scripts/names.ts";
 import { scriptText } from "../../cli/setup/zk_scripts/script_text.ts";
 import manifest from "../../package.json";
-import { buildFor, mainFile, writeChecksums } from "../../scripts/build.ts";
-import { root } from "../../scripts/suites.ts";
+import { buildFor, mainFile, writeChecksums } from "../executable/build.ts";
+import { root } from "../repository.ts";
 import { manualPage } from "../manual_page.ts";
 import { noticesName, noticesText } from "../notices.ts";
 

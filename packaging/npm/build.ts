@@ -7,8 +7,8 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import manifest from "../../package.json";
-import { bundleFlags, mainFile } from "../../scripts/build.ts";
-import { root, tsc } from "../../scripts/suites.ts";
+import { bundleFlags, mainFile } from "../executable/build.ts";
+import { root, tsc } from "../repository.ts";
 
 const lib = join(root, "lib");
 const project = join(root, "packaging", "npm");

@@ -2,7 +2,7 @@
  * Basis of every conformance test: the server under test, its flavour, and a subtree and sessions that are
  * removed at the end of the test.
  *
- * The server comes from the environment, which scripts/conformance.ts sets. Nothing here imports src/.
+ * The server comes from the environment, which test/conformance/main.ts sets. Nothing here imports src/.
  */
 import { test } from "bun:test";
 import { fourLetterWord } from "../interop/apache_server.ts";
@@ -16,7 +16,7 @@ import { environment, type Flavor, superCredentials } from "./settings.ts";
 
 const address = process.env[environment.server];
 if (address === undefined) {
-  throw new Error(`No server to judge: run "bun scripts/conformance.ts", which sets ${environment.server}`);
+  throw new Error(`No server to judge: run "bun test/conformance/main.ts", which sets ${environment.server}`);
 }
 const colon = address.lastIndexOf(":");
 

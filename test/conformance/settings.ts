@@ -7,7 +7,7 @@ export type Flavor = "zoon" | "apache-3.8" | "apache-3.9.5";
 /** Names of all flavours, for flags. */
 export const flavors: readonly Flavor[] = ["zoon", "apache-3.8", "apache-3.9.5"];
 
-/** Environment variables from scripts/conformance.ts to the suite. */
+/** Environment variables from test/conformance/main.ts to the suite. */
 export const environment = {
   /** host:port */
   server: "ZK_CONFORMANCE_SERVER",

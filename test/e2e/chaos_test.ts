@@ -8,7 +8,7 @@ import { join, resolve } from "node:path";
 import type { ChaosReport } from "../chaos/chaos_run.ts";
 import { runLocks } from "../chaos/lock_run.ts";
 
-const script = resolve(import.meta.dir, "../../scripts/chaos.ts");
+const script = resolve(import.meta.dir, "../chaos/main.ts");
 const kinds = [
   "kill leader while",
   "pause leader",

@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from "bun:test";
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { binary } from "../../scripts/build.ts";
+import { binary } from "../../packaging/executable/build.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
 import { freshPath, startServer } from "./process.ts";

@@ -11,7 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { binary } from "../../scripts/build.ts";
+import { binary } from "../../packaging/executable/build.ts";
 import { createFlags } from "../wire/codes.ts";
 import { subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { archive, fillTemplate, releaseUrl, writeInstallers } from "../../packaging/release/build.ts";
 import { partsList } from "../../packaging/parts_list.ts";
-import { platformNames } from "../../scripts/build.ts";
+import { platformNames } from "../../packaging/executable/build.ts";
 import { serveFiles } from "../kit/file_server.ts";
 import { freshPath } from "./process.ts";
 import { runProcess } from "./shell_harness.ts";

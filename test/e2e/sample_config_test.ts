@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { checkConfig } from "../../cli/lib/checks/file_checks.ts";
 import { connect } from "../../mod.ts";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
 import { freshPath, startServerWith } from "./process.ts";
 
 const sample = join(root, "conf/zoo_sample.cfg");

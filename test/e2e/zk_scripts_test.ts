@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
-import { binary } from "../../scripts/build.ts";
+import { binary } from "../../packaging/executable/build.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "zoon-scripts-"));

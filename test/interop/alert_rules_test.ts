@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
 import { freshPath } from "../e2e/process.ts";
 import { ensurePrometheus } from "./prometheus_install.ts";
 

@@ -21,7 +21,7 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { unzipSync } from "fflate";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
 
 const debianRelease = "trixie";
 /** Has `libstdc++` and `libgcc_s` of Alpine 3.20. */

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "bun:test";
 import { archive, writeInstallers } from "../../packaging/release/build.ts";
-import { buildFor, platformNames } from "../../scripts/build.ts";
+import { buildFor, platformNames } from "../../packaging/executable/build.ts";
 import { serveFiles } from "../kit/file_server.ts";
 import { addCppLibrary, makeBareSystem, runOn, type System } from "./bare_systems.ts";
 

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
 import { succeeds } from "./apache_install.ts";
 
 /**

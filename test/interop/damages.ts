@@ -1,4 +1,4 @@
-/** Kinds of damage to the files of a stopped server, for `scripts/damage.ts`. */
+/** Kinds of damage to the files of a stopped server, for `test/interop/run_damage.ts`. */
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,6 +1,6 @@
 /** Today's build and an earlier release open each other's data, and can share an ensemble. */
 import { expect, test } from "bun:test";
-import { buildRelease } from "../../scripts/build_release.ts";
+import { buildRelease } from "../../packaging/executable/earlier_release.ts";
 import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
 import { zoonBinary } from "./apache_server.ts";
 import { checkReplies } from "./check_replies.ts";

@@ -2,7 +2,7 @@
  * Runs the conformance suite against a follower of a mixed ensemble, whose leader is the other
  * implementation. Long form only.
  */
-import { failuresIn } from "../../scripts/suites.ts";
+import { failuresIn } from "../kit/suites.ts";
 import { afterEach, expect, test } from "bun:test";
 import { resolve } from "node:path";
 import { environment, suiteCfg, suiteJvmProps } from "../conformance/settings.ts";

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
 
 /**
  * Finds Prometheus, or unpacks Debian's package into .cache. It is not installed: that would start a service

@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
 import { mavenJars } from "./apache_install.ts";
 
 /** @returns Class path of Curator 5.9 with its recipes and discovery. */

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
-import { root } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
 
 const project = mkdtempSync(join(tmpdir(), "zoon-vitest-"));
 afterAll(() => rmSync(project, { recursive: true, force: true }));

@@ -6,7 +6,8 @@ import { allCheckers } from "./checkers/all_checkers.ts";
 import { drawParameters, parametersText } from "./parameters.ts";
 import { SimEnsemble } from "./sim_ensemble.ts";
 import { simulate } from "./simulation.ts";
-import { root, runCommand } from "../../scripts/suites.ts";
+import { root } from "../../packaging/repository.ts";
+import { runCommand } from "../kit/suites.ts";
 
 /** Quick to run: few clients, little time. */
 const short = { chaosMs: 2000, clients: 2, thinkMs: 60 };
@@ -87,7 +88,7 @@ describe("npm run sim", () => {
   test("fails with property, seed, commit and the command that replays it, if a checker fails", async () => {
     let output = "";
     const { code } = await runCommand(process.execPath, [
-      join(root, "scripts/sim.ts"),
+      join(root, "test/simulation/main.ts"),
       "--seed",
       "5",
       "--seeds",
@@ -107,7 +108,7 @@ describe("npm run sim", () => {
     try {
       const file = join(directory, "out.ndjson");
       const { code } = await runCommand(process.execPath, [
-        join(root, "scripts/sim.ts"),
+        join(root, "test/simulation/main.ts"),
         "--seed",
         "11",
         "--trace",

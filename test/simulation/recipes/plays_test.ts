@@ -1,6 +1,6 @@
 /** Recipes under faults, and naive ones that the checkers must find. */
 import { expect, test } from "bun:test";
-import { runCommand } from "../../../scripts/suites.ts";
+import { runCommand } from "../../kit/suites.ts";
 import { naivePlays } from "./naive.ts";
 import { plays } from "./plays.ts";
 

@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { metricPage, metricPageFile } from "../../../scripts/metric_page.ts";
 import { prometheusText } from "../../../src/admin/http/prometheus.ts";
 import { statusWithAllMetrics } from "../../kit/status.ts";
 
@@ -32,8 +31,4 @@ test("the dashboard uses metrics that servers have", async () => {
   const names = panels.flatMap(({ targets }) => targets.flatMap(({ expr }) => namesIn(expr)));
   expect(names).toContain("process_cpu_seconds_total");
   expect(names.filter((name) => !families().has(name))).toEqual([]);
-});
-
-test('the page of metrics is up to date: "bun scripts/metric_page.ts" writes it', async () => {
-  expect(await Bun.file(metricPageFile).text()).toBe(metricPage());
 });

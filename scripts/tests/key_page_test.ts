@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "bun:test";
-import { keyPage, keyPageFile } from "../../../scripts/key_page.ts";
-import { workingKeys } from "../../../scripts/key_texts.ts";
-import { knownKeyOf, prometheusProvider } from "../../../src/config/keys.ts";
-import { load } from "../../kit/load_config.ts";
+import { keyPage, keyPageFile } from "../key_page.ts";
+import { workingKeys } from "../key_texts.ts";
+import { knownKeyOf, prometheusProvider } from "../../src/config/keys.ts";
+import { load } from "../../test/kit/load_config.ts";
 
 test('the page of keys is up to date: "bun scripts/key_page.ts" writes it', () => {
   expect(readFileSync(keyPageFile, "utf8")).toBe(keyPage());

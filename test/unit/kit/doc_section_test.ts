@@ -1,5 +1,5 @@
 import { describe, expect, test } from "bun:test";
-import { withSection } from "../../../scripts/doc_section.ts";
+import { withSection } from "../../kit/doc_section.ts";
 
 describe("withSection()", () => {
   const document = "a\n<!-- x -->\nold\n<!-- end of x -->\nb\n<!-- y -->\n<!-- end of y -->\n";

@@ -14,19 +14,9 @@ import {
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, relative, resolve } from "node:path";
+import { join, relative } from "node:path";
+import { root } from "../../packaging/repository.ts";
 import { allowedSkips } from "./allowed_skips.ts";
-
-export const root: string = resolve(import.meta.dir, "..");
-
-/** The compiler, a script for Node. The scripts in node_modules/.bin would need a shell on Windows. */
-export const tsc: string = join(root, "node_modules", "typescript", "bin", "tsc");
-
-/** @returns Path of a program that a development dependency brings. On Windows that works only for Deno. */
-export const bin = (name: string): string =>
-  process.platform === "win32"
-    ? join(root, "node_modules", name, `${name}.exe`)
-    : join(root, "node_modules", ".bin", name);
 
 /** Result of a suite: numbers of tests. */
 export interface Tally {
@@ -199,7 +189,10 @@ async function runBunTest(files: string[], options: BunTestOptions, print: Print
     const flags = ["test", "--reporter=junit", `--reporter-outfile=${report}`];
     if (options.testTimeoutMs !== undefined) flags.push(`--timeout=${options.testTimeoutMs}`);
     let output = "";
-    const { code, timedOut } = await runCommand(process.execPath, [...flags, ...files.map((f) => `./${f}`)], {
+    const { code, timedOut } = await runCommand(process.execPath, [
+      ...flags,
+      ...files.map((f) => `./${f}`),
+    ], {
       timeoutMs,
       env: options.env,
       print(text) {
@@ -235,7 +228,7 @@ export function withSkipsChecked(tally: Tally, output: string, print: Print): Ta
     if (allowed !== undefined) skipped++;
     print(
       allowed === undefined
-        ? `error: it was skipped. Give CI what it needs, or list it in scripts/allowed_skips.ts\n(fail) ${title}\n`
+        ? `error: it was skipped. Give CI what it needs, or list it in test/kit/allowed_skips.ts\n(fail) ${title}\n`
         : `Skipped, because ${allowed.reason}: ${title}\n`,
     );
   }

@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { root } from "./suites.ts";
+import { root } from "../repository.ts";
 
 /**
  * Builds the executable of a commit with that commit's own dependencies and build script, and keeps it in
@@ -23,7 +23,7 @@ export function buildRelease(commit: string, say: (line: string) => void): strin
   try {
     execFileSync("git", ["archive", "--output", join(sources, "sources.tar"), hash], { cwd: root });
     execFileSync("tar", ["-xf", "sources.tar"], { cwd: sources });
-    execFileSync("node", ["scripts/bootstrap.mjs", "scripts/build.ts"], {
+    execFileSync("node", ["scripts/bootstrap.mjs", "packaging/executable/build.ts"], {
       cwd: sources,
       // Otherwise git finds this repository, and the executable would report today's commit as its own.
       env: { ...process.env, GIT_DIR: sources },

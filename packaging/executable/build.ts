@@ -19,10 +19,10 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { parseArgs } from "node:util";
-import manifest from "../package.json";
-import { npmCommand } from "../src/io/bun_runtime.ts";
+import manifest from "../../package.json";
+import { npmCommand } from "../../src/io/bun_runtime.ts";
 import { isSignatureValid, signMachO } from "./sign_macho.ts";
-import { root } from "./suites.ts";
+import { root } from "../repository.ts";
 
 /** A platform that the program can be compiled for. */
 interface Platform {

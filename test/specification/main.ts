@@ -3,16 +3,11 @@
  * `npm run test:specification`: replays runs of the simulator in Apache's TLA+ specification of ZooKeeper.
  */
 import { parseArgs } from "node:util";
-import {
-  drawParameters,
-  type FaultKind,
-  noFaults,
-  type ParameterChanges,
-} from "../test/simulation/parameters.ts";
-import { simulate } from "../test/simulation/simulation.ts";
-import { replay, type ReplayTools } from "../test/specification/replay.ts";
-import { type SpecifiedEvent, SpecifiedEvents } from "../test/specification/specified_events.ts";
-import { ensureSpecification, ensureTlc } from "../test/specification/tools.ts";
+import { drawParameters, type FaultKind, noFaults, type ParameterChanges } from "../simulation/parameters.ts";
+import { simulate } from "../simulation/simulation.ts";
+import { replay, type ReplayTools } from "./replay.ts";
+import { type SpecifiedEvent, SpecifiedEvents } from "./specified_events.ts";
+import { ensureSpecification, ensureTlc } from "./tools.ts";
 
 const help = `Usage: npm run test:specification [-- FLAGS]
 

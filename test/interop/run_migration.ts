@@ -5,12 +5,12 @@
  */
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { apacheVersions } from "../test/interop/apache_server.ts";
-import { binaryVariable } from "../test/kit/ensemble.ts";
-import { migrate, type MigrationReport } from "../test/interop/migration.ts";
-import { stockClients } from "../test/interop/stock_load.ts";
-import { type Flavor, flavors } from "../test/interop/target.ts";
-import { binary, buildHere } from "./build.ts";
+import { apacheVersions } from "./apache_server.ts";
+import { binaryVariable } from "../kit/ensemble.ts";
+import { migrate, type MigrationReport } from "./migration.ts";
+import { stockClients } from "./stock_load.ts";
+import { type Flavor, flavors } from "./target.ts";
+import { binary, buildHere } from "../../packaging/executable/build.ts";
 
 const help = `Usage: npm run migrate [-- [--apache ${
   apacheVersions.join("|")

@@ -3,11 +3,11 @@
  * Sends one seeded random stream of requests to two ZooKeeper servers and compares every answer and event.
  */
 import { parseArgs } from "node:util";
-import { type Flavor, flavors, startPrepared } from "../test/conformance/settings.ts";
-import { compare, describe, type Side } from "../test/differential/compare.ts";
-import { fourLetterWord, type RunningServer } from "../test/interop/apache_server.ts";
+import { type Flavor, flavors, startPrepared } from "../conformance/settings.ts";
+import { compare, describe, type Side } from "./compare.ts";
+import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts";
 
-const help = `Usage: bun scripts/differential.ts [--seed N] [--requests N] [--a SERVER] [--b SERVER]
+const help = `Usage: bun test/differential/main.ts [--seed N] [--requests N] [--a SERVER] [--b SERVER]
 
 SERVER is zoon, apache-3.8, apache-3.9.5 (started here, empty) or the HOST:PORT of an empty server that has
 extendedTypesEnabled, enforceQuota and the superDigest of super:test.
@@ -19,7 +19,7 @@ extendedTypesEnabled, enforceQuota and the superDigest of super:test.
 
 Ends with exit code 1 at the first difference. test/differential/known.ts lists what is left out on purpose.
 
-Example: bun scripts/differential.ts --seed 42 --requests 100000 --a apache-3.9.5 --b zoon`;
+Example: bun test/differential/main.ts --seed 42 --requests 100000 --a apache-3.9.5 --b zoon`;
 
 const { values } = parseArgs({
   options: {

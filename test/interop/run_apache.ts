@@ -1,14 +1,10 @@
 #!/usr/bin/env bun
 /** Runs a real Apache ZooKeeper in the foreground, for manual tests. */
 import { parseArgs } from "node:util";
-import {
-  type ApacheVersion,
-  apacheVersions,
-  ensureApache,
-  startApache,
-} from "../test/interop/apache_server.ts";
+import { type ApacheVersion, apacheVersions, ensureApache, startApache } from "./apache_server.ts";
 
-const help = `Usage: bun scripts/apache.ts [--version 3.8|3.9.5] [--port N] [--data-dir DIR] [key=value ...]
+const help =
+  `Usage: bun test/interop/run_apache.ts [--version 3.8|3.9.5] [--port N] [--data-dir DIR] [key=value ...]
 
 Starts one standalone Apache ZooKeeper and stops it with Ctrl-C.
 
@@ -19,7 +15,7 @@ Starts one standalone Apache ZooKeeper and stops it with Ctrl-C.
   -D name=value    Java system property, may be repeated
   key=value        further lines of zoo.cfg
 
-Example: bun scripts/apache.ts --version 3.8 --port 2181 extendedTypesEnabled=true`;
+Example: bun test/interop/run_apache.ts --version 3.8 --port 2181 extendedTypesEnabled=true`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

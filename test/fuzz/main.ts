@@ -4,15 +4,15 @@ import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { startPrepared } from "../test/conformance/settings.ts";
-import { fuzzClientPort } from "../test/fuzz/client_port_fuzz.ts";
-import { electionCases } from "../test/fuzz/election_cases.ts";
-import { quorumCases } from "../test/fuzz/quorum_cases.ts";
-import { fuzzPeerPorts } from "../test/fuzz/quorum_port_fuzz.ts";
-import type { RunningServer } from "../test/interop/apache_server.ts";
-import { binary } from "./build.ts";
+import { startPrepared } from "../conformance/settings.ts";
+import { fuzzClientPort } from "./client_port_fuzz.ts";
+import { electionCases } from "./election_cases.ts";
+import { quorumCases } from "./quorum_cases.ts";
+import { fuzzPeerPorts } from "./quorum_port_fuzz.ts";
+import type { RunningServer } from "../interop/apache_server.ts";
+import { binary } from "../../packaging/executable/build.ts";
 
-const help = `Usage: bun scripts/fuzz.ts [--port PORTS] [--seed N] [--seconds S] [--server HOST:PORT]
+const help = `Usage: bun test/fuzz/main.ts [--port PORTS] [--seed N] [--seconds S] [--server HOST:PORT]
 
 Sends random and damaged input to the ports of dist/zoon, or to the client port of a running Zoon server. The server must reply or close
 the connection, keep running, and leak no memory. The ports between servers are tested with three servers under a light load: input
@@ -30,7 +30,7 @@ without a member's id must not cause an election, and input with one must not lo
 
 Cases between servers: ${[...quorumCases, ...electionCases].map(([, name]) => name).join(", ")}
 
-Example: bun scripts/fuzz.ts --port quorum,election --seed 7 --seconds 60`;
+Example: bun test/fuzz/main.ts --port quorum,election --seed 7 --seconds 60`;
 
 const { values } = parseArgs({
   options: {
@@ -77,7 +77,7 @@ function report(counts: ReadonlyMap<string, number>, faults: readonly string[], 
   for (const fault of faults) tell(`FAULT ${fault}`);
   if (faults.length === 0) return tell("all servers kept working");
   const only = values.cases === "" ? "" : ` --cases ${JSON.stringify(values.cases)}`;
-  tell(`replay: bun scripts/fuzz.ts --port ${port} --seed ${seed} --seconds ${seconds}${only}`);
+  tell(`replay: bun test/fuzz/main.ts --port ${port} --seed ${seed} --seconds ${seconds}${only}`);
 }
 
 /** @returns True if all checks passed. */

@@ -8,13 +8,13 @@ import { copyFileSync, existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { type ChaosReport, ChaosRun } from "../test/chaos/chaos_run.ts";
-import { damageAgainAndAgain } from "../test/chaos/damage_run.ts";
-import { faults } from "../test/chaos/faults.ts";
-import { runLocks } from "../test/chaos/lock_run.ts";
-import { enterMountNamespace, SmallDisk } from "../test/chaos/small_disk.ts";
-import { saturate, type SaturationReport } from "../test/chaos/saturation_run.ts";
-import { binary } from "./build.ts";
+import { type ChaosReport, ChaosRun } from "./chaos_run.ts";
+import { damageAgainAndAgain } from "./damage_run.ts";
+import { faults } from "./faults.ts";
+import { runLocks } from "./lock_run.ts";
+import { enterMountNamespace, SmallDisk } from "./small_disk.ts";
+import { saturate, type SaturationReport } from "./saturation_run.ts";
+import { binary } from "../../packaging/executable/build.ts";
 
 const help = `Usage: npm run chaos [-- flags]
 

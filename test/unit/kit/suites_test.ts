@@ -2,18 +2,18 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "bun:test";
 import manifest from "../../../package.json";
+import { root } from "../../../packaging/repository.ts";
 import {
   bunTestSuite,
   failuresIn,
   labelled,
   resultsOf,
-  root,
   runCommand,
   type Suite,
   tallyOfJunit,
   tallyOfText,
   withSkipsChecked,
-} from "../../../scripts/suites.ts";
+} from "../../kit/suites.ts";
 import { zoonVersion } from "../../../src/admin/version.ts";
 
 describe("sums", () => {

@@ -8,14 +8,14 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { withSection } from "./doc_section.ts";
-import { zoonBinary } from "../test/interop/apache_server.ts";
-import { type Damage, damages } from "../test/interop/damages.ts";
-import { alike, createEnsemble, type Member, testCfg } from "../test/kit/ensemble.ts";
-import { type Flavor, flavors, startFlavor } from "../test/interop/target.ts";
-import type { Target } from "../test/wire/connection.ts";
-import { WireSession } from "../test/wire/session.ts";
-import { bin, root } from "./suites.ts";
+import { withSection } from "../kit/doc_section.ts";
+import { zoonBinary } from "./apache_server.ts";
+import { type Damage, damages } from "./damages.ts";
+import { alike, createEnsemble, type Member, testCfg } from "../kit/ensemble.ts";
+import { type Flavor, flavors, startFlavor } from "./target.ts";
+import type { Target } from "../wire/connection.ts";
+import { WireSession } from "../wire/session.ts";
+import { bin, root } from "../../packaging/repository.ts";
 
 const page = "docs/internals/damage.md";
 const help = `Usage: npm run damage [-- [--only WORD] [--with FLAVOR]… [--write]]

@@ -4,10 +4,10 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { environment, type Flavor, flavors, startPrepared } from "../test/conformance/settings.ts";
-import { type RunningServer, zoonBinary, type ZoonOptions } from "../test/interop/apache_server.ts";
+import { environment, type Flavor, flavors, startPrepared } from "./settings.ts";
+import { type RunningServer, zoonBinary, type ZoonOptions } from "../interop/apache_server.ts";
 
-const help = `Usage: bun scripts/conformance.ts [--server HOST:PORT | --apache 3.8|3.9.5] [-t PATTERN]
+const help = `Usage: bun test/conformance/main.ts [--server HOST:PORT | --apache 3.8|3.9.5] [-t PATTERN]
 
 Tests a ZooKeeper server over TCP. Without a server it starts dist/zoon on a free port.
 
@@ -18,7 +18,7 @@ Tests a ZooKeeper server over TCP. Without a server it starts dist/zoon on a fre
   --prepared           the server at --server has the settings of test/conformance/settings.ts
   -t PATTERN           only tests whose title matches
 
-Example: bun scripts/conformance.ts --apache 3.9.5 -t renegotiated`;
+Example: bun test/conformance/main.ts --apache 3.9.5 -t renegotiated`;
 
 const { values } = parseArgs({
   options: {
@@ -90,7 +90,7 @@ if (values.server !== undefined) {
  */
 const workerTests = ["multi", "watch"];
 
-const root = resolve(import.meta.dir, "..");
+const root = resolve(import.meta.dir, "../..");
 const suite = join(root, "test", "conformance");
 const files = values.workers === undefined
   ? [suite]

@@ -6,14 +6,14 @@ import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import { mutations } from "../test/mutations/all_mutations.ts";
-import { drawMutants } from "../test/mutations/mechanical.ts";
-import { mutated, type Mutation } from "../test/mutations/mutation.ts";
-import { scenarios } from "../test/simulation/scenarios/all_scenarios.ts";
-import type { SeedReport } from "../test/simulation/seed_run.ts";
-import { root } from "./suites.ts";
+import { mutations } from "./all_mutations.ts";
+import { drawMutants } from "./mechanical.ts";
+import { mutated, type Mutation } from "./mutation.ts";
+import { scenarios } from "../simulation/scenarios/all_scenarios.ts";
+import type { SeedReport } from "../simulation/seed_run.ts";
+import { root } from "../../packaging/repository.ts";
 
-const help = `Usage: bun scripts/mutations.ts [--all] [--seeds N] [--jobs J] [--draw N] [WORD…]
+const help = `Usage: bun test/mutations/main.ts [--all] [--seeds N] [--jobs J] [--draw N] [WORD…]
 
 Puts small, wrong changes (test/mutations/) into a copy of the sources, one at a time, and prints which test notices
 each, and after how long. Fails if nothing notices one, or if one does not apply to the present sources.
@@ -27,7 +27,7 @@ each, and after how long. Fails if nothing notices one, or if one does not apply
   --check    only check that every change applies; takes no time
   WORD       only changes whose area, file or description contains one of these words
 
-Example: bun scripts/mutations.ts --all consensus`;
+Example: bun test/mutations/main.ts --all consensus`;
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -142,7 +142,7 @@ function noticedBy(name: string, copy: string): Promise<string | null> {
   if (name === "seeds" || name === "liveness") {
     const options = { isLiveness: name === "liveness" };
     const share = { first: 1, step: 1, count: seedsMax, untilMs: Date.now() + seedsMsMax, options };
-    return firstProblem(copy, ["scripts/sim.ts", "--worker", JSON.stringify(share)], (line) => {
+    return firstProblem(copy, ["test/simulation/main.ts", "--worker", JSON.stringify(share)], (line) => {
       if (!line.startsWith("{")) return null;
       const { seed, violation } = JSON.parse(line) as SeedReport;
       return violation === null ? null : `seed ${seed}, ${violation.property}: ${violation.message}`;
@@ -152,12 +152,14 @@ function noticedBy(name: string, copy: string): Promise<string | null> {
     return firstProblem(
       copy,
       name === "operator"
-        ? ["scripts/operator_sim.ts", "--steps", "2", "--no-small", "--every", "97", "--seeds", "20"]
-        : ["scripts/sim.ts", "--scenario", name],
+        ? ["test/simulation/operator/main.ts", "--steps", "2", "--no-small", "--every", "97", "--seeds", "20"]
+        : ["test/simulation/main.ts", "--scenario", name],
       (line) => /^FAIL (.*)/.exec(line)?.[1] ?? null,
     );
   }
-  if (name.startsWith("test/e2e/")) execFileSync(process.execPath, ["scripts/build.ts"], { cwd: copy });
+  if (name.startsWith("test/e2e/")) {
+    execFileSync(process.execPath, ["packaging/executable/build.ts"], { cwd: copy });
+  }
   const [file, title] = name.split("#");
   const only = title === undefined ? [] : ["--test-name-pattern", title];
   return firstProblem(

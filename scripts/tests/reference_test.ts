@@ -1,9 +1,9 @@
 import { expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import * as client from "../../../mod.ts";
-import * as recipes from "../../../recipes.ts";
-import { referencePages } from "../../../scripts/reference.ts";
-import * as testing from "../../../testing.ts";
+import * as client from "../../mod.ts";
+import * as recipes from "../../recipes.ts";
+import { referencePages } from "../reference.ts";
+import * as testing from "../../testing.ts";
 
 const pages = referencePages();
 const whole = [...pages.values()].join("");

@@ -2,7 +2,8 @@ import { expect, test } from "bun:test";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
-import { bin, root, runCommand } from "../../../scripts/suites.ts";
+import { bin, root } from "../../packaging/repository.ts";
+import { runCommand } from "../../test/kit/suites.ts";
 
 /** Lints a file with these lines in src/tree/ and in src/io/. @returns The findings, as `folder:line`. */
 async function findings(rule: string, lines: readonly string[]): Promise<string[]> {

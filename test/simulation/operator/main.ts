@@ -5,20 +5,13 @@
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { countPlans, distinctPlans } from "../test/simulation/operator/all_plans.ts";
-import { playPlan } from "../test/simulation/operator/play_plan.ts";
-import {
-  actions,
-  markerPlans,
-  type Plan,
-  randomPlan,
-  replacementPlans,
-  serverActions,
-} from "../test/simulation/operator/plans.ts";
-import type { Scene } from "../test/simulation/operator/scene.ts";
-import { runScenario } from "../test/simulation/seed_run.ts";
+import { countPlans, distinctPlans } from "./all_plans.ts";
+import { playPlan } from "./play_plan.ts";
+import { actions, markerPlans, type Plan, randomPlan, replacementPlans, serverActions } from "./plans.ts";
+import type { Scene } from "./scene.ts";
+import { runScenario } from "../seed_run.ts";
 
-const help = `Usage: bun scripts/operator_sim.ts [OPTIONS]
+const help = `Usage: bun test/simulation/operator/main.ts [OPTIONS]
 
 Simulated servers are stopped, killed, wiped, replaced, damaged, set back, restored and repaired. So are their small files.
 Then an operator does whatever they advise.
@@ -42,7 +35,7 @@ files, the same writes and decisions, and the same history for a server that sti
 may differ; no server reads them. It also skips an order of starting that differs from another only in servers that run already.
 So --steps 0 to --steps N together cover all plans of up to N steps.
 
-Example: bun scripts/operator_sim.ts --steps 2 --seeds 100`;
+Example: bun test/simulation/operator/main.ts --steps 2 --seeds 100`;
 
 const text = { type: "string" } as const;
 const { values } = parseArgs({
@@ -110,7 +103,9 @@ for (const [plan, scene] of plans().drop(skipped)) {
   if (problem === null) passed++;
   else {
     failed++;
-    console.log(`FAIL ${problem}\n  replay: bun scripts/operator_sim.ts --plan '${JSON.stringify(plan)}'`);
+    console.log(
+      `FAIL ${problem}\n  replay: bun test/simulation/operator/main.ts --plan '${JSON.stringify(plan)}'`,
+    );
   }
 }
 if (values.plan !== undefined) writeFileSync("out.ndjson", `${lines.join("\n")}\n`);

@@ -2,8 +2,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { expect, test } from "bun:test";
-import { headlineTable, readmeFile, readmeWithHeadline } from "../../../bench/headline.ts";
-import { root } from "../../../scripts/suites.ts";
+import { headlineTable, readmeFile, readmeWithHeadline } from "../../bench/headline.ts";
+import { root } from "../../packaging/repository.ts";
 
 const pagesIn = (directory: string, recursive: boolean) =>
   readdirSync(join(root, directory), { recursive, encoding: "utf8" })

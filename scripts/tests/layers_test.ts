@@ -1,6 +1,6 @@
 import { describe, expect, test } from "bun:test";
 import { posix } from "node:path";
-import { checkImports } from "../../../scripts/layers.ts";
+import { checkImports } from "../layers.ts";
 
 /** Checks files that each import some others. */
 function found(files: Record<string, readonly string[]>): string[] {

@@ -5,11 +5,11 @@
  */
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { ensureApache } from "../test/interop/apache_install.ts";
-import { ensureCShell, ensureCurator, ensureJavac, ensureKazoo } from "../test/interop/client_programs.ts";
-import { longVariable } from "../test/interop/long.ts";
-import { type Flavor, flavors, targetVariable } from "../test/interop/target.ts";
-import { binary, buildHere } from "./build.ts";
+import { ensureApache } from "./apache_install.ts";
+import { ensureCShell, ensureCurator, ensureJavac, ensureKazoo } from "./client_programs.ts";
+import { longVariable } from "./long.ts";
+import { type Flavor, flavors, targetVariable } from "./target.ts";
+import { binary, buildHere } from "../../packaging/executable/build.ts";
 import {
   bunTestSuite,
   commandSuite,
@@ -18,7 +18,7 @@ import {
   type Suite,
   summarize,
   testFiles,
-} from "./suites.ts";
+} from "../kit/suites.ts";
 
 const help = `Usage: npm run test:interop [-- [--target FLAVOR] [--long] [WORD…]]
 
@@ -84,11 +84,11 @@ for (const file of chosen) {
 }
 if (values.target === "zoon" && isChosen("differential")) {
   // A fixed seed, so that failures repeat. "npm run test:differential" uses new ones.
-  const args = ["scripts/differential.ts", "--seed", "1", "--requests", "20000"];
+  const args = ["test/differential/main.ts", "--seed", "1", "--requests", "20000"];
   suites.push(commandSuite("differential", process.execPath, args));
 }
 if (values.target === "zoon" && isChosen("specification")) {
-  suites.push(scriptSuite("specification", "scripts/specification.ts", ["--seed", "1", "--seeds", "20"]));
+  suites.push(scriptSuite("specification", "test/specification/main.ts", ["--seed", "1", "--seeds", "20"]));
 }
 // Servers and clients mostly wait for each other, so two suites take little longer than one.
 process.exit(summarize([...await resultsOf(preparation), ...await resultsOf(suites, 2)]));

@@ -9,10 +9,10 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import type { ParameterChanges } from "../test/simulation/parameters.ts";
-import { scenarios } from "../test/simulation/scenarios/all_scenarios.ts";
-import { runScenario, runSeed, type SeedOptions, type SeedReport } from "../test/simulation/seed_run.ts";
-import { root } from "./suites.ts";
+import type { ParameterChanges } from "./parameters.ts";
+import { scenarios } from "./scenarios/all_scenarios.ts";
+import { runScenario, runSeed, type SeedOptions, type SeedReport } from "./seed_run.ts";
+import { root } from "../../packaging/repository.ts";
 
 const help = `Usage: npm run sim -- [OPTIONS]
 
@@ -115,7 +115,7 @@ async function main(): Promise<number> {
 function runShare(share: Share, totals: Totals): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const worker = JSON.stringify({ ...share, untilMs: Math.min(share.untilMs, Number.MAX_SAFE_INTEGER) });
-  const child = spawn(process.execPath, [join(root, "scripts/sim.ts"), "--worker", worker], {
+  const child = spawn(process.execPath, [join(root, "test/simulation/main.ts"), "--worker", worker], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   let seeds = 0;

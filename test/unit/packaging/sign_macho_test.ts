@@ -1,5 +1,5 @@
 import { expect, test } from "bun:test";
-import { isSignatureValid, signMachO } from "../../../scripts/sign_macho.ts";
+import { isSignatureValid, signMachO } from "../../../packaging/executable/sign_macho.ts";
 
 /** A Mach-O file of three pages, with a segment for code and one for the signature. */
 function machO(): Uint8Array {
