@@ -53,6 +53,8 @@ const wait: Step = { action: "wait", servers: [] };
 /** The rules of `eligibility.ts` that the advice depends on. */
 export interface Rules {
   refuses(vote: Notification): boolean;
+  /** True if this server is a candidate in a new ensemble, and nobody has told of earlier data. */
+  readonly isBootstrapping: boolean;
   /** True if this server would begin a new ensemble with the senders of these votes. */
   areAllNew(votes: ReadonlyMap<ServerId, Notification>): boolean;
 }
@@ -88,7 +90,12 @@ export function advise(input: ElectionInput, rules: Rules): Advice {
     const summary = voter === id ? data : present.get(voter)?.vote.data;
     return summary === undefined ? [] : [{ id: voter, ...summary, mayLead: membership.weightOf(voter) > 0 }];
   });
-  const step = decide(told, hasQuorum(membership, [id, ...present.keys()]));
+  const isQuorum = hasQuorum(membership, [id, ...present.keys()]);
+  if (isQuorum && rules.isBootstrapping) return election;
+  // An empty server needs no operator if the others can elect a leader without it.
+  const sound = told.filter(({ state, isAcceptedKnown }) => state === "whole" && isAcceptedKnown);
+  const needsEmpty = !hasQuorum(membership, sound.map(({ id }) => id));
+  const step = decide(told.filter(({ state }) => needsEmpty || state !== "empty"), isQuorum);
   if (missing.length > 0) {
     return {
       cause: "missing servers",

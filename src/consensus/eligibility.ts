@@ -100,6 +100,7 @@ export function eligibilityOf(input: ElectionInput, last: Progress): Eligibility
   const advice = () =>
     advise(input, {
       refuses: (vote) => refuses(input, candidacy, vote),
+      isBootstrapping: own.isCandidate && input.data.state === "empty" && highestZxidSeen(input) === 0,
       areAllNew: (present) => candidacy === "lacks data" && areAllNew(input, ballotsOf(input, present)),
     });
   const eligibility = {

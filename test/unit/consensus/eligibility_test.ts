@@ -62,7 +62,7 @@ const leads = { state: "LEADING" } as const;
 
 /** The answer has: the candidacy; whom it refuses, or votesFor; the cause and the steps of the advice. */
 type Row = [what: string, own: DataSummary, heard: Event[], answer: string, changes?: Changes];
-type Changes = Partial<ElectionInput & Progress>;
+type Changes = Partial<ElectionInput & Progress & { voters: number[] }>;
 
 // deno-fmt-ignore
 const table: Row[] = [
@@ -110,7 +110,8 @@ const table: Row[] = [
   // Rule 4.
   ["three empty servers", empty, beside(empty, empty), "bootstraps; election", { nowMs: 0 }],
   ["two empty servers", empty, beside(empty), "lacks data; until 6000; new ensemble"],
-  ["the same after 5 s", empty, beside(empty), "bootstraps; missing servers: start 3, else initialize 1,2", { nowMs: 5000, waitsSinceMs: 0 }],
+  ["the same after 5 s", empty, beside(empty), "bootstraps; election", { nowMs: 5000, waitsSinceMs: 0 }],
+  ["the other one has stopped again", empty, [looking(2, empty), { down: 2 }], "bootstraps; missing servers: start 2,3", { candidacy: "bootstraps" }],
   ["a client has told one of them of data", empty, beside({ ...empty, hadAtLeast: 1 }), "lacks data; missing servers: start 3, else initialize 1,2"],
   ["a voter has told of data, and has gone", empty, [looking(2, whole), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
   ["it was one of Apache's", empty, [looking(2, whole, { data: undefined }), { down: 2 }, looking(3, empty)], "lacks data; missing servers: start 2, else initialize 1,3"],
@@ -177,6 +178,8 @@ const table: Row[] = [
   ["an empty server beside one that is ineligible with more", empty, [ineligible(2), looking(3, dataOf("1a4", { committed: 0 }))], "lacks data; election", { nowMs: 200 }],
 
   // Nobody is told to give up data too soon.
+  ["an empty server beside a quorum that needs no help", empty, beside(whole, whole).concat(looking(4, whole)), "lacks data; votes for 4; missing servers: start 5", { voters: [1, 2, 3, 4, 5] }],
+  ["three new servers of four", empty, beside(empty, empty), "bootstraps; election", { voters: [1, 2, 3, 4], nowMs: 5000, waitsSinceMs: 0 }],
   ["votes still change", damaged("1a5"), beside(empty, empty), "lacks data; election", { nowMs: 999 }],
   ["they have come to rest", damaged("1a5"), beside(empty, empty), "lacks data; lost data: repair 1"],
   ["it joins a leader", damaged("1a5"), beside(empty, empty), "lacks data; election", { state: "FOLLOWING" }],
@@ -188,7 +191,7 @@ const table: Row[] = [
 
 test.each(table.map((row) => [row[0], row] as const))("%s", (_what, [, data, events, expected, changes]) => {
   const hearing = new ReceivedVotes();
-  const quorums = [new Majority([1, 2, 3])];
+  const quorums = [new Majority(changes?.voters ?? [1, 2, 3])];
   const membership = {
     self: 1,
     selfVotes: true,
