@@ -102,7 +102,10 @@ export class DataRecord {
         "This server has lost the history of its data, so servers in an earlier epoch will not take that data",
         { reason: problem, next: "it takes the history of its next leader, or says why it cannot join" },
       );
-    } else if (problem !== null) logger.warn("A file of the history is written again", { reason: problem });
+    } else if (small.histories[1].content === "damaged") {
+      // Only the copy counts. `.zoon.epochs` has no fsync, so a power cut may tear it.
+      logger.warn("A file of the history is written again", { reason: problem });
+    }
     // Without a copy, the next start could not tell Apache's data from data that has lost its history.
     if (state === "whole" && (!isCopied || problem !== null)) this.#repair = "history";
   }

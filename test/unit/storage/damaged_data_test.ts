@@ -3,10 +3,11 @@
  * server does not start.
  */
 import { describe, expect, test } from "bun:test";
+import { silentLogger } from "../../../src/base/log.ts";
 import { makeZxid, type Zxid } from "../../../src/protocol/zxid.ts";
 import { answerOf } from "../../../src/consensus/history.ts";
 import { epochText } from "../../../src/storage/recovery/epoch_files.ts";
-import { fingerprintOf } from "../../../src/storage/recovery/history_file.ts";
+import { fingerprintOf, readHistoryFiles } from "../../../src/storage/recovery/history_file.ts";
 import { decide, findOldData, replaceData } from "../../../src/storage/recovery/restore.ts";
 import { RecoveryError } from "../../../src/storage/errors.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
@@ -261,6 +262,20 @@ describe("the history of restored data", () => {
         isKnown ? "restore" : undefined,
       ]);
     }
+  });
+
+  test.each([
+    [{ ".zoon.epochs": "0 0 2" }, []],
+    [{ ".zoon.epochs": "" }, []],
+    [{ ".zoon.epochs": null }, []],
+    [{ epochHistory: "0 0 2" }, ["A file of the history is written again"]],
+  ])("after %j is written again, with a warning only if no power cut does that", (changes, expected) => {
+    const disk = restored(changes);
+    const warnings: string[] = [];
+    openDatabase(disk, [], { ...silentLogger, warn: (message) => warnings.push(message) });
+    expect(warnings).toEqual(expected);
+    expect(readHistoryFiles(disk, dirs.snapshots).map(({ content }) => typeof content))
+      .toEqual(["object", "object"]);
   });
 });
 
