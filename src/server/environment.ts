@@ -83,6 +83,8 @@ export interface ServerEnvironment {
   readonly workers?: WorkerSupport;
   /** Aborts a start that waits, such as for DNS. `startServer` then throws the signal's reason. */
   readonly stopAsked?: AbortSignal;
+  /** Called when the server takes a role, and with null when it leaves one. */
+  readonly onRole?: (mode: ServerMode | null) => void;
   /** Gets an event for each step of the server, for tests. */
   readonly trace?: Trace;
   absolutePath(path: string): string;

@@ -123,6 +123,7 @@ export class ServerCore {
         this.database.log.onTurnEnd();
         options.onTurnEnd?.();
       },
+      onRole: world.onRole,
       onFatal: options.onFatal,
     });
     const makeDatabase = options.makeDatabase ?? ((parts, user) => new Database(parts, user));

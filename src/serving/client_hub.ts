@@ -165,6 +165,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     else this.held.closeAll("the new role does not serve them");
     if (servesClients) this.workers?.onServing(role);
     this.#pendingHandshakes.end();
+    this.#parts.onRole?.(role.mode);
   }
 
   /**
@@ -177,6 +178,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     if (this.#role !== null) {
       this.#pendingHandshakes.begin(this.#parts.config.tickMs * electionWaitTicks);
       this.held.hold(this.connections.all(), held);
+      this.#parts.onRole?.(null);
     }
     this.#role = this.clients.role = null;
     this.workers?.onIdle("heardMs" in held ? held.heardMs : null);

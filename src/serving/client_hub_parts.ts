@@ -1,3 +1,4 @@
+import type { ServerMode } from "../admin/status_view.ts";
 import type { Access } from "../auth/access.ts";
 import type { Clock } from "../base/clock.ts";
 import type { Logger } from "../base/log.ts";
@@ -25,6 +26,8 @@ export interface ClientHubParts {
   isNetworkFull(): boolean;
   /** An event-loop turn ends: the log writes and fsyncs what it has. */
   flushLog(): void;
+  /** The server has taken a role, or has left it (null). */
+  readonly onRole?: (mode: ServerMode | null) => void;
   /** The process must stop: its state can no longer be trusted. */
   onFatal(error: Error): void;
 }
