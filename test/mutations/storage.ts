@@ -10,6 +10,13 @@ export const storage: readonly Mutation[] = [
     noticedBy: ["killed-before-its-fsync", "seeds"],
   },
   {
+    bug: "a follower builds on a write of its last role that has failed",
+    file: "src/replication/learner/follower_peer.ts",
+    from: "if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });",
+    to: "",
+    noticedBy: ["late-failure-of-accepted-epoch"],
+  },
+  {
     bug: "a server that stopped during a synchronization claims its leader's epoch",
     file: "src/storage/recovery/verdict.ts",
     from: "const oldest = Math.max(current ?? 0, epochOf(zxid));",

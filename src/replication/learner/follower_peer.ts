@@ -186,6 +186,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Begins to connect to the leader. */
   start(): void {
+    const { log } = this.#parts.database;
+    // The protocol begins with the epochs and txns of the last role, which may still wait for the disk.
+    if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });
     this.#connector.start();
   }
 

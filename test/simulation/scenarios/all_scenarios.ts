@@ -9,6 +9,7 @@ import { emptyDiskWithoutVote } from "./empty_disk_without_vote.ts";
 import { explainedElections } from "./explained_elections.ts";
 import { fuzzySnapshot } from "./fuzzy_snapshot.ts";
 import { grayFailures } from "./gray_failures.ts";
+import { inheritedWrites } from "./inherited_writes.ts";
 import { killedBeforeItsFsync } from "./killed_before_its_fsync.ts";
 import { leaderByAnotherName } from "./leader_by_another_name.ts";
 import { listsThatDiffer } from "./lists_that_differ.ts";
@@ -159,6 +160,7 @@ export const scenarios: readonly Scenario[] = [
   ...sickServers,
   ...grayFailures,
   ...blockedFiles,
+  ...inheritedWrites,
   powerCutDuringASnap,
   ...unfitWinners,
   explainedElections,

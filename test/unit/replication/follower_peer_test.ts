@@ -150,6 +150,25 @@ describe("a follower's disk", () => {
     expect([third.takeSent(), third.core.database.acceptedEpoch]).toEqual([[], 9]);
   });
 
+  test("that refuses a txn of the last role disconnects it before it claims that txn", async () => {
+    const { group, leader, third } = await ensemble();
+    third.follow(1);
+    await group.settle();
+    third.disk.defers = "all";
+    third.disk.onLater = () => {};
+    leader.write("/a");
+    await group.settle();
+    third.leave();
+    third.take();
+    third.takeSent();
+    third.follow(1);
+    third.disk.capacityBytes = third.disk.usedBytes;
+    third.disk.settle();
+    await group.settle();
+    expect(third.takeSent()).toEqual([]);
+    expect(third.take()).toEqual(["the disk failed", expect.stringContaining("over: the disk failed: ")]);
+  });
+
   test("that is full in broadcast disconnects it, and only durable txns are kept", async () => {
     const { group, leader, follower, third } = await ensemble();
     third.follow(1);
