@@ -1,4 +1,10 @@
-import { Command, CommanderError, type CommandUnknownOpts } from "@commander-js/extra-typings";
+import {
+  Command,
+  CommanderError,
+  type CommandUnknownOpts,
+  Help,
+  type Option,
+} from "@commander-js/extra-typings";
 import { CliError, ExitCode, wrongUsage } from "./errors.ts";
 import { refusalOfFile } from "./files/file_reason.ts";
 import { refuseDash, takeParentFlags, warnOfRepeats } from "./flag_checks.ts";
@@ -15,6 +21,21 @@ Examples:
 /** Commander's error for the flags that name a server in other clients, such as psql and redis-cli. */
 const hostFlag = /^error: unknown option '(?:-h[^']+|-H|--hosts?(?:=[^']*)?)'/;
 const hostAdvice = "Commands that connect name their servers with -s HOST:PORT";
+
+/** The flags that say where and how to connect. */
+const connectingFlag = /^--(?:server|tls|ca|cert|key|auth|auth-file|jaas|client-configuration)$/;
+
+/** Lists the flags for connecting last, under a heading of their own. */
+function groupItems<T extends object>(all: T[], visible: T[], getGroup: (item: T) => string) {
+  const flagOf = (item: T) => (item as Partial<Option>).long ?? "";
+  // Without --ca the command is no client, and its --tls means something else.
+  const isClient = all.some((item) => flagOf(item) === "--ca");
+  const last = visible.filter((item) => isClient && connectingFlag.test(flagOf(item)))
+    .sort((one, other) => Number(flagOf(other) === "--server") - Number(flagOf(one) === "--server"));
+  const [first, shown] = [all, visible].map((items) => items.filter((item) => !last.includes(item)));
+  const groups = Help.prototype.groupItems.call(null, first as never, shown as never, getGroup as never);
+  return (groups as Map<string, T[]>).set("Connecting:", last);
+}
 
 const helpAbout = "Print the help of a command.";
 
@@ -50,7 +71,7 @@ export function buildProgram(
         write(hostFlag.test(text) ? `${text.split("\n")[0]}\n(${hostAdvice})\n` : text),
     })
     // The default leaves options as they are on a narrow terminal.
-    .configureHelp({ minWidthToWrap: 20 })
+    .configureHelp({ minWidthToWrap: 20, groupItems })
     .addHelpText("after", examples);
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading);

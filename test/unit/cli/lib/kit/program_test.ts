@@ -63,6 +63,16 @@ describe("zoon", () => {
     }
   });
 
+  test("the flags for connecting come last", async () => {
+    for (const name of ["bench", "shell", "status"]) {
+      const { out } = await run([...commands(), defineBenchCommand()], [name, "-h"]);
+      const flags = out.match(/^ {2}(?:-\w, )?--[\w-]+/gm)!.map((flag) => flag.trim());
+      const connecting = flags.slice(flags.indexOf("-s, --server") + 1);
+      expect(connecting.slice(0, 4)).toEqual(["--tls", "--ca", "--cert", "--key"]);
+      expect(connecting).not.toContain("--json");
+    }
+  });
+
   test("help of an unknown command suggests the nearest one", async () => {
     const { err, exitCode } = await run(commands(), ["help", "serer"]);
     expect(err).toContain("unknown command 'serer'\n(Did you mean server?)");
