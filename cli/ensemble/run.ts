@@ -8,7 +8,7 @@ import { processIdentity } from "../../src/io/process/process_identity.ts";
 import { type DataLock, lockDataDir } from "../../src/storage/data_lock.ts";
 import { DataDirectoryError } from "../../src/storage/errors.ts";
 import { openBuiltInConsole } from "../lib/kit/built_in_console.ts";
-import { CliError, ExitCode, failure } from "../lib/kit/errors.ts";
+import { CliError, ExitCode, failure, wrongUsage } from "../lib/kit/errors.ts";
 import { hasOutputFailed, noteLostOutput } from "../lib/kit/output.ts";
 import { selfCommand, selfName } from "../lib/kit/self.ts";
 import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
@@ -32,7 +32,7 @@ import { Launcher } from "./launcher.ts";
 import { consolePortOf, type Layout } from "../lib/servers/layout.ts";
 import { endLeftovers } from "./leftovers.ts";
 import { dataDirFlag } from "./next_steps.ts";
-import { checkSettings, settingsOf } from "./settings.ts";
+import { checkSettings, findIgnoredSettings, settingsOf } from "./settings.ts";
 
 /**
  * Runs an ensemble until it is asked to stop, then ends the process.
@@ -51,6 +51,10 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     : usedCertificates(dataDir, nodePaths(dataDir, before.nodes[0].id).config);
   const isSecure = flags.tls === true || used.length > 0;
   const settings = [...(flags.tls === true ? tlsSettings(dataDir) : used), ...settingsOf(flags)];
+  const ignored = findIgnoredSettings(settings);
+  // Nobody reads the logs of a temporary ensemble, where the servers would warn.
+  if (flags.temporary && ignored.length > 0) throw wrongUsage(ignored.join("\n"));
+  notices.push(...ignored);
 
   const made = makeDirectory(dataDir);
   const lock = await lockEnsemble(dataDir);
@@ -59,7 +63,7 @@ export async function runEnsemble(voters: number | undefined, flags: EnsembleFla
     if (found !== undefined) notices.push(...await endLeftovers(dataDir, found));
     layout = await chooseLayout(before, voters, flags, dataDir);
     // Checks everything before it deletes anything.
-    checkSettings(dataDir, layout, settings, before);
+    notices.push(...checkSettings(dataDir, layout, settings, before));
     if (flags.fresh === true && found !== undefined) wipeEnsemble(dataDir, found);
     writeEnsemble(dataDir, layout, settings, before);
     if (isSecure) await ensureCertificates(dataDir);

@@ -1,4 +1,5 @@
 import { ConfigError } from "../../src/config/config_error.ts";
+import { explainIgnored } from "../../src/config/key_report.ts";
 import { loadServerConfig } from "../../src/config/zoo_cfg.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readFile } from "../lib/kit/files/read_file.ts";
@@ -32,10 +33,19 @@ function readSetting(text: string): Setting {
   return [key, text.slice(at + 1).trim()];
 }
 
+/** @returns A message for each setting with a wrong key or value that the servers would ignore. */
+export function findIgnoredSettings(settings: readonly Setting[]): string[] {
+  return settings.flatMap(([key, value]) => {
+    const reason = explainIgnored(key, value);
+    return reason === undefined ? [] : `${key}=${value} would be ignored: ${reason}`;
+  });
+}
+
 /**
  * Checks the zoo.cfg that settings lead to, before anything is written.
  *
  * @param before Layout of the existing ensemble; undefined for a new one.
+ * @returns A notice for the settings that only Apache acts on.
  * @throws {CliError} With all that is wrong.
  */
 export function checkSettings(
@@ -43,8 +53,8 @@ export function checkSettings(
   layout: Layout,
   settings: readonly Setting[],
   before: Layout | undefined,
-): void {
-  if (settings.length === 0) return;
+): string[] {
+  if (settings.length === 0) return [];
   const [node] = layout.nodes;
   const { id } = node;
   const { config, data } = nodePaths(dataDir, id);
@@ -52,12 +62,15 @@ export function checkSettings(
     ? newNodeConfig(layout, node, data, settings)
     : plannedConfig(dataDir, layout, node, settings, before);
   try {
-    loadServerConfig({
+    const { notices } = loadServerConfig({
       file: config,
       overrides: [],
       serverId: id,
       readFile: (path) => path === config ? Buffer.from(text, "latin1") : readFile(path),
     });
+    return notices.flatMap(({ message, fields }) =>
+      message.endsWith("no effect in Zoon") ? `${message}: ${fields.keys}` : []
+    );
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     const problems = error.problems.map(({ key, value, rule }) =>

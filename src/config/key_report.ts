@@ -41,6 +41,15 @@ export function isKnown(key: string): boolean {
     familyOf(key) !== undefined;
 }
 
+/** @returns Why a server would ignore this line as a mistake; undefined if it would not. */
+export function explainIgnored(key: string, value: string): string | undefined {
+  const known = knownKeyOf(key);
+  if (known !== undefined) return rows[known].isIgnored?.(value) ? `${key} must be yes or no` : undefined;
+  if (isKnown(key)) return undefined;
+  const meant = meantBy(key);
+  return `${key} is not a key of zoo.cfg${meant === undefined ? "" : `. Did you mean ${meant}?`}`;
+}
+
 /** Finds keys that have no effect, by the table in `keys.ts`. @param values The checked values. */
 export function reportKeys(entries: Iterable<ConfigEntry>, values: KnownValues): KeyReport {
   const problems: ConfigProblem[] = [];

@@ -41,6 +41,15 @@ test("a server that cannot start has its log shown, and the command does not run
   expect(run.stderr()).toMatch(/log 1: .*\/dev\/null/);
 });
 
+test.each([
+  ["ensemble 1 --set forcesync=no -- echo ran", "Did you mean forceSync?"],
+  ["bench --servers 1 --set forceSync=yes,no", "forceSync must be yes or no"],
+])("a setting that the servers would ignore is refused: %s", async (words, advice) => {
+  const run = start(words);
+  expect([(await run.ended).code, run.stdout(), run.files()]).toEqual([2, "", []]);
+  expect(run.stderr()).toContain(advice);
+});
+
 test("a directory that was named stays", async () => {
   const run = start("ensemble 1 --data-dir kept -- no-such-command");
   expect([(await run.ended).code, run.files()]).toEqual([127, ["kept"]]);
