@@ -284,7 +284,7 @@ for (
     await t.c.ended();
     const other = await t.open();
     expect(await name(other.exists(t.at("a")))).toBe("OK");
-  }, { except: { "apache-3.8": reason, "apache-3.9.5": reason } });
+  }, { except: { "apache-3.8": reason, "apache-3.9": reason } });
 }
 
 conform("the xid of a request is echoed, whatever it is", async (t) => {

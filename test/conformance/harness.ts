@@ -54,7 +54,7 @@ async function guessFlavor(): Promise<Flavor> {
   const version = (await fourLetterWord(target, "srvr")).split("\n")[0] ?? "";
   if (/zoon/i.test(version)) return "zoon";
   if (/version: 3\.8\./.test(version)) return "apache-3.8";
-  if (/version: 3\.9\./.test(version)) return "apache-3.9.5";
+  if (/version: 3\.9\./.test(version)) return "apache-3.9";
   return "zoon";
 }
 

@@ -2,10 +2,10 @@
 import { type RunningServer, type ServerOptions, startApache, startZoon } from "../interop/apache_server.ts";
 
 /** Servers whose differences are known to the suite. */
-export type Flavor = "zoon" | "apache-3.8" | "apache-3.9.5";
+export type Flavor = "zoon" | "apache-3.8" | "apache-3.9";
 
 /** Names of all flavours, for flags. */
-export const flavors: readonly Flavor[] = ["zoon", "apache-3.8", "apache-3.9.5"];
+export const flavors: readonly Flavor[] = ["zoon", "apache-3.8", "apache-3.9"];
 
 /** Environment variables from test/conformance/main.ts to the suite. */
 export const environment = {
@@ -55,7 +55,7 @@ export function startPrepared(
   jvmProps: Record<string, string> = {},
 ): Promise<RunningServer> {
   if (flavor === "zoon") return startZoon({ ...options, cfg: { ...suiteZoonCfg, ...options.cfg } });
-  const version = flavor === "apache-3.8" ? "3.8" : "3.9.5";
+  const version = flavor === "apache-3.8" ? "3.8" : "3.9";
   const props = { ...suiteJvmProps, ...jvmProps };
   return startApache({ ...options, version, cfg: { ...suiteCfg, ...options.cfg }, jvmProps: props });
 }

@@ -8,7 +8,7 @@ import type { Seen } from "./player.ts";
 import { Random } from "./random.ts";
 import { slotCount, slotRoot, type Window } from "./steps.ts";
 
-const profile = profileOf(["apache-3.9.5", "zoon"]);
+const profile = profileOf(["apache-3.9", "zoon"]);
 
 /** The first windows of a run as text. */
 function windowsOf(seed: number, count: number): Window[] {
@@ -93,12 +93,12 @@ group("differential runs", () => {
   test("a difference is reported with its request, both replies and the command that repeats it", () => {
     const a = [seen("slot 0", 0, "delete OK zxid +1")];
     const b = [seen("slot 0", 0, "delete NONODE zxid +1")];
-    const found = firstDifference(window, outcomeOf(), a, b, ["apache-3.9.5", "zoon"]);
+    const found = firstDifference(window, outcomeOf(), a, b, ["apache-3.9", "zoon"]);
     expect(found).toMatchObject({ windowIndex: 7, stepIndex: 0, a: a[0].text, b: b[0].text });
-    const text = describe(found!, 42, 1_000, ["apache-3.9.5", "zoon"]);
+    const text = describe(found!, 42, 1_000, ["apache-3.9", "zoon"]);
     expect(text).toContain("delete OK zxid +1");
     expect(text).toContain("delete NONODE zxid +1");
-    expect(text).toContain("--seed 42 --requests 1000 --a apache-3.9.5 --b zoon");
+    expect(text).toContain("--seed 42 --requests 1000 --a apache-3.9 --b zoon");
   });
 
   test("a reply or event that one side lacks is a difference", () => {
@@ -114,7 +114,7 @@ group("differential runs", () => {
     const outcome = outcomeOf();
     expect(firstDifference(window, outcome, a, b, ["apache-3.8", "zoon"])).toBeUndefined();
     expect([...outcome.forgiven.values()]).toEqual([1]);
-    expect(firstDifference(window, outcomeOf(), a, b, ["apache-3.9.5", "zoon"])).toBeDefined();
+    expect(firstDifference(window, outcomeOf(), a, b, ["apache-3.9", "zoon"])).toBeDefined();
     for (const known of knownDifferences) expect(known.reason.length).toBeGreaterThan(20);
   });
 
@@ -122,7 +122,7 @@ group("differential runs", () => {
     const [open, ended] = ["stays open", "ends"].map((
       end,
     ) => [seen("slot 0", 0, `the older connection: ${end}`)]);
-    expect(firstDifference(window, outcomeOf(), open, ended, ["apache-3.9.5", "zoon"])).toBeUndefined();
-    expect(firstDifference(window, outcomeOf(), ended, open, ["apache-3.9.5", "zoon"])).toBeDefined();
+    expect(firstDifference(window, outcomeOf(), open, ended, ["apache-3.9", "zoon"])).toBeUndefined();
+    expect(firstDifference(window, outcomeOf(), ended, open, ["apache-3.9", "zoon"])).toBeDefined();
   });
 });

@@ -42,6 +42,8 @@ export class Generator {
   #profile: Profile;
   #sinceAudit = 0;
   #audits = 0;
+  /** The window that must come next. */
+  #due: Window | null = null;
 
   constructor(seed: number, profile: Profile) {
     this.#random = new Random(seed);
@@ -50,7 +52,9 @@ export class Generator {
 
   /** @returns The next window of the run. */
   next(): Window {
-    const window = this.#next();
+    const due = this.#due;
+    this.#due = null;
+    const window = due ?? this.#next();
     this.#sinceAudit += requestsIn(window);
     return window;
   }
@@ -66,7 +70,7 @@ export class Generator {
       [60, () => this.#serial(slot)],
       [22, () => this.#concurrent()],
       [8, () => ({ kind: "serial", steps: [this.#step({ slot, reach: "quota" })] })],
-      [3, () => ({ kind: "serial", steps: [this.#auth(slot)] })],
+      [3, () => this.#reattachForAuth(slot)],
       [2, () => ({ kind: "killer", steps: [this.#killer(slot)] })],
       [2, () => ({ kind: "close", slot })],
       [2, () => ({ kind: "reattach", slot, drop: random.chance(50) })],
@@ -427,6 +431,13 @@ export class Generator {
         }),
       ],
     ])();
+  }
+
+  /** A new connection, so that the credentials come before any setWatches. */
+  #reattachForAuth(slot: number): Window {
+    const steps = Array.from({ length: this.#random.between(1, 2) }, () => this.#auth(slot));
+    this.#due = { kind: "serial", steps };
+    return { kind: "reattach", slot, drop: false };
   }
 
   #auth(slot: number): Step {

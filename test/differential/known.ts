@@ -8,12 +8,14 @@
  *   (PrepRequestProcessor, case setACL);
  * - createContainer with the flags of an ephemeral: Apache treats it as an ephemeral while the create is
  *   pending;
+ * - auth after setWatches on one connection: Zoon then sends the events that Apache has dropped for lack of
+ *   permission;
  * - create counters near 2^31, where pipelined and single creates differ in Apache.
  *
  * Accepted, because the player normalises it:
  * - the order of children, ephemerals, identities and ACL entries made by the scheme `auth`: hash order;
  * - the order of the events of one closing session: its ephemerals go in hash order;
- * - whether a write that cannot be decoded consumes a zxid: in 3.8 each does, in 3.9.5 only a multi, and a
+ * - whether a write that cannot be decoded consumes a zxid: in 3.8 each does, in 3.9 only a multi, and a
  *   server that uses none is right, too, since nothing was written;
  * - the time of the reply to auth: Apache replies before earlier requests, so auth is always sent alone.
  *

@@ -9,23 +9,23 @@ import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts"
 
 const help = `Usage: bun test/differential/main.ts [--seed N] [--requests N] [--a SERVER] [--b SERVER]
 
-SERVER is zoon, apache-3.8, apache-3.9.5 (started here, empty) or the HOST:PORT of an empty server that has
+SERVER is zoon, apache-3.8, apache-3.9 (started here, empty) or the HOST:PORT of an empty server that has
 extendedTypesEnabled, enforceQuota and the superDigest of super:test.
 
   --seed N       seed of the requests (default: random, and printed)
   --requests N   number of requests (default: 100000)
-  --a SERVER     default apache-3.9.5
+  --a SERVER     default apache-3.9
   --b SERVER     default zoon
 
 Ends with exit code 1 at the first difference. test/differential/known.ts lists what is left out on purpose.
 
-Example: bun test/differential/main.ts --seed 42 --requests 100000 --a apache-3.9.5 --b zoon`;
+Example: bun test/differential/main.ts --seed 42 --requests 100000 --a apache-3.9 --b zoon`;
 
 const { values } = parseArgs({
   options: {
     seed: { type: "string" },
     requests: { type: "string", default: "100000" },
-    a: { type: "string", default: "apache-3.9.5" },
+    a: { type: "string", default: "apache-3.9" },
     b: { type: "string", default: "zoon" },
     help: { type: "boolean", short: "h", default: false },
   },
@@ -65,7 +65,7 @@ async function sideOf(spec: string): Promise<Side> {
   const flavor = /version: 3\.8\./.test(version)
     ? "apache-3.8"
     : /version: 3\.9\./.test(version)
-    ? "apache-3.9.5"
+    ? "apache-3.9"
     : "zoon";
   return { ...target, flavor };
 }

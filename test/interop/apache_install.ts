@@ -12,10 +12,10 @@ import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync }
 import { join, resolve } from "node:path";
 
 /** The Apache releases the suites are validated against. */
-export type ApacheVersion = "3.8" | "3.9.5";
+export type ApacheVersion = "3.8" | "3.9" | "3.9.5";
 
 /** Names of all {@linkcode ApacheVersion}s, for flags. */
-export const apacheVersions: readonly ApacheVersion[] = ["3.8", "3.9.5"];
+export const apacheVersions: readonly ApacheVersion[] = ["3.8", "3.9", "3.9.5"];
 
 /** What a JVM needs to run Apache's server or client. */
 export interface ApacheInstall {
@@ -33,6 +33,17 @@ const nettyForTls = ["netty-codec", "netty-resolver", "netty-transport-native-un
 
 /** Dependencies with "provided" scope in zookeeper-3.9.5.pom, at the versions its parent pom names. */
 const providedDependencies: Record<Exclude<ApacheVersion, "3.8">, string[]> = {
+  "3.9": [
+    "io.dropwizard.metrics:metrics-core:4.1.12.1",
+    "org.xerial.snappy:snappy-java:1.1.10.5",
+    "org.eclipse.jetty:jetty-server:9.4.58.v20250814",
+    "org.eclipse.jetty:jetty-servlet:9.4.58.v20250814",
+    "org.eclipse.jetty:jetty-client:9.4.58.v20250814",
+    "com.fasterxml.jackson.core:jackson-databind:2.22.3",
+    "commons-cli:commons-cli:1.5.0",
+    "org.jline:jline:3.30.14",
+    "org.slf4j:slf4j-simple:2.0.13",
+  ],
   "3.9.5": [
     "io.dropwizard.metrics:metrics-core:4.1.12.1",
     "org.xerial.snappy:snappy-java:1.1.10.5",
@@ -79,8 +90,9 @@ function ensureDebian(): string {
 }
 
 function ensureMaven(version: Exclude<ApacheVersion, "3.8">): string {
-  const coordinates = [`org.apache.zookeeper:zookeeper:${version}`, ...providedDependencies[version]];
-  return mavenJars(join("apache", version), coordinates);
+  const release = version === "3.9" ? "3.9.7" : version;
+  const coordinates = [`org.apache.zookeeper:zookeeper:${release}`, ...providedDependencies[version]];
+  return mavenJars(join("apache", release), coordinates);
 }
 
 /**

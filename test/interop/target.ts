@@ -5,7 +5,7 @@
 import { type ApacheVersion, type RunningServer, startApache, startZoon } from "./apache_server.ts";
 
 /** What a suite can be pointed at. */
-export type Flavor = "zoon" | "apache-3.8" | "apache-3.9.5";
+export type Flavor = "zoon" | "apache-3.8" | "apache-3.9" | "apache-3.9.5";
 
 /** Names of all flavours. */
 export const flavors: readonly Flavor[] = ["zoon", "apache-3.8", "apache-3.9.5"];
