@@ -31,8 +31,12 @@ export interface ReadContext {
    * @param bytes The work, given as the size of a reply that would take the same time.
    */
   addWork(bytes: number): void;
-  /** Sends a watch event before the reply: one that the client missed while it was disconnected. */
-  tell(type: EventType, path: string): void;
+  /**
+   * Sends a watch event before the reply: one that the client missed while it was disconnected.
+   *
+   * @param aclKey The event is withheld until the client has READ permission by this ACL.
+   */
+  sendMissedEvent(type: EventType, path: string, aclKey: number): void;
 }
 
 /** A read: answered from this server's tree, without a txn. */

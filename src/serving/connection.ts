@@ -392,16 +392,24 @@ export class Connection
   /**
    * A watched znode has changed. The event comes before the reply of the write that changed it, as in Apache.
    */
-  onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid): void {
+  onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void {
     if (this.#phase !== "connected") return;
-    if (!this.access.allows(this.tree.acls.get(aclKey), Perms.read, this.authIds)) return;
-    this.#sendEvent(type, path, zxid);
+    const acl = this.tree.acls.get(aclKey);
+    if (this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, zxid);
+    else if (isStandard) this.watchManager.withhold(this, { type, path }, aclKey, acl);
     // One txn may fire a million events, for thousands of clients.
     if (this.#output.hasManyEvents) this.flush();
   }
 
-  tell(type: EventType, path: string): void {
-    this.#sendEvent(type, path, -1);
+  sendMissedEvent(type: EventType, path: string, aclKey: number): void {
+    const acl = this.tree.acls.get(aclKey);
+    if (this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, -1);
+    else this.watchManager.withhold(this, { type, path }, aclKey, acl);
+  }
+
+  sendWithheldEvents(ids: readonly AuthId[]): void {
+    const events = this.watchManager.takeWithheld(this, (acl) => this.access.allows(acl, Perms.read, ids));
+    for (const { type, path } of events) if (this.isConnected) this.#sendEvent(type, path, -1);
   }
 
   #sendEvent(type: EventType, path: string, zxid: Zxid): void {

@@ -33,6 +33,8 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
   readonly isHeld: boolean;
   /** A request is refused because it, or its reply, is too large. */
   onTooLarge(reason: string): void;
+  /** Sends the watch events that waited for one of these ids. */
+  sendWithheldEvents(ids: readonly AuthId[]): void;
   /** No request is pending any more. */
   onAllAnswered(): void;
   flush(): void;
@@ -360,13 +362,14 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     const { code, error } = request;
     const { tree, session } = this.#connection;
     if (error === ErrorCode.sessionMoved) return this.#connection.end();
-    const withoutZxid = code === OpCode.auth || code === OpCode.sasl ||
-      error === ErrorCode.sessionClosedRequireSaslAuth;
+    const isLogin = code === OpCode.auth || code === OpCode.sasl;
+    const withoutZxid = isLogin || error === ErrorCode.sessionClosedRequireSaslAuth;
     const zxid = error === ErrorCode.unimplemented ? -1 : withoutZxid ? 0 : tree.lastProcessedZxid;
     const at = this.#out.beginReply(request.xid, zxid, error);
     if (code === OpCode.sasl) this.#out.writer.buffer(request.body);
     else if (request.body !== null) this.#out.writer.raw(request.body);
     this.#out.endReply(at, code, request.xid, zxid, request.receivedMs);
+    if (isLogin && error === ErrorCode.ok) this.#connection.sendWithheldEvents(request.authIds);
     if (!endsConnection(code, error)) return;
     if (code === OpCode.closeSession) this.#host.clients.local.remove(session!.id);
     this.#connection.end();

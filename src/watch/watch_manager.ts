@@ -2,11 +2,13 @@ import { assert } from "../base/assert.ts";
 import { Deque } from "../base/deque.ts";
 import type { Summary } from "../metrics/histogram.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
+import type { Acl } from "../protocol/acl.ts";
 import { lastSlash } from "../protocol/txn_fields.ts";
 import { EventType, WatcherType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { PathMap } from "./path_map.ts";
 import { type Watcher, WatcherPaths } from "./watcher_paths.ts";
+import { type WithheldEvent, WithheldEvents } from "./withheld_events.ts";
 
 export type { Watcher, WatcherPaths };
 
@@ -119,6 +121,28 @@ export class WatchManager {
   /** Sets a recursive watch, on the znode and everything below. It gets no events for lists of children. */
   addRecursive(watcher: Watcher, path: string): void {
     this.#addModes(watcher, path, dataRecursive);
+  }
+
+  /** The watcher's client has sent setWatches: from now on {@link withhold} keeps its events. */
+  startWithholding(watcher: Watcher): void {
+    (watcher.watches ??= new WatcherPaths(watcher)).withheld ??= new WithheldEvents();
+  }
+
+  /** Keeps an event that the client may not read yet, if it has sent setWatches. It counts in `bytes`. */
+  withhold({ watches: paths }: Watcher, event: WithheldEvent, aclKey: number, acl: readonly Acl[]): void {
+    if (!paths?.withheld) return;
+    const before = paths.withheld.bytes;
+    paths.withheld.add(event, aclKey, acl);
+    this.#addBytes(paths, paths.withheld.bytes - before);
+  }
+
+  /** Removes and returns the withheld events that the client may get now. */
+  takeWithheld({ watches: paths }: Watcher, isReadable: (acl: readonly Acl[]) => boolean): WithheldEvent[] {
+    if (!paths?.withheld) return [];
+    const before = paths.withheld.bytes;
+    const events = paths.withheld.take(isReadable);
+    this.#addBytes(paths, paths.withheld.bytes - before);
+    return events;
   }
 
   /**
@@ -306,7 +330,10 @@ export class WatchManager {
     // Removed by sweep() later.
     if (paths.isRemoved) return true;
     const before = paths.at(path);
-    if ((before & standard) !== 0) this.#removeModes(paths, path, before, standard);
+    if ((before & standard) !== 0) {
+      this.#removeModes(paths, path, before, standard);
+      paths.lastUsedUp = this.#change;
+    }
     return (before & ~standard & (table === this.#data ? inData : inChild)) !== 0;
   }
 
@@ -314,7 +341,7 @@ export class WatchManager {
     if (paths.lastChange === this.#change || paths.isRemoved) return;
     if (++this.eventCount % manyEvents === 0) this.onManyEvents?.(manyEvents);
     paths.lastChange = this.#change;
-    paths.watcher.onWatch(type, path, aclKey, zxid);
+    paths.watcher.onWatch(type, path, aclKey, zxid, paths.lastUsedUp === this.#change);
   }
 
   #addModes(watcher: Watcher, path: string, modes: number): void {
@@ -343,8 +370,11 @@ export class WatchManager {
   }
 
   #put(paths: WatcherPaths, path: string, before: number, after: number): void {
-    const growth = bytesOf(path, after) - bytesOf(path, before);
     paths.put(path, after);
+    this.#addBytes(paths, bytesOf(path, after) - bytesOf(path, before));
+  }
+
+  #addBytes(paths: WatcherPaths, growth: number): void {
     paths.bytes += growth;
     this.bytes += growth;
   }

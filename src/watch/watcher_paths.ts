@@ -1,16 +1,18 @@
 import type { EventType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
+import type { WithheldEvents } from "./withheld_events.ts";
 
 /** A client's connection, which gets watch events. */
 export interface Watcher {
   /**
-   * Something that it watches has changed. This may queue the event or remove all watches of this watcher,
-   * and do nothing else.
+   * Something that it watches has changed. This may queue or withhold the event, or remove all watches of
+   * this watcher, and do nothing else.
    *
    * @param aclKey ACL of the znode. Without READ permission the client gets no event, but a standard watch is
    *   used up.
+   * @param isStandard True if the event has used up a standard watch.
    */
-  onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid): void;
+  onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void;
   /** Null without any watch. Set by the WatchManager. */
   watches: WatcherPaths | null;
 }
@@ -26,10 +28,14 @@ export class WatcherPaths {
   /** Number of its paths in the data table and in the child table. */
   dataPaths = 0;
   childPaths = 0;
-  /** About the memory that its watches take. */
+  /** About the memory that its watches and withheld events take. */
   bytes = 0;
   /** Number of the last change that was reported to it: one change sends it one event at most. */
   lastChange = 0;
+  /** Number of the last change that used up one of its standard watches. */
+  lastUsedUp = 0;
+  /** Null unless its client has sent setWatches. */
+  withheld: WithheldEvents | null = null;
   /** True once it is disconnected. The manager's tables may still contain it for a while, without effect. */
   isRemoved = false;
   /** The only path, while {@link #modes} is null. */

@@ -6,7 +6,7 @@
 import { expect } from "bun:test";
 import { opcode, watcherType } from "../wire/codes.ts";
 import { bodies } from "../wire/frames.ts";
-import { conform, name } from "./harness.ts";
+import { conform, name, type Scratch } from "./harness.ts";
 
 conform(
   "setWatches compares mzxid and pzxid strictly, and catches up before its reply with zxid -1",
@@ -138,11 +138,68 @@ conform("a relativeZxid beyond any the server knows, or a negative one, is just 
   expect(await t.events(other)).toEqual(["data .", "children ."]);
 });
 
-conform("catch-up does not ask for READ", async (t) => {
-  await t.c.create(t.at("a"), { acl: [{ perms: 30, scheme: "world", id: "anyone" }] });
-  await t.c.setWatches({ relativeZxid: 0n, data: [t.at("a")], child: [t.at("a")] });
-  expect(await t.events()).toEqual(["data /a", "children /a"]);
-});
+const readerCredentials = "reader:secret";
+
+/** Creates znodes that only `readerCredentials` may read. */
+async function createProtected(t: Scratch, ...names: string[]): Promise<void> {
+  await t.c.auth("digest", readerCredentials);
+  for (const name of names) await t.c.create(t.at(name), { acl: [{ perms: 31, scheme: "auth", id: "" }] });
+}
+
+const allListsOf = (path: string) => ({ relativeZxid: 0n, data: [path], exist: [path], child: [path] });
+const dropsEvents = "an event that the client may not read is dropped";
+const zoonOnly = { except: { "apache-3.8": dropsEvents, "apache-3.9": dropsEvents } };
+
+conform("catch-up events need READ, except NodeDeleted", async (t) => {
+  await createProtected(t, "a");
+  await t.c.setWatches(allListsOf(t.at("a")));
+  expect(await t.events()).toEqual(["data /a", "created /a", "children /a"]);
+  const other = await t.open();
+  await other.setWatches(allListsOf(t.at("a")));
+  await other.setWatches2(allListsOf(t.at("a")));
+  await other.setWatches({ relativeZxid: 0n, data: [t.at("gone")] });
+  await other.auth("digest", "reader:wrong");
+  expect(await t.events(other)).toEqual(["deleted /gone"]);
+  expect(await name(other.checkWatches(t.at("a"), watcherType.any))).toBe("NOWATCHER");
+}, { except: { "apache-3.8": "catch-up asked for no permission before 3.9.6" } });
+
+conform("catch-up events wait for credentials that come after the watches", async (t) => {
+  await createProtected(t, "a");
+  const late = await t.open();
+  await late.setWatches(allListsOf(t.at("a")));
+  await late.auth("digest", "reader:wrong");
+  expect(await t.events(late)).toEqual([]);
+  await late.auth("digest", readerCredentials);
+  expect(await t.events(late)).toEqual(["data /a", "created /a", "children /a"]);
+  await late.auth("digest", "another:one");
+  expect(await t.events(late)).toEqual([]);
+}, zoonOnly);
+
+conform("credentials release catch-up events also if both wait behind a write", async (t) => {
+  await createProtected(t, "a");
+  const late = await t.open();
+  await Promise.all([
+    late.create(t.at("b")),
+    late.setWatches({ relativeZxid: 0n, data: [t.at("a")] }),
+    late.auth("digest", readerCredentials),
+  ]);
+  expect(await t.events(late)).toEqual(["data /a"]);
+}, zoonOnly);
+
+conform("a change between the watches and the credentials is not lost", async (t) => {
+  await createProtected(t, "a", "b");
+  const late = await t.open();
+  const { zxid } = await late.ping();
+  await late.setWatches2({ relativeZxid: zxid, data: [t.at("a"), t.at("b")], recursive: [t.root] });
+  await t.c.setData(t.at("a"), "1");
+  await t.c.setData(t.at("a"), "2");
+  await t.c.delete(t.at("b"));
+  await late.sync(t.root);
+  expect(await t.events(late)).toEqual([]);
+  await late.auth("digest", readerCredentials);
+  // A recursive watch has no events for the past, so the second change is not reported.
+  expect(await t.events(late)).toEqual(["data /a", "deleted /b"]);
+}, zoonOnly);
 
 conform("a setWatches of ten thousand paths is served whole", async (t) => {
   const gone = Array.from({ length: 10_000 }, (_, i) => t.at(`gone-${i}`));

@@ -53,8 +53,8 @@ export const permissions: readonly Mutation[] = [
   {
     bug: "an event tells of a znode that the client may not read",
     file: "src/serving/connection.ts",
-    from: "if (!this.access.allows(this.tree.acls.get(aclKey), Perms.read, this.authIds)) return;",
-    to: "",
+    from: "this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, zxid);",
+    to: "acl) this.#sendEvent(type, path, zxid);",
     noticedBy: ["test/unit/serving/client_hub_test.ts"],
   },
 ];

@@ -113,7 +113,7 @@ export const sessions: readonly Mutation[] = [
   {
     bug: "a standard watch fires more than once",
     file: watches,
-    from: "if ((before & standard) !== 0) this.#removeModes(paths, path, before, standard);",
+    from: "this.#removeModes(paths, path, before, standard);",
     to: "",
     noticedBy: ["test/unit/watch/watch_manager_test.ts"],
   },

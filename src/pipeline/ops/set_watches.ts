@@ -3,6 +3,7 @@ import { ErrorCode } from "../../protocol/error_code.ts";
 import { OpCode } from "../../protocol/op_code.ts";
 import { EventType } from "../../protocol/watch_event.ts";
 import { sequenceEnd } from "../../protocol/sequence_counter.ts";
+import { openAclKey } from "../../tree/acl_cache.ts";
 import { noZnode } from "../../tree/znode_store.ts";
 import type { ReadContext, ReadOp } from "../op.ts";
 
@@ -23,11 +24,12 @@ export const setWatches2: ReadOp = {
   execute: (context, body) => restoreWatches(context, body, true),
 };
 
-const neverChanged = { mzxid: 0, pzxid: 0 };
+const neverChanged = { mzxid: 0, pzxid: 0, aclKey: openAclKey };
 
 /**
- * A standard watch that would have fired meanwhile gets its event, whatever the ACL says, and is used up.
- * Persistent and recursive watches get no events for the past (DataTree.setWatches).
+ * A standard watch that would have fired meanwhile gets its event and is used up. The event needs READ
+ * permission, except NodeDeleted: there is no ACL left to check. Persistent and recursive watches get no
+ * events for the past (DataTree.setWatches).
  */
 function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: boolean): number {
   const seenZxid = body.longNumber();
@@ -45,22 +47,24 @@ function restoreWatches(context: ReadContext, body: JuteReader, withPersistent: 
     // Once the sequence counter is used up, creates no longer change pzxid. So the client may have missed
     // one.
     const pzxid = store.cversionOf(ref) === sequenceEnd ? Infinity : store.pzxidOf(ref);
-    return { mzxid: store.mzxidOf(ref), pzxid };
+    return { mzxid: store.mzxidOf(ref), pzxid, aclKey: store.aclKeyOf(ref) };
   };
+  watchManager.startWithholding(watcher);
   for (const path of data) {
     const node = nodeAt(path);
-    if (node === null) context.tell(EventType.nodeDeleted, path);
-    else if (node.mzxid > seenZxid) context.tell(EventType.nodeDataChanged, path);
+    if (node === null) context.sendMissedEvent(EventType.nodeDeleted, path, openAclKey);
+    else if (node.mzxid > seenZxid) context.sendMissedEvent(EventType.nodeDataChanged, path, node.aclKey);
     else watchManager.add(watcher, "data", path);
   }
   for (const path of exist) {
-    if (nodeAt(path) !== null) context.tell(EventType.nodeCreated, path);
+    const node = nodeAt(path);
+    if (node !== null) context.sendMissedEvent(EventType.nodeCreated, path, node.aclKey);
     else watchManager.add(watcher, "data", path);
   }
   for (const path of child) {
     const node = nodeAt(path);
-    if (node === null) context.tell(EventType.nodeDeleted, path);
-    else if (node.pzxid > seenZxid) context.tell(EventType.nodeChildrenChanged, path);
+    if (node === null) context.sendMissedEvent(EventType.nodeDeleted, path, openAclKey);
+    else if (node.pzxid > seenZxid) context.sendMissedEvent(EventType.nodeChildrenChanged, path, node.aclKey);
     else watchManager.add(watcher, "child", path);
   }
   for (const path of persistent) watchManager.addPersistent(watcher, path);

@@ -60,6 +60,26 @@ class World {
   }
 }
 
+test("withheld events count as the watcher's memory until they are taken, or it disconnects", () => {
+  const world = new World();
+  const { manager } = world;
+  const watcher = world.watcher();
+  const aclOf = (id: string) => [{ perms: 1, scheme: "digest", id }];
+  const [a, b] = ["/a", "/b"].map((path) => ({ type: EventType.nodeCreated, path }));
+  manager.withhold(watcher, a, 1, aclOf("ann"));
+  expect(manager.bytes).toBe(0);
+
+  manager.startWithholding(watcher);
+  manager.withhold(watcher, a, 1, aclOf("ann"));
+  const bytes = manager.bytes;
+  expect(bytes).toBeGreaterThan(0);
+  manager.withhold(watcher, b, 2, aclOf("bob"));
+  expect(manager.takeWithheld(watcher, (acl) => acl[0].id === "bob")).toEqual([b]);
+  expect([manager.bytes, watcher.watches!.bytes]).toEqual([bytes, bytes]);
+  manager.removeAll(watcher);
+  expect(manager.bytes).toBe(0);
+});
+
 describe("a watcher that is removed", () => {
   test("a disconnected client leaves no watches", () => {
     const world = new World();
