@@ -1,7 +1,9 @@
 /** Calls of the C library that the runtime does not offer. The library is loaded at the first use. */
 
-/** The library of Linux, of Linux with musl, and of macOS. */
-const libraries = process.platform === "darwin" ? ["libSystem.B.dylib"] : ["libc.so.6", "libc.so"];
+/** On Linux: glibc, its library of threads, which has `sem_*` before version 2.34, and musl. */
+const libraries = process.platform === "darwin"
+  ? ["libSystem.B.dylib"]
+  : ["libc.so.6", "libpthread.so.0", "libc.so"];
 const errnoFunction = process.platform === "darwin" ? "__error" : "__errno_location";
 
 const argumentsOf = {

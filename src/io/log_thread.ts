@@ -1,6 +1,8 @@
 /**
  * A thread for the txn log, on Linux. It makes a write and its fsync with one wake-up. As two calls in the
  * runtime's pool they take half as much CPU time again, which a lone writer would notice.
+ *
+ * If the thread cannot start, as at a limit of tasks, the server goes on with the two calls.
  */
 import type { JSCallback, Pointer } from "bun:ffi";
 import { type LibcCall, loadCall, loadCallSource } from "./libc.ts";
@@ -71,8 +73,13 @@ export class LogThread {
     const post = loadCall("sem_post");
     if (post === undefined || loadCall("sem_init")?.(semaphore, 0, 0) !== 0) return;
     const source = `const wait = ${loadCallSource("sem_wait")};
-      self.onmessage = ({ data }) => (${takeOrders})(data, wait);`;
-    const worker = new Worker(URL.createObjectURL(new Blob([source])), { smol: true });
+      if (wait) self.onmessage = ({ data }) => (${takeOrders})(data, wait);`;
+    let worker: Worker;
+    try {
+      worker = new Worker(URL.createObjectURL(new Blob([source])), { smol: true });
+    } catch {
+      return;
+    }
     const { JSCallback } = process.getBuiltinModule("bun:ffi") as typeof import("bun:ffi");
     this.#onSuccess = new JSCallback(() => {
       if (this.#running !== null) return this.#answer(null);

@@ -1,4 +1,5 @@
-import { afterAll, describe, expect, test } from "bun:test";
+import { afterAll, describe, expect, spyOn, test } from "bun:test";
+import * as fs from "node:fs";
 import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, readlinkSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
@@ -42,9 +43,31 @@ describe("the machine's disk", () => {
     file.close();
   });
 
+  test("a short write goes on where it ended, also within a chunk", async () => {
+    const path = `${freshDirectory()}/a`;
+    using file = nodeDisk.open(path, "create");
+    const { writev } = fs;
+    const writeThreeBytes = (descriptor: number, chunks: Uint8Array[], position: number, done: () => void) =>
+      writev(descriptor, [Buffer.concat(chunks).subarray(0, 3)], position, done);
+    using short = spyOn(fs, "writev").mockImplementation(writeThreeBytes as never);
+    const chunks = [Uint8Array.of(1, 2), Uint8Array.of(3, 4, 5, 6, 7), Uint8Array.of(8)];
+    await new Promise((resolve) => nodeDisk.start({ op: "write", file, chunks, position: 1 }, resolve));
+    expect([...readFileSync(path)]).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);
+    expect(short).toHaveBeenCalledTimes(3);
+  });
+
   test.skipIf(process.platform !== "linux")(
-    "the log's thread writes, and tells a failed write from a failed fsync",
+    "the log's thread writes, goes on after a short write, and tells a failed write from a failed fsync",
     async () => {
+      const preload = `${freshDirectory()}/short_writes.js`;
+      fs.writeFileSync(
+        preload,
+        `const fs = process.getBuiltinModule("node:fs"), { writeSync } = fs;
+        fs.writeSync = (file, bytes, from, length, at) => writeSync(file, bytes, from, Math.min(length, 2), at);`,
+      );
+      const { Worker } = globalThis;
+      const startWorker = (url: string) => new Worker(url, { preload } as WorkerOptions);
+      using _workers = spyOn(globalThis, "Worker").mockImplementation(startWorker as never);
       const thread = new LogThread();
       const write = async (path: string) => {
         const descriptor = openSync(path, "w");
