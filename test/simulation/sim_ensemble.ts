@@ -133,8 +133,12 @@ export class SimEnsemble {
     return quorumOf(this.#membership).contains(servers);
   }
 
-  /** A quorum of the previous membership, and a part of each quorum of the present one. */
-  sufficeDuringChange(servers: ReadonlySet<number>): boolean {
+  /**
+   * A quorum of the previous membership, and a part of each quorum of the present one. That ends when their
+   * leader has put the present one in force.
+   */
+  sufficeDuringChange(servers: ReadonlySet<number>, version: number): boolean {
+    if (version >= this.#membership.version) return false;
     const quorum = quorumOf(this.#membership);
     return quorumOf(this.#previousMembership ?? this.#membership).contains(servers) &&
       !quorum.contains(new Set(quorum.voters).difference(servers));

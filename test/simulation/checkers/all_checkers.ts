@@ -34,6 +34,7 @@ import { PrimaryIntegrity } from "./primary_integrity.ts";
 import { ReadOnlyServers } from "./read_only_servers.ts";
 import { ReadsNeverGoBack } from "./reads_never_go_back.ts";
 import { ReadsSeeAgreedState } from "./reads_see_agreed_state.ts";
+import { ReadsSeeOwnWrites } from "./reads_see_own_writes.ts";
 import { ReferenceTree } from "./reference_tree.ts";
 import { RequestedWrites } from "./requested_writes.ts";
 import { SequentialNames } from "./sequential_names.ts";
@@ -145,6 +146,7 @@ export function allCheckers(
     make((fail) => new DeliveredIsCommitted(fail)),
     make((fail) => new CommittedIsDurable(history, ensemble.voters, fail)),
     ...clientCheckers(history, reference, clients, report),
+    make((fail) => new ReadsSeeOwnWrites(history, fail)),
     make((fail) => new TrustedSessionsLive(history, ensemble.clocks, fail)),
     make((fail) => new ReadOnlyServers(history, fail)),
     ...(ensemble.isCalm ? [make((fail) => new CalmStays(fail))] : []),

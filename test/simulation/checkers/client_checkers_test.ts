@@ -9,6 +9,7 @@ import { LinearizableWrites } from "./linearizable_writes.ts";
 import { ReadOnlyServers } from "./read_only_servers.ts";
 import { ReadsNeverGoBack } from "./reads_never_go_back.ts";
 import { ReadsSeeAgreedState } from "./reads_see_agreed_state.ts";
+import { ReadsSeeOwnWrites } from "./reads_see_own_writes.ts";
 import { SessionOrder } from "./session_order.ts";
 import { CalmStays } from "./calm_stays.ts";
 import { SessionsEndByLeader } from "./sessions_end_by_leader.ts";
@@ -145,6 +146,49 @@ describe("LinearizableWrites", () => {
     expect(judged().agree(1, z(1, 2), creates("/a")).failures).toEqual([
       "0x100000002 creates /a, which is there",
     ]);
+  });
+});
+
+describe("ReadsSeeOwnWrites", () => {
+  const judged = () => withA(new Written().judge((history, fail) => new ReadsSeeOwnWrites(history, fail)));
+  const missed =
+    "getData /a (request 2) of client1 was answered at 0x100000001, and its earlier setData /a (request 1) is 0x100000002";
+
+  test("finds a write without a reply that takes effect after a later read", () => {
+    const written = judged();
+    written.invoke(setA("x"), 1);
+    written.ask(getA, { zxid: z(1, 1) }, 2);
+    expect(written.failures).toEqual([]);
+    expect(written.agree(1, z(1, 2), sets("/a", "x", 1)).failures).toEqual([missed]);
+  });
+
+  test("finds a read that misses such a write after its commit", () => {
+    const written = judged();
+    written.invoke(setA("x"), 1);
+    written.agree(1, z(1, 2), sets("/a", "x", 1)).ask(getA, { zxid: z(1, 1) }, 2);
+    expect(written.failures).toEqual([missed]);
+  });
+
+  test("lets the next leader carry out such a write after a plain read, but not after a sync", () => {
+    const failuresAfter = (request: Request) => {
+      const written = judged();
+      written.invoke(setA("x"), 1);
+      written.ask(request, { zxid: z(1, 1) }, 2);
+      return written.lead(1, 2).agree(1, z(2, 1), sets("/a", "x", 1)).failures;
+    };
+    expect(failuresAfter(getA)).toEqual([]);
+    expect(failuresAfter({ kind: "sync", path: "/" })).toHaveLength(1);
+  });
+
+  test("finds a read that shows a later write, and accepts one between two writes", () => {
+    const answerAt = (zxid: number) => {
+      const written = judged();
+      const [, read] = [setA("x"), getA, setA("y")].map((request, at) => written.invoke(request, at + 1));
+      written.agree(1, z(1, 2), sets("/a", "x", 1)).agree(1, z(1, 3), sets("/a", "y", 2));
+      return written.reply(read, { zxid }).failures;
+    };
+    expect(answerAt(z(1, 2))).toEqual([]);
+    expect(answerAt(z(1, 3))).toEqual([expect.stringContaining("its later setData /a (request 3)")]);
   });
 });
 

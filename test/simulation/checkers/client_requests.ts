@@ -63,6 +63,13 @@ export class ClientRequests {
   }
 }
 
+/** @returns True if the request writes a value of its own, so that its txn cannot be another request's. */
+export function hasUniqueValue(request: Request): boolean {
+  // The txn of a createIfNotExists may have no data.
+  const isUnique = ({ kind }: { readonly kind: string }) => kind === "create" || kind === "setData";
+  return request.kind === "multi" ? request.parts.some(isUnique) : isUnique(request);
+}
+
 /** @returns True if the txn does what the request asks for. */
 export function carriesOut(body: TxnBody, request: Request): boolean {
   switch (body.type) {

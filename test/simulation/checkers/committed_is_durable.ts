@@ -7,9 +7,10 @@ export interface Voters {
   /** @returns True if these servers suffice. */
   isQuorum(servers: ReadonlySet<number>): boolean;
   /**
-   * @returns True if they suffice to begin an epoch, for a leader that takes the last change for proposed.
+   * @param version Of the newest membership that their leader has put in force.
+   * @returns True if they suffice to begin an epoch, as that leader takes the last change for proposed.
    */
-  sufficeDuringChange?(servers: ReadonlySet<number>): boolean;
+  sufficeDuringChange?(servers: ReadonlySet<number>, version: number): boolean;
 }
 
 /**

@@ -20,6 +20,8 @@ export class EpochHasQuorum implements Checker {
   readonly #fail: Fail;
   readonly #leaderships = new Map<number, Leadership>();
   readonly #accepted = new Map<number, number>();
+  /** Version of the membership that each server has put in force since its start. A crash may lose it. */
+  readonly #versions = new Map<number, number>();
 
   constructor(voters: Voters, fail: Fail) {
     this.#voters = voters;
@@ -28,6 +30,7 @@ export class EpochHasQuorum implements Checker {
 
   onEnded(server: number): void {
     this.#leaderships.delete(server);
+    this.#versions.delete(server);
   }
 
   onTrace(server: number, event: TraceEvent): void {
@@ -39,6 +42,9 @@ export class EpochHasQuorum implements Checker {
         return;
       case "acceptedEpoch":
         this.#accepted.set(server, event.epoch);
+        return;
+      case "config":
+        this.#versions.set(server, event.version);
         return;
       case "learnerInfo":
         leadership?.accepted.set(event.peer, event.epoch);
@@ -58,7 +64,8 @@ export class EpochHasQuorum implements Checker {
       return this.#fail(`server ${server} begins epoch ${epoch}, which its own disk has not accepted`);
     }
     if (this.#isQuorum(server, leadership.acked)) return;
-    if (this.#voters.sufficeDuringChange?.(new Set(leadership.acked).add(server))) return;
+    const version = this.#versions.get(server) ?? -1;
+    if (this.#voters.sufficeDuringChange?.(new Set(leadership.acked).add(server), version)) return;
     this.#fail(`server ${server} begins epoch ${epoch}, acked only by [${[...leadership.acked].join(", ")}]`);
   }
 

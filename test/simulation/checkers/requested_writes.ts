@@ -5,6 +5,7 @@ import { isWrite, type Operation } from "../clients/operation.ts";
 import { describe } from "./acknowledged_writes.ts";
 import type { AgreedHistory, Committed } from "./agreed_history.ts";
 import { type Checker, type ClientEvent, type Fail, zxidText } from "./checker.ts";
+import { hasUniqueValue } from "./client_requests.ts";
 
 /** Nothing is written that no client asked for, and nothing that was refused. */
 export class RequestedWrites implements Checker {
@@ -61,10 +62,7 @@ export class RequestedWrites implements Checker {
   /** @returns True if no other request has the same content, so that its txn cannot be another's. */
   #isAlone(operation: Operation): boolean {
     const { request } = operation;
-    if (request.kind === "delete") return this.#deletes.get(keyOf(operation)) === 1;
-    // The txn of a createIfNotExists may have no data.
-    const isUnique = ({ kind }: { readonly kind: string }) => kind === "create" || kind === "setData";
-    return request.kind === "multi" ? request.parts.some(isUnique) : isUnique(request);
+    return request.kind === "delete" ? this.#deletes.get(keyOf(operation)) === 1 : hasUniqueValue(request);
   }
 }
 

@@ -22,8 +22,11 @@ export interface Course {
   readonly sick: ReadonlyMap<SimServer, Sickness>;
   /** Times at which the ensemble may have lost its leader without a hand-over. */
   readonly lossesMs: readonly number[];
-  /** The servers that were told to truncate their log, or to take a snapshot. That needs their disk. */
-  readonly resynced: ReadonlySet<SimServer>;
+  /**
+   * Each time that a server was told to truncate its log, or to take a snapshot, which needs its disk; and when
+   * it served again. Infinity if it never did.
+   */
+  readonly resyncs: readonly { readonly server: SimServer; readonly fromMs: number; readonly toMs: number }[];
   /** For a sick server: the servers that cannot follow it, although it may have a quorum without them. */
   readonly keptOut: ReadonlyMap<SimServer, readonly SimServer[]>;
   /** Each time that a leader began to serve. */
@@ -59,12 +62,13 @@ export function complaintOf(probe: Probe, course: Course): [property: string, me
 
 /** A server that is healthy, or has only a sick disk, must serve while it can reach the leader. */
 function mustServe(server: SimServer, course: Course, { fromMs, toMs }: Pick<Wait, "fromMs" | "toMs">) {
-  const { sick, keptOut, resynced, changes } = course;
+  const { sick, keptOut, resyncs, changes } = course;
   const own = sick.get(server);
   const isKeptOut = changes.some(({ leader, atMs }, at) =>
     keptOut.get(leader)?.includes(server) && atMs <= toMs && fromMs <= (changes[at + 1]?.atMs ?? Infinity)
   );
-  return (own === undefined || (isOfDisk(own) && !resynced.has(server))) && !isKeptOut;
+  const needsDisk = resyncs.some((one) => one.server === server && one.fromMs <= toMs && fromMs <= one.toMs);
+  return (own === undefined || (isOfDisk(own) && !needsDisk)) && !isKeptOut;
 }
 
 /** @returns When a wait has to end. */

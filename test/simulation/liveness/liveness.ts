@@ -103,11 +103,14 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   const lossesMs: number[] = [];
   const changes = [{ leader: ensemble.leader()!, atMs: -Infinity }];
   const keptOut = new Map<SimServer, readonly SimServer[]>();
-  const resynced = new Set<SimServer>();
+  const resyncs: { server: SimServer; fromMs: number; toMs: number }[] = [];
   ensemble.listeners.push({
     onTrace(server, event) {
       if (event.kind === "receive" && (event.packet === "TRUNC" || event.packet === "SNAP")) {
-        resynced.add(server);
+        resyncs.push({ server, fromMs: ensemble.nowMs, toMs: Infinity });
+      }
+      if (event.kind === "upToDate" || event.kind === "established") {
+        for (const one of resyncs) if (one.server === server) one.toMs = Math.min(one.toMs, ensemble.nowMs);
       }
       if (event.kind === "established") changes.push({ leader: server, atMs: ensemble.nowMs });
     },
@@ -156,7 +159,7 @@ function keepSick({ ensemble, note }: Run, chance: Chance): Sickness[] {
   ensemble.run(sickMs);
   for (const probe of probes) probe.end();
   ensemble.restartMs = restartMs;
-  const course = { sick, lossesMs, keptOut, resynced, changes };
+  const course = { sick, lossesMs, keptOut, resyncs, changes };
   for (const complaint of probes.map((probe) => complaintOf(probe, course))) {
     if (complaint !== null) ensemble.report(complaint[0], [complaint[1], ...story].join("\n  "));
   }
