@@ -187,4 +187,25 @@ export const elections: readonly Mutation[] = [
     to: "count ?? 0)",
     noticedBy: ["preferred-leader"],
   },
+  {
+    bug: "clients are held although the server has missed an epoch",
+    file: "src/serving/held_connections.ts",
+    from: "epoch !== this.#epoch && epoch !== this.#epoch + 1",
+    to: "epoch < this.#epoch",
+    noticedBy: ["test/unit/serving/held_connections_test.ts"],
+  },
+  {
+    bug: "the body of a pending write is overwritten",
+    file: "src/serving/write_bodies.ts",
+    from: "if (--buffer.inUse > 0) return;",
+    to: "if (--buffer.inUse > 0 && buffer === this.#current) return;",
+    noticedBy: ["test/unit/serving/write_bodies_test.ts"],
+  },
+  {
+    bug: "a connection is held before the mark of its move is committed",
+    file: "src/serving/connection.ts",
+    from: "    if (this.session!.moveZxid > this.tree.lastProcessedZxid) return false;\n",
+    to: "",
+    noticedBy: ["test/unit/replication/leader_role_test.ts"],
+  },
 ];

@@ -57,10 +57,14 @@ class RawLearner {
     await this.group.settle();
   }
 
-  /** FOLLOWERINFO. */
-  introduce(serverId: number, fieldBytesMax?: number): Promise<void> {
+  /** FOLLOWERINFO or OBSERVERINFO. */
+  introduce(
+    serverId: number,
+    fieldBytesMax?: number,
+    type: PacketType = PacketType.followerInfo,
+  ): Promise<void> {
     const info = { serverId, protocolVersion: learnerProtocolVersion, configVersion: 0, fieldBytesMax };
-    return this.send((out) => writeLearnerInfo(out, PacketType.followerInfo, zxid("9.0"), info));
+    return this.send((out) => writeLearnerInfo(out, type, zxid("9.0"), info));
   }
 
   /** ACKEPOCH of one that has nothing. */
@@ -232,6 +236,21 @@ describe("a txn that is proposed but not committed when the leadership ends", ()
     expect([third.state, leader.state]).toEqual([follower.state, third.state]);
     expect(before).not.toBe(leader.state);
   });
+});
+
+test("an observer that joins gets a txn in flight only once it is committed", async () => {
+  const { group, leader, follower } = await ensemble();
+  const voter = await new RawLearner(group).connect();
+  await voter.join(3);
+  follower.leave();
+  leader.write("/a");
+  await group.settle();
+  const observer = await new RawLearner(group).connect();
+  await observer.introduce(4, undefined, PacketType.observerInfo);
+  await observer.acceptEpoch();
+  expect(observer.received().join()).toMatch(/^LEADERINFO 10.0,DIFF \S+,NEWLEADER 10.0$/);
+  await voter.ack("10.1");
+  expect(observer.received()).toEqual(["INFORM 10.1"]);
 });
 
 describe("a snapshot that is sent during writes", () => {

@@ -260,6 +260,32 @@ test("PING is answered with the sessions that were active since the last one; wi
   expect([ping.dataLength, data.long(), data.int()]).toEqual([12, session, 10_000]);
 });
 
+test("a lease counts from the request for its renewal, however late the answer comes", () => {
+  const desk = new LearnerDesk();
+  const { bench } = desk;
+  const renewals: ((ending: ReadonlySet<bigint>) => void)[] = [];
+  desk.role.renew = (_sessions, done) => void renewals.push(done);
+  const client = desk.client(session);
+  renewals.pop()!(new Set());
+  const isAnswered = () => {
+    client.request(1, OpCode.exists, readBody("/"));
+    bench.endTurn();
+    return client.take().length > 0;
+  };
+  // The lease is 3 s long. Timers do not fire, so only a reply without a lease begins a renewal.
+  bench.clock.nowMs += 3500;
+  expect(isAnswered()).toBe(false);
+  bench.settle();
+  bench.clock.nowMs += 2500;
+  renewals[0](new Set());
+  bench.settle();
+  expect(client.take()).toHaveLength(1);
+  bench.clock.nowMs += 400;
+  expect(isAnswered()).toBe(true);
+  bench.clock.nowMs += 200;
+  expect(isAnswered()).toBe(false);
+});
+
 describe("a full disk", () => {
   test("disconnects the leader, and refused txns are neither acked nor applied", () => {
     const desk = new LearnerDesk();

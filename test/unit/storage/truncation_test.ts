@@ -36,6 +36,15 @@ describe("truncating the log after a zxid", () => {
     });
   }
 
+  test("removes newer snapshots for good, also if the logs have a directory of their own", () => {
+    const disk = diskWith({ "log.1": logFile([1, 2, 3]) });
+    const snapshots = "/snapshots/version-2";
+    for (const zxid of [1, 3]) disk.put(`${snapshots}/snapshot.${zxid}`, new Uint8Array(20));
+    runNow(disk, truncatingData({ disk, dirs: { ...dirs, snapshots }, logger: silentLogger }, 2));
+    disk.loseUnsynced();
+    expect(disk.list(snapshots)).toEqual(["snapshot.1"]);
+  });
+
   test("is refused, with nothing changed, if the disk does not have that state", () => {
     for (const zxid of [1, 9, 100]) {
       const disk = diskWith(files);
