@@ -23,8 +23,8 @@ export interface Course {
   /** Times at which the ensemble may have lost its leader without a hand-over. */
   readonly lossesMs: readonly number[];
   /**
-   * Each time that a server was told to truncate its log, or to take a snapshot, which needs its disk; and when
-   * it served again. Infinity if it never did.
+   * Each time that a server was told to truncate its log, or to take a snapshot, which needs its disk; and
+   * when it served again. Infinity if it never did.
    */
   readonly resyncs: readonly { readonly server: SimServer; readonly fromMs: number; readonly toMs: number }[];
   /** For a sick server: the servers that cannot follow it, although it may have a quorum without them. */
