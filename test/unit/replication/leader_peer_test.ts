@@ -61,9 +61,10 @@ class RawLearner {
   introduce(
     serverId: number,
     fieldBytesMax?: number,
-    type: PacketType = PacketType.followerInfo,
+    isObserver = false,
   ): Promise<void> {
     const info = { serverId, protocolVersion: learnerProtocolVersion, configVersion: 0, fieldBytesMax };
+    const type = isObserver ? PacketType.observerInfo : PacketType.followerInfo;
     return this.send((out) => writeLearnerInfo(out, type, zxid("9.0"), info));
   }
 
@@ -246,7 +247,7 @@ test("an observer that joins gets a txn in flight only once it is committed", as
   leader.write("/a");
   await group.settle();
   const observer = await new RawLearner(group).connect();
-  await observer.introduce(4, undefined, PacketType.observerInfo);
+  await observer.introduce(4, undefined, true);
   await observer.acceptEpoch();
   expect(observer.received().join()).toMatch(/^LEADERINFO 10.0,DIFF \S+,NEWLEADER 10.0$/);
   await voter.ack("10.1");
