@@ -12,7 +12,7 @@ import { loadBeforeDeletion } from "../lib/subtrees/before_deletion.ts";
 import { znodesOf } from "../lib/subtrees/tree_znodes.ts";
 import { messagesOf } from "./log_search.ts";
 import type { ServerFiles } from "./znode_history.ts";
-import type { ZnodeContent } from "../lib/subtrees/subtree_copy.ts";
+import type { ZnodeContent } from "../lib/subtrees/subtree.ts";
 
 const timeMaxMs = 60_000;
 /** Largest subtree: all its znodes are in memory at once. */

@@ -5,11 +5,12 @@
 import type { ZooKeeper } from "../../mod.ts";
 import { withChroot } from "../../src/client/connection_string.ts";
 import { CliError, failure } from "../lib/kit/errors.ts";
-import { type RestoreStep, restoreSubtree } from "../lib/subtrees/restore_subtree.ts";
+import type { Change } from "../lib/subtrees/plan.ts";
+import { restoreSubtree } from "../lib/subtrees/restore_subtree.ts";
 import { readDeletedSubtree } from "./deleted_subtree.ts";
 import type { UndeletePlan } from "./messages.ts";
 import type { LogPlace } from "./znode_history.ts";
-import type { ZnodeContent } from "../lib/subtrees/subtree_copy.ts";
+import type { ZnodeContent } from "../lib/subtrees/subtree.ts";
 
 const shownMax = 12;
 
@@ -75,7 +76,7 @@ async function restore(
   znodes: readonly ZnodeContent[],
   dryRun: boolean,
   signal: AbortSignal,
-): Promise<readonly RestoreStep[]> {
+): Promise<readonly Change[]> {
   try {
     return await Array.fromAsync(restoreSubtree(client, znodes, path, { dryRun, existing: "keep", signal }));
   } catch (error) {

@@ -141,9 +141,9 @@ async function copy(
   }
   const nodes = await readSubtree(client, from, signal);
   const lasting = lastingZnodes(nodes);
-  if (op === "copy") return void await createSubtree(client, to, lasting, signal);
+  if (op === "copy") return await createSubtree(client, to, lasting, { signal });
   if (lasting.length < nodes.length) {
     throw failure(`A part of ${from} belongs to sessions or has a time to live. Nothing was moved.`);
   }
-  await moveSubtree(client, { from, to, nodes: lasting }, signal);
+  await moveSubtree(client, { from, to, nodes: lasting }, { signal });
 }

@@ -41,7 +41,8 @@ import {
 } from "./commands/session.ts";
 import { setCommand } from "./commands/set.ts";
 import { statCommand } from "./commands/stat.ts";
-import { exportCommand, importCommand } from "./commands/transfer.ts";
+import { exportCommand } from "./commands/export.ts";
+import { importCommand } from "./commands/import.ts";
 import { treeCommand } from "./commands/tree.ts";
 import { waitCommand } from "./commands/wait.ts";
 import { addWatchCommand, printWatchesCommand, removeWatchesCommand } from "./commands/watches.ts";

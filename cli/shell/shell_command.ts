@@ -9,6 +9,7 @@ import type {
 import type { Json } from "../lib/kit/text/json.ts";
 import type { Progress } from "../lib/kit/text/progress.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
+import type { PendingWrites } from "../lib/subtrees/pending_writes.ts";
 import type { Word } from "./words.ts";
 
 /** One flag. Its key in {@linkcode ShellCommand} is the long name: `stat` means `--stat`. */
@@ -213,19 +214,28 @@ export interface DryRun extends Shell {
    * @throws {CliError} The file cannot be read.
    */
   peekInput(file: string): Promise<Uint8Array | null>;
-  /** A line will write this local file. @throws {CliError} It cannot be written. */
+  /** True if the line will find this local file or directory as it is now. */
+  isSettled(file: string): boolean;
+  /** A line will write this local file or directory. @throws {CliError} It cannot be written. */
   willWrite(file: string): void;
   /** A line will wait, and other programs may write files meanwhile. */
   willWait(): void;
 }
 
 /** How a command takes part in `begin` … `commit`. */
-export interface StepSpec<F extends FlagTable> {
-  /** Flags that a transaction cannot follow. */
-  readonly without?: readonly (keyof F & string)[];
-  add(call: Call<F>, multi: Transaction, shell: Shell): void;
-  answer(call: Call<F>, result: TransactionResult, shell: Shell): Answer;
-}
+export type StepSpec<F extends FlagTable> =
+  & {
+    /** Flags that a transaction cannot follow. */
+    readonly without?: readonly (keyof F & string)[];
+  }
+  & ({
+    /** Adds one operation. */
+    add(call: Call<F>, multi: Transaction, shell: Shell): void;
+    answer(call: Call<F>, result: TransactionResult, shell: Shell): Answer;
+  } | {
+    /** Reads what it needs, and adds any number of operations. @returns What to call after the commit. */
+    join(call: Call<F>, multi: PendingWrites, shell: Shell): Promise<() => Promise<Answer>>;
+  });
 
 export interface ShellCommand<F extends FlagTable = FlagTable> {
   readonly name: string;

@@ -4,7 +4,7 @@ import { type RestoreOptions, restoreSubtree } from "../../cli/lib/subtrees/rest
 import { createSubtree, readSubtree } from "../../cli/lib/subtrees/subtree_copy.ts";
 import { connect, openAcl, type ZooKeeper } from "../../mod.ts";
 import { type TestServer, testServer } from "./shell_harness.ts";
-import type { ZnodeContent } from "../../cli/lib/subtrees/subtree_copy.ts";
+import type { ZnodeContent } from "../../cli/lib/subtrees/subtree.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
@@ -76,7 +76,9 @@ test("what exists is kept, or replaced where it differs", async () => {
 test("thousands of znodes take several transactions, each after the one with its parents", async () => {
   function* many() {
     yield znode("", "");
-    for (let at = 0; at < 2500; at++) yield znode("/x".repeat(at % 9 + 1) + (at < 9 ? "" : at), "");
+    for (let at = 0; at < 2500; at++) {
+      yield znode("/x".repeat(at % 9 + 1) + (at < 9 ? "" : at), "x".repeat(500));
+    }
   }
   const steps = await restore(many(), "/many", keep);
   expect([steps.length, await zk.getAllChildrenNumber("/many")]).toEqual([2501, 2500]);
@@ -132,13 +134,13 @@ test.each([["keep", keep], ["replace", replace]])(
   async (name, options) => {
     const top = `/unfinished-${name}`;
     await using nobody = await loginAs(undefined);
-    const stopped = new Error("stopped");
-    const half = function* () {
-      yield* bobs.slice(0, 4);
-      for (let at = 0; at < 5000; at++) yield znode(`/extra${at}`, "", { acl: ofBob });
-      throw stopped;
-    };
-    await expect(Array.fromAsync(restoreSubtree(nobody, half(), top, options))).rejects.toBe(stopped);
+    const extras = Array.from(
+      { length: 3 },
+      (_, at) => znode(`/extra${at}`, "x".repeat(600_000), { acl: ofBob }),
+    );
+    const half = restoreSubtree(nobody, [...bobs.slice(0, 4), ...extras], top, options);
+    await half.next();
+    await half.return();
     // The same address is no right to read a parent of bob's, nor to change its ACL.
     await using other = await loginAs(undefined);
     await expect(other.getData(top)).rejects.toThrow("NOAUTH");
@@ -220,6 +222,6 @@ test("copies and moves keep the ACLs of other users' parents", async () => {
   const { signal } = new AbortController();
   const nodes = await readSubtree(bob, "/source", signal);
   await using ann = await loginAs("ann:secret");
-  await createSubtree(ann, "/copy", nodes, signal);
+  await createSubtree(ann, "/copy", nodes, { signal });
   await expectBobs("/copy");
 });

@@ -153,11 +153,11 @@ describe("cp and mv", () => {
   test("a subtree that needs several transactions is moved whole, too", async () => {
     await zk.create("/wide", null);
     const names = Array.from({ length: 1500 }, (_, at) => `n${at}`);
-    await Promise.all(names.map((name) => zk.create(`/wide/${name}`, name)));
+    await Promise.all(names.map((name) => zk.create(`/wide/${name}`, name.padEnd(1000))));
     expect(await run(["mv", "/wide", "/moved"])).toEqual(silent);
     expect(await zk.exists("/wide")).toBeNull();
     expect((await zk.getChildren("/moved")).children.length).toBe(1500);
-    expect((await zk.getData("/moved/n1499")).text).toBe("n1499");
+    expect((await zk.getData("/moved/n1499")).text).toBe("n1499".padEnd(1000));
   }, 60_000);
 });
 

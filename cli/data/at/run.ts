@@ -12,7 +12,7 @@ import { findCommand } from "../../shell/commands/find.ts";
 import { getCommand } from "../../shell/commands/get.ts";
 import { lsCommand } from "../../shell/commands/ls.ts";
 import { statCommand } from "../../shell/commands/stat.ts";
-import { exportCommand } from "../../shell/commands/transfer.ts";
+import { exportCommand } from "../../shell/commands/export.ts";
 import { treeCommand } from "../../shell/commands/tree.ts";
 import { findCommand as commandNamed } from "../../shell/find_command.ts";
 import { Interpreter } from "../../shell/script/interpreter.ts";

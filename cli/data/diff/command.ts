@@ -9,10 +9,14 @@ Each side is one of these:
   a time or zxid     the state of the server of --data-dir at that moment; "now" is the newest on its disk
   a directory        the newest state in the data directory of a server
   a file             a snapshot, or a backup of "zoon backup"
+  an export          JSON or a directory of "zoon shell export"
   host:port,…        a running ensemble, as a client sees it
 
 A znode has changed if its data, its ACL or its kind differ. Versions and times do not count. With a
 running ensemble, /zookeeper is compared only if the path names it.
+
+An export stands for the subtree at the path, which defaults to the one in the JSON. Ephemeral znodes do
+not count then. With an exported directory, neither do ACLs and names that begin with a dot.
 
 ${timesHelp}
 
@@ -21,6 +25,7 @@ Exit code, as of the Unix command diff: 0 no difference, 1 differences, 2 failed
 Examples:
   $ zoon diff 2h now /app --data-dir /var/lib/zookeeper
   $ zoon diff backup.gz zk1:2181,zk2:2181 /app
+  $ zoon diff app.json zk1:2181 /app
   $ zoon diff --json 0x1a3 0x2b0 | jq -r .path`;
 
 /** `zoon diff`: what changed between two states. */
@@ -29,9 +34,9 @@ export function defineDiffCommand() {
     .description(
       "Show which znodes were created, changed or deleted between two moments, files or ensembles.",
     )
-    .argument("<before>", "a time, zxid, data directory, snapshot, backup or host:port")
+    .argument("<before>", "a time, zxid, data directory, snapshot, backup, export or host:port")
     .argument("<after>", "the same")
-    .argument("[path]", "compare this znode and what is below it", "/")
+    .argument("[path]", "compare this znode and what is below it (default: /)")
     .addOption(dataDirOption("for times and zxids: "))
     .option("--auth <credentials>", authHelp, collect)
     .option("--auth-file <file>", authFileHelp)

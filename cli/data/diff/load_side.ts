@@ -1,6 +1,8 @@
 /** Finds out what an operand of `zoon diff` means, and loads it. */
-import { existsSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { basename } from "node:path";
 import { NoNodeError, ZkError } from "../../../mod.ts";
+import { decodeText } from "../../../src/base/text.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import { openAcl } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
@@ -10,17 +12,61 @@ import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { readBackup } from "../../lib/server_files/read_backup.ts";
 import type { CredentialFlags } from "../../lib/kit/connect/client_flags.ts";
 import { readCredentials } from "../../lib/kit/connect/credentials.ts";
-import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { isServersOwn } from "../../lib/kit/explain_refusal.ts";
 import { loadMoment } from "../../lib/server_files/load_moment.ts";
 import { newTree } from "../../lib/kit/new_tree.ts";
 import { isMoment } from "../../lib/kit/text/times.ts";
 import { openSession } from "../../lib/kit/connect/session.ts";
-import { placeIn, readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts";
+import { placeIn, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
+import { readSubtree, type ZnodeCopy } from "../../lib/subtrees/subtree_copy.ts";
+import { readDirectory } from "../../lib/subtrees/subtree_directory.ts";
+import { isJsonFile, subtreeFromJson } from "../../lib/subtrees/subtree_json.ts";
 
 /** Flags that apply to both sides. */
 export interface SideFlags extends CredentialFlags {
   readonly dataDir?: string;
+}
+
+/** What `zoon shell export` wrote. */
+export interface Export {
+  /** The path that was exported; null for a directory, which does not tell it. */
+  readonly path: string | null;
+  readonly znodes: readonly ZnodeContent[];
+}
+
+/** @returns Null if the operand is no export. @throws {CliError} It is one, and has a mistake. */
+export async function readExport(text: string): Promise<Export | null> {
+  if (isJsonFile(text)) {
+    try {
+      return subtreeFromJson(decodeText(readFileSync(text)));
+    } catch (error) {
+      throw error instanceof CliError ? wrongUsage(`${text}: ${error.message}`) : error;
+    }
+  }
+  if (!isExportedDirectory(text)) return null;
+  return { path: null, znodes: (await readDirectory(text, { signal: new AbortController().signal })).znodes };
+}
+
+/** True for a directory that has files, and none that a server keeps. */
+function isExportedDirectory(path: string): boolean {
+  const serverFile = /^(?:version-2(?:\..*)?|zoo\.cfg|myid|(?:snapshot|log)\.[0-9a-f]+(?:\.gz|\.snappy)?)$/;
+  try {
+    const names = readdirSync(path);
+    return names.length > 0 && ![basename(path), ...names].some((name) => serverFile.test(name));
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * @returns A tree with the export at `path`, where `import` would put it. If `path` names a part of what was
+ *   exported, the export stays at its own path.
+ */
+export function placeExport({ path: own, znodes }: Export, path: string): DataTree {
+  const isPart = own !== null &&
+    (path.startsWith(`${own}/`) || znodes.some(({ relativePath }) => placeIn(own, relativePath) === path));
+  return buildTree(isPart ? own : path, znodes);
 }
 
 /**
@@ -60,7 +106,7 @@ async function readEnsemble(servers: string, path: string, flags: CredentialFlag
     readOnlyAllowed: !servers.includes(","),
   });
   try {
-    return treeOf(path, await readSubtree(client, path, new AbortController().signal));
+    return buildTree(path, await readSubtree(client, path, new AbortController().signal));
   } catch (error) {
     if (error instanceof NoNodeError) return newTree(false);
     throw error instanceof ZkError ? failure(`${servers}: ${error.path ?? path}: ${error.reason}`) : error;
@@ -69,7 +115,7 @@ async function readEnsemble(servers: string, path: string, flags: CredentialFlag
   }
 }
 
-function treeOf(path: string, znodes: readonly ZnodeCopy[]): DataTree {
+function buildTree(path: string, znodes: readonly (ZnodeContent & Partial<ZnodeCopy>)[]): DataTree {
   const tree = newTree(false);
   const apply = (body: TxnBody, owner = 0n) => {
     const writer = new JuteWriter();
@@ -87,7 +133,7 @@ function treeOf(path: string, znodes: readonly ZnodeCopy[]): DataTree {
   }
   for (const znode of znodes) {
     const place = placeIn(path, znode.relativePath);
-    if (place !== "/") create(place, znode, znode.stat.ephemeralOwner);
+    if (place !== "/") create(place, znode, znode.stat?.ephemeralOwner ?? 0n);
   }
   // A create does not set these: a new tree has them already, or computes their data (the usage of quotas).
   for (const { relativePath, data, acl } of znodes) {

@@ -7,7 +7,8 @@ import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { permsText } from "../../lib/kit/text/acl_text.ts";
 import { showText, toBase64 } from "../../lib/kit/text/show.ts";
 import { compareTrees, type Difference, type ZnodeState } from "./compare_trees.ts";
-import { isEnsemble, loadSide, type SideFlags } from "./load_side.ts";
+import { isHidden } from "../../lib/subtrees/subtree.ts";
+import { isEnsemble, loadSide, placeExport, readExport, type SideFlags } from "./load_side.ts";
 
 export interface DiffFlags extends SideFlags {
   readonly json?: true;
@@ -19,16 +20,21 @@ const noBytes = new Uint8Array(0);
 export async function runDiff(
   before: string,
   after: string,
-  path: string,
+  givenPath: string | undefined,
   flags: DiffFlags,
 ): Promise<ExitCode> {
-  checkedPath(path);
+  const { path, exports, trees } = await loadSides([before, after], givenPath, flags);
   const output = new LineOutput();
-  // Of a running ensemble, /zookeeper is read only if the path names it.
-  const skipsOwn = path === "/" && (isEnsemble(before) || isEnsemble(after));
+  // Of a running ensemble, /zookeeper is read and exported only if the path names it.
+  const skipsOwn = path === "/" && (exports.length > 0 || isEnsemble(before) || isEnsemble(after));
+  const hasDirectory = exports.some((each) => each.path === null);
   let count = 0;
-  for (const difference of compareTrees(...await loadSides(before, after, path, flags), path)) {
-    if (skipsOwn && isServersOwn(difference.path)) continue;
+  for (const found of compareTrees(trees[0], trees[1], path)) {
+    if (skipsOwn && isServersOwn(found.path)) continue;
+    if (exports.length > 0 && isLoneEphemeral(found)) continue;
+    if (hasDirectory && isHidden(found.path.slice(path === "/" ? 0 : path.length))) continue;
+    const difference = hasDirectory ? dropAcls(found) : found;
+    if (difference === null) continue;
     output.print(flags.json ? `${JSON.stringify(jsonOf(difference))}\n` : `${lineOf(difference)}\n`);
     count++;
   }
@@ -36,13 +42,41 @@ export async function runDiff(
   return count === 0 ? ExitCode.done : ExitCode.failed;
 }
 
-async function loadSides(before: string, after: string, path: string, flags: DiffFlags) {
+async function loadSides(sides: readonly string[], givenPath: string | undefined, flags: DiffFlags) {
   try {
-    return [await loadSide(before, path, flags), await loadSide(after, path, flags)] as const;
+    const read = [await readExport(sides[0]), await readExport(sides[1])];
+    const exports = read.filter((each) => each !== null);
+    const known = givenPath ?? exports.find((each) => each.path !== null)?.path;
+    if (known === undefined && exports.length > 0) {
+      const directory = sides[read.indexOf(exports[0])];
+      throw wrongUsage(
+        `${directory} has no data of a server. If it is an export, add the path of its subtree, such as /app`,
+      );
+    }
+    const path = checkedPath(known ?? "/");
+    const load = (at: number) =>
+      read[at] === null ? loadSide(sides[at], path, flags) : placeExport(read[at], path);
+    return { path, exports, trees: [await load(0), await load(1)] };
   } catch (error) {
     // 1 means that there are differences.
     throw error instanceof CliError ? wrongUsage(error.message) : error;
   }
+}
+
+function isLoneEphemeral({ before, after }: Difference): boolean {
+  return (before === null || after === null) && (before ?? after)!.isEphemeral;
+}
+
+/** @returns Null if only the ACLs differ. */
+function dropAcls({ path, before, after }: Difference): Difference | null {
+  const difference = {
+    path,
+    before: before && { ...before, acl: [] },
+    after: after && { ...after, acl: [] },
+  };
+  return before !== null && after !== null && detailOf(difference.before, difference.after) === ""
+    ? null
+    : difference;
 }
 
 function kindOf({ before, after }: Difference): "created" | "changed" | "deleted" {

@@ -4,8 +4,9 @@ import { readExactBackup } from "../../lib/server_files/read_backup.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 import { openFlagged, serversOf } from "../../lib/kit/connect/client_session.ts";
 import { ExitCode, failure, wrongUsage } from "../../lib/kit/errors.ts";
-import { printRestore } from "../../lib/subtrees/print_restore.ts";
 import { restorePath } from "../../lib/subtrees/restore_path.ts";
+import { isJsonFile } from "../../lib/subtrees/subtree_json.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { isServersOwn } from "../../lib/kit/explain_refusal.ts";
@@ -31,6 +32,13 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   if (foreign !== undefined) {
     throw wrongUsage(`${foreign} belongs to the servers, and no client restores it`);
   }
+  if (isJsonFile(file)) {
+    throw failure(
+      `${file} is no backup. To write an export: zoon shell import -f ${shellWord(to ?? path)} ${
+        shellWord(file)
+      }`,
+    );
+  }
   // The backup has the paths of the server.
   const { chroot } = readConnectionString(await serversOf(flags));
   // Read before the session is opened, which could expire meanwhile.
@@ -39,16 +47,14 @@ export async function runRestore(file: string, flags: RestoreFlags): Promise<Exi
   if (tree.store.findPath(oldPath) === noZnode) {
     throw failure(`${file} has no znode ${oldPath}`);
   }
-  const dryRun = flags.dryRun === true;
-  const existing = flags.missing ? "keep" : "replace";
   const client = await openFlagged(flags);
   try {
-    const steps = restorePath(client, tree, { path, to }, {
-      dryRun,
-      existing,
+    await restorePath(client, tree, { path, to }, {
+      dryRun: flags.dryRun === true,
+      existing: flags.missing ? "keep" : "replace",
       deleteOthers: flags.delete === true,
+      json: flags.json === true,
     });
-    await printRestore(steps, { dryRun, json: flags.json === true });
   } finally {
     await client.close();
   }

@@ -10,7 +10,6 @@ import { hostsOfInstalled } from "../../lib/server_files/installed_server.ts";
 import { loadMoment, momentText, pastFilesOf } from "../../lib/server_files/load_moment.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { ephemeral, loadBeforeDeletion } from "../../lib/subtrees/before_deletion.ts";
-import { printRestore } from "../../lib/subtrees/print_restore.ts";
 import { restorePath } from "../../lib/subtrees/restore_path.ts";
 import { readConnectionString } from "../../lib/kit/connect/server_addresses.ts";
 import { znodeOf } from "../../lib/subtrees/tree_znodes.ts";
@@ -42,9 +41,8 @@ export async function runUndelete(path: string, given: UndeleteFlags): Promise<E
   if (znodeOf(tree, top, "") === null) throw ephemeral(oldPath);
   const client = await openFlagged(flags);
   try {
-    const dryRun = flags.dryRun === true;
-    const steps = restorePath(client, tree, { path, to }, { dryRun, existing: "keep" });
-    await printRestore(steps, { dryRun, json: flags.json === true });
+    const [dryRun, json] = [flags.dryRun === true, flags.json === true];
+    await restorePath(client, tree, { path, to }, { dryRun, existing: "keep", json });
   } finally {
     await client.close();
   }

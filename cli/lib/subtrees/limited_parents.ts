@@ -97,12 +97,6 @@ export class LimitedParents {
     }
   }
 
-  /** Call it if a parent was not written after all. */
-  forget(path: string): void {
-    const at = this.#parents.findIndex((parent) => parent.path === path);
-    if (at >= 0) this.#parents.splice(at, 1);
-  }
-
   /**
    * Removes the additional entries, those of the topmost parent last. After an interruption a later call can
    * then still list that parent, and knows that any subtree closed to it is complete.
@@ -135,7 +129,9 @@ export class LimitedParents {
   async #isUnfinished(path: string): Promise<boolean> {
     try {
       const { acl, stat } = await this.#client.getAcl(path);
-      const hasEntries = addedPerms.every((perms) => acl.some((entry) => entry.perms === perms));
+      const hasEntries = acl.some(({ id }) =>
+        addedPerms.every((perms) => acl.some((entry) => entry.id === id && entry.perms === perms))
+      );
       if (hasEntries && stat.aversion === 0) return true;
     } catch (error) {
       if (!(error instanceof NoAuthError)) throw error;

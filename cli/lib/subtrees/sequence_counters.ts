@@ -15,12 +15,19 @@ import {
   type ZooKeeper,
 } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
-import { batchesInFlight, batchesOf } from "../kit/txn_batches.ts";
-import { forEachPipelined, walkRequestsMax } from "./subtree.ts";
+import { interrupted } from "../kit/errors.ts";
+import { forEachPipelined, walkRequestsMax, type ZnodeContent } from "./subtree.ts";
 import { grouped } from "../kit/text/quantities.ts";
 
 /** How far one command advances all counters together. */
 const stepsMax = 200_000;
+
+/** Steps in one transaction, and bytes of their paths: well below a server's `jute.maxbuffer`. */
+const multiStepsMax = 1_000;
+const multiBytesMax = 256 * 1024;
+
+/** Counters that are advanced at the same time. */
+const countersInFlight = 4;
 
 /** Counters that are named if they were not kept. */
 const namedMax = 5;
@@ -37,6 +44,15 @@ export interface Counter {
 /** @returns The number of the next sequential child. `cversion` counts deleted children, too. */
 export function sequenceOf({ cversion, numChildren }: Stat): number {
   return ((cversion + numChildren) >>> 0) >>> 1;
+}
+
+/** @returns The counter that the names of a znode's children suggest, for a source that does not tell it. */
+export function guessSequence(
+  names: readonly string[],
+): Pick<ZnodeContent, "sequence" | "isSequenceGuessed"> {
+  // A number without a leading zero is more likely a time.
+  const next = names.reduce((most, name) => Math.max(most, Number(/0\d{9}$/.exec(name)?.[0] ?? -1) + 1), 0);
+  return next > names.length ? { sequence: next, isSequenceGuessed: true } : {};
 }
 
 /**
@@ -62,7 +78,7 @@ export async function advanceCounters(
     lose(gap, `one command advances counters by ${grouped(stepsMax)} at most`);
     return false;
   });
-  await forEachPipelined(affordable, batchesInFlight, signal, async (gap) => {
+  await forEachPipelined(affordable, countersInFlight, signal, async (gap) => {
     try {
       await advance(client, gap, signal);
     } catch (error) {
@@ -104,11 +120,13 @@ async function gapsOf(client: ZooKeeper, counters: readonly Counter[], signal: A
 async function advance(client: ZooKeeper, { path, steps }: Gap, signal: AbortSignal): Promise<void> {
   const child = childPath(path, stepName);
   // A step is two operations.
-  const step = { relativePath: child + child };
-  const batches = [...batchesOf(Array.from({ length: steps }, () => step))];
-  await forEachPipelined(batches, 1, signal, async ({ length }) => {
+  const stepsPerMulti = Math.min(multiStepsMax, Math.ceil(multiBytesMax / (2 * Buffer.byteLength(child))));
+  for (let left = steps; left > 0; left -= stepsPerMulti) {
+    if (signal.aborted) throw interrupted();
     const multi = client.multi();
-    for (let count = 0; count < length; count++) multi.create(child, null).delete(child);
+    for (let count = Math.min(left, stepsPerMulti); count > 0; count--) {
+      multi.create(child, null).delete(child);
+    }
     await multi.commit();
-  });
+  }
 }

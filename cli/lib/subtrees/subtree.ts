@@ -1,9 +1,45 @@
 /** Works on all znodes of a subtree, with many requests in flight. */
-import type { ZooKeeper } from "../../../mod.ts";
+import type { Acl, ZooKeeper } from "../../../mod.ts";
 import { interrupted } from "../kit/errors.ts";
 import { walk, type WalkOptions } from "./walk.ts";
+import type { LastingKind } from "./znode_kind.ts";
 
 export { walkRequestsMax } from "./walk.ts";
+
+/** A znode of a subtree, without its place in the tree. */
+export interface ZnodeContent {
+  /** "" for the root of the subtree, else with a slash before it. */
+  readonly relativePath: string;
+  readonly data: Uint8Array | null;
+  /** Empty if the source has no ACLs. */
+  readonly acl: readonly Acl[];
+  /** Absent if it is not known: the znode is then created as a persistent one. */
+  readonly kind?: LastingKind;
+  /** The number of its next sequential child. May be absent if that is just the number of its children. */
+  readonly sequence?: number;
+  /** True if `sequence` is derived from the names of the children. */
+  readonly isSequenceGuessed?: true;
+}
+
+/** @returns The path of a znode of a subtree whose root is `root`. */
+export function placeIn(root: string, relativePath: string): string {
+  return root === "/" && relativePath !== "" ? relativePath : `${root}${relativePath}`;
+}
+
+/** @returns The number of children by relative path, for the znodes that have any. */
+export function countChildren(znodes: readonly ZnodeContent[]): Map<string, number> {
+  const counts = new Map<string, number>();
+  for (const { relativePath: path } of znodes) {
+    const parent = path.slice(0, path.lastIndexOf("/"));
+    if (path !== "") counts.set(parent, (counts.get(parent) ?? 0) + 1);
+  }
+  return counts;
+}
+
+/** True if a name in the relative path begins with a dot. A directory does not hold such znodes. */
+export function isHidden(relativePath: string): boolean {
+  return relativePath.includes("/.");
+}
 
 /**
  * Lists a subtree with parents before their children. In reverse order the znodes can be deleted one by one.

@@ -20,17 +20,19 @@
  * children, unless there are children and none is sequential: a deleted setting should leave no trace in the
  * file. Without it, the names of the children tell the number.
  */
+import { closeSync, openSync, readSync, statSync } from "node:fs";
 import * as z from "zod/mini";
-import { type Acl, openAcl, Perms } from "../../../mod.ts";
-import { LineError } from "../../../src/base/text.ts";
+import { type Acl, openAcl } from "../../../mod.ts";
+import { decodeText, LineError } from "../../../src/base/text.ts";
 import { nearest } from "../../../src/base/nearest.ts";
 import { ttlMsMax } from "../../../src/protocol/create_mode.ts";
 import { pathProblem } from "../../../src/protocol/path.ts";
-import { parseAclEntry, permsText } from "../kit/text/acl_text.ts";
+import { isOpenAcl, parseAclEntry, permsText } from "../kit/text/acl_text.ts";
 import { wrongUsage } from "../kit/errors.ts";
 import { lineOfKeys, parseJson } from "../kit/text/json_lines.ts";
 import { fromBase64, toBase64, utf8Text } from "../kit/text/show.ts";
-import { childCounts, type ZnodeContent } from "./subtree_copy.ts";
+import { guessSequence } from "./sequence_counters.ts";
+import { countChildren, type ZnodeContent } from "./subtree.ts";
 
 const format = "zoon subtree";
 const version = 1;
@@ -68,13 +70,13 @@ type JsonZnode = z.infer<typeof znodeSchema>;
 /** @returns The subtree as indented JSON. @param nodes Parents before their children; the root first. */
 export function subtreeToJson(path: string, nodes: readonly ZnodeContent[]): string {
   const made = new Map<string, JsonZnode>();
-  const children = childCounts(nodes);
-  const numbered = childCounts(nodes.filter(({ relativePath }) => /\d{10}$/.test(relativePath)));
+  const children = countChildren(nodes);
+  const numbered = countChildren(nodes.filter(({ relativePath }) => /\d{10}$/.test(relativePath)));
   for (const { relativePath, data, acl, kind, sequence } of nodes) {
     const mayBeQueue = numbered.has(relativePath) || !children.has(relativePath);
     const znode: JsonZnode = {
       ...(data === null ? {} : { data: dataToJson(data) }),
-      ...(isOpen(acl)
+      ...(isOpenAcl(acl)
         ? {}
         : { acl: acl.map(({ scheme, id, perms }) => `${scheme}:${id}:${permsText(perms)}`) }),
       ...(typeof kind === "object" ? kind : kind === "container" ? { container: true } : {}),
@@ -96,18 +98,30 @@ function dataToJson(data: Uint8Array): string | { base64: string } {
   return utf8Text(data) ?? { base64: toBase64(data) };
 }
 
-function isOpen(acl: readonly Acl[]): boolean {
-  return acl.length === 1 && acl[0].scheme === "world" && acl[0].perms === Perms.all;
+/** True if a file begins like a JSON object, as no snapshot does. False if it cannot be read. */
+export function isJsonFile(path: string): boolean {
+  const start = new Uint8Array(256);
+  let file: number | undefined;
+  try {
+    if (!statSync(path).isFile()) return false;
+    file = openSync(path, "r");
+    return /^\s*\{/.test(decodeText(start.subarray(0, readSync(file, start))));
+  } catch {
+    return false;
+  } finally {
+    if (file !== undefined) closeSync(file);
+  }
 }
 
 /**
  * Reads what {@link subtreeToJson} wrote.
- * @returns Parents before their children.
+ * @returns The path that was exported, and the znodes, parents before their children.
  * @throws {CliError} Says what is wrong, and where.
  */
-export function subtreeFromJson(text: string): ZnodeContent[] {
+export function subtreeFromJson(text: string): { readonly path: string; readonly znodes: ZnodeContent[] } {
   try {
-    return znodesOf(checked(fileSchema, parseJson(text), []).znode);
+    const { path, znode } = checked(fileSchema, parseJson(text), []);
+    return { path, znodes: readZnodes(znode) };
   } catch (error) {
     if (error instanceof LineError) {
       throw wrongUsage(`This is not JSON: line ${error.line}: ${error.message}`);
@@ -145,7 +159,7 @@ function checked<S extends z.ZodMiniObject>(schema: S, value: unknown, keys: Key
   throw new WrongValue([...keys, ...issue.path, key], `unknown key ${JSON.stringify(key)}; ${advice}`);
 }
 
-function znodesOf(root: unknown): ZnodeContent[] {
+function readZnodes(root: unknown): ZnodeContent[] {
   const nodes: ZnodeContent[] = [];
   // Grows while it is walked.
   const waiting: [string, unknown, Keys][] = [["", root, ["znode"]]];
@@ -153,10 +167,10 @@ function znodesOf(root: unknown): ZnodeContent[] {
     const znode = checked(znodeSchema, value, keys);
     nodes.push({
       relativePath,
-      data: dataOf(znode, keys),
-      acl: aclOf(znode, keys),
-      kind: kindOf(znode, keys),
-      sequence: sequenceOf(znode),
+      data: readData(znode, keys),
+      acl: readAcl(znode, keys),
+      kind: readKind(znode, keys),
+      ...readSequence(znode),
     });
     for (const [name, child] of Object.entries(znode.children ?? {})) {
       const childKeys = [...keys, "children", name];
@@ -169,15 +183,13 @@ function znodesOf(root: unknown): ZnodeContent[] {
   return nodes;
 }
 
-function sequenceOf({ sequence, children = {} }: JsonZnode): number | undefined {
+function readSequence({ sequence, children = {} }: JsonZnode): Pick<ZnodeContent, "sequence"> {
   const names = Object.keys(children);
-  // A number without a leading zero is more likely a time.
-  const next = sequence ??
-    names.reduce((most, name) => Math.max(most, Number(/0\d{9}$/.exec(name)?.[0] ?? -1) + 1), 0);
-  return next > names.length ? next : undefined;
+  if (sequence === undefined) return guessSequence(names);
+  return sequence > names.length ? { sequence } : {};
 }
 
-function dataOf({ data }: JsonZnode, keys: Keys): Uint8Array | null {
+function readData({ data }: JsonZnode, keys: Keys): Uint8Array | null {
   if (data === undefined) return null;
   if (typeof data !== "string") return fromBase64(data.base64) ?? wrong(keys, "data", "it is not base64");
   return data.isWellFormed()
@@ -185,14 +197,14 @@ function dataOf({ data }: JsonZnode, keys: Keys): Uint8Array | null {
     : wrong(keys, "data", "it has half a character");
 }
 
-function aclOf({ acl: entries }: JsonZnode, keys: Keys): readonly Acl[] {
+function readAcl({ acl: entries }: JsonZnode, keys: Keys): readonly Acl[] {
   if (entries === undefined) return openAcl;
   const complaints: string[] = [];
   const acl = entries.flatMap((entry) => parseAclEntry(entry, complaints) ?? []);
   return complaints.length === 0 ? acl : wrong(keys, "acl", complaints[0]);
 }
 
-function kindOf({ container, ttlMs }: JsonZnode, keys: Keys): ZnodeContent["kind"] {
+function readKind({ container, ttlMs }: JsonZnode, keys: Keys): ZnodeContent["kind"] {
   if (ttlMs === undefined) return container === true ? "container" : "persistent";
   return container === true ? wrong(keys, "ttlMs", "a container has no time to live") : { ttlMs };
 }

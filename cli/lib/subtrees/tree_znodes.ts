@@ -1,7 +1,7 @@
 import { ownerKind, type OwnerRules, ttlMsOf } from "../../../src/protocol/create_mode.ts";
 import type { DataTree } from "../../../src/tree/data_tree.ts";
 import { noZnode, type ZnodeRef } from "../../../src/tree/znode_store.ts";
-import type { ZnodeContent } from "./subtree_copy.ts";
+import type { ZnodeContent } from "./subtree.ts";
 
 const ownerRules: OwnerRules = { extendedTypes: true, emulate353Ttl: false };
 

@@ -2,14 +2,15 @@ import { ConnectionLossError, ZkError, type ZooKeeper } from "../../../mod.ts";
 import { CliError, failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { type Answer, defineCommand, type Shell } from "../shell_command.ts";
 import { findQuotas } from "../../lib/subtrees/find_quotas.ts";
+import { hasHiddenHash } from "../../lib/kit/text/acl_text.ts";
+import { placeIn, type ZnodeContent } from "../../lib/subtrees/subtree.ts";
 import {
+  type CopyOptions,
   createSubtree,
   lastingZnodes,
   lostWith,
   moveSubtree,
-  placeIn,
   readSubtree,
-  type ZnodeContent,
   type ZnodeCopy,
 } from "../../lib/subtrees/subtree_copy.ts";
 import { moveQuota } from "./quota.ts";
@@ -30,7 +31,7 @@ export const copyCommand = defineCommand({
   ],
   details:
     "The destination must not exist, its parent must. Ephemeral znodes are left out, as they belong to a session. " +
-    "Up to 1000 znodes and 512 KB are created at once or not at all. Sequence counters are kept; quotas are not.",
+    "Up to 1 MB is created at once or not at all. Sequence counters are kept; quotas are not.",
   examples: ["cp /app /backup/app"],
   async run(call, shell): Promise<Answer> {
     const [from, to] = [call.text(0), call.text(1)];
@@ -43,7 +44,7 @@ export const copyCommand = defineCommand({
     const skipped = all.length - lasting.length;
     refuseHiddenAcl(from, lasting);
     const quotas = await findQuotas(client, from);
-    await createWithProgress(client, to, lasting, shell);
+    await createSubtree(client, to, lasting, reportTo(shell));
     noteQuotas(from, quotas, shell);
     noteEphemerals(skipped, shell);
     noteUnknownKinds(lasting, shell);
@@ -61,8 +62,7 @@ export const moveCommand = defineCommand({
     { name: "source", kind: "path" },
     { name: "destination", kind: "path" },
   ],
-  details:
-    "The destination must not exist, its parent must. Up to 500 znodes and 512 KB move in one transaction. Larger " +
+  details: "The destination must not exist, its parent must. Up to 1 MB moves in one transaction. Larger " +
     "subtrees are copied and then deleted; if another client has changed a znode meanwhile, the deletion stops. " +
     "Sequence counters and quotas move along. A TTL begins again. Apache's servers do not report containers and TTL znodes as such, so there they become persistent.",
   examples: ["mv /app /app-old"],
@@ -83,8 +83,7 @@ export const moveCommand = defineCommand({
     }
     refuseHiddenAcl(from, nodes);
     const quotas = await findQuotas(client, from);
-    const losses = await moveSubtree(client, { from, to, nodes: lastingZnodes(nodes) }, shell.signal);
-    for (const loss of losses) shell.warn(loss);
+    await moveSubtree(client, { from, to, nodes: lastingZnodes(nodes) }, reportTo(shell));
     for (const path of quotas) await takeQuota(placeIn(from, path), placeIn(to, path), shell);
     noteUnknownKinds(nodes, shell);
     return { text: null, json: () => ({ from, to, moved: nodes.length }) };
@@ -123,16 +122,13 @@ export function readWithProgress(client: ZooKeeper, path: string, shell: Shell):
   );
 }
 
-export async function createWithProgress(
-  client: ZooKeeper,
-  path: string,
-  nodes: readonly ZnodeContent[],
-  shell: Shell,
-): Promise<void> {
+function reportTo(shell: Shell): CopyOptions {
   const progress = shell.progress();
-  const onCreated = (count: number) =>
-    progress.update(() => `${grouped(count)} of ${grouped(nodes.length)} znodes created`);
-  for (const loss of await createSubtree(client, path, nodes, shell.signal, onCreated)) shell.warn(loss);
+  return {
+    signal: shell.signal,
+    onLoss: (loss) => shell.warn(loss),
+    onWritten: (count, of) => progress.update(() => `${grouped(count)} of ${grouped(of)} znodes written`),
+  };
 }
 
 export function noteEphemerals(skipped: number, shell: Shell): void {
@@ -147,15 +143,12 @@ function noteUnknownKinds(nodes: readonly ZnodeContent[], shell: Shell): void {
 }
 
 /**
- * A server shows `x` in place of a password's hash to a session without the permission `a`. Nobody could log
- * in to a copy.
+ * Nobody could log in to a copy of an ACL without its hashes.
  *
  * @returns What to say about the first such znode; null if there is none.
  */
 export function hiddenAclText(root: string, nodes: readonly ZnodeContent[]): string | null {
-  const hidden = nodes.find(({ acl }) =>
-    acl.some(({ scheme, id }) => scheme === "digest" && id?.endsWith(":x") === true)
-  );
+  const hidden = nodes.find(({ acl }) => hasHiddenHash(acl));
   if (hidden === undefined) return null;
   return `The server hides the password hashes in the ACL of ${placeIn(root, hidden.relativePath)}; ` +
     "they are shown only with the permission a";

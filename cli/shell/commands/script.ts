@@ -12,7 +12,7 @@ export const beginCommand = defineCommand({
   usage: "",
   about: "Begin a transaction",
   details:
-    "The create, set, delete and check lines up to commit are sent as one multi: all are done, or none. " +
+    "The create, set, delete, check and import lines up to commit are sent as one multi: all are done, or none. " +
     "If one of them has a mistake, commit writes nothing.",
   examples: ["begin"],
 });

@@ -4,7 +4,7 @@
  * place of `cd` and the history. A result that only a server can tell is a placeholder here.
  */
 import { accessSync, constants, statSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { dirname, resolve, sep } from "node:path";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { withFileData } from "../parse_call.ts";
@@ -39,7 +39,6 @@ export class DryRunShell extends ShellState implements DryRun {
       throw failure("Not connected: an earlier line closes the session, and connect opens another");
     }
     if (command.dryRun === "runs") return await command.run!(call, this);
-    await command.dryRun?.(call, this);
     return this.#answer(command, call);
   }
 
@@ -52,9 +51,11 @@ export class DryRunShell extends ShellState implements DryRun {
     return Promise.resolve(steps.map(({ command, call }) => this.#answer(command, call)));
   }
 
-  override withInput(command: ShellCommand, call: Call): Promise<Call> {
+  /** Also called for a step of a transaction, which `run` never sees. */
+  override async withInput(command: ShellCommand, call: Call): Promise<Call> {
     this.#pending = call.pending;
-    return super.withInput(command, call);
+    if (command.dryRun !== "runs") await command.dryRun?.(call, this);
+    return await super.withInput(command, call);
   }
 
   protected override async withFile(call: Call, file: string): Promise<Call> {
@@ -66,7 +67,7 @@ export class DryRunShell extends ShellState implements DryRun {
 
   async peekInput(file: string): Promise<Uint8Array | null> {
     if (file === "-") this.takeStdin();
-    if (file === "-" || !this.#isKnown(file) || this.#written.has(resolve(file))) return null;
+    if (file === "-" || !this.#isKnown(file) || this.#isWritten(file)) return null;
     try {
       // A pipe can be read only once, and so can /dev/stdin.
       const stats = statSync(file);
@@ -79,10 +80,16 @@ export class DryRunShell extends ShellState implements DryRun {
     }
   }
 
+  isSettled(file: string): boolean {
+    return this.#isKnown(file) && !this.#isWritten(file) && !this.#hasWaited;
+  }
+
   willWrite(file: string): void {
     // Any file may be the one that it writes.
     if (!this.#isKnown(file)) return this.willWait();
     this.#written.add(resolve(file));
+    // A directory is created with its parents.
+    if (file.endsWith("/")) return;
     try {
       accessSync(dirname(file), constants.X_OK);
     } catch (error) {
@@ -92,6 +99,12 @@ export class DryRunShell extends ShellState implements DryRun {
 
   willWait(): void {
     this.#hasWaited = true;
+  }
+
+  /** True if an earlier line writes this path, a directory above it, or a file below it. */
+  #isWritten(file: string): boolean {
+    const path = resolve(file) + sep;
+    return this.#written.values().some((each) => path.startsWith(each + sep) || each.startsWith(path));
   }
 
   /** @returns False if the name has a placeholder, or its line never runs. */

@@ -104,7 +104,7 @@ function checkTransaction({ name, inTransaction }: ShellCommand, call: Call, isO
     if (name === "commit" || name === "rollback") throw wrongUsage(`${name} needs a begin before it`);
   } else if (inTransaction === undefined) {
     throw wrongUsage(
-      `${name} cannot stand between begin and commit; only create, set, delete and check can`,
+      `${name} cannot stand between begin and commit; only create, set, delete, check and import can`,
     );
   } else if (inTransaction !== "runs") {
     const flag = inTransaction.without?.find((each) => call.flags[each] === true);

@@ -1,6 +1,9 @@
-import { ErrorCode, MultiError } from "../../../mod.ts";
+import { ErrorCode, errorName, MultiError, type TransactionResult } from "../../../mod.ts";
+import { zkErrorSentence } from "../../lib/kit/error_text.ts";
 import { failure } from "../../lib/kit/errors.ts";
 import { explainRefusal } from "../../lib/kit/explain_refusal.ts";
+import { PendingWrites } from "../../lib/subtrees/pending_writes.ts";
+import { describeRace } from "../../lib/subtrees/plan_text.ts";
 import type { Line } from "../line_runner.ts";
 import type { Answer, FlagTable, Shell, StepSpec } from "../shell_command.ts";
 import type { Statement } from "./statement.ts";
@@ -52,19 +55,45 @@ export class OpenTransaction {
  * @throws {ZkError} No step is at fault.
  */
 export async function sendSteps(steps: readonly Step[], shell: Shell): Promise<Answer[]> {
-  const multi = shell.client.multi();
-  for (const { spec, call } of steps) spec.add(call, multi, shell);
+  const multi = new PendingWrites(shell.client);
+  /** For each step: the number of operations up to its last one, and how it gets its answer. */
+  const added: { end: number; finish: (results: TransactionResult[]) => Promise<Answer> | Answer }[] = [];
+  for (const { spec, call, line } of steps) {
+    const start = multi.size;
+    if ("add" in spec) {
+      spec.add(call, multi, shell);
+      added.push({ end: multi.size, finish: (results) => spec.answer(call, results[start], shell) });
+    } else {
+      const finish = await spec.join(call, multi, shell).catch(async (error: unknown) => {
+        throw new StepError(line, await explainRefusal(error, shell.session.ready));
+      });
+      added.push({ end: multi.size, finish });
+    }
+  }
+  let results: TransactionResult[];
   try {
-    const bytes = steps.reduce((sum, { call }) => sum + call.text(0).length + (call.data?.length ?? 0), 0);
-    await checkDataSize(shell.session.ready ?? shell.client, null, bytes);
-    const results = await multi.commit();
-    return steps.map(({ spec, call }, index) => spec.answer(call, results[index], shell));
+    await checkDataSize(shell.session.ready ?? shell.client, null, multi.bytes);
+    results = await multi.commit();
   } catch (error) {
     if (!(error instanceof MultiError)) throw await explainRefusal(error, shell.session.ready);
-    // The advice for a missing parent is `create -p`, which a transaction does not take.
-    const cause = error.code === ErrorCode.noNode
-      ? error.cause
-      : await explainRefusal(error.cause, shell.session.ready);
-    throw new StepError(steps[error.index].line, cause);
+    const step = steps[added.findIndex(({ end }) => error.index < end)];
+    throw new StepError(step.line, await explainStep(step, error, shell));
   }
+  const answers: Answer[] = [];
+  for (const { finish } of added) answers.push(await finish(results));
+  return answers;
+}
+
+async function explainStep({ spec }: Step, { code, cause }: MultiError, shell: Shell): Promise<unknown> {
+  const race = "join" in spec ? describeRace(cause) : null;
+  if (race !== null) {
+    const details = {
+      code: errorName(code),
+      path: cause.path ?? undefined,
+      sentence: zkErrorSentence(cause),
+    };
+    return failure(`${cause.path}: ${race}`, details);
+  }
+  // The advice for a missing parent is `create -p`, which a transaction does not take.
+  return code === ErrorCode.noNode ? cause : await explainRefusal(cause, shell.session.ready);
 }

@@ -75,6 +75,16 @@ export function aclKey(acl: readonly Acl[]): string {
   return JSON.stringify(acl.map(({ perms, scheme, id }) => [perms, scheme, id]));
 }
 
+/** True if the ACL permits everything to everybody. */
+export function isOpenAcl(acl: readonly Acl[]): boolean {
+  return acl.length === 1 && acl[0].scheme === "world" && acl[0].perms === Perms.all;
+}
+
+/** A server shows `x` in place of a password's hash to a session without the permission `a`. */
+export function hasHiddenHash(acl: readonly Acl[]): boolean {
+  return acl.some(({ scheme, id }) => scheme === "digest" && id?.endsWith(":x") === true);
+}
+
 export function aclJson(acl: readonly Acl[]): Json {
   return acl.map(({ scheme, id, perms }) => ({ scheme, id, perms: permsText(perms) }));
 }

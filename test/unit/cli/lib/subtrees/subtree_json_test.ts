@@ -18,7 +18,7 @@ test("names that objects have by themselves, and the kinds of znodes, come back 
       acl: openAcl,
       kind,
     }));
-  expect(subtreeFromJson(subtreeToJson("/a", nodes))).toEqual(nodes);
+  expect(subtreeFromJson(subtreeToJson("/a", nodes))).toEqual({ path: "/a", znodes: nodes });
 });
 
 test.each([

@@ -1,0 +1,266 @@
+/** A subtree as files: export, review, apply. `ZOON_TEST_SERVER` runs these tests against another server. */
+import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { connect as dial, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
+import { connect, type ZooKeeper } from "../../mod.ts";
+import { OpCode } from "../../src/protocol/op_code.ts";
+import { Chance } from "../kit/chance.ts";
+import { runProcess, runShell, type TestServer, testServer, zoonCommand } from "./shell_harness.ts";
+
+let server: TestServer;
+let zk: ZooKeeper;
+const directory = mkdtempSync(join(tmpdir(), "zoon-import-"));
+
+beforeAll(async () => {
+  server = await testServer();
+  zk = await connect(server.address);
+}, 120_000);
+
+afterAll(async () => {
+  await zk?.close();
+  await server?.stop();
+  rmSync(directory, { recursive: true });
+}, 60_000);
+
+const silent = { code: 0, out: "", err: "" };
+const readOnly = [{ scheme: "world", id: "anyone", perms: 1 }];
+
+/** Runs a script, in which `DIR` is the test's directory. */
+function run(script: string, flags: readonly string[] = [], address = server.address) {
+  const input = script.replaceAll("DIR", directory);
+  return runShell(["-s", address, ...flags], { input, env: { XDG_STATE_HOME: directory } });
+}
+
+function writeFiles(name: string, files: Readonly<Record<string, string>>): void {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(directory, name, path)), { recursive: true });
+    writeFileSync(join(directory, name, path), text);
+  }
+}
+
+/** @returns What `describeZnode` gives for each znode, by relative path. */
+async function readAll(
+  root: string,
+  describeZnode = async (path: string): Promise<unknown> => (await zk.getData(path)).text,
+) {
+  const paths = await listSubtree(zk, root, { signal: new AbortController().signal });
+  return Object.fromEntries(
+    await Promise.all(paths.map(async (path) => [path.slice(root.length), await describeZnode(path)])),
+  );
+}
+
+/** Runs a script through a proxy, which calls `meddle` just before it passes on the first multi. */
+async function runRaced(script: string, meddle: () => Promise<unknown>) {
+  const [host, port] = server.address.split(":");
+  let meddled: Promise<unknown> | undefined;
+  const proxy = createServer((client) => {
+    const upstream = dial(Number(port), host);
+    client.on("data", (bytes: Buffer) => {
+      if (bytes.length >= 12 && bytes.readInt32BE(8) === OpCode.multi) meddled ??= meddle();
+      void Promise.resolve(meddled).then(() => upstream.write(bytes));
+    });
+    upstream.pipe(client);
+    for (const [one, other] of [[client, upstream], [upstream, client]]) {
+      one.on("error", () => {}).on("close", () => other.end());
+    }
+  });
+  await new Promise<void>((done) => proxy.listen(0, "127.0.0.1", done));
+  const result = await run(script, [], `127.0.0.1:${(proxy.address() as { port: number }).port}`);
+  proxy.close();
+  expect(meddled).toBeDefined();
+  return result;
+}
+
+test("a change is reviewed, checked for drift, and applied in one transaction", async () => {
+  writeFiles("books", { "schema.xml": "a\nb\n", "lang/en": "the", "lang/zknode.data": "own", old: "1" });
+  expect(await run("import /configs/books DIR/books/")).toEqual(silent);
+  await zk.create("/configs/books/live", "me", { mode: "ephemeral" });
+  rmSync(join(directory, "books/old"));
+  writeFiles("books", { "schema.xml": "a\nc\n", new: "2", ".git/HEAD": "x" });
+  const check = "import -f --delete --dry-run --exit-code /configs/books DIR/books";
+  expect(await run(check)).toMatchObject({
+    code: 1,
+    out: [
+      "to create  /configs/books/new  2",
+      "to replace data  /configs/books/schema.xml",
+      ...["@@ -1,2 +1,2 @@", " a", "-b", "+c"],
+      "to delete  /configs/books/old  1",
+      "1 to create, 1 to replace data, 1 to delete, 3 to write with the same data; nothing was written\n",
+    ].join("\n"),
+    err: expect.stringContaining("Hidden files were passed over: .git\n"),
+  });
+  const { out } = await run("import -f --delete --if-different /configs/books DIR/books", ["--json"]);
+  expect(JSON.parse(out)).toEqual({ path: "/configs/books", created: 1, replaced: 1, deleted: 1 });
+  expect(await readAll("/configs/books")).toEqual(
+    { "": "", "/lang": "own", "/lang/en": "the", "/live": "me", "/new": "2", "/schema.xml": "a\nc\n" },
+  );
+  const [root, schema] = await Promise.all(
+    ["", "/schema.xml"].map((path) => zk.exists(`/configs/books${path}`)),
+  );
+  expect(schema!.mzxid).toBe(root!.pzxid);
+  expect((await run(check)).code).toBe(0);
+  expect((await run("import --dry-run --exit-code /configs/books DIR/books")).code).toBe(3);
+});
+
+describe("an import writes nothing", () => {
+  async function plant(root: string): Promise<void> {
+    for (const path of ["", "/a", "/b", "/same", "/extra"]) await zk.create(root + path, "old");
+    writeFiles("change", { a: "new", b: "new", c: "new", same: "old", "zknode.data": "old" });
+  }
+
+  test("if its second znode is refused", async () => {
+    await plant("/refused");
+    await zk.setAcl("/refused/b", readOnly);
+    const { code, err } = await run("import -f /refused DIR/change");
+    expect([code, (await zk.getData("/refused/a")).text]).toEqual([1, "old"]);
+    expect(err).toMatch(/No permission to write \/refused\/b.*\nNothing was written\n/);
+  });
+
+  test.each(["b", "same", "extra"])("if another client changes %s meanwhile", async (name) => {
+    const root = `/raced-${name}`;
+    await plant(root);
+    const { code, err } = await runRaced(
+      `import -f --delete --if-different ${root} DIR/change`,
+      () => zk.setData(`${root}/${name}`, "theirs"),
+    );
+    expect([code, (await zk.getData(`${root}/a`)).text]).toEqual([1, "old"]);
+    expect(err).toContain(`${root}/${name}: another client changed it meanwhile\nNothing was written`);
+  });
+
+  test("that another client has just imported, and succeeds", async () => {
+    await plant("/twice");
+    const script = "import -f /twice DIR/change";
+    expect(await runRaced(script, () => run(script))).toEqual(silent);
+    expect((await zk.exists("/twice/a"))!.version).toBe(1);
+  });
+
+  test("with --delete from an empty source", async () => {
+    await plant("/full");
+    writeFiles("empty", { ".git/HEAD": "x" });
+    const { code, err } = await run("import -f --delete /full DIR/empty");
+    expect([code, err]).toEqual([2, expect.stringContaining("The source is empty")]);
+    expect((await zk.exists("/full"))!.numChildren).toBe(4);
+  });
+});
+
+test("a large import says that it is not atomic and what it wrote, and a second run completes it", async () => {
+  const large = "x".repeat(400_000);
+  writeFiles("large", { a: large, b: large, c: large, "d/e": "1" });
+  await zk.create("/large/d", null, { acl: [{ ...readOnly[0], perms: 17 }], parents: true });
+  const { code, err } = await run("import -f /large DIR/large");
+  expect([code, Object.keys(await readAll("/large"))]).toEqual([1, ["", "/a", "/b", "/d"]]);
+  expect(err).toMatch(/^This import is not atomic.*up to \/large\/b: 2 created\. Run the import again/s);
+  await zk.setAcl("/large/d", [{ ...readOnly[0], perms: 31 }]);
+  expect(await run("import -f --if-different /large DIR/large\nexpect /large/d/e 1")).toEqual(silent);
+});
+
+test("an import joins a transaction, and allows for its earlier lines", async () => {
+  writeFiles("part", { a: "file" });
+  const lines =
+    "begin\nimport /joined/one DIR/part/\nimport /joined/two DIR/part/\nset /joined/one/a line\n" +
+    "create /joined/one/extra\nimport -f --delete /joined/one DIR/part/\n";
+  const failed = await run(`${lines}check /nope\ncommit`);
+  expect([failed.err, await zk.exists("/joined")]).toEqual([expect.stringContaining("Line 7 failed"), null]);
+  expect((await run(`${lines}commit`)).code).toBe(0);
+  expect(await readAll("/joined")).toEqual({
+    "": "",
+    "/one": "",
+    "/one/a": "file",
+    "/two": "",
+    "/two/a": "file",
+  });
+});
+
+test("the znodes of a directory get the ACL of their parent, and export says that it drops ACLs", async () => {
+  const login = ["--auth", "digest:bob:secret"];
+  writeFiles("private", { "a/b": "1" });
+  const { out, err } = await run(
+    "create /bobs x auth::cdrwa\nimport /bobs/conf DIR/private\ngetAcl /bobs/conf/a/b\nexport /bobs DIR/bobs/",
+    login,
+  );
+  expect(out).toEndWith("'digest,'bob:fyVmFCwVbTJYrznoSu1koqYEYF0=\n: cdrwa\n");
+  expect(err).toStartWith(
+    "A directory does not keep ACLs, as JSON does: /bobs, /bobs/conf, /bobs/conf/a and 1 more",
+  );
+  expect(readdirSync(join(directory, "bobs")).sort()).toEqual(["conf", "zknode.data"]);
+  expect(readFileSync(join(directory, "bobs/conf/a/b"), "utf8")).toBe("1");
+});
+
+test("--delete at the root spares /zookeeper", async () => {
+  writeFiles("root", { only: "1", "zookeeper/quota": "mine" });
+  const { out, err } = await run("import -f --delete --dry-run / DIR/root", ["--auth", "digest:bob:secret"]);
+  expect(out, err).toStartWith("to create  /only  1\n");
+  expect(out).not.toContain("/zookeeper");
+  expect((await run("import -f --delete /zookeeper DIR/root")).code).toBe(2);
+});
+
+test("diff compares an export with servers", async () => {
+  await run(
+    "create -p /drift/a 1\nexport /drift DIR/drift.json\nexport /drift DIR/drift/\ncp /drift /drift2",
+  );
+  await zk.create("/drift/live", null, { mode: "ephemeral" });
+  const diff = (file: string, ...path: string[]) =>
+    runProcess([...zoonCommand, "diff", join(directory, file), server.address, ...path]);
+  expect(await diff("drift.json", "/drift2")).toEqual(silent);
+  await zk.setData("/drift/a", "2");
+  const changed = { code: 1, out: "changed  /drift/a  1 -> 2\n", err: "" };
+  expect(await Promise.all([diff("drift.json"), diff("drift.json", "/drift/a"), diff("drift", "/drift")]))
+    .toEqual([changed, changed, changed]);
+});
+
+describe.each(["json", "directory"])("for random trees, an export as %s", (format) => {
+  const names = [
+    "a",
+    "A b",
+    ".hidden",
+    "..x",
+    "__proto__",
+    "é",
+    "-f",
+    "n-0000000500",
+    "a\\b",
+    "zookeeper",
+    "1",
+  ];
+  const values = [null, "", "text", "line\r\n", "\ufeff", Uint8Array.of(0, 255, 128)];
+  const roots = Array.from({ length: 40 }, (_, seed) => `/${format}-${seed}`);
+  const forEachRoot = (line: string) =>
+    run(
+      roots.map((root) =>
+        line.replaceAll("ROOT", root).replaceAll("FILE", `DIR${root}${format === "json" ? "" : "/"}`)
+      ).join("\n"),
+    );
+
+  /** Creates znodes, and changes and deletes some of them. */
+  async function change(root: string, chance: Chance, count: number): Promise<void> {
+    const paths = [root];
+    for (let step = 0; step < count; step++) {
+      const [path, data] = [chance.pick(paths), chance.pick(values)];
+      const mode = chance.happens(0.15) ? "ephemeral" : "persistent";
+      const action = chance.weighted({ create: 4, set: 1, delete: path === root ? 0 : 1 });
+      const request = action === "create"
+        ? zk.create(`${path}/${chance.pick(names)}`, data, { mode }).then((made) => paths.push(made.path))
+        : action === "set"
+        ? zk.setData(path, data)
+        : zk.delete(path);
+      // The name may be taken, or the parent ephemeral.
+      await request.catch(() => {});
+    }
+  }
+
+  test("changes nothing when it is imported again", async () => {
+    await Promise.all(roots.map(async (root, seed) => {
+      const chance = new Chance(seed);
+      await zk.create(root, chance.pick(values));
+      await change(root, chance, seed);
+    }));
+    const readStats = () => Promise.all(roots.map((root) => readAll(root, (path) => zk.exists(path))));
+    const before = await readStats();
+    const apply = "import -f --delete --if-different ROOT FILE";
+    expect(await forEachRoot(`export ROOT FILE\n${apply}`)).toMatchObject({ code: 0 });
+    expect(await readStats()).toEqual(before);
+  });
+});

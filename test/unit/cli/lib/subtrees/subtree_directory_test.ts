@@ -1,0 +1,111 @@
+import { afterAll, expect, test } from "bun:test";
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { readDirectory, writeDirectory } from "../../../../../cli/lib/subtrees/subtree_directory.ts";
+
+const top = mkdtempSync(join(tmpdir(), "zoon-directory-"));
+afterAll(() => rmSync(top, { recursive: true }));
+const { signal } = new AbortController();
+
+/** @returns A path for an export, and a directory beside it with the file `secret`. */
+function makePlaces() {
+  const outside = mkdtempSync(join(top, "case-"));
+  writeFileSync(join(outside, "secret"), "secret");
+  return { conf: join(outside, "conf"), outside };
+}
+
+function write(directory: string, texts: Readonly<Record<string, string>>, deleteOthers = false) {
+  const znodes = Object.entries({ "": "", ...texts })
+    .map(([relativePath, text]) => ({ relativePath, data: Buffer.from(text), acl: [] }));
+  return writeDirectory(directory, "/app", znodes, { signal, deleteOthers });
+}
+
+async function read(directory: string) {
+  const { znodes } = await readDirectory(directory, { signal });
+  return Object.fromEntries(znodes.map(({ relativePath, data }) => [relativePath, data && String(data)]));
+}
+
+const list = (directory: string) => readdirSync(directory, { recursive: true }).sort();
+
+test("a second export replaces files, keeps their modes, and follows znodes that get or lose children", async () => {
+  const { conf } = makePlaces();
+  await write(conf, { "": "root", "/a": "1", "/b": "2", "/b/c": "", "/run": "3" });
+  expect(list(conf)).toEqual(["a", "b", "b/c", "b/zknode.data", "run", "zknode.data"]);
+  chmodSync(join(conf, "run"), 0o755);
+  writeFileSync(join(conf, ".gitignore"), "");
+  const next = { "/a": "1", "/a/d": "4", "/b": "2", "/run": "5" };
+  await expect(write(conf, next)).rejects.toThrow("b/c is not in /app");
+  expect((await read(conf))["/run"]).toBe("3");
+  await write(conf, next, true);
+  expect(await read(conf)).toEqual({ "": null, ...next });
+  expect([statSync(join(conf, "run")).mode & 0o777, existsSync(join(conf, ".gitignore"))]).toEqual([
+    0o755,
+    true,
+  ]);
+});
+
+test("an export deletes no hidden file", async () => {
+  const { conf } = makePlaces();
+  mkdirSync(join(conf, "module/.git"), { recursive: true });
+  await expect(write(conf, { "/a": "1" }, true)).rejects.toThrow("does not delete the hidden file .git");
+  expect(list(conf)).toEqual(["module", "module/.git"]);
+});
+
+test.each([["zknode.data", "the data of its parent"], ["x".repeat(300), "too long"]])(
+  "a name that cannot be a file is refused, and nothing is written (%#)",
+  async (name, reason) => {
+    const { conf } = makePlaces();
+    await expect(write(conf, { "/a": "1", [`/${name}`]: "2" })).rejects.toThrow(reason);
+    expect(existsSync(conf)).toBe(false);
+  },
+);
+
+test("an export replaces links, and never writes through them", async () => {
+  const { conf, outside } = makePlaces();
+  mkdirSync(conf);
+  symlinkSync("../secret", join(conf, "a"));
+  symlinkSync("../secret", join(conf, "zknode.data"));
+  symlinkSync("..", join(conf, "b"));
+  const texts = { "": "root", "/a": "1", "/b": "2", "/b/secret": "3" };
+  await write(conf, texts);
+  expect(await read(conf)).toEqual(texts);
+  expect([readdirSync(outside).sort(), readFileSync(join(outside, "secret"), "utf8")])
+    .toEqual([["conf", "secret"], "secret"]);
+});
+
+test.each([
+  ["a", "../secret", "leads out of the directory"],
+  ["zknode.data", "../secret", "leads out of the directory"],
+  ["a", "..", "leads out of the directory"],
+  ["a", ".", "to a directory above it"],
+  ["a", ".env", "to a hidden file"],
+  ["a", "nowhere", "Cannot read"],
+  ["\u{1f600}", ".env", "a znode cannot have this name"],
+])("an import refuses the link %s -> %s", async (name, target, reason) => {
+  const { conf } = makePlaces();
+  mkdirSync(conf);
+  writeFileSync(join(conf, ".env"), "secret");
+  symlinkSync(target, join(conf, name));
+  await expect(read(conf)).rejects.toThrow(reason);
+});
+
+test("an import follows the links of a mounted ConfigMap", async () => {
+  const { conf } = makePlaces();
+  mkdirSync(join(conf, "..2026_01_01"), { recursive: true });
+  writeFileSync(join(conf, "..2026_01_01/port"), "80");
+  symlinkSync("..2026_01_01", join(conf, "..data"));
+  symlinkSync("..data/port", join(conf, "port"));
+  expect(await read(conf)).toEqual({ "": null, "/port": "80" });
+});
