@@ -149,11 +149,11 @@ export class ShellSession {
   }
 
   async #waitFor(client: ZooKeeper): Promise<void> {
-    const findings = await waitForSession(client, this.#servers, {
+    const problem = await waitForSession(client, this.#servers, {
       timeoutMs: this.#waitMs,
       evenIfRefused: this.#options.waitForConnection,
     });
-    if (findings !== null) throw failure(noSessionText(findings), { code: "CONNECTIONLOSS" });
+    if (problem !== null) throw failure(problem, { code: "CONNECTIONLOSS" });
   }
 
   /** How long a command waits for a connection. */

@@ -75,7 +75,11 @@ describe("zoon lock", () => {
         err: "",
       });
       const late = await run("lock", "/locks/busy", "--timeout", "200ms", "--", "true");
-      expect(late).toEqual({ code: 124, out: "", err: 'zoon: /locks/busy is locked by "host-7"\n' });
+      expect(late).toEqual({
+        code: 124,
+        out: "",
+        err: 'zoon: /locks/busy is locked by "host-7", and was not free within 200 ms\n',
+      });
       holder.signal("SIGTERM");
       expect(await holder.ended).toBe(0);
       expect((await run("lock", "/locks/busy", "--try", "--", "true")).code).toBe(0);
@@ -282,7 +286,7 @@ describe("zoon elect", () => {
     while ((await zk.getChildren("/leaders/a")).children.length < 2) await Bun.sleep(20);
     expect(await run("elect", "/leaders/a", "--timeout", "100ms")).toMatchObject({
       code: 124,
-      err: "zoon: not elected in time: one leads /leaders/a\n",
+      err: "zoon: not elected within 100 ms: one leads /leaders/a\n",
     });
     first.signal("SIGTERM");
     expect(await first.ended).toBe(0);
@@ -315,7 +319,7 @@ describe("zoon barrier", () => {
     expect(await run("barrier", "/gate", "--timeout", "100ms")).toEqual({
       code: 124,
       out: "",
-      err: "zoon: /gate: the barrier was not removed in time\n",
+      err: "zoon: /gate: the barrier was not removed within 100 ms\n",
     });
     const waiting = start("barrier", "/gate");
     expect((await run("barrier", "/gate", "--remove")).code).toBe(0);

@@ -87,6 +87,7 @@ describe("an unreachable server", () => {
       const { code, err } = await runAny(["-s", `127.0.0.1:${port}`, "--timeout", "2000", "ls", "/"]);
       expect(code).toBe(1);
       expect(err).toContain(`127.0.0.1:${port}: takes connections but does not answer`);
+      expect(err).toEndWith("\nNo session within 2 s\n");
     } finally {
       mute.close();
     }

@@ -5,6 +5,7 @@ import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
+import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon barrier`. */
 export interface BarrierFlags extends ClientFlags {
@@ -40,7 +41,7 @@ export async function runBarrier(
   } catch (error) {
     if (run.signalExitCode !== null) return run.signalExitCode;
     if (waits && error instanceof WaitTimeoutError) {
-      writeErr(`zoon: ${path}: ${timeoutText(flags)} in time\n`);
+      writeErr(`zoon: ${path}: ${timeoutText(flags)} within ${formatTimeout(flags.timeout!)}\n`);
       return ExitCode.timedOut;
     }
     throw error instanceof ZkError

@@ -7,6 +7,7 @@ import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
+import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon elect`. */
 export interface ElectFlags extends ClientFlags {
@@ -41,7 +42,7 @@ export async function runElect(text: string, command: readonly string[], flags: 
     if (run.signalExitCode !== null) return run.signalExitCode;
     if (error instanceof LockTimeoutError) {
       const leader = error.holder === null || error.holder === "" ? "another candidate" : error.holder;
-      writeErr(`zoon: not elected in time: ${leader} leads ${path}\n`);
+      writeErr(`zoon: not elected within ${formatTimeout(flags.timeout!)}: ${leader} leads ${path}\n`);
       return ExitCode.timedOut;
     }
     throw error instanceof ZkError

@@ -13,6 +13,7 @@ import { graceOf, HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { refuseOtherKind } from "../../lib/kit/process/lock_kinds.ts";
+import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon lock`. */
 export interface LockFlags extends ClientFlags {
@@ -57,7 +58,8 @@ export async function runLock(text: string, command: readonly string[], flags: L
   } catch (error) {
     if (run.signalExitCode !== null) return run.signalExitCode;
     if (error instanceof LockTimeoutError) {
-      if (flags.quiet !== true) writeErr(`zoon: ${path} is locked${holderText(error)}\n`);
+      const waited = waitMs === 0 ? "" : `, and was not free within ${formatTimeout(waitMs)}`;
+      if (flags.quiet !== true) writeErr(`zoon: ${path} is locked${holderText(error)}${waited}\n`);
       return flags.conflictExitCode ?? ExitCode.timedOut;
     }
     throw error instanceof ZkError

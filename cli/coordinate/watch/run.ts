@@ -12,6 +12,7 @@ import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { showText } from "../../lib/kit/text/show.ts";
+import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** Values of the flags of `zoon watch`. */
 export interface WatchFlags extends ClientFlags {
@@ -97,7 +98,8 @@ class Watch {
     if (this.#isRunning || this.#hasEnded) return;
     if (this.#hasSeenChange) return this.#end.resolve(ExitCode.done);
     const isConnected = this.#client?.state === "connected";
-    writeErr(`zoon: ${isConnected ? `${this.#path} did not change` : "no server answered"} in time\n`);
+    const problem = isConnected ? `${this.#path} did not change` : "no server answered";
+    writeErr(`zoon: ${problem} within ${formatTimeout(this.#flags.timeout!)}\n`);
     this.#end.resolve(ExitCode.timedOut);
   }
 

@@ -8,6 +8,7 @@ import type { EnsembleAddress, EnsembleMember } from "../../../src/quorum/member
 import { connectionProblem } from "../kit/connect/connection_problem.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { quorumPortFinding } from "./quorum_port_check.ts";
+import { explainTimeout } from "../kit/text/timeouts.ts";
 
 /**
  * Checks from this machine whether the members of an ensemble can resolve and reach each other.
@@ -119,7 +120,7 @@ async function checkPortsOf(
 /** @returns The addresses, which are none for an unknown name; or why DNS gave no answer. */
 function inTime(lookup: Promise<readonly string[]>, timeoutMs: number): Promise<readonly string[] | string> {
   return new Promise((done) => {
-    const timer = setTimeout(done, timeoutMs, `no answer within ${timeoutMs} ms`);
+    const timer = setTimeout(done, timeoutMs, `no answer within ${explainTimeout(timeoutMs)}`);
     lookup.then(done, ({ code }) => done(code === noAddress ? [] : `the name service fails (${code})`))
       .finally(() => clearTimeout(timer));
   });

@@ -58,7 +58,10 @@ const largeReplyBytes = 0.8 * defaultBytesMax;
 const serverChecks: readonly ServerCheck[] = [
   ({ problem }) => {
     if (problem === undefined) return undefined;
-    if (problem === seemsFrozen) return { severity: "error", seen: problem, advice: frozenRemedy };
+    if (problem.endsWith(seemsFrozen)) return { severity: "error", seen: problem, advice: frozenRemedy };
+    if (problem.startsWith("gave no answer")) {
+      return { severity: "error", seen: problem, advice: "ask again with a longer --timeout" };
+    }
     return {
       severity: "error",
       seen: problem.startsWith("does not answer") ? problem : `does not answer: ${problem}`,

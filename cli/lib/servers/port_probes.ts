@@ -7,6 +7,7 @@ import { hostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
 import { dialProblem } from "../../../src/client/dial_problem.ts";
 import { loginProbe, type PortProbe, portProbes, probeName } from "../../../src/protocol/port_probe.ts";
+import { explainTimeout } from "../kit/text/timeouts.ts";
 
 /** A port of a server. */
 export interface ServerPort extends ServerAddress {
@@ -81,7 +82,10 @@ function attempt(
       socket.destroy();
       done({ isAnswered: false, speaksTls, ...end });
     };
-    const timer = setTimeout(() => settle({ problem: `no answer in ${timeoutMs} ms` }), timeoutMs);
+    const timer = setTimeout(
+      () => settle({ problem: `no answer within ${explainTimeout(timeoutMs)}` }),
+      timeoutMs,
+    );
     socket.once("connect", () => isConnected = true);
     socket.once(byTls ? "secureConnect" : "connect", () => {
       speaksTls = byTls;

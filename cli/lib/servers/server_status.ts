@@ -110,6 +110,8 @@ export function problemOf({ finding, monitor }: ServerStatus, leader?: ServerSta
     case "forbidden":
       return "runs, but may not tell: add srvr to its 4lw.commands.whitelist";
     case "unreachable":
-      return finding.problem === seemsFrozen ? `${seemsFrozen}. Next: ${frozenRemedy}` : finding.problem;
+      return finding.problem.endsWith(seemsFrozen)
+        ? `${finding.problem}. Next: ${frozenRemedy}`
+        : finding.problem;
   }
 }

@@ -26,8 +26,8 @@ export function defineDoctorCommand() {
     .option("-s, --server <hosts>", "servers to examine: host:port,host:port…")
     .option("--log <file>", "log of a server, Apache's too, to search for signs of trouble")
     .option(
-      "--timeout <ms>",
-      "how long each answer may take (default: 2000 for a server's first, then 5000)",
+      "--timeout <time>",
+      "how long each answer may take: ms, or such as 5s (default: 2s for a server's first, then 5s)",
       milliseconds(600_000),
     )
     .option("--json", "print one JSON object")

@@ -16,7 +16,7 @@ Examples:
   $ zoon health                      # the server answers
   $ zoon health --ready              # it serves clients: it leads or follows, or is alone
   $ zoon health --ready zoo.cfg
-  $ zoon health -s 127.0.0.1:2182 --timeout 500`;
+  $ zoon health -s 127.0.0.1:2182 --timeout 500ms`;
 
 /** `zoon health`: an exit code for probes. */
 export function defineHealthCommand() {
@@ -25,7 +25,12 @@ export function defineHealthCommand() {
     .argument("[zoo_cfg]", "configuration of the server to ask")
     .option("-s, --server <host:port>", "server to ask")
     .option("--ready", "healthy only if the server also serves clients")
-    .option("--timeout <ms>", "how long to wait for the answer", milliseconds(600_000), 2_000)
+    .option(
+      "--timeout <time>",
+      "how long to wait for the answer: ms, or such as 5s",
+      milliseconds(600_000),
+      2_000,
+    )
     .addHelpText("after", more)
     .action(async (zooCfg, { server, ready, timeout }) => {
       const { runHealth } = await import("./run.ts");

@@ -22,7 +22,12 @@ export function defineStatusCommand() {
     .description("Show the servers of an ensemble in one table: who leads, who follows, and their load.")
     .argument("[zoo_cfg]", "configuration that lists the servers to ask")
     .option("-s, --server <hosts>", "servers to ask: host:port,host:port…")
-    .option("--timeout <ms>", "how long each server may take", milliseconds(600_000), 2_000)
+    .option(
+      "--timeout <time>",
+      "how long each server may take: ms, or such as 5s",
+      milliseconds(600_000),
+      2_000,
+    )
     .option("--json", "print one JSON object")
     .addHelpText("after", more)
     .action(async (zooCfg, flags) => {

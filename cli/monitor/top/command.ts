@@ -21,7 +21,12 @@ export function defineTopCommand() {
     .option("-s, --server <hosts>", "servers to watch: host:port,host:port…")
     .option("-i, --interval <time>", "time between two measurements", durationMs, 2_000)
     .option("-n, --count <n>", "end after this many measurements", whole(1, 1_000_000_000))
-    .option("--timeout <ms>", "how long each answer may take", milliseconds(600_000), 2_000)
+    .option(
+      "--timeout <time>",
+      "how long each answer may take: ms, or such as 5s",
+      milliseconds(600_000),
+      2_000,
+    )
     .option("--json", "print one JSON object per interval")
     .addHelpText("after", more)
     .action(async (flags) => {

@@ -18,7 +18,12 @@ export function defineUpgradeCheckCommand() {
   return withTlsFlags(new Command("upgrade-check"))
     .description("Tell whether this version can replace the running servers, and in which order.")
     .argument("<servers_or_path>", "host:port,host:port…, or a zoo.cfg, its directory or a data directory")
-    .option("--timeout <ms>", "how long each answer may take", milliseconds(600_000), 5_000)
+    .option(
+      "--timeout <time>",
+      "how long each answer may take: ms, or such as 5s",
+      milliseconds(600_000),
+      5_000,
+    )
     .option("--json", "print one JSON object")
     .addHelpText("after", more)
     .action(async (target, flags) => {

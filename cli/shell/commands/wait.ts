@@ -18,6 +18,7 @@ import { sameData, waitMs, wholeNumber } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import type { Word } from "../words.ts";
 import { nounFor } from "../../lib/kit/text/quantities.ts";
+import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
 
 /** At the timeout, the server has this long to confirm that the answer is no, in ms. */
 const lastLookMs = 1_000;
@@ -72,7 +73,9 @@ export const waitCommand = defineCommand({
     return {
       text: null,
       json: () => ({ path, timedOut: lacking !== null }),
-      incomplete: lacking === null ? undefined : `Timed out: ${path} ${lacking}`,
+      incomplete: lacking === null
+        ? undefined
+        : `Timed out: ${path} ${lacking} after ${formatTimeout(call.flags.timeout!)}`,
     };
   },
 });
@@ -111,7 +114,8 @@ class Waiting {
     this.#wake();
     const last = await within(waiting, lastLookMs);
     if (last !== undefined) return last;
-    throw failure(`Timed out: no server of ${this.#shell.session.servers} answers`, {
+    const { servers } = this.#shell.session;
+    throw failure(`Timed out: no server of ${servers} answers within ${formatTimeout(timeout!)}`, {
       code: "CONNECTIONLOSS",
       path: this.#path,
     });

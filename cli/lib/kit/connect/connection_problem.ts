@@ -1,4 +1,5 @@
 import { connect } from "node:net";
+import { explainTimeout, isTooShort } from "../text/timeouts.ts";
 
 export const nothingListensThere = "nothing listens there";
 
@@ -11,7 +12,10 @@ export async function connectionProblem(
   const socket = connect({ host, port, timeout: timeoutMs });
   return await new Promise<string | undefined>((resolve) => {
     socket.once("connect", () => resolve(undefined));
-    socket.once("timeout", () => resolve(`no answer in ${timeoutMs} ms, as behind a firewall`));
+    socket.once("timeout", () => {
+      const cause = isTooShort(timeoutMs) ? "" : ", as behind a firewall";
+      resolve(`no answer within ${explainTimeout(timeoutMs)}${cause}`);
+    });
     socket.once("error", ({ code }: NodeJS.ErrnoException) => {
       // The server accepted the connection and closed it at once, as a follower does at its quorum port.
       if (code === "ECONNRESET") return resolve(undefined);

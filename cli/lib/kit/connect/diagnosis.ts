@@ -126,7 +126,7 @@ function answerProblem(answer: string): string {
   }
   const mode = /^Mode: (.*)$/m.exec(answer)?.[1];
   if (mode === "read-only") return "is read-only at the moment; zoon shell -r accepts that";
-  if (mode !== undefined) return `is up (${mode}) but gave no session in time`;
-  if (answer.includes("not in the whitelist")) return "is up but gave no session in time";
+  if (mode !== undefined) return `is up (${mode}) but gave no session`;
+  if (answer.includes("not in the whitelist")) return "is up but gave no session";
   return "closes connections without an answer: it has too many (see its log), or this is not its client port";
 }

@@ -3,6 +3,7 @@ import { connect, isIP } from "node:net";
 import type { ServerAddress } from "../../../../src/client/connection_string.ts";
 import { dialProblem, isTlsRefusal } from "../../../../src/client/dial_problem.ts";
 import { connectSecurely } from "../../../../src/io/network/node_network.ts";
+import { explainTimeout, isTooShort } from "../text/timeouts.ts";
 import { clientTls } from "./client_tls.ts";
 
 /** Reply to a four-letter word, or what went wrong. */
@@ -28,9 +29,8 @@ export type WordAnswer =
 const dropsAfterHandshake =
   "ends the connection after the TLS handshake: it may not accept this client's certificate, as its log then says";
 
-/** The problem if the system accepts a connection, and the server says nothing. */
-export const seemsFrozen =
-  "takes connections but does not answer: its process is frozen, or this is not its client port";
+/** Ends the problem if the system accepts a connection, and the server says nothing. */
+export const seemsFrozen = "its process is frozen, or this is not its client port";
 
 /** Longest reply accepted, in bytes. No ZooKeeper server sends more. */
 const answerBytesMax = 16 * 1024 * 1024;
@@ -49,7 +49,7 @@ export function askWord(
 ): Promise<WordAnswer> {
   return new Promise((done) => {
     let connected = false;
-    let silence = isIP(host) === 0 ? "the DNS lookup of its name gets no answer" : "does not answer";
+    let step: Step = isIP(host) === 0 ? "lookup" : "connect";
     let bytes = 0;
     const chunks: Uint8Array[] = [];
     const ask = () => {
@@ -63,9 +63,9 @@ export function askWord(
       done(answer);
     };
     const fail = (problem: string) => settle({ kind: "problem", problem, nothingListens: false });
-    const timer = setTimeout(() => fail(silence), timeoutMs);
-    socket.once("lookup", () => silence = "does not answer");
-    socket.once("connect", () => silence = seemsFrozen);
+    const timer = setTimeout(() => fail(describeSilence(step, timeoutMs)), timeoutMs);
+    socket.once("lookup", () => step = "connect");
+    socket.once("connect", () => step = "answer");
     socket.on("data", (chunk: Buffer) => {
       bytes += chunk.length;
       if (bytes > answerBytesMax) fail("sends without end; is it a ZooKeeper server's client port?");
@@ -85,4 +85,15 @@ export function askWord(
     });
     socket.on("close", () => settle({ kind: "text", text: Buffer.concat(chunks).toString("utf8") }));
   });
+}
+
+/** What a request is waiting for. */
+type Step = "lookup" | "connect" | "answer";
+
+function describeSilence(step: Step, timeoutMs: number): string {
+  const within = `within ${explainTimeout(timeoutMs)}`;
+  if (isTooShort(timeoutMs)) return `gave no answer ${within}`;
+  if (step === "lookup") return `the DNS lookup of its name gets no answer ${within}`;
+  if (step === "connect") return `does not answer ${within}`;
+  return `takes connections but does not answer ${within}: ${seemsFrozen}`;
 }

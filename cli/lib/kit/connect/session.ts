@@ -13,6 +13,7 @@ import { diagnose, type Finding, findingsText } from "./diagnosis.ts";
 import { failure, wrongUsage } from "../errors.ts";
 import { writeErr } from "../output.ts";
 import { howToStart } from "../files/own_server_data.ts";
+import { explainTimeout, formatTimeout } from "../text/timeouts.ts";
 import { anyRequestSize } from "./large_requests.ts";
 
 /** How long a command waits for a session, in ms. */
@@ -36,22 +37,24 @@ export interface SessionWait {
 /**
  * Waits until a client has its session.
  *
- * @returns What is wrong at each server if there was no session in time; null if there is one.
+ * @returns A message with what is wrong at each server; null if there is a session.
  * @throws {AuthFailedError}
  */
 export async function waitForSession(
   client: ZooKeeper,
   servers: string,
   { timeoutMs = connectTimeoutMs, evenIfRefused = false }: SessionWait = {},
-): Promise<readonly Finding[] | null> {
+): Promise<string | null> {
   const firstMs = evenIfRefused ? timeoutMs : Math.min(refusedTimeoutMs, timeoutMs);
   if (await isConnected(client, firstMs)) return null;
   const diagnosis = diagnose(servers);
   // A silent server may delay the diagnosis. If a session opens meanwhile, do not wait for it.
   const findings = await Promise.race([diagnosis, client.connected().then(() => null, () => diagnosis)]);
   if (findings === null) return null;
-  if (firstMs === timeoutMs || findings.every(({ isLasting }) => isLasting)) return findings;
-  return await isConnected(client, timeoutMs - firstMs) ? null : await diagnose(servers);
+  if (!evenIfRefused && findings.every(({ isLasting }) => isLasting)) return noSessionText(findings);
+  if (firstMs < timeoutMs && await isConnected(client, timeoutMs - firstMs)) return null;
+  const last = firstMs < timeoutMs ? await diagnose(servers) : findings;
+  return `${noSessionText(last)}\nNo session within ${explainTimeout(timeoutMs)}`;
 }
 
 /**
@@ -65,13 +68,14 @@ export async function waitLong(
   servers: string,
   waitMs: number,
   signal?: AbortSignal,
-): Promise<readonly Finding[] | null> {
+): Promise<string | null> {
   const endMs = performance.now() + waitMs;
-  const findings = await waitForSession(client, servers);
+  const problem = await waitForSession(client, servers);
   const timeoutMs = endMs - performance.now();
-  if (findings === null || timeoutMs <= 0 || signal?.aborted === true) return findings;
-  writeErr(`zoon: ${noSessionText(findings)}\nzoon: waiting for a server\n`);
-  return await waitForSession(client, servers, { timeoutMs, evenIfRefused: true });
+  if (problem === null || timeoutMs <= 0 || signal?.aborted === true) return problem;
+  writeErr(`zoon: ${problem}\nzoon: waiting for a server\n`);
+  if (await isConnected(client, timeoutMs)) return null;
+  return `${noSessionText(await diagnose(servers))}\nNo session within ${formatTimeout(waitMs)}`;
 }
 
 async function isConnected(client: ZooKeeper, timeoutMs: number): Promise<boolean> {
@@ -109,11 +113,11 @@ export async function openSession(
     throw error;
   }
   try {
-    const findings = wait.forEver === true
+    const problem = wait.forEver === true
       ? await waitLong(client, servers, Infinity)
       : await waitForSession(client, servers, wait);
-    if (findings === null) return client;
-    throw failure(noSessionText(findings));
+    if (problem === null) return client;
+    throw failure(problem);
   } catch (error) {
     await client.close();
     if (error instanceof AuthFailedError) throw failure(error.reason);

@@ -17,7 +17,7 @@ import { asksToEnd, ChildCommand, type CommandSignal, exitCodeOf, SignalListener
 import type { ClientFlags } from "../connect/client_flags.ts";
 import { clientOptions, serversOf } from "../connect/client_session.ts";
 import { CliError, ExitCode, wrongUsage } from "../errors.ts";
-import { connectTimeoutMs, noSessionText, waitLong } from "../connect/session.ts";
+import { connectTimeoutMs, waitLong } from "../connect/session.ts";
 
 /**
  * Environment variable with the znodes of the locks under which a command runs, one a line. So `zoon lock`
@@ -102,9 +102,8 @@ export class HeldRun implements AsyncDisposable {
 
   /** @throws {CliError} There was no session in time: says why, by server. */
   async #untilServed(client: ZooKeeper, servers: string, waitMs: number): Promise<void> {
-    const findings = await waitLong(client, servers, waitMs, this.signal);
-    if (findings === null || this.signal.aborted) return;
-    throw new CliError(ExitCode.zoonFailed, noSessionText(findings));
+    const problem = await waitLong(client, servers, waitMs, this.signal);
+    if (problem !== null && !this.signal.aborted) throw new CliError(ExitCode.zoonFailed, problem);
   }
 
   /** @throws {CliError} This process runs under a lock at `path`, and would wait for itself. */

@@ -139,8 +139,12 @@ describe("askWord()", () => {
 
   test("gives up if a server accepts the connection but does not reply", async () => {
     const silent = await server((socket) => socket.resume());
-    expect(await askWord(silent, "srvr", 50)).toMatchObject({
-      problem: "takes connections but does not answer: its process is frozen, or this is not its client port",
+    expect(await askWord(silent, "srvr", 3)).toMatchObject({
+      problem: "gave no answer within 3 ms; for seconds write 3s",
+    });
+    expect(await askWord(silent, "srvr", 100)).toMatchObject({
+      problem:
+        "takes connections but does not answer within 100 ms: its process is frozen, or this is not its client port",
       nothingListens: false,
     });
     silent.close();

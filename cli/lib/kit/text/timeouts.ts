@@ -1,0 +1,26 @@
+/**
+ * Names a timeout in a message. A number without a unit is seconds for some flags and milliseconds for others,
+ * so the message shows how it was read.
+ */
+
+/** A healthy server may need this long to answer, in ms. */
+const plausibleMsMin = 100;
+
+const units = [["h", 3_600_000], ["min", 60_000]] as const;
+
+/** @returns `300 ms`, `1.5 s`, `10 min`. */
+export function formatTimeout(ms: number): string {
+  if (ms < 1000) return `${ms} ms`;
+  const [name, size] = units.find(([, size]) => ms % size === 0) ?? ["s", 1000];
+  return `${ms / size} ${name}`;
+}
+
+/** @returns True if silence for this long says nothing about a server. */
+export function isTooShort(ms: number): boolean {
+  return ms < plausibleMsMin;
+}
+
+/** As {@link formatTimeout}, for flags that read a number as milliseconds: `3 ms; for seconds write 3s`. */
+export function explainTimeout(ms: number): string {
+  return isTooShort(ms) ? `${ms} ms; for seconds write ${ms}s` : formatTimeout(ms);
+}
