@@ -6,7 +6,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import { collect, milliseconds } from "../lib/kit/flags.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
 import { namedServers, serversVariable } from "../lib/kit/connect/named_servers.ts";
-import { clientConfigurationProblem, fromApacheFlags } from "./shell_options.ts";
+import { clientConfigurationProblem, dropUnknownFlags, fromApacheFlags } from "./shell_options.ts";
 
 const more = `
 It has the commands and flags of ZooKeeper's own shell, -server and -timeout included, and more.
@@ -80,7 +80,9 @@ Examples:
  */
 class ShellCommandLine extends Command {
   override parseOptions(args: string[]): { operands: string[]; unknown: string[] } {
-    const ours = fromApacheFlags(args, (flag, advice) => {
+    const longFlags = ["--help", ...this.options.map(({ long }) => long!)];
+    const known = args[0] === "--as-zkcli" ? dropUnknownFlags(args, longFlags) : args;
+    const ours = fromApacheFlags(known, (flag, advice) => {
       this.error(`error: unknown option '${flag}'\n(${advice})`);
     });
     return super.parseOptions(ours);

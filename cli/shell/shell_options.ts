@@ -1,6 +1,7 @@
 import type { ClientOptions, Credentials } from "../../mod.ts";
 import { nearest } from "../../src/base/nearest.ts";
 import { parseProperties } from "../../src/quorum/properties.ts";
+import { shellWord } from "../lib/kit/text/shell_word.ts";
 
 export interface ShellOptions {
   readonly server: string;
@@ -53,6 +54,32 @@ const valueFlags: ReadonlySet<string> = new Set([
   "--var",
 ]);
 
+/** Flags for which `zkCli.sh` behaves as `zoon shell` does. */
+const scriptFlags = /^(?:-f|--(?:file|var|check|strict|json|pipeline))(?:=|$)/;
+
+/** Our flags with one dash: alone, as in `-rk`, or with a value, as in `-szk1:2181`. `-force` is none. */
+const shortFlags = /^-(?:[rk]+|[sfh]|[sf].*[^A-Za-z].*)$/;
+
+/**
+ * Drops the unknown flags before the command, as Apache's shell does. Scripts rely on that for `-cmd`. Next to
+ * one of our flags for scripts they stay, and are refused: a misspelt `--check` must not run the script.
+ *
+ * @param longFlags The long names of our flags.
+ */
+export function dropUnknownFlags(args: readonly string[], longFlags: readonly string[]): readonly string[] {
+  const kept: string[] = [];
+  let at = 0;
+  for (; args[at]?.startsWith("-") && args[at] !== "--"; at++) {
+    const arg = args[at];
+    if (scriptFlags.test(arg)) return args;
+    if (apacheFlags[arg]?.value === true || valueFlags.has(arg)) kept.push(...args.slice(at++, at + 1));
+    else if (arg in apacheFlags || shortFlags.test(arg) || longFlags.includes(arg.split("=")[0])) {
+      kept.push(arg);
+    }
+  }
+  return [...kept, ...args.slice(at)];
+}
+
 /**
  * Replaces zkCli's flags by ours, up to the first word of the command. The rest is left as it is, but
  * `--server` is moved to the front.
@@ -75,15 +102,18 @@ export function fromApacheFlags(
       const near = nearest(arg, Object.keys(apacheFlags));
       if (near !== null) onUnknown(arg, `Did you mean ${near}?`);
     }
-    if (/^(?:-c|-e|--command|--execute|--eval)$/.test(arg)) onUnknown(arg, commandAdvice(args[at + 1]));
+    if (/^(?:-c|-e|--?cmd|--command|--execute|--eval)$/.test(arg)) {
+      onUnknown(arg, commandAdvice(args.slice(at + 1)));
+    }
     out.push(apache?.ours ?? arg);
     if ((apache?.value === true || valueFlags.has(arg)) && at + 1 < args.length) out.push(args[++at]);
   }
   return out;
 }
 
-/** @param line What stands after `-c`, as for bash or psql. */
-function commandAdvice(line = "COMMAND"): string {
+/** @param words What stands after `-c`: a whole line, as for bash or psql, or a command and its words. */
+function commandAdvice([first = "COMMAND", ...rest]: readonly string[]): string {
+  const line = [first, ...rest.map(shellWord)].join(" ");
   // A password must not be repeated in a log.
   if (/addauth|digest/i.test(line) || /[;\n]/.test(line)) {
     return "A command needs no flag: zoon shell COMMAND. Several go into a file, one a line: zoon shell -f FILE";

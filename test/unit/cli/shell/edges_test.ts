@@ -8,7 +8,11 @@ import { linesOf } from "../../../../cli/lib/kit/text/lines.ts";
 import { Output } from "../../../../cli/shell/output.ts";
 import { checkPath } from "../../../../cli/lib/kit/path_check.ts";
 import { Progress } from "../../../../cli/lib/kit/text/progress.ts";
-import { clientConfigurationProblem, fromApacheFlags } from "../../../../cli/shell/shell_options.ts";
+import {
+  clientConfigurationProblem,
+  dropUnknownFlags,
+  fromApacheFlags,
+} from "../../../../cli/shell/shell_options.ts";
 
 describe("checkPath()", () => {
   const sentences: Record<string, string> = {
@@ -207,6 +211,16 @@ describe("fromApacheFlags()", () => {
     expect(fromApacheFlags(["set", "/a", "--", "--server=h"])).toEqual(["set", "/a", "--", "--server=h"]);
     expect(fromApacheFlags(["-server"])).toEqual(["--server"]);
   });
+});
+
+test.each([
+  ["-server h:1 -cmd create /a -x", "-server h:1 create /a -x"],
+  ["-force -e --verbose -Dx=y -r -waitforconnection ls /", "-r -waitforconnection ls /"],
+  ["--auth -cmd --tls -sh:1 --timeout=5s ls /", "--auth -cmd --tls -sh:1 --timeout=5s ls /"],
+  ["--chekc -f a.zk", "--chekc -f a.zk"],
+  ["-cmd -server", "-server"],
+])("zkCli.sh %s is read as %s", (given, kept) => {
+  expect(dropUnknownFlags(given.split(" "), ["--tls", "--timeout"]).join(" ")).toBe(kept);
 });
 
 test("clientConfigurationProblem() names protection that is asked for, however the line is written", () => {
