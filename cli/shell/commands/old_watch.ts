@@ -1,17 +1,27 @@
 import type { WatchListener } from "../../../mod.ts";
+import { showText } from "../../lib/kit/text/show.ts";
 import type { Call, OperandSpec, Shell } from "../shell_command.ts";
+import type { Word } from "../words.ts";
 
 const newForms = { ls: "ls [-w] path", get: "get [-s] [-w] path", stat: "stat [-w] path" };
 
-/** ZooKeeper 3.4 has a second operand in place of `-w`. */
+/** What scripts for ZooKeeper 3.4 write to set a watch. That shell takes any word. */
+const watchWords = /^(?:true|false|watch|\d)$/i;
+
+/** ZooKeeper 3.4 has a second operand in place of `-w`. Most people who write one mean a second path. */
 export function oldWatchOperand(name: keyof typeof newForms): OperandSpec {
-  return { name: "watch", kind: [], optional: true, warning: () => oldWatchWarning(name) };
+  const warning = ({ text }: Word) => {
+    if (watchWords.test(text)) return oldWatchWarning(name);
+    const notRead = `${showText(text)} was not read: ${name} takes one path. Use one ${name} for each`;
+    return text.startsWith("/") ? notRead : `${notRead}\n${oldWatchWarning(name)}`;
+  };
+  return { name: "watch", kind: [], optional: true, warning };
 }
 
 type WatchingCall = Pick<Call, "operands"> & { readonly flags: { readonly watch: boolean } };
 
 export function setsWatch({ flags, operands }: WatchingCall): boolean {
-  return flags.watch || operands.length > 1;
+  return flags.watch || (operands.length > 1 && !operands[1].text.startsWith("/"));
 }
 
 export function oldWatchWarning(name: keyof typeof newForms): string {

@@ -127,6 +127,15 @@ describe("a shell", () => {
     expect(seen.err).toContain("'delete path [version]' has been deprecated");
   });
 
+  test.each(["get", "stat", "ls"])(
+    "%s says that a second path was not read, and sets no watch",
+    async (name) => {
+      const { run, seen, shell } = shellOn(new FakeTree().add("/a", "/b"));
+      expect([await run(`${name} /a /b`), shell.hasWatched]).toEqual([0, false]);
+      expect(seen.err).toBe(`/b was not read: ${name} takes one path. Use one ${name} for each\n`);
+    },
+  );
+
   test("needs no server for help, version, history and printwatches, even when closed", async () => {
     const { run, seen } = shellOn(new FakeTree());
     expect(await run("close")).toBe(0);
