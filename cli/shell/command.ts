@@ -124,7 +124,7 @@ export function defineShellCommand() {
     .addOption(new Option("--as-zkcli").hideHelp())
     .passThroughOptions()
     .addHelpText("after", more)
-    .action(async (words, flags) => {
+    .action(async (words, flags, command) => {
       const { runShell } = await import("./run.ts");
       const { readCredentials } = await import("../lib/kit/connect/credentials.ts");
       const isScript = flags.file !== undefined || flags.check === true || flags.var !== undefined;
@@ -143,6 +143,7 @@ export function defineShellCommand() {
           server,
           serverSource: flags.server !== undefined ? "flag" : named !== undefined ? "variable" : "default",
           timeoutMs: flags.timeout,
+          hasTimeoutFlag: command.getOptionValueSource("timeout") === "cli",
           readOnly: flags.readOnly === true,
           waitForConnection: flags.waitForConnection === true,
           ...readCredentials(flags),

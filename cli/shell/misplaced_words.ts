@@ -1,6 +1,7 @@
 /** Finds words in a single command that probably do not mean what the user intended. */
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { shellWord } from "../lib/kit/text/shell_word.ts";
+import { formatTimeout, isTooShort } from "../lib/kit/text/timeouts.ts";
 import { flagOf, parseCall } from "./parse_call.ts";
 import type { ShellCommand } from "./shell_command.ts";
 import type { ShellOptions } from "./shell_options.ts";
@@ -17,10 +18,22 @@ const servers = /^(?!\d+:)(?:[\w.-]+|\[[0-9a-f:.]+\]):\d{1,5}(?:,[\w.:[\],-]+)?(
 export function misplacedWords(
   command: ShellCommand,
   words: readonly string[],
-  source: ShellOptions["serverSource"],
+  { serverSource, hasTimeoutFlag, timeoutMs }: ShellOptions,
 ): string | null {
-  return (source === "flag" ? null : serverAfterCommand(command, words, source)) ??
+  if (hasTimeoutFlag && command.name === "wait" && !words.some((word) => /^--?timeout(?:=|$)/.test(word))) {
+    return `${notWaitsTimeout}: ${words.map(shellWord).join(" ")} --timeout ${suggestTimeout(timeoutMs)}`;
+  }
+  return (serverSource === "flag" ? null : serverAfterCommand(command, words, serverSource)) ??
     flagForData(command, words);
+}
+
+/** People expect the shell's `--timeout` to end a `wait`. */
+export const notWaitsTimeout =
+  "The shell's --timeout is the session timeout, so wait has no time limit. Put --timeout after wait";
+
+/** @returns The time with a unit, as it was probably meant. */
+function suggestTimeout(ms: number): string {
+  return isTooShort(ms) ? `${ms}s` : formatTimeout(ms).replace(" ", "");
 }
 
 /**

@@ -7,10 +7,12 @@ import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { type BatchHost, batchHost, runBatch } from "./batch.ts";
 import { commandTable } from "./command_table.ts";
 import { findCommand } from "./find_command.ts";
-import { misplacedWords } from "./misplaced_words.ts";
+import type { Line } from "./line_runner.ts";
+import { misplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
 import type { Finding } from "./script/check_script.ts";
 import { Interpreter } from "./script/interpreter.ts";
 import { runAll, runUntilFailure } from "./script/run_script.ts";
+import type { Statement } from "./script/statement.ts";
 import type { ShellOptions } from "./shell_options.ts";
 import { ShellSession } from "./shell_session.ts";
 import { ShellState } from "./shell_state.ts";
@@ -54,7 +56,7 @@ function sourceOf({ files }: ShellOptions): "file" | "stdin" {
 
 async function runOneCommand(options: ShellOptions, words: readonly string[]): Promise<number> {
   const command = findCommand(commandTable, words[0]);
-  const note = command === null ? null : misplacedWords(command, words, options.serverSource);
+  const note = command === null ? null : misplacedWords(command, words, options);
   if (note !== null && options.isStrict) {
     throw wrongUsage(`${note}\n--strict refuses a command with a warning`);
   }
@@ -77,7 +79,14 @@ function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<
       // The check may have printed it.
       if (!printedWarnings.has(text)) shell.warn(text);
     };
-    const interpreter = new Interpreter(shell, { ...options, onWarning });
+    let mustExplainTimeout = options.hasTimeoutFlag;
+    // --strict does not refuse this: a script may well need a session timeout, and wait for ever.
+    const onRun = ({ command, call }: Statement, { number }: Line) => {
+      if (!mustExplainTimeout || command.name !== "wait" || call.flags.timeout !== undefined) return;
+      mustExplainTimeout = false;
+      onWarning(notWaitsTimeout, number);
+    };
+    const interpreter = new Interpreter(shell, { ...options, onWarning, onRun });
     let result = 0;
     for (script of scripts) {
       interpreter.beginScript();

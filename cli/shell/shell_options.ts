@@ -7,7 +7,10 @@ export interface ShellOptions {
   readonly server: string;
   /** What named the servers: `-s`, `ZOON_SERVER`, or nothing. */
   readonly serverSource: "flag" | "variable" | "default";
+  /** The session timeout to ask for. */
   readonly timeoutMs: number;
+  /** True if `--timeout` was given. */
+  readonly hasTimeoutFlag: boolean;
   readonly readOnly: boolean;
   /** Waits for a server as long as the session timeout (default: 5 s). */
   readonly waitForConnection: boolean;

@@ -19,6 +19,8 @@ export interface InterpreterOptions {
   readonly isStrict?: boolean;
   /** Takes a warning and the number of its line. By default the warning is printed as it is. */
   readonly onWarning?: (message: string, line: number | null) => void;
+  /** Called before a line runs, unless it is sent ahead. */
+  readonly onRun?: (statement: Statement, line: Line) => void;
 }
 
 /** Prints the result of a line that was sent ahead. */
@@ -30,14 +32,16 @@ export class Interpreter implements LineRunner {
   readonly #variables: Variables;
   readonly #isStrict: boolean;
   readonly #onWarning: NonNullable<InterpreterOptions["onWarning"]>;
+  readonly #onRun: InterpreterOptions["onRun"];
   #transaction: OpenTransaction | null = null;
   #hasToldOfOutput = false;
 
-  constructor(shell: ShellState, { variables, isStrict = false, onWarning }: InterpreterOptions = {}) {
+  constructor(shell: ShellState, { variables, isStrict = false, onWarning, onRun }: InterpreterOptions = {}) {
     this.shell = shell;
     this.#variables = new Variables(variables);
     this.#isStrict = isStrict;
     this.#onWarning = onWarning ?? ((message) => shell.warn(message));
+    this.#onRun = onRun;
   }
 
   /** The `begin` of the open transaction; null if there is none. */
@@ -78,6 +82,7 @@ export class Interpreter implements LineRunner {
     try {
       if ("error" in statement) throw statement.error;
       this.#warn(statement, line);
+      this.#onRun?.(statement, line);
       this.shell.checkEphemerals();
       outcome = await this.#run(statement, line);
     } catch (error) {
