@@ -1,6 +1,7 @@
-import { NoAuthError, NoNodeError, type Stat, type ZooKeeper } from "../../../mod.ts";
+import { NoAuthError, NoNodeError, type ZooKeeper } from "../../../mod.ts";
+import { dataJson } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
-import { showText, utf8Text } from "../../lib/kit/text/show.ts";
+import { escapeData, showText, utf8Text } from "../../lib/kit/text/show.ts";
 import { forEachPipelined } from "../../lib/subtrees/subtree.ts";
 import { walk, walkRequestsMax } from "../../lib/subtrees/walk.ts";
 
@@ -12,17 +13,21 @@ const flags = {
   },
   data: { short: "d", value: "text", about: "Its data contains this text" },
   ephemeral: { short: "e", about: "It is ephemeral" },
+  "with-data": { about: "Print each path with its data" },
 } as const satisfies FlagTable;
 
 /** Not in Apache's shell. */
 export const findCommand = defineCommand({
   name: "find",
   family: "znodes",
-  usage: "[-n pattern] [-d text] [-e] path",
+  usage: "[-n pattern] [-d text] [-e] [--with-data] path",
   about: "List the znodes of a subtree that fit all conditions",
   flags,
   operands: [{ name: "path", kind: "path", here: true }],
-  examples: ["find /app -n '*.json'", "find / -e", "find /config -d 10.0.0.7"],
+  details:
+    "--with-data prints a line for each znode: its path, a tab, and its data with escapes such as \\n. " +
+    "With --json, the field znodes has an object for each, with path, data and encoding.",
+  examples: ["find /app -n '*.json'", "find / -e", "find /config -d 10.0.0.7", "find /config --with-data"],
   async run(call, shell) {
     const path = call.text(0);
     const { client } = shell;
@@ -33,13 +38,15 @@ export const findCommand = defineCommand({
     for await (const batch of walk(client, path, { signal: shell.signal, onForbidden })) {
       fitting.push(...batch.map((znode) => znode.path).filter(fitsName));
     }
-    const found = call.flags.data === undefined && !call.flags.ephemeral
-      ? fitting
-      : await filterByContent(client, fitting, call.flags, shell.signal, onForbidden);
-    found.sort();
+    const withData = call.flags["with-data"];
+    const found = await filterByContent(client, fitting, call.flags, shell.signal, onForbidden);
+    const paths = [...found.keys()].sort();
+    const formatLine = (each: string) =>
+      withData ? `${showText(each)}\t${escapeData(found.get(each) ?? new Uint8Array())}` : showText(each);
+    const toJson = (each: string) => ({ path: each, ...dataJson(found.get(each) ?? null) });
     return {
-      text: found.length === 0 ? null : found.map(showText).join("\n"),
-      json: () => ({ path, paths: found }),
+      text: paths.length === 0 || call.json ? null : paths.map(formatLine).join("\n"),
+      json: () => ({ path, paths, ...(withData ? { znodes: paths.map(toJson) } : {}) }),
       ...(forbidden.length === 0
         ? {}
         : { incomplete: `No permission to read ${[...new Set(forbidden)].map(showText).join(", ")}` }),
@@ -57,29 +64,29 @@ function nameFilter(pattern: string | undefined): (path: string) => boolean {
   return (path) => whole.test(path.slice(path.lastIndexOf("/") + 1));
 }
 
+/** @returns The paths that fit. With `--with-data`, each has its data. */
 async function filterByContent(
   client: ZooKeeper,
   paths: readonly string[],
-  { data, ephemeral }: FlagValues<typeof flags>,
+  { data: text, ephemeral, "with-data": withData }: FlagValues<typeof flags>,
   signal: AbortSignal,
   onForbidden: (path: string) => void,
-): Promise<string[]> {
-  const found: string[] = [];
+): Promise<Map<string, Uint8Array | null>> {
+  const needsData = text !== undefined || withData;
+  if (!needsData && !ephemeral) return new Map(paths.map((path) => [path, null]));
+  const found = new Map<string, Uint8Array | null>();
   await forEachPipelined(paths, walkRequestsMax, signal, async (path) => {
-    let stat: Stat | null;
-    let isFitting = true;
-    if (data === undefined) {
-      stat = await client.exists(path);
-    } else {
-      const content = await client.getData(path).catch((error) => {
-        if (error instanceof NoAuthError) onForbidden(path);
-        else if (!(error instanceof NoNodeError)) throw error;
-        return null;
-      });
-      stat = content?.stat ?? null;
-      isFitting = (utf8Text(content?.data ?? new Uint8Array()) ?? "").includes(data);
+    try {
+      const { data, stat } = needsData
+        ? await client.getData(path)
+        : { data: null, stat: await client.exists(path) };
+      if (stat === null || (ephemeral && stat.ephemeralOwner === 0n)) return;
+      if (text !== undefined && !(utf8Text(data ?? new Uint8Array()) ?? "").includes(text)) return;
+      found.set(path, withData ? data : null);
+    } catch (error) {
+      if (error instanceof NoAuthError) onForbidden(path);
+      else if (!(error instanceof NoNodeError)) throw error;
     }
-    if (stat !== null && isFitting && (!ephemeral || stat.ephemeralOwner !== 0n)) found.push(path);
   });
   return found;
 }

@@ -25,7 +25,13 @@ export function utf8Text(bytes: Uint8Array): string | null {
  */
 export function showData(bytes: Uint8Array): string {
   const text = utf8Text(bytes);
-  if (text !== null) return showText(text);
+  return text === null ? escapeData(bytes) : showText(text);
+}
+
+/** As {@linkcode showData}, but always on one line: it escapes line feeds, tabs and backslashes, too. */
+export function escapeData(bytes: Uint8Array): string {
+  const text = utf8Text(bytes);
+  if (text !== null) return escapeText(text);
   let shown = "";
   for (let at = 0; at < bytes.length;) {
     const length = sequenceLength(bytes, at);

@@ -136,6 +136,21 @@ describe("a shell", () => {
     },
   );
 
+  test("find --with-data prints one line or one object for each znode", async () => {
+    const tree = new FakeTree().add("/c");
+    tree.nodes.set("/c/text", Buffer.from("a\tb\n\\n")).set("/c/bytes", new Uint8Array([0xff, 0x41]));
+    const { run, seen } = shellOn(tree);
+    await run("find /c --with-data");
+    expect(seen.out).toBe("/c\t\n/c/bytes\t\\xffA\n/c/text\ta\\tb\\n\\\\n\n");
+    seen.out = "";
+    await run("find /c --with-data --json");
+    expect(JSON.parse(seen.out).znodes).toEqual([
+      { path: "/c", data: null, encoding: null },
+      { path: "/c/bytes", data: "/0E=", encoding: "base64" },
+      { path: "/c/text", data: "a\tb\n\\n", encoding: "utf8" },
+    ]);
+  });
+
   test("needs no server for help, version, history and printwatches, even when closed", async () => {
     const { run, seen } = shellOn(new FakeTree());
     expect(await run("close")).toBe(0);
