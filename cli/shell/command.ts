@@ -38,10 +38,10 @@ Scripts:
   wait PATH          until it exists; or --gone, --data TEXT, --children N, --change
   # comment          on a line of its own, or at the end of a line where the command takes no data
 
-A script stops at the first line that fails. With -k it runs all lines, and sends them without
-waiting for the replies. A closed pipe at its output does not stop it. A name that is not set, and a
-word that bash would read differently, get a warning; with --strict nothing runs then. For a script that
-runs twice: create --if-missing, set --if-different, delete --if-exists.
+A script stops at the first line that fails. With -k it runs all lines. --pipeline does so, too,
+and is the fastest way to run a long script. A closed pipe at its output does not stop a script. A name
+that is not set, and a word that bash would read differently, get a warning; with --strict nothing runs
+then. For a script that runs twice: create --if-missing, set --if-different, delete --if-exists.
 
 register.zk, which joins, waits for the others, and stays a while:
   me = create -p -e -s /workers/w- "$host"
@@ -72,7 +72,7 @@ Examples:
   $ zoon shell --json get /a
   $ zoon shell --auth-file ~/.zk-auth set /app/config -f config.json
   $ zoon shell -f register.zk --var host=a
-  $ zoon shell --keep-going < script`;
+  $ zoon shell --pipeline < generated.zk`;
 
 /**
  * Accepts the flags of Apache's shell as well as ours. Words after the command's name are left to the
@@ -113,6 +113,7 @@ export function defineShellCommand() {
     )
     .option("--json", "print each result as one line of JSON")
     .option("-k, --keep-going", "continue a script after a failure")
+    .option("--pipeline", "send the lines of a script without waiting for replies; implies -k")
     .option(
       "-f, --file <script>",
       "check a script, then run it; - is standard input; may be repeated",
@@ -148,13 +149,14 @@ export function defineShellCommand() {
           waitForConnection: flags.waitForConnection === true,
           ...readCredentials(flags),
           json: flags.json === true,
-          keepGoing: flags.keepGoing === true,
+          keepGoing: flags.keepGoing === true || flags.pipeline === true,
+          isPipeline: flags.pipeline === true,
           files: flags.file ?? [],
           checkOnly: flags.check === true,
           isStrict: flags.strict === true,
           variables: flags.var ?? new Map(),
           // Who uses flags that Apache's shell lacks wants ours.
-          isZkCli: flags.asZkcli === true && !isScript && flags.json !== true && flags.strict !== true,
+          isZkCli: flags.asZkcli === true && !isScript && !(flags.json || flags.strict || flags.pipeline),
         }, words);
       } finally {
         // An open session or standard input would keep the process alive. An error is printed before this.

@@ -13,7 +13,7 @@ export const commonFlags = {
 
 /** Flags of the shell itself, which people also put after the command. */
 const shellFlags =
-  /^--(?:auth|auth-file|jaas|tls|ca|cert|key|timeout|read-only|keep-going|server|strict|var)(?:=|$)/;
+  /^--(?:auth|auth-file|jaas|tls|ca|cert|key|timeout|read-only|keep-going|pipeline|server|strict|var)(?:=|$)/;
 
 /** Where the words of a call stand. */
 export interface CallContext {

@@ -11,6 +11,7 @@ import type { Line } from "./line_runner.ts";
 import { misplacedWords, notWaitsTimeout } from "./misplaced_words.ts";
 import type { Finding } from "./script/check_script.ts";
 import { Interpreter } from "./script/interpreter.ts";
+import { ParentsAhead } from "./script/parents_ahead.ts";
 import { runAll, runUntilFailure } from "./script/run_script.ts";
 import type { Statement } from "./script/statement.ts";
 import type { ShellOptions } from "./shell_options.ts";
@@ -73,6 +74,7 @@ async function runOneCommand(options: ShellOptions, words: readonly string[]): P
 /** Runs scripts one after the other, in one session. */
 function runScripts(options: ShellOptions, scripts: readonly Script[]): Promise<number> {
   return withShell(options, batchHost(sourceOf(options), options.json), ExitCode.failed, async (shell) => {
+    if (options.isPipeline) shell.parentsAhead = new ParentsAhead();
     let script: Script;
     const onWarning = (message: string, line: number | null) => {
       const text = findingText(script.name, { line, message, isMistake: false });

@@ -10,6 +10,7 @@ import type { Json } from "../lib/kit/text/json.ts";
 import type { Progress } from "../lib/kit/text/progress.ts";
 import type { Paint } from "../lib/kit/text/style.ts";
 import type { PendingWrites } from "../lib/subtrees/pending_writes.ts";
+import type { ParentsAhead } from "./script/parents_ahead.ts";
 import type { Word } from "./words.ts";
 
 /** One flag. Its key in {@linkcode ShellCommand} is the long name: `stat` means `--stat`. */
@@ -168,6 +169,8 @@ export interface Shell {
   printWatches: boolean;
   /** Mode of addWatch calls without `-m`. */
   addWatchMode: AddWatchMode;
+  /** Null without `--pipeline`. */
+  readonly parentsAhead: ParentsAhead | null;
 
   /**
    * Makes {@link client} a connected one. The shell does so itself for a command that needs a session.
@@ -276,8 +279,10 @@ export interface ShellCommand<F extends FlagTable = FlagTable> {
   /**
    * True if `run` sends all its requests at once and prints nothing itself. The next line may then be sent
    * before the replies come.
+   *
+   * @param isPipeline True with `--pipeline`, which accepts more requests and less advice in an error.
    */
-  sendsAtOnce?(call: Call<F>): boolean;
+  sendsAtOnce?(call: Call<F>, isPipeline: boolean): boolean;
   /** Of a command with `sendsAtOnce`: true if it changes znodes. */
   readonly writes?: boolean;
   /**

@@ -21,6 +21,8 @@ export interface ShellOptions {
   readonly json: boolean;
   /** A script continues after a failure. */
   readonly keepGoing: boolean;
+  /** With `keepGoing`: lines with `-p` or `-v` are sent ahead, too. */
+  readonly isPipeline: boolean;
   /** The scripts of `-f`. */
   readonly files: readonly string[];
   /** The script is only parsed. */

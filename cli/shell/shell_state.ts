@@ -1,4 +1,10 @@
-import type { AddWatchMode, WatchEvent, WatchListener, ZooKeeper } from "../../mod.ts";
+import {
+  type AddWatchMode,
+  BadVersionError,
+  type WatchEvent,
+  type WatchListener,
+  type ZooKeeper,
+} from "../../mod.ts";
 import { ExitCode, failure, interrupted, wrongUsage } from "../lib/kit/errors.ts";
 import type { Failure } from "../lib/kit/error_text.ts";
 import { explainRefusal } from "../lib/kit/explain_refusal.ts";
@@ -8,6 +14,7 @@ import { Progress } from "../lib/kit/text/progress.ts";
 import type { ShellOutput } from "./output.ts";
 import { withFileData } from "./parse_call.ts";
 import { repeatingReads } from "./repeat_reads.ts";
+import type { ParentsAhead } from "./script/parents_ahead.ts";
 import { sendSteps, type Step } from "./script/transaction.ts";
 import type { Answer, Call, RunnerSession, Screen, Shell, ShellCommand } from "./shell_command.ts";
 import { watchEndsText, watchJson, watchLine, watchText } from "./watch_text.ts";
@@ -48,6 +55,7 @@ export class ShellState implements Shell {
   formerPlace: string | null = null;
   printWatches = true;
   addWatchMode: AddWatchMode = "persistentRecursive";
+  parentsAhead: ParentsAhead | null = null;
   /** True if `quit` was run. */
   quitting = false;
   /** True if a watch was set: its events may then come between any two results. */
@@ -122,13 +130,17 @@ export class ShellState implements Shell {
   async send(command: ShellCommand, call: Call): Promise<Answer | null> {
     this.#use(this.session.ready);
     if (command.writes === true) this.#writesSent++;
+    if (command.writes === true && call.flags.parents !== true) this.parentsAhead?.forget();
+    const writesSent = this.#writesSent;
     try {
       if (command.writes === true && isLarge(call.data?.length)) {
         await checkDataSize(this.session.ready ?? this.client, call.text(0), call.data?.length);
       }
       return await command.run!(call, this);
     } catch (error) {
-      throw await explainRefusal(error, this.session.ready);
+      // The advice names the present version. A line that was sent ahead may have changed it.
+      const isOutdated = error instanceof BadVersionError && writesSent !== this.#writesSent;
+      throw await explainRefusal(error, isOutdated ? null : this.session.ready);
     }
   }
 

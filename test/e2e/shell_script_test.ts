@@ -195,7 +195,7 @@ describe("a transaction", () => {
   });
 });
 
-test("--keep-going prints and writes the same as if each line waited for the one before", async () => {
+test("--keep-going and --pipeline print and write the same as if each line waited for the one before", async () => {
   const chance = new Chance(44);
   const forms = [
     "create P D",
@@ -203,6 +203,16 @@ test("--keep-going prints and writes the same as if each line waited for the one
     "create -s P",
     "create --if-missing P",
     "create -p P/x",
+    "create -p -e P/x/y",
+    "create -p --if-missing P/x/y/z",
+    "set -p P/x D",
+    "delete P/x",
+    "delete -v 0 P",
+    "setAcl P/x world:anyone:drwa",
+    "deleteall P",
+    "v = get P",
+    "v = create -s P",
+    "echo $v",
     "set P D",
     "set -v 1 P D",
     "get P",
@@ -223,14 +233,24 @@ test("--keep-going prints and writes the same as if each line waited for the one
       ),
   );
   // Once a watch is set, no line is sent ahead.
-  const results = await Promise.all(["stat /", "stat -w /never"].map(async (first, side) => {
-    await fixture.zk.create(`/side${side}`, null);
-    const file = fileOf([first, "echo start", ...lines, "ls -R /"].join("\n"));
-    const { out } = await sh(`zoon shell -k -s ${fixture.server.address}/side${side} < ${file} 2>&1`);
-    return out.slice(out.indexOf("start\n")).split("\n");
-  }));
+  const results = await Promise.all(
+    [["-k", "stat -w /never"], ["-k", "stat /"], ["--pipeline", "stat /"]].map(
+      async ([flag, first], side) => {
+        await fixture.zk.create(`/side${side}`, null);
+        const file = fileOf([first, "echo start", ...lines, "ls -R /"].join("\n"));
+        const { out } = await sh(
+          `zoon shell ${flag} -s ${fixture.server.address}/side${side} < ${file} 2>&1`,
+        );
+        return out.slice(out.indexOf("start\n")).split("\n");
+      },
+    ),
+  );
   expect(results[0].length).toBeGreaterThan(300);
-  expect(results[0]).toEqual(results[1]);
+  expect(results[1]).toEqual(results[0]);
+  const [waited, , pipelined] = results.map((lines) =>
+    lines.filter((line) => !line.includes("is at version"))
+  );
+  expect(pipelined).toEqual(waited);
 });
 
 describe("wait", () => {

@@ -61,7 +61,7 @@ export const setAclCommand = defineCommand({
       sentence: `Acl is not valid : ${path}`,
     });
   },
-  sendsAtOnce: ({ flags }) => !flags.recursive && flags.version === undefined,
+  sendsAtOnce: ({ flags }, isPipeline) => !flags.recursive && (isPipeline || flags.version === undefined),
   writes: true,
   async run(call, shell): Promise<Answer> {
     const path = call.text(0);

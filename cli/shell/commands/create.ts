@@ -74,12 +74,15 @@ export const createCommand = defineCommand({
     }
     if (call.operands.length > 2 && parseAcl(call.text(2)).acl.length === 0) throw noAcl(call);
   },
-  sendsAtOnce: (call) => !call.flags.parents,
+  sendsAtOnce: ({ flags }, isPipeline) => isPipeline || !flags.parents,
   writes: true,
   async run(call, shell) {
     const path = call.text(0);
-    const options = { ...optionsOf(call), parents: call.flags.parents };
-    const creating = shell.client.create(path, call.data, options);
+    const options = optionsOf(call);
+    const { parents } = call.flags;
+    const creating = parents && shell.parentsAhead !== null
+      ? shell.parentsAhead.create(shell.client, path, call.data, options)
+      : shell.client.create(path, call.data, { ...options, parents });
     const present = call.flags["if-missing"] ? shell.client.exists(path).catch(() => null) : null;
     try {
       const created = await creating;

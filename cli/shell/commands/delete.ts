@@ -23,7 +23,7 @@ export const deleteCommand = defineCommand({
     { name: "version", kind: [], optional: true, check: readVersion, warning: () => oldVersionWarning },
   ],
   examples: ["delete /a", "delete -v 3 /a", "delete --if-exists /a"],
-  sendsAtOnce: (call) => call.flags.version === undefined && call.operands.length === 1,
+  sendsAtOnce: (call, isPipeline) => isPipeline || versionOf(call) === -1,
   writes: true,
   async run(call, { client }) {
     const path = call.text(0);

@@ -2,6 +2,7 @@ import { NodeExistsError, NoNodeError, type Stat, type ZooKeeper } from "../../.
 import { wrongUsage } from "../../lib/kit/errors.ts";
 import { hasData } from "../../lib/subtrees/has_data.ts";
 import { dataFlags, ifDifferentFlag, versionFlag } from "../operands.ts";
+import type { ParentsAhead } from "../script/parents_ahead.ts";
 import { type Answer, type Call, defineCommand, type FlagTable } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";
 
@@ -38,19 +39,19 @@ export const setCommand = defineCommand({
     }
   },
   // After a wrong version the error message names the present one. Lines sent ahead could have changed it.
-  sendsAtOnce: ({ flags }) => !flags.parents && !flags["if-different"] && flags.version === undefined,
+  sendsAtOnce: ({ flags }, isPipeline) =>
+    !flags["if-different"] && (isPipeline || (!flags.parents && flags.version === undefined)),
   writes: true,
-  async run(call, { client }) {
+  async run(call, { client, parentsAhead }) {
     const path = call.text(0);
     const { parents, version } = call.flags;
     const same = call.flags["if-different"]
       ? await client.sync(path).then(() => hasData(client, path, call.data))
       : null;
     if (same !== null && [undefined, -1, same.version].includes(version)) return answer(call, same, false);
-    return answer(
-      call,
-      await (parents ? put(client, path, call.data) : client.setData(path, call.data, version)),
-    );
+    if (!parents) return answer(call, await client.setData(path, call.data, version));
+    if (parentsAhead === null) return answer(call, await put(client, path, call.data));
+    return answer(call, await putAtOnce(client, path, call.data, parentsAhead));
   },
   inTransaction: {
     without: ["parents", "if-different"],
@@ -82,4 +83,21 @@ async function put(client: ZooKeeper, path: string, data: Uint8Array | null): Pr
       if (!(error instanceof NodeExistsError)) throw error;
     }
   }
+}
+
+/** As {@link put}, but sends the set and the create together. The server refuses one of them. */
+async function putAtOnce(
+  client: ZooKeeper,
+  path: string,
+  data: Uint8Array | null,
+  parentsAhead: ParentsAhead,
+): Promise<Stat> {
+  const [set, create] = await Promise.allSettled([
+    client.setData(path, data),
+    parentsAhead.create(client, path, data),
+  ]);
+  if (set.status === "fulfilled") return set.value;
+  if (create.status === "fulfilled") return create.value.stat;
+  // NodeExists: another client created the znode between the two. A second try could undo a later line.
+  throw set.reason instanceof NoNodeError ? create.reason : set.reason;
 }

@@ -94,18 +94,19 @@ export class Interpreter implements LineRunner {
   }
 
   /**
-   * Sends a line without waiting for the replies to earlier ones, if that changes neither what it does nor
-   * what it prints.
+   * Sends a line without waiting for the replies to earlier ones, if it needs none of them.
    *
    * @returns Null if the line has to wait for the earlier ones.
    */
   sendAhead(statement: Statement | Mistake, line: Line): Promise<Report> | null {
     const { shell } = this;
-    if ("error" in statement || statement.help || statement.name !== null) return null;
+    if ("error" in statement || statement.help) return null;
     const { command, call } = statement;
     if (statement.warnings.length > 0 && this.#isStrict) return null;
     if (this.isInTransaction || shell.hasWatched || shell.session.ready === null) return null;
-    if (call.flags.file !== undefined || command.sendsAtOnce?.(call) !== true) return null;
+    if (call.flags.file !== undefined || command.sendsAtOnce?.(call, shell.parentsAhead !== null) !== true) {
+      return null;
+    }
     if (isLarge(call.data?.length)) return null;
     const warned = (report: Report) => () => {
       this.#warn(statement, line);

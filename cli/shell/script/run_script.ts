@@ -56,13 +56,21 @@ export async function runAll(
   };
   const pipeline = new Pipeline(note);
   let number = 0;
+  let isAssigning = false;
   try {
     for await (const text of lines) {
       if (shell.signal.aborted) break;
       const line = { number: ++number, text };
+      // The line may use a variable whose value is still in flight.
+      if (isAssigning && text.includes("$")) {
+        await pipeline.printed;
+        if (shell.signal.aborted) break;
+        isAssigning = false;
+      }
       const statement = interpreter.read(line);
       if (statement === null) continue;
       const sent = interpreter.sendAhead(statement, line);
+      isAssigning ||= sent !== null && statement.name !== null;
       if (sent === null) {
         await pipeline.printed;
         if (!shell.signal.aborted) note(await interpreter.run(statement, line));

@@ -4,6 +4,7 @@ import { defineShellCommand } from "../../../../cli/shell/command.ts";
 import { zoonCommands } from "../../../../cli/shell/find_command.ts";
 import { inColumns } from "../../../../cli/shell/commands/list_text.ts";
 import { checkScripts } from "../../../../cli/shell/script/check_script.ts";
+import { ParentsAhead } from "../../../../cli/shell/script/parents_ahead.ts";
 import { runAll } from "../../../../cli/shell/script/run_script.ts";
 import { ChildList } from "../../../../cli/lib/subtrees/child_list.ts";
 import { isUnknown } from "../../../../cli/command_table.ts";
@@ -101,6 +102,15 @@ describe("a script", () => {
     expect(await runAll(interpreter, lines)).toBe(0);
     expect(seen.out).toBe(paths.map((path) => `Created ${path}\n${path}\nx\n`).join(""));
     expect(tree.underWayMost).toBe(200);
+  });
+
+  test("with --pipeline sends a shared parent once, and waits only for a variable", async () => {
+    const tree = new FakeTree();
+    const { interpreter, shell, seen } = shellOn(fakeZooKeeper(tree));
+    shell.parentsAhead = new ParentsAhead();
+    const lines = ["create -p /a/b/c", "set -p /a/b/d x", "v = get /a/b/d", "set -v 0 /a y", "echo $v"];
+    expect([await runAll(interpreter, lines), seen.out]).toEqual([0, "Created /a/b/c\nx\n"]);
+    expect([tree.requests.length, tree.underWayMost]).toEqual([7, 7]);
   });
 });
 

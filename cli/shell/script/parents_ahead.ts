@@ -1,0 +1,52 @@
+/**
+ * `create -p` and `set -p` under `--pipeline`. Normally they learn from a reply which parents are missing.
+ * Here they send a create for every parent without asking, and the server refuses those that exist. So the
+ * next line can follow at once.
+ */
+import {
+  type Created,
+  type CreateOptions,
+  NodeExistsError,
+  NoNodeError,
+  type ZooKeeper,
+} from "../../../mod.ts";
+
+export class ParentsAhead {
+  /** The creates of parents that are in flight. Each resolves with its error, or with null. */
+  readonly #inFlight = new Map<string, Promise<unknown>>();
+
+  /** Sends the creates of a znode's parents, then its own. @throws {ZkError} */
+  async create(
+    client: ZooKeeper,
+    path: string,
+    data: Uint8Array | null,
+    options: CreateOptions = {},
+  ): Promise<Created> {
+    const parents: Promise<unknown>[] = [];
+    for (let end = path.indexOf("/", 1); end > 0; end = path.indexOf("/", end + 1)) {
+      const parent = path.slice(0, end);
+      parents.push(this.#inFlight.get(parent) ?? this.#createParent(client, parent));
+    }
+    try {
+      return await client.create(path, data, options);
+    } catch (error) {
+      if (!(error instanceof NoNodeError)) throw error;
+      // The lowest refusal counts. Those above it may be for parents that exist.
+      const isCause = (each: unknown) =>
+        each !== null && !(each instanceof NoNodeError || each instanceof NodeExistsError);
+      throw (await Promise.all(parents)).findLast(isCause) ?? error;
+    }
+  }
+
+  /** To be called for any other write, as it may delete a parent or change a permission. */
+  forget(): void {
+    this.#inFlight.clear();
+  }
+
+  #createParent(client: ZooKeeper, path: string): Promise<unknown> {
+    const sent = client.create(path, null).then(() => null, (error: unknown) => error)
+      .finally(() => this.#inFlight.delete(path));
+    this.#inFlight.set(path, sent);
+    return sent;
+  }
+}
