@@ -5,6 +5,7 @@ import { type AddressInfo, createConnection, createServer, type Socket } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
+import { Services } from "../../src/recipes/mod.ts";
 import {
   RunningProcess,
   runProcess,
@@ -369,7 +370,22 @@ describe("zoon discover", () => {
     expect(await run("discover", "/services", "api")).toEqual({ code: 1, out: "", err: "" });
   }, 60_000);
 
+  test("--wait ends at the first enabled instance, or with 124 at --timeout", async () => {
+    const waiting = start("discover", "/later", "db", "--wait");
+    const services = new Services(zk, "/later");
+    await using instance = await services.register({ name: "db", address: "a", port: 1, enabled: false });
+    expect(await run("discover", "/later", "db", "--wait", "--timeout", "200ms")).toEqual({
+      code: 124,
+      out: "",
+      err: "zoon: no instance of db in /later within 200 ms\n",
+    });
+    await instance.update({ enabled: true });
+    expect([await waiting.ended, waiting.out]).toEqual([0, "a:1\n"]);
+    expect((await run("discover", "/later", "db", "--timeout", "0s")).out).toBe("a:1\n");
+  }, 60_000);
+
   test("refuses what it cannot use", async () => {
+    expect((await run("discover", "/services", "--wait")).code).toBe(2);
     expect((await run("discover", "/services", "api", "--register", "8080")).code).toBe(2);
     expect((await run("discover", "/services", "api", "--register", "a:1", "--payload", "x")).code).toBe(2);
     expect((await run("discover", "/services", "api", "--", "true")).code).toBe(2);

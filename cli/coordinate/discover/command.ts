@@ -1,9 +1,10 @@
 import { Option } from "@commander-js/extra-typings";
 import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.ts";
+import { durationMs } from "../../lib/kit/flags.ts";
 
 const more = `
 Without a NAME it prints the names of all services below PATH. With one it prints address:port of
-each enabled instance, one a line.
+each enabled instance, one a line. --wait waits until there is one, and for a server that is not up yet.
 
 With --register it registers an instance for as long as the command runs, or without a command until
 a signal. If the session expires, it registers again while the command keeps running.
@@ -12,13 +13,14 @@ Services have the format of Curator's ServiceDiscovery.
 
 ${serversHelp}
 
-Exit code: 0 done, 1 there is no such service or instance, 125 zoon failed, 2 wrong usage. With
---register that of the command; 126 the command cannot be run, 127 it was not found; 128 plus the
-signal's number after a signal.
+Exit code: 0 done, 1 there is no such service or instance, 124 none came within --timeout, 125 zoon
+failed, 2 wrong usage. With --register that of the command; 126 the command cannot be run, 127 it was
+not found; 128 plus the signal's number after a signal.
 
 Examples:
   $ zoon discover /services
   $ curl "http://$(zoon discover /services api --one)/health"
+  $ zoon discover /services db --wait --timeout 30s && ./start
   $ zoon discover /services api --register 10.0.0.7:8080 -- ./api-server`;
 
 /** `zoon discover`: finds services and registers them. */
@@ -30,7 +32,15 @@ export function defineDiscoverCommand() {
     .argument("[name]", "name of a service")
     .argument("[command...]", "with --register: command that provides the service")
     .option("--one", "print one instance, chosen at random")
-    .addOption(new Option("--register <address:port>", "register an instance").conflicts("one"))
+    .option("--wait", "wait until the service has an instance")
+    .option(
+      "-w, --timeout <time>",
+      "how long to wait, such as 30s; implies --wait (default: for ever)",
+      durationMs,
+    )
+    .addOption(
+      new Option("--register <address:port>", "register an instance").conflicts(["one", "wait", "timeout"]),
+    )
     .option("--payload <json>", "with --register: JSON for its clients")
     .option("--json", "print JSON: an array")
     .addHelpText("after", more)

@@ -1,15 +1,27 @@
-import { NoNodeError, ZkError } from "../../../mod.ts";
-import { type Registration, type ServiceInstance, Services } from "../../../src/recipes/mod.ts";
+import { NoNodeError, ZkError, type ZooKeeper } from "../../../mod.ts";
+import { childPath } from "../../../src/protocol/path.ts";
+import {
+  Cache,
+  type Registration,
+  type ServiceInstance,
+  Services,
+  type WaitOptions,
+} from "../../../src/recipes/mod.ts";
 import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
 import { formatServer } from "../../../src/client/connection_string.ts";
 import { showText } from "../../lib/kit/text/show.ts";
+import { formatTimeout } from "../../lib/kit/text/timeouts.ts";
+import { within } from "../../lib/kit/within.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
 
 export interface DiscoverFlags extends ClientFlags {
   readonly one?: true;
+  readonly wait?: true;
+  /** In ms. */
+  readonly timeout?: number;
   readonly register?: string;
   readonly payload?: string;
   readonly json?: true;
@@ -34,15 +46,17 @@ export async function runDiscover(operands: DiscoverOperands, flags: DiscoverFla
   if (registration === null && command.length > 0) {
     throw wrongUsage(`a command needs --register; "${command[0]}" is one word too many`);
   }
-  await using run = new HeldRun(flags, registration === null ? 0 : Infinity);
+  const waits = flags.wait === true || flags.timeout !== undefined;
+  if (waits && name === undefined) throw wrongUsage("--wait needs the name of the service after the path");
+  await using run = new HeldRun(flags, waits || registration !== null ? flags.timeout ?? Infinity : 0);
   try {
     if (registration !== null) return await register(path, registration, command, run);
-    const found = await run.withSession(async (zk) => {
-      const services = new Services(zk, path);
-      if (name === undefined) return await services.names(run.answerLimits);
-      await using service = await services.discover(name, run.answerLimits);
-      return flags.one === true ? [service.pick()].filter((each) => each !== null) : [...service.instances];
-    });
+    const query = { path, name: name!, one: flags.one === true };
+    const found = name === undefined
+      ? await run.withSession((zk) => new Services(zk, path).names(run.answerLimits))
+      : waits
+      ? await waitForInstances(query, run, flags.timeout)
+      : await run.withSession((zk) => readInstances(zk, query, run.answerLimits));
     print(found, flags.json === true);
     return found.length === 0 ? ExitCode.failed : ExitCode.done;
   } catch (error) {
@@ -52,6 +66,46 @@ export async function runDiscover(operands: DiscoverOperands, flags: DiscoverFla
       ? new CliError(ExitCode.zoonFailed, `cannot use the services in ${path}: ${error.reason}`)
       : error;
   }
+}
+
+interface Query {
+  readonly path: string;
+  readonly name: string;
+  /** True for one instance, chosen at random. */
+  readonly one: boolean;
+}
+
+async function readInstances(
+  zk: ZooKeeper,
+  { path, name, one }: Query,
+  limits: WaitOptions,
+): Promise<ServiceInstance[]> {
+  await using service = await new Services(zk, path).discover(name, { ...limits, strategy: "random" });
+  return one ? [service.pick()].filter((each) => each !== null) : [...service.instances];
+}
+
+/** Waits until a service has an instance, also over reconnects and expired sessions. @throws {CliError} */
+async function waitForInstances(query: Query, run: HeldRun, timeoutMs?: number): Promise<ServiceInstance[]> {
+  const endMs = performance.now() + (timeoutMs ?? Infinity);
+  // However short the timeout is, an instance that is there already is found.
+  const present = await run.withSession((zk) => readInstances(zk, query, run.answerLimits));
+  if (present.length > 0) return present;
+  const done = new AbortController();
+  const signal = AbortSignal.any([run.signal, done.signal]);
+  const waiting = run.withSession(async (zk) => {
+    signal.throwIfAborted();
+    await using cache = await Cache.open(zk, childPath(query.path, query.name), { signal });
+    for (const changes = cache.changes({ signal });; await changes.next()) {
+      const found = await readInstances(zk, query, { signal });
+      if (found.length > 0) return found;
+    }
+  });
+  if (timeoutMs === undefined) return await waiting;
+  const found = await within(waiting, Math.max(0, endMs - performance.now()));
+  if (found !== undefined) return found;
+  done.abort();
+  const where = `${showText(query.name)} in ${query.path}`;
+  throw new CliError(ExitCode.timedOut, `no instance of ${where} within ${formatTimeout(timeoutMs)}`);
 }
 
 /** @returns Null without `--register`. @throws {CliError} */
