@@ -44,9 +44,9 @@ export async function runWithEnsemble(
     });
     await ensemble.ready(stop.signal);
     if (stop.signal.aborted) return exitCodeOf(stop.signal.reason);
-    command = new ChildCommand(words, { ...ensemble.env, ...pathWithZoon() });
-    const exitCode = await command.ended;
-    await command.stop(graceMs);
+    using started = command = new ChildCommand(words, { ...ensemble.env, ...pathWithZoon() });
+    const exitCode = await started.ended;
+    await started.stop(graceMs);
     return exitCode;
   } catch (error) {
     // Exit code 1 would look like the command's own.

@@ -56,7 +56,28 @@ function isAlive(pid: number): boolean {
   }
 }
 
+/** Prints the ids of a shell, its child, and a grandchild in another process group. */
+const family = `sleep 1000 & timeout 1000 sh -c "echo $$ $! \\$\\$; exec sleep 1000"; echo next`;
+
+test.each([["lock", "--strict"], ["elect", "--once"], ["watch", "--initial"]])(
+  "kill -9 of zoon %s ends the command and all that it started",
+  async (command, flag) => {
+    const holder = start(command, `/killed-${command}`, flag, ...sh(family));
+    await holder.printed("\n");
+    holder.signal("SIGKILL");
+    // It ends when the last process has closed standard output.
+    expect(await holder.ended).toBe(137);
+    expect(holder.out).toMatch(/^\d+ \d+ \d+\n$/);
+  },
+  60_000,
+);
+
 describe("zoon lock", () => {
+  test("leaves a background process alone if the command ends by itself", async () => {
+    const { out } = await run("lock", "/locks/left", ...sh("(sleep 0.3; echo later) &"));
+    expect(out).toBe("later\n");
+  }, 60_000);
+
   test("runs a command with the lock in its environment, and ends with its exit code", async () => {
     const script = 'echo "$ZOON_LOCK_PATH $ZOON_LOCK_NODE $ZOON_LOCK_TOKEN"; exit 3';
     const { code, out, err } = await run("lock", "/locks/env", ...sh(script));
@@ -127,14 +148,13 @@ describe("zoon lock", () => {
   }, 60_000);
 
   test("kills the command and what it started when somebody deletes the lock", async () => {
-    const script = "sleep 1000 & echo $! $$; wait";
-    const holder = start("lock", "/locks/deleted", ...sh(script));
+    const holder = start("lock", "/locks/deleted", ...sh(family));
     await holder.printed("\n");
     const pids = holder.out.trim().split(" ").map(Number);
     const [node] = (await zk.getChildren("/locks/deleted")).children;
     await zk.delete(`/locks/deleted/${node}`);
     expect(await holder.ended).toBe(123);
-    expect(pids.map(isAlive)).toEqual([false, false]);
+    expect(pids.filter(isAlive)).toEqual([]);
     expect(holder.err).toContain("zoon: the lock /locks/deleted was lost: ");
   }, 60_000);
 

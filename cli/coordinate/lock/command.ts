@@ -10,9 +10,9 @@ until a signal.
 
 The lock is released after the command has ended. If it is about to be lost, because no server
 answers any more, the command gets TERM, and KILL after --grace, so it has ended before another
-client can get the lock. The same goes for every process that the command has started. One exception:
-if zoon itself gets the signal KILL or STOP, the command continues without the lock once the session
-has expired.
+client can get the lock. The same goes for every process that the command has started. If zoon itself
+is killed, they all get KILL at once. One exception: while zoon is frozen by the signal STOP, the
+command continues, and its lock ends when the session expires.
 
 It is compatible with Curator's InterProcessMutex on the same path, or with kazoo's Lock if you give
 --layout kazoo. Locks with and without --holders cannot share a path: the later one is refused.

@@ -160,8 +160,8 @@ class Watch {
       this.#pending = null;
       const env = { ZOON_EVENT: event, ZOON_PATH: path, ZOON_ZXID: String(zxid) };
       const input = this.#flags.data === true ? await this.#dataOf(path) : undefined;
-      this.#child = new ChildCommand(this.#command, env, input);
-      const exitCode = await this.#child.ended;
+      using child = this.#child = new ChildCommand(this.#command, env, input);
+      const exitCode = await child.ended;
       this.#child = null;
       const isFailure = exitCode !== 0 && this.#flags.keepGoing !== true;
       if (isFailure || this.#flags.once === true || this.#isStopping) {

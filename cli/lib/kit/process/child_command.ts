@@ -1,7 +1,9 @@
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { CliError, ExitCode } from "../errors.ts";
+import { CommandGuard } from "./command_guard.ts";
 import { TerminalControl } from "./job_control.ts";
+import { ProcessGroups } from "./process_groups.ts";
 import { selfCommand } from "../self.ts";
 import { stopSignals } from "./stop_signals.ts";
 
@@ -50,14 +52,17 @@ const killedMsMax = 1_000;
 
 /**
  * A command that runs for zoon, without a shell. It has a process group of its own, so that signals also
- * reach the processes that it started. At a terminal that group is in the foreground.
+ * reach the processes that it started. At a terminal that group is in the foreground. Until this
+ * object is disposed, the command is killed if zoon dies.
  */
-export class ChildCommand {
+export class ChildCommand implements Disposable {
   /**
    * Resolves with the exit code as shells show it: 128 and the signal's number if a signal ended the command.
    */
   readonly ended: Promise<number>;
   readonly #process: Bun.Subprocess;
+  readonly #groups: ProcessGroups;
+  readonly #guard = CommandGuard.start();
   readonly #mayContinue: () => boolean;
 
   /**
@@ -75,18 +80,28 @@ export class ChildCommand {
   ) {
     this.#mayContinue = mayContinue;
     const terminal = input === undefined && isatty(0) ? TerminalControl.open() : null;
-    if (terminal === null) {
-      this.#process = spawnCommand(words, { env, stdin: input, detached: true });
-      this.ended = this.#process.exited.then(() => this.#exitCode);
-    } else {
-      this.#process = spawnCommand([...selfCommand(), "foreground", "--", ...words], { env });
-      this.ended = this.#untilEndedAt(terminal);
+    try {
+      this.#process = terminal === null
+        ? spawnCommand(words, { env, stdin: input, detached: true })
+        : spawnCommand([...selfCommand(), "foreground", "--", ...words], { env });
+    } catch (error) {
+      this[Symbol.dispose]();
+      throw error;
     }
+    this.#guard?.watch(this.#process.pid);
+    this.#groups = new ProcessGroups(this.#process.pid);
+    this.ended = terminal === null
+      ? this.#process.exited.then(() => this.#exitCode)
+      : this.#untilEndedAt(terminal);
+  }
+
+  [Symbol.dispose](): void {
+    this.#guard?.[Symbol.dispose]();
   }
 
   /** Passes on a signal that zoon received. */
   forward(name: CommandSignal): void {
-    this.#send(name);
+    this.#groups.sendToFirst(name);
   }
 
   /** True if a signal ended the command. */
@@ -99,11 +114,11 @@ export class ChildCommand {
    * when all of them have ended.
    */
   async stop(graceMs: number): Promise<void> {
-    if (graceMs > 0) this.#send("SIGTERM");
     const killMs = performance.now() + graceMs;
-    while (this.#send(0)) {
+    this.#groups.sendToAll(graceMs > 0 ? "SIGTERM" : "SIGKILL");
+    while (this.#groups.sendToAll(0)) {
       const nowMs = performance.now();
-      if (nowMs >= killMs) this.#send("SIGKILL");
+      if (nowMs >= killMs) this.#groups.sendToAll("SIGKILL");
       if (nowMs >= killMs + killedMsMax) return;
       await Bun.sleep(endCheckMs);
     }
@@ -136,25 +151,8 @@ export class ChildCommand {
     setTimeout(() => {
       if (!this.#mayContinue()) return;
       terminal.giveTo(pid);
-      this.#send("SIGCONT");
+      this.#groups.sendToFirst("SIGCONT");
     }, stopCheckMs);
-  }
-
-  /** @returns False if the command and all that it started have ended. */
-  #send(signal: NodeJS.Signals | 0): boolean {
-    const { pid } = this.#process;
-    // At a terminal the command joins its group some ms after its start.
-    return trySend(-pid, signal) || trySend(pid, signal);
-  }
-}
-
-/** @returns False if there is no such process or group. */
-function trySend(pid: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    process.kill(pid, signal);
-    return true;
-  } catch {
-    return false;
   }
 }
 

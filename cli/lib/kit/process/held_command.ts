@@ -138,7 +138,7 @@ export class HeldRun implements AsyncDisposable {
         return error === null ? { exitCode: ExitCode.done, lost: null } : lostEnd(error);
       }
       const held = [...heldLocks(), lock.path].join("\n");
-      const child = this.#child = new ChildCommand(
+      using child = this.#child = new ChildCommand(
         words,
         { ...env, [heldVariable]: held },
         undefined,
@@ -161,9 +161,9 @@ export class HeldRun implements AsyncDisposable {
 
   /** Runs a command that needs no lock. @returns Its exit code. */
   async runAlone(words: readonly string[], env: Readonly<Record<string, string>>): Promise<number> {
-    this.#child = new ChildCommand(words, env);
+    using child = this.#child = new ChildCommand(words, env);
     try {
-      return await this.#child.ended;
+      return await child.ended;
     } finally {
       this.#child = null;
     }

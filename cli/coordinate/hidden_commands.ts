@@ -1,4 +1,5 @@
 import { Command } from "@commander-js/extra-typings";
+import { whole } from "../lib/kit/flags.ts";
 
 /**
  * `zoon foreground`: becomes a command that has the terminal. Hidden from users; see
@@ -15,5 +16,22 @@ export function defineForegroundCommand() {
       // It cannot be run. This says why.
       const { spawnCommand } = await import("../lib/kit/process/child_command.ts");
       process.exitCode = await spawnCommand(command, {}).exited;
+    });
+}
+
+/**
+ * `zoon kill-command`: kills all processes of a command. Hidden from users; see
+ * `kit/process/command_guard.ts`.
+ */
+export function defineKillCommand() {
+  return new Command("kill-command")
+    .description("Kill a command that another zoon has started, and all that it has started.")
+    .argument("<pid>", "first process of the command", whole(2, 0x7fff_ffff))
+    .action(async (pid) => {
+      const { ProcessGroups } = await import("../lib/kit/process/process_groups.ts");
+      const groups = new ProcessGroups(pid);
+      // A frozen process cannot start another between the search and the signal.
+      groups.sendToAll("SIGSTOP");
+      groups.sendToAll("SIGKILL");
     });
 }

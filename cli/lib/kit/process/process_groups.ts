@@ -1,0 +1,74 @@
+import { readdirSync, readFileSync } from "node:fs";
+
+/**
+ * The process groups of a command. It starts in a group of its own, and most of its processes stay there.
+ * But some programs make another group, such as timeout(1) and `bash -m`. Only Linux shows those.
+ */
+export class ProcessGroups {
+  readonly #pid: number;
+  readonly #others = new Set<number>();
+
+  /** @param pid The command's first process, which is also the id of its group. */
+  constructor(pid: number) {
+    this.#pid = pid;
+  }
+
+  /** Sends a signal to the command's own group. @returns False if that has ended. */
+  sendToFirst(signal: NodeJS.Signals | 0): boolean {
+    // At a terminal the command joins its group some ms after its start.
+    return trySend(-this.#pid, signal) || trySend(this.#pid, signal);
+  }
+
+  /** Sends a signal to all groups. 0 only checks the known ones. @returns False if all have ended. */
+  sendToAll(signal: NodeJS.Signals | 0): boolean {
+    // Before the signal: a process whose parent has ended is no descendant any more.
+    if (signal !== 0) this.#findOthers();
+    for (const group of this.#others) if (!trySend(-group, signal)) this.#others.delete(group);
+    return this.sendToFirst(signal) || this.#others.size > 0;
+  }
+
+  /** A process belongs to the command if its parent, its group or its session does. */
+  #findOthers(): void {
+    const ids = new Set([this.#pid, ...this.#others]);
+    const all = listProcesses();
+    for (let known = 0; known < ids.size;) {
+      known = ids.size;
+      for (const { pid, parent, group, session } of all) {
+        if (ids.has(parent) || ids.has(group) || ids.has(session)) ids.add(pid);
+      }
+    }
+    for (const { group, session } of all) {
+      if (group !== this.#pid && (ids.has(group) || ids.has(session))) this.#others.add(group);
+    }
+  }
+}
+
+function listProcesses() {
+  if (process.platform !== "linux") return [];
+  const names = tryRead(() => readdirSync("/proc")) ?? [];
+  return names.filter((name) => /^\d+$/.test(name)).flatMap((name) => {
+    const stat = tryRead(() => readFileSync(`/proc/${name}/stat`, "latin1"));
+    if (stat === null) return [];
+    // The line is: pid (name) state parent group session …
+    const [, parent, group, session] = stat.slice(stat.lastIndexOf(")") + 2).split(" ", 4).map(Number);
+    return [{ pid: Number(name), parent, group, session }];
+  });
+}
+
+/** @returns Null if the process has ended, or /proc is not mounted. */
+function tryRead<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}
+
+/** @returns False if there is no such process or group. */
+function trySend(pid: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(pid, signal);
+  } catch {
+    return false;
+  }
+}
