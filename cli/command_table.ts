@@ -54,7 +54,11 @@ const shown: Readonly<Record<string, Definitions>> = {
 
 /** Commands that the help does not list. */
 const hidden: Definitions = {
-  complete: async () => (await import("./setup/completion/command.ts")).defineCompleteCommand(),
+  complete: async () =>
+    (await import("./setup/completion/command.ts")).defineCompleteCommand(async (before, isFlag) => {
+      const { expectAfter } = await import("./shell/expected_word.ts");
+      return expectAfter((await import("./shell/command_table.ts")).commandTable, before, isFlag);
+    }),
   "server-worker": async () => (await import("./server/worker/command.ts")).defineServerWorkerCommand(),
   "kerberos-ticket": async () => (await import("./server/kerberos_ticket.ts")).defineKerberosTicketCommand(),
   foreground: async () => (await import("./coordinate/hidden_commands.ts")).defineForegroundCommand(),
@@ -104,7 +108,7 @@ export interface Commands {
  * @param first The first argument of `zoon`.
  */
 export async function loadCommands(first = ""): Promise<Commands> {
-  const needsAll = !["--version", ...names].includes(first) || ["completion", "complete"].includes(first);
+  const needsAll = !["--version", ...names].includes(first) || first === "complete";
   const load = (definitions: Definitions) => {
     const needed = Object.entries(definitions).filter(([name]) => needsAll || name === first);
     return Promise.all(needed.map(([, define]) => define()));

@@ -1,6 +1,5 @@
-import type { OperandKind, ShellCommand } from "../shell_command.ts";
-import { findCommand } from "../find_command.ts";
-import { flagNames, flagOf, operandAt } from "../parse_call.ts";
+import { expectAfter } from "../expected_word.ts";
+import type { ShellCommand } from "../shell_command.ts";
 import { resolvePath } from "../place.ts";
 import { splitLine, typeWord, Word } from "../words.ts";
 
@@ -39,33 +38,22 @@ export async function complete(
     return { hits: [...new Set(fitting)].sort().map((each) => typeWord(each, openQuote) + suffix), replaced };
   };
 
-  if (before.length === 0) return offer(commands.map(({ name }) => name), " ");
-  const command = findCommand(commands, before[0].text);
-  if (command === null) return { hits: [], replaced };
-  const last = before[before.length - 1];
-  const flag = before.length > 1 ? flagOf(command, last.bare) : null;
-  if (flag?.value !== undefined) return offer(flag.choices ?? [], " ");
-  if (openQuote === null && typed.startsWith("-")) return offer(flagNames(command), " ");
-  const kind = operandKind(command, before.slice(1).map(({ text }) => text));
-  if (kind === "command") return offer(commands.map(({ name }) => name), " ");
-  if (typeof kind === "object") return offer(kind, " ");
-  const isPath = kind === "path" || kind === "place";
-  if (typed.startsWith("/") || (isPath && place !== null)) {
+  const expected = expectAfter(
+    commands,
+    before.map(({ text }) => text),
+    openQuote === null && typed.startsWith("-"),
+  );
+  if (typeof expected === "object" && expected.length > 0) {
+    return offer(expected.map(({ word }) => word), " ");
+  }
+  const isPath = expected === "path";
+  // Data may be a path, too.
+  if (isPath ? typed.startsWith("/") || place !== null : expected !== "file" && typed.startsWith("/")) {
     const list = async (parent: string) => await listChildren(resolvePath(new Word(parent || "."), place));
     return offer(await pathsFor(typed, list).catch(() => []), "");
   }
   // Nothing is typed yet, and every path begins with a slash.
   return isPath && typed === "" ? { hits: ["/"], replaced } : { hits: [], replaced };
-}
-
-function operandKind(command: ShellCommand, words: readonly string[]): OperandKind {
-  let operands = 0;
-  for (let at = 0; at < words.length; at++) {
-    const flag = flagOf(command, words[at]);
-    if (flag === null) operands++;
-    else if (flag.value !== undefined) at++;
-  }
-  return operandAt(command, operands)?.kind ?? "text";
 }
 
 /** @returns Paths that begin with `typed`. If that is only `typed` itself, its children. */

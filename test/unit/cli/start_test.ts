@@ -28,8 +28,7 @@ const namesOf = async (first?: string) => {
 test("a start loads only the command that it runs; help and completion load all", async () => {
   const all = await namesOf("--help");
   expect(all).toContain("lock");
-  const describeAll = ["completion", "complete"];
-  for (const name of all) expect(await namesOf(name)).toEqual(describeAll.includes(name) ? all : [name]);
+  for (const name of all) expect(await namesOf(name)).toEqual(name === "complete" ? all : [name]);
   for (const first of [undefined, "help", "lokc"]) expect(await namesOf(first)).toEqual(all);
   expect(await namesOf("--version")).toEqual([]);
   const loaded = [...await loadedWith("cli/main.ts")];

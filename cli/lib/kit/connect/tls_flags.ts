@@ -27,13 +27,14 @@ export function withTlsFlags<C extends CommandUnknownOpts>(command: C): C {
     .addOption(
       new Option("--key <file>", `key of --cert, if in another file; password in ${passwordVariable}`),
     )
-    .hook("preAction", (_command, action) => {
-      const flags: Record<string, unknown> = action.opts();
-      for (const [flag, variable] of Object.entries(tlsVariables)) {
-        const value = flags[flag];
-        if (value === true) process.env[variable] = "true";
-        else if (typeof value === "string") process.env[variable] = resolve(value);
-      }
-    });
+    .hook("preAction", (_command, action) => setTlsVariables(action.opts()));
   return command;
+}
+
+export function setTlsVariables(flags: Readonly<Record<string, unknown>>): void {
+  for (const [flag, variable] of Object.entries(tlsVariables)) {
+    const value = flags[flag];
+    if (value === true) process.env[variable] = "true";
+    else if (typeof value === "string") process.env[variable] = resolve(value);
+  }
 }

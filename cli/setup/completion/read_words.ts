@@ -1,0 +1,76 @@
+/** Finds what may follow the words of a command line, by the definitions of the commands. */
+import type { CommandUnknownOpts, Option } from "@commander-js/extra-typings";
+import { type Expected, type Offer, offerWords } from "../../lib/kit/expected_word.ts";
+
+/** Tells what may follow the words of one of the shell's commands. */
+export type ExpectInShell = (before: readonly string[], isFlag: boolean) => Promise<Expected>;
+
+/** The flags of a command line, by their names in code. A flag without a value has the value "true". */
+export type GivenFlags = Record<string, string[] | undefined>;
+
+export interface Position {
+  readonly expected: Expected;
+  readonly flags: GivenFlags;
+}
+
+/**
+ * @param before The words after `zoon`, up to the one at the cursor.
+ * @param isFlag True if the word at the cursor begins as a flag does.
+ */
+export async function readWords(
+  program: CommandUnknownOpts,
+  before: readonly string[],
+  isFlag: boolean,
+  expectInShell: ExpectInShell,
+): Promise<Position> {
+  const flags: GivenFlags = {};
+  const operands: string[] = [];
+  let command = program;
+  for (let at = 0; at < before.length; at++) {
+    const word = before[at];
+    // After the name of one of the shell's commands, the flags are that command's.
+    const isOwn = command.name() !== "shell" || operands.length === 0 || /^--server(?:=|$)/.test(word);
+    const child = operands.length === 0 ? command.commands.find((each) => each.name() === word) : undefined;
+    if (child !== undefined) command = child;
+    else if (word === "help" && command.commands.length > 0) continue;
+    else if (!isOwn || !word.startsWith("-")) operands.push(word);
+    // Another program and its arguments follow.
+    else if (word === "--" && command.name() !== "shell") return { expected: "file", flags };
+    else {
+      const [name, attached] = word.split(/=(.*)/s);
+      // zkCli's long flags have one dash.
+      const option = command.options.find(({ short, long }) => [short, long, long?.slice(1)].includes(name));
+      if (option === undefined) continue;
+      const value = option.required ? attached ?? before[++at] : "true";
+      if (value === undefined) return { expected: expectValue(option), flags };
+      (flags[option.attributeName()] ??= []).push(value);
+    }
+  }
+  if (command.name() === "shell" && (operands.length > 0 || !isFlag)) {
+    return { expected: await expectInShell(operands, isFlag), flags };
+  }
+  return { expected: isFlag ? listFlags(command) : expectOperand(command, operands.length), flags };
+}
+
+function expectValue({ argChoices, flags }: Option): Expected {
+  if (argChoices !== undefined) return offerWords(argChoices);
+  return /<(?:hosts?|time|ms|n|port|credentials)\b/.test(flags) ? [] : "file";
+}
+
+function listFlags(command: CommandUnknownOpts): Offer[] {
+  return command.createHelp().visibleOptions(command)
+    .flatMap(({ long, description }) => long ? [{ word: long, about: description }] : []);
+}
+
+function expectOperand(command: CommandUnknownOpts, index: number): Expected {
+  const children = command.createHelp().visibleCommands(command).filter((each) =>
+    command.commands.includes(each)
+  );
+  if (index === 0 && children.length > 0) {
+    return children.map((each) => ({ word: each.name(), about: each.description() }));
+  }
+  const argument = command.registeredArguments.at(index);
+  if (argument?.argChoices !== undefined) return offerWords(argument.argChoices);
+  const connects = command.options.some(({ long }) => long === "--session-timeout");
+  return connects && argument?.name() === "path" ? "path" : "file";
+}

@@ -1,0 +1,34 @@
+/** Tells Tab what may follow in a command of the shell, both at its prompt and after `zoon shell`. */
+import { type Expected, offerWords } from "../lib/kit/expected_word.ts";
+import { findCommand } from "./find_command.ts";
+import { flagNames, flagOf, operandAt } from "./parse_call.ts";
+import type { ShellCommand } from "./shell_command.ts";
+
+/**
+ * @param before The words before the cursor's, from the command's name on.
+ * @param isFlag True if the word at the cursor begins as a flag does.
+ */
+export function expectAfter(
+  commands: readonly ShellCommand[],
+  before: readonly string[],
+  isFlag: boolean,
+): Expected {
+  const names = commands.map(({ name, about }) => ({ word: name, about }));
+  if (before.length === 0) return names;
+  const command = findCommand(commands, before[0]);
+  if (command === null) return [];
+  let operands = 0;
+  for (let at = 1; at < before.length; at++) {
+    const flag = flagOf(command, before[at]);
+    if (flag?.value !== undefined && ++at === before.length) {
+      return flag.value === "file" ? "file" : offerWords(flag.choices ?? []);
+    }
+    if (flag === null && !/^-\D/.test(before[at])) operands++;
+  }
+  if (isFlag) return flagNames(command).map((word) => ({ word, about: flagOf(command, word)!.about }));
+  const { kind = [], name = "" } = operandAt(command, operands) ?? {};
+  if (kind === "command") return names;
+  if (kind === "path" || kind === "place") return "path";
+  if (typeof kind === "object") return offerWords(kind);
+  return /file|dir/.test(name) ? "file" : [];
+}
