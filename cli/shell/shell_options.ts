@@ -66,8 +66,8 @@ const scriptFlags = /^(?:-f|--(?:file|var|check|strict|json|pipeline))(?:=|$)/;
 const shortFlags = /^-(?:[rk]+|[sfh]|[sf].*[^A-Za-z].*)$/;
 
 /**
- * Drops the unknown flags before the command, as Apache's shell does. Scripts rely on that for `-cmd`. Next to
- * one of our flags for scripts they stay, and are refused: a misspelt `--check` must not run the script.
+ * Drops the unknown flags before the command, as Apache's shell does. Scripts rely on that for `-cmd`. Next
+ * to one of our flags for scripts they stay, and are refused: a misspelt `--check` must not run the script.
  *
  * @param longFlags The long names of our flags.
  */

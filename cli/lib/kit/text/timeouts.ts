@@ -1,6 +1,6 @@
 /**
- * Names a timeout in a message. A number without a unit is seconds for some flags and milliseconds for others,
- * so the message shows how it was read.
+ * Names a timeout in a message. A number without a unit is seconds for some flags and milliseconds for
+ * others, so the message shows how it was read.
  */
 
 /** A healthy server may need this long to answer, in ms. */
