@@ -54,11 +54,10 @@ const shown: Readonly<Record<string, Definitions>> = {
 
 /** Commands that the help does not list. */
 const hidden: Definitions = {
-  complete: async () =>
-    (await import("./setup/completion/command.ts")).defineCompleteCommand(async (before, isFlag) => {
-      const { expectAfter } = await import("./shell/expected_word.ts");
-      return expectAfter((await import("./shell/command_table.ts")).commandTable, before, isFlag);
-    }),
+  complete: async () => {
+    const { expectInShell } = await import("./shell/command.ts");
+    return (await import("./setup/completion/command.ts")).defineCompleteCommand(expectInShell);
+  },
   "server-worker": async () => (await import("./server/worker/command.ts")).defineServerWorkerCommand(),
   "kerberos-ticket": async () => (await import("./server/kerberos_ticket.ts")).defineKerberosTicketCommand(),
   foreground: async () => (await import("./coordinate/hidden_commands.ts")).defineForegroundCommand(),

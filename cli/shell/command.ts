@@ -3,6 +3,7 @@ import { Command, InvalidArgumentError, Option } from "@commander-js/extra-typin
 import { decodeText } from "../../src/base/text.ts";
 import { authFileHelp, authHelp, credentialsVariable, jaasHelp } from "../lib/kit/connect/client_flags.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
+import type { Expected } from "../lib/kit/expected_word.ts";
 import { collect, milliseconds } from "../lib/kit/flags.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
 import { namedServers, serversVariable } from "../lib/kit/connect/named_servers.ts";
@@ -163,6 +164,12 @@ export function defineShellCommand() {
         setImmediate(() => process.exit());
       }
     });
+}
+
+/** Tells Tab in bash, zsh and fish what may follow the words of a command after `zoon shell`. */
+export async function expectInShell(before: readonly string[], isFlag: boolean): Promise<Expected> {
+  const { commandTable } = await import("./command_table.ts");
+  return (await import("./expected_word.ts")).expectAfter(commandTable, before, isFlag);
 }
 
 function collectVariable(text: string, earlier?: ReadonlyMap<string, string>): ReadonlyMap<string, string> {

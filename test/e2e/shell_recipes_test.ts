@@ -411,3 +411,14 @@ describe("zoon discover", () => {
     expect((await run("discover", "/services", "api", "--", "true")).code).toBe(2);
   }, 60_000);
 });
+
+test("Tab offers the paths of znodes, and nothing without a server", async () => {
+  await zk.create("/tab/one/below", null, { parents: true });
+  const complete = async (servers: string) =>
+    (await runProcess([...zoonCommand, "complete", "--", "shell", "-s", servers, "get", "/tab/o"])).out;
+  // Tab does not wait for a slow machine.
+  let offered;
+  do offered = await complete(server.address); while (offered === ":4\n");
+  expect(offered).toBe("/tab/one\t\n/tab/one/below\t\n:4\n");
+  expect(await complete(`127.0.0.1:${await freePort()}`)).toBe(":4\n");
+}, 60_000);

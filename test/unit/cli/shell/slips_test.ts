@@ -80,7 +80,8 @@ describe("a warning", () => {
     ["cd /tenants\ndeleteall $v", "$v has a slash"],
     ["root = echo /\ndeleteall $root", "names the root"],
     ["t = echo /etc\ncd /tenants\ndeleteall $t", "does not begin at the place of cd"],
-    ["ls /a /b", "deprecated"],
+    ["ls /a /b", "/b was not read"],
+    ["ls /a true", "deprecated"],
     ["create /a x digest:bob:secret:r", "lets nobody in"],
     ["wait /ready\ncreate /a -f DIR/later", "Cannot read"],
   ])("is given for %j", async (script, warning) => {

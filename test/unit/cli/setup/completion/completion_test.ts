@@ -1,4 +1,9 @@
 import { describe, expect, test } from "bun:test";
+import { loadCommands } from "../../../../../cli/command_table.ts";
+import { buildProgram } from "../../../../../cli/lib/kit/program.ts";
+import { readBashLine } from "../../../../../cli/setup/completion/bash_line.ts";
+import { readWords } from "../../../../../cli/setup/completion/read_words.ts";
+import { expectInShell } from "../../../../../cli/shell/command.ts";
 
 const main = new URL("../../../../../cli/main.ts", import.meta.url).pathname;
 const zoon = (...words: string[]) => {
@@ -40,4 +45,52 @@ describe("zoon completion", () => {
     expect(wordsOf("ensemble", "--base")).toContain("--base-port");
     expect(wordsOf("completion", "")).toEqual(expect.arrayContaining(["bash", "zsh", "fish"]));
   });
+});
+
+const { groups, hidden } = await loadCommands("complete");
+const program = buildProgram(groups, hidden);
+const read = (line: string) => readWords(program, line.split(" "), false, expectInShell);
+
+test.each([
+  ["shell -s h:1", "getAcl"],
+  ["shell help", "create"],
+  ["shell addWatch -m", "PERSISTENT"],
+  ["help", "lock"],
+])("after zoon %s, Tab offers %s", async (line, word) => {
+  expect((await read(line)).expected).toContainEqual(expect.objectContaining({ word }));
+});
+
+test.each([
+  ["shell get -s", "path"],
+  ["shell set -v 3", "path"],
+  ["shell cp /a", "path"],
+  ["shell set /a", []],
+  ["shell set /a -f", "file"],
+  ["shell export /a", "file"],
+  ["shell -f", "file"],
+  ["lock --try", "path"],
+  ["lock /a --", "file"],
+  ["server", "file"],
+])("after zoon %s, Tab expects %j", async (line, expected) => {
+  expect<unknown>((await read(line)).expected).toEqual(expected);
+});
+
+test("Tab asks the servers that the line names", async () => {
+  for (
+    const line of ["shell -s h:1 get -s", "shell -server h:1 ls", "shell ls --server=h:1", "lock -s h:1"]
+  ) {
+    expect((await read(line)).flags).toEqual({ server: ["h:1"] });
+  }
+});
+
+test.each([
+  ["zoon /a\\ ", "/a $(b)", "/a\\ \\$\\(b\\)"],
+  ["zoon '/a ", "/a it's", "/a it'\\''s"],
+  ['zoon "/a', "/a `b` $c", "/a \\`b\\` \\$c"],
+  ["zoon /h:2", "/h:2181", "2181"],
+])("after %j Bash inserts %j as %j", (line, completion, inserted) => {
+  const { words, quote } = readBashLine(line, ":=");
+  expect(words).toHaveLength(1);
+  expect(completion).toStartWith(words[0]);
+  expect(quote(completion)).toBe(inserted);
 });
