@@ -49,7 +49,8 @@ describe("the machine's disk", () => {
     const { writev } = fs;
     const writeThreeBytes = (descriptor: number, chunks: Uint8Array[], position: number, done: () => void) =>
       writev(descriptor, [Buffer.concat(chunks).subarray(0, 3)], position, done);
-    using short = spyOn(fs, "writev").mockImplementation(writeThreeBytes as never);
+    using short = spyOn(fs, "writev");
+    for (let call = 0; call < 2; call++) short.mockImplementationOnce(writeThreeBytes as never);
     const chunks = [Uint8Array.of(1, 2), Uint8Array.of(3, 4, 5, 6, 7), Uint8Array.of(8)];
     await new Promise((resolve) => nodeDisk.start({ op: "write", file, chunks, position: 1 }, resolve));
     expect([...readFileSync(path)]).toEqual([0, 1, 2, 3, 4, 5, 6, 7, 8]);

@@ -277,6 +277,7 @@ test("a lease counts from the request for its renewal, however late the answer c
   expect(isAnswered()).toBe(false);
   bench.settle();
   bench.clock.nowMs += 2500;
+  bench.hub.turn.begin();
   renewals[0](new Set());
   bench.settle();
   expect(client.take()).toHaveLength(1);
