@@ -25,7 +25,7 @@ const options = benchCommand("bench:locks", about).option("--rounds <n>", "round
   .parse().opts();
 
 await runBench("bench:locks", options, async (rig) => {
-  const { command, args } = javaProgram("LockBench", ensureCurator59());
+  const { command, args } = javaProgram("LockBench", ensureCurator59(), []);
   await using server = await startServer(rig, "zoon", { cfg: { maxClientCnxns: "0" }, flags: [] });
   await using zoon = startChild([
     process.execPath,

@@ -4,7 +4,7 @@
  */
 import { expect, test } from "bun:test";
 import { spawn } from "node:child_process";
-import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { spawnSync } from "node:child_process";
@@ -19,6 +19,7 @@ export interface Program {
 }
 
 const javaSources = join(import.meta.dir, "java");
+const compiledJava = join(import.meta.dir, "../../.cache/java-classes");
 const debianJars = "/usr/share/java";
 const debianPython = "/usr/bin/python3";
 const debianCShell = "/usr/lib/zookeeper/bin/cli_mt";
@@ -59,22 +60,41 @@ export function ensureJavac(): void {
   needDebian("A Java compiler", ["default-jdk-headless"], () => succeeds("javac", ["-version"]));
 }
 
+/** These programs are short-lived, so the optimizing compiler would only cost CPU time. */
+const quickJvm = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"];
 /** Whatever the locale says. */
 const utf8 = "-Dfile.encoding=UTF-8";
 
-/** Compiles some of test/interop/java into a temporary directory and returns how to run its main class. */
-export function javaProgram(mainClass: string, classpath: string): Program {
+/**
+ * Compiles some of test/interop/java, once for all tests, and returns how to run its main class.
+ *
+ * @param jvmFlags Empty for a benchmark.
+ */
+export function javaProgram(mainClass: string, classpath: string, jvmFlags = quickJvm): Program {
+  const sources = [mainClass, "Checks", "Proxy"].map((name) => join(javaSources, `${name}.java`));
+  const key = Bun.hash([classpath, ...sources.map((path) => readFileSync(path, "utf8"))].join());
+  const classes = join(compiledJava, `${mainClass}-${key.toString(16)}`);
+  if (!existsSync(classes)) compileJava(sources, classpath, classes);
+  return {
+    command: "java",
+    args: [...jvmFlags, utf8, "-cp", [classes, classpath].join(delimiter), mainClass],
+  };
+}
+
+function compileJava(sources: readonly string[], classpath: string, classes: string): void {
   ensureJavac();
-  const classes = mkdtempSync(join(tmpdir(), "zoon-java-"));
-  process.once("exit", () => rmSync(classes, { recursive: true, force: true }));
-  const sources = readdirSync(javaSources).filter((name) =>
-    [`${mainClass}.java`, "Checks.java", "Proxy.java"].includes(name)
-  ).map((name) => join(javaSources, name));
-  const run = spawnSync("javac", ["-encoding", "UTF-8", "-d", classes, "-cp", classpath, ...sources], {
-    encoding: "utf8",
-  });
-  if (run.status !== 0) throw new Error(`javac failed for ${mainClass}:\n${run.stdout}${run.stderr}`);
-  return { command: "java", args: [utf8, "-cp", [classes, classpath].join(delimiter), mainClass] };
+  mkdirSync(compiledJava, { recursive: true });
+  const fresh = mkdtempSync(`${classes}-`);
+  try {
+    const flags = [...quickJvm.map((flag) => `-J${flag}`), "-encoding", "UTF-8", "-d", fresh];
+    const run = spawnSync("javac", [...flags, "-cp", classpath, ...sources], { encoding: "utf8" });
+    if (run.status !== 0) throw new Error(`javac failed for ${sources[0]}:\n${run.stdout}${run.stderr}`);
+    renameSync(fresh, classes);
+  } catch (error) {
+    rmSync(fresh, { recursive: true });
+    // Another test may have been quicker.
+    if (!existsSync(classes)) throw error;
+  }
 }
 
 /** Builds test/interop/go. @throws {Error} If Go is missing, or the build fails. */
@@ -93,7 +113,7 @@ export function apacheProgram(version: ApacheVersion, mainClass: string, ...args
   const silence = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off";
   return {
     command: "java",
-    args: [silence, utf8, "-cp", ensureApache(version).classpath, mainClass, ...args],
+    args: [silence, ...quickJvm, utf8, "-cp", ensureApache(version).classpath, mainClass, ...args],
   };
 }
 

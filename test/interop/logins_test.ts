@@ -84,8 +84,6 @@ describe("at Zoon", () => {
   });
   const runJava = async (program: Program, clients: readonly string[]) => {
     const flags = [
-      "-XX:TieredStopAtLevel=1",
-      "-XX:+UseSerialGC",
       `-Djava.security.auth.login.config=${files.kerberosJaas}`,
       `-Djava.security.krb5.conf=${files.kdc.configFile}`,
       // From 3.9.4 on clients do without DIGEST-MD5 otherwise.

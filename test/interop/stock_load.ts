@@ -50,7 +50,7 @@ function programOf(client: StockClient): Program {
   }
   const { classpath } = ensureApache(client === "java-3.8" ? "3.8" : "3.9.5");
   const { command, args } = javaProgram("EnsembleLoad", classpath);
-  const quiet = ["-Xmx128m", "-XX:+UseSerialGC", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
+  const quiet = ["-Xmx128m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
   return { command, args: [...quiet, ...args] };
 }
 
