@@ -3,6 +3,7 @@ name: CI
 on:
   push:
     branches: [main]
+    tags: ["v*"]
   pull_request:
   schedule:
     - cron: "17 2 * * *"
@@ -61,7 +62,7 @@ jobs:
           kill "$server"
 
   new-seeds:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -73,7 +74,7 @@ jobs:
       - run: node scripts/bootstrap.mjs test/simulation/operator/main.ts --seed "$(date +%s)" --seeds 2000
 
   long:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag'
     strategy:
       fail-fast: false
       matrix:

@@ -1,9 +1,9 @@
 /**
- * Keeps the txn logs of running servers, also those that the servers delete.
+ * Keeps the txn logs of running servers, also those that the servers move away.
  *
- * A server deletes its logs when its leader sends it a snapshot. After some faults every server has done so,
- * and no txn from before is left. So each log gets a second name, a hard link, soon after it appears. The
- * server writes and cuts the same file under both names, and its deletion takes only the first.
+ * A server moves its logs away when its leader sends it a snapshot. After some faults every server has done
+ * so, and no txn from before is left. So each log gets a second name, a hard link, soon after it appears. The
+ * server writes and cuts the same file under both names, and moves only the first.
  */
 import { existsSync, linkSync, mkdirSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
