@@ -9,15 +9,16 @@ import { ensureApache } from "./apache_install.ts";
 import { ensureCShell, ensureCurator, ensureJavac, ensureKazoo } from "./client_programs.ts";
 import { longVariable } from "./long.ts";
 import { type Flavor, flavors, targetVariable } from "./target.ts";
-import { binary, buildHere } from "../../packaging/executable/build.ts";
+import { binary } from "../../packaging/executable/build.ts";
 import {
-  bunTestSuite,
+  buildSuite,
   commandSuite,
+  fileSuites,
+  markCpuBound,
   resultsOf,
   scriptSuite,
   type Suite,
   summarize,
-  testFiles,
 } from "../kit/suites.ts";
 
 const help = `Usage: npm run test:interop [-- [--target FLAVOR] [--long] [WORD…]]
@@ -29,72 +30,68 @@ specification. Installs what it needs: Debian packages by apt-get (as root), Apa
 TLC and ClickHouse by pip.
 
   --target FLAVOR   server to test: ${flavors.join(", ")} (default zoon, from dist/, built first)
-  --long            also every way to migrate, the conformance suite through members of mixed ensembles, and
-                    random sequences of faults and migrations: about an hour
+  --long            also every way to migrate, all mixed ensembles with Apache 3.8, the conformance suite through
+                    members of mixed ensembles, and random sequences of faults and migrations: about an hour
   --no-build        use dist/zoon as it is
   WORD              only suites whose name contains one of these words
 
 Example: npm run test:interop -- --target apache-3.9.5 kazoo`;
 
-const { values, positionals } = parseArgs({
-  allowPositionals: true,
-  options: {
-    target: { type: "string", default: "zoon" },
-    long: { type: "boolean", default: false },
-    "no-build": { type: "boolean", default: false },
-    help: { type: "boolean", short: "h", default: false },
-  },
-});
-if (values.help || !flavors.includes(values.target as Flavor)) {
-  (values.help ? console.log : console.error)(help);
-  process.exit(values.help ? 0 : 2);
+/** It repeats the suite for Apache 3.9. Migration and reconfiguration mix Zoon with 3.8 in every run. */
+const longOnly = ["interop mixed ensemble 38"];
+
+/** @param words If there are any, only suites whose name contains one of them. */
+export function interopSuites(target: Flavor, isLong: boolean, words: readonly string[] = []): Suite[] {
+  const suites = fileSuites("test/interop", {
+    rerunFailed: true,
+    testTimeoutMs: isLong ? 1_200_000 : 180_000,
+    timeoutMs: isLong ? 3_600_000 : undefined,
+    env: { [targetVariable]: target, [longVariable]: isLong ? "1" : "" },
+  });
+  if (target === "zoon") {
+    // Fixed seeds, so that failures repeat. "npm run test:differential" uses new ones.
+    const differential = ["test/differential/main.ts", "--seed", "1", "--requests", "20000"];
+    const specification = ["--seed", "1", "--seeds", "20"];
+    suites.push(
+      commandSuite("interop differential", process.execPath, differential),
+      ...markCpuBound(scriptSuite("interop specification", "test/specification/main.ts", specification)),
+    );
+  }
+  if (words.length === 0) return suites.filter(({ name }) => isLong || !longOnly.includes(name));
+  // A word can also be part of the file's name.
+  const parts = words.map((word) =>
+    word.replace(/^(\.\/)?test\/|_test(\.ts)?$/g, "").replaceAll(/[_/]/g, " ")
+  );
+  return suites.filter(({ name }) => parts.some((part) => name.includes(part)));
 }
 
-const directory = "test/interop";
-// A word can be part of the file's name or of the name in the table.
-const isChosen = (name: string) =>
-  positionals.length === 0 ||
-  positionals.some((word) => name.includes(word) || name.replaceAll("_", " ").includes(word));
-const chosen = testFiles(directory).filter(isChosen);
-if (chosen.length === 0 && !isChosen("differential") && !isChosen("specification")) {
-  console.error(`No test file in ${directory} is named ${positionals.join(" or ")}`);
-  process.exit(2);
-}
-
-const preparation: Suite[] = [installSuite()];
-if (values.target === "zoon" && !(values["no-build"] && existsSync(binary))) {
-  preparation.push({
-    name: "build",
-    run() {
-      buildHere();
-      return Promise.resolve({ passed: 1, failed: 0, skipped: 0 });
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: {
+      target: { type: "string", default: "zoon" },
+      long: { type: "boolean", default: false },
+      "no-build": { type: "boolean", default: false },
+      help: { type: "boolean", short: "h", default: false },
     },
   });
+  if (values.help || !flavors.includes(values.target as Flavor)) {
+    (values.help ? console.log : console.error)(help);
+    return values.help ? 0 : 2;
+  }
+  const suites = interopSuites(values.target as Flavor, values.long, positionals);
+  if (suites.length === 0) {
+    console.error(`No test file in test/interop is named ${positionals.join(" or ")}`);
+    return 2;
+  }
+  const needsBuild = values.target === "zoon" && !(values["no-build"] && existsSync(binary));
+  const preparation = [installSuite(), ...needsBuild ? [buildSuite()] : []];
+  // Servers and clients mostly wait for each other, so three suites take little longer than one.
+  return summarize([...await resultsOf(preparation), ...await resultsOf(suites, 3)]);
 }
-const suites: Suite[] = [];
-for (const file of chosen) {
-  const name = file.slice(directory.length + 1, -"_test.ts".length).replaceAll("_", " ");
-  suites.push(bunTestSuite(name, directory, {
-    only: [file],
-    rerunFailed: true,
-    testTimeoutMs: values.long ? 1_200_000 : 180_000,
-    timeoutMs: values.long ? 3_600_000 : undefined,
-    env: { [targetVariable]: values.target, [longVariable]: values.long ? "1" : "" },
-  }));
-}
-if (values.target === "zoon" && isChosen("differential")) {
-  // A fixed seed, so that failures repeat. "npm run test:differential" uses new ones.
-  const args = ["test/differential/main.ts", "--seed", "1", "--requests", "20000"];
-  suites.push(commandSuite("differential", process.execPath, args));
-}
-if (values.target === "zoon" && isChosen("specification")) {
-  suites.push(scriptSuite("specification", "test/specification/main.ts", ["--seed", "1", "--seeds", "20"]));
-}
-// Servers and clients mostly wait for each other, so two suites take little longer than one.
-process.exit(summarize([...await resultsOf(preparation), ...await resultsOf(suites, 2)]));
 
 /** Each requirement is a test: a missing one fails with its name. */
-function installSuite(): Suite {
+export function installSuite(): Suite {
   const needs: [string, () => void][] = [
     ["Java compiler", ensureJavac],
     ["Apache ZooKeeper 3.8", () => ensureApache("3.8")],
@@ -121,3 +118,5 @@ function installSuite(): Suite {
     },
   };
 }
+
+if (import.meta.main) process.exit(await main());

@@ -13,8 +13,9 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
+import { availableParallelism, tmpdir } from "node:os";
 import { join, relative } from "node:path";
+import { buildHere } from "../../packaging/executable/build.ts";
 import { root } from "../../packaging/repository.ts";
 import { allowedSkips } from "./allowed_skips.ts";
 
@@ -44,6 +45,10 @@ export type Print = (text: string) => void;
 export interface Suite {
   name: string;
   run(print: Print): Promise<Tally>;
+  /** True if it keeps a core busy. Suites with real servers mostly wait instead. */
+  isCpuBound?: boolean;
+  /** Something that the machine has only once, such as a port. Suites that need the same take turns. */
+  needs?: string;
 }
 
 export interface CommandEnd {
@@ -124,6 +129,17 @@ export function commandSuite(name: string, command: string, args: string[], time
   };
 }
 
+/** Builds the executable. It must end before the suites that run it. */
+export function buildSuite(): Suite {
+  return {
+    name: "build",
+    run() {
+      buildHere();
+      return Promise.resolve({ passed: 1, failed: 0, skipped: 0 });
+    },
+  };
+}
+
 export interface BunTestOptions {
   /** Runs each file in its own process, so that a crash affects one file only. */
   processPerFile?: boolean;
@@ -150,6 +166,28 @@ export function testFiles(directory: string): string[] {
     .filter((name) => name.endsWith("_test.ts"))
     .map((name) => relative(root, join(full, name)))
     .sort();
+}
+
+/** Marks suites that keep a core busy. */
+export function markCpuBound(...suites: Suite[]): Suite[] {
+  return suites.map((suite) => ({ ...suite, isCpuBound: true }));
+}
+
+/** Test files that must not run at the same time, by what they need. */
+const sharedThings: Readonly<Record<string, RegExp>> = {
+  // One of them listens on it, and the others expect it to be free.
+  "port 2181": /^test\/e2e\/(binary|container|doctor|shell|upgrade_check|zk_scripts)_test/,
+  // "npm pack" builds it anew.
+  "lib/": /^test\/(e2e\/package|interop\/vitest)_test/,
+};
+
+/** @returns A suite for each test file below a directory, so that the files can run at the same time. */
+export function fileSuites(directory: string, options: BunTestOptions): Suite[] {
+  return testFiles(directory).map((file) => {
+    const name = relative("test", file).slice(0, -"_test.ts".length).replaceAll(/[_\\/]/g, " ");
+    const needs = Object.keys(sharedThings).find((thing) => sharedThings[thing].test(file));
+    return { ...bunTestSuite(name, directory, { ...options, only: [file] }), needs };
+  });
 }
 
 /** Runs `bun test` over the test files below a directory and reads its JUnit report. */
@@ -306,15 +344,24 @@ export async function runSuites(suites: Suite[]): Promise<number> {
  */
 export async function resultsOf(suites: Suite[], atOnce = 1, outputDir?: string): Promise<SuiteResult[]> {
   const results: SuiteResult[] = [];
-  const rest = suites.entries();
   const width = Math.max(...suites.map(({ name }) => name.length));
   const run = (suite: Suite, label: string) =>
     outputDir === undefined ? runAloud(suite, label) : runQuietly(suite, outputDir);
-  await Promise.all(Array.from({ length: atOnce }, async () => {
-    for (const [index, suite] of rest) {
-      results[index] = await run(suite, atOnce === 1 ? "" : `${suite.name.padEnd(width)} │ `);
+  const waiting = new Set(suites);
+  const running = new Map<Suite, Promise<void>>();
+  while (waiting.size > 0 || running.size > 0) {
+    const next = running.size < atOnce ? chooseNext([...waiting], [...running.keys()]) : undefined;
+    if (next === undefined) {
+      await Promise.race(running.values());
+      continue;
     }
-  }));
+    waiting.delete(next);
+    const ended = run(next, atOnce === 1 ? "" : `${next.name.padEnd(width)} │ `).then((result) => {
+      results[suites.indexOf(next)] = result;
+      running.delete(next);
+    });
+    running.set(next, ended);
+  }
   for (const [index, { name, seconds, failures, again }] of results.entries()) {
     if (again === undefined) continue;
     const second = await run({ name: `${name}, once more`, run: again }, "");
@@ -326,6 +373,22 @@ export async function resultsOf(suites: Suite[], atOnce = 1, outputDir?: string)
     };
   }
   return results;
+}
+
+/**
+ * Suites start in their order. But while those with real servers run, exactly one that is CPU-bound runs
+ * beside them: it uses the time in which they wait, and a second would make their servers time out.
+ *
+ * @returns Undefined if none may start now.
+ */
+function chooseNext(waiting: readonly Suite[], running: readonly Suite[]): Suite | undefined {
+  const free = waiting.filter(({ needs }) =>
+    needs === undefined || running.every((one) => one.needs !== needs)
+  );
+  const cpuBound = running.filter(({ isCpuBound }) => isCpuBound).length;
+  const [withServers, computing] = [false, true].map((is) => free.find((one) => !!one.isCpuBound === is));
+  if (cpuBound === 0) return computing ?? withServers;
+  return withServers ?? (running.length < availableParallelism() ? computing : undefined);
 }
 
 /** @param label Stands before each line of the suite's output. */

@@ -70,6 +70,26 @@ test("suites run at once, and their results keep their order", async () => {
   ]);
 });
 
+test("one CPU-bound suite runs beside those with servers, and suites that need one thing take turns", async () => {
+  const running = new Set<string>();
+  const seen: string[] = [];
+  const suite = (name: string, traits: Partial<Suite>): Suite => ({
+    name,
+    ...traits,
+    async run() {
+      seen.push([...running.add(name)].join());
+      await Promise.resolve();
+      running.delete(name);
+      return { passed: 1, failed: 0, skipped: 0 };
+    },
+  });
+  const [port, cpu] = [{ needs: "a port" }, { isCpuBound: true }];
+  const suites = [suite("p1", port), suite("p2", port), suite("c1", cpu), suite("c2", cpu), suite("s", {})];
+  expect(await resultsOf(suites, 3)).toHaveLength(5);
+  expect(seen.slice(0, 3)).toEqual(["c1", "c1,p1", "c1,p1,s"]);
+  expect(seen.filter((names) => names.includes("p1") && names.includes("p2"))).toEqual([]);
+});
+
 test("a second run comes after all suites, and the failure of the first stays in the result", async () => {
   const order: string[] = [];
   const pass = (name: string) => {
