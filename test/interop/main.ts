@@ -59,10 +59,8 @@ export function interopSuites(target: Flavor, isLong: boolean, words: readonly s
   }
   if (words.length === 0) return suites.filter(({ name }) => isLong || !longOnly.includes(name));
   // A word can also be part of the file's name.
-  const parts = words.map((word) =>
-    word.replace(/^(\.\/)?test\/|_test(\.ts)?$/g, "").replaceAll(/[_/]/g, " ")
-  );
-  return suites.filter(({ name }) => parts.some((part) => name.includes(part)));
+  const parts = words.map((word) => word.replace(/^(\.\/)?test\//, "").replaceAll(/[_/]/g, " "));
+  return suites.filter(({ name }) => parts.some((part) => `${name} test.ts`.includes(part)));
 }
 
 async function main(): Promise<number> {
