@@ -1,5 +1,5 @@
 import type { Logger } from "../base/log.ts";
-import { JuteError, type JuteReader } from "../jute/reader.ts";
+import { decodeText, JuteError, type JuteReader } from "../jute/reader.ts";
 import { chunks } from "../jute/chunk_pool.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import { type Acl, type AuthId, encodeAcl, openAcl } from "../protocol/acl.ts";
@@ -13,6 +13,7 @@ import type { Membership } from "../quorum/membership.ts";
 import type { ReconfigRefusal, ReconfigState } from "../quorum/reconfigure.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
+import { isQuotaPath, isValidQuotaWrite } from "../tree/quotas.ts";
 import { sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Access } from "../auth/access.ts";
 import { ephemeralBytes, znodeBytes } from "../tree/tree_bytes.ts";
@@ -246,6 +247,16 @@ export class Preparation {
     const start = txn.length;
     txn.vector(acl, encodeAcl);
     return acl === openAcl ? 0 : this.tree.acls.growthBy(txn.bytes, start, txn.length);
+  }
+
+  /**
+   * True if {@link path} holds the limits or usage of a quota, and this data does not fit there.
+   * @param length Of the data, which begins at `bytes[start]`; -1 for null.
+   */
+  isInvalidQuota(bytes: Uint8Array, start: number, length: number): boolean {
+    const { path } = this;
+    return isQuotaPath(path.bytes, path.start, path.length) &&
+      !isValidQuotaWrite(path.text, length < 0 ? null : decodeText(bytes, start, length));
   }
 
   /**

@@ -1,7 +1,7 @@
 import { hasPrefix } from "../base/bytes.ts";
 import type { Logger } from "../base/log.ts";
 import { decodeText } from "../jute/reader.ts";
-import { StatsTrack } from "./stats_track.ts";
+import { isValidStatsText, StatsTrack } from "./stats_track.ts";
 import { forEachDescendant } from "./subtree.ts";
 import { noZnode, type ZnodeRef, type ZnodeStore } from "./znode_store.ts";
 
@@ -18,15 +18,23 @@ export function isQuotaPath(bytes: Uint8Array, start: number, length: number): b
 }
 
 /**
+ * @returns False if a client may not write this data to a znode below /zookeeper/quota: limits or usage that
+ *   are malformed, or are for the root (PrepRequestProcessor.validateQuotaData).
+ */
+export function isValidQuotaWrite(path: string, text: string | null): boolean {
+  const name = [limitsName, statsName].find((name) => isAbout(path, name));
+  return name === undefined || (ownerOf(path, name) !== "" && text !== null && isValidStatsText(text));
+}
+
+/**
  * Quotas. The limits of a path are the data of `/zookeeper/quota<path>/zookeeper_limits`, and its usage that
  * of `/zookeeper/quota<path>/zookeeper_stats` (Quotas, DataTree).
  *
  * A znode counts for the deepest limited path at or above it. Each server writes the usage by itself, without
  * a txn, so version and mzxid do not change, and the tree digest does not include these znodes.
  *
- * There are two differences from Apache. A limit on / is ignored; it would stop Apache's server. If the limit
- * of a path is deleted, those of paths below it stay; Apache drops them until its next start
- * (PathTrie.deletePath).
+ * A quota on / is ignored; only data of earlier servers can have one. If the limit of a path is deleted,
+ * those of paths below it stay. Apache drops them until its next start (PathTrie.deletePath).
  */
 export class Quotas {
   readonly #store: ZnodeStore;
@@ -125,13 +133,17 @@ export class Quotas {
 
   #activate(path: string): void {
     if (path === "") {
-      this.#logger.warn("A quota on / is ignored");
+      this.#logger.warn(
+        "A quota on / is ignored. Delete its znode: Apache ZooKeeper before 3.9.7 cannot start on data that has it",
+        { path: quotaRoot + limitsName },
+      );
       return;
     }
     this.#limited.add(path);
   }
 
   #recount(path: string): void {
+    if (path === "") return;
     const statsRef = this.#store.findPath(quotaRoot + path + statsName);
     if (statsRef === noZnode) {
       this.#logger.warn("A quota has no znode for its usage", { path: quotaRoot + path + statsName });

@@ -3,8 +3,7 @@
  * `count=N,bytes=M=;byteHardLimit=B;countHardLimit=C`. The extra `=` makes parsers before 3.5 ignore the rest
  * (StatsTrack).
  *
- * An absent, empty or unreadable value counts as -1, no limit: clients write this text, so it may hold
- * anything.
+ * An absent, empty or unreadable value counts as -1, no limit: earlier servers let clients write any text.
  */
 export class StatsTrack {
   /** Znodes: used, or the soft limit. */
@@ -15,12 +14,7 @@ export class StatsTrack {
   readonly #values = new Map<string, bigint>();
 
   constructor(text = "") {
-    for (const pair of text.split(/[,;]+/)) {
-      const [key, value] = pair.split("=");
-      if (key === "" || value === undefined) continue;
-      const number = value === "" ? -1n : parseLong(value);
-      if (number !== null) this.#values.set(key, number);
-    }
+    for (const pair of parsePairs(text)) if (pair !== null) this.#values.set(...pair);
     this.count = this.#get("count");
     this.bytes = this.#get("bytes");
   }
@@ -54,8 +48,31 @@ export class StatsTrack {
   }
 }
 
+/** @returns True if each pair has a key and a number (StatsTrack.isValidStatsData). */
+export function isValidStatsText(text: string): boolean {
+  return !parsePairs(text).includes(null);
+}
+
+/** @returns The key and value of each pair; null for a malformed pair. */
+function parsePairs(text: string): ([key: string, value: bigint] | null)[] {
+  return splitAsJava(text, /[,;]+/).map((pair) => {
+    const [key, value] = splitAsJava(pair, /=/);
+    if (key === "" || value === undefined) return null;
+    const number = value === "" ? -1n : parseLong(value);
+    return number === null ? null : [key, number];
+  });
+}
+
+/** Splits a text, and drops the empty parts at its end. */
+function splitAsJava(text: string, separator: RegExp): string[] {
+  const parts = text.split(separator);
+  while (parts.at(-1) === "") parts.pop();
+  return parts;
+}
+
 function parseLong(text: string): bigint | null {
-  if (!/^[+-]?[0-9]{1,19}$/.test(text)) return null;
-  const value = BigInt(text.startsWith("+") ? text.slice(1) : text);
+  const [, sign, digits] = /^([+-]?)0*([0-9]{1,19})$/.exec(text) ?? [];
+  if (digits === undefined) return null;
+  const value = sign === "-" ? -BigInt(digits) : BigInt(digits);
   return BigInt.asIntN(64, value) === value ? value : null;
 }

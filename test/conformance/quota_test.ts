@@ -6,7 +6,7 @@
  */
 import { expect } from "bun:test";
 import { subOps } from "../wire/frames.ts";
-import { conform, deleteAll, name, type Scratch } from "./harness.ts";
+import { conform, deleteAll, name, names, type Scratch } from "./harness.ts";
 
 interface Quota {
   limits: string;
@@ -155,3 +155,44 @@ conform("a limit changed by setData holds from then on", async (t) => {
     expect(await name(t.c.create(t.at("b")))).toBe("QUOTAEXCEEDED");
   });
 }, { needsPrepared: true });
+
+const checksQuotaWrites = { except: { "apache-3.8": "any text was accepted up to 3.9.5" } };
+
+conform("limits and stats take only pairs of a key and a number", async (t) => {
+  const valid = ["", ";", "a=1,", "a=+1;;b=-2", "a==x", "a=1=x", `a=${"0".repeat(30)}1`, `a=${-(2n ** 63n)}`];
+  const malformed = [
+    null,
+    "junk",
+    "a=",
+    "a==",
+    "=1",
+    ",a=1",
+    "a=1,b",
+    "a= 1",
+    "a=1.5",
+    "a=-",
+    `a=${2n ** 63n}`,
+  ];
+  await withQuota(t, t.root, "count=100,bytes=1000", async (quota) => {
+    for (const path of [quota.limits, quota.stats]) {
+      for (const text of valid) expect([text, await name(t.c.setData(path, text))]).toEqual([text, "OK"]);
+      for (const text of malformed) {
+        expect([text, await name(t.c.setData(path, text, 4711))]).toEqual([text, "BADARGUMENTS"]);
+      }
+      expect(await name(t.c.create(path, { data: "junk" }))).toBe("NODEEXISTS");
+      await t.c.delete(path);
+      expect(await name(t.c.setData(path, "junk"))).toBe("NONODE");
+      expect(await name(t.c.create(path, { data: "junk" }))).toBe("BADARGUMENTS");
+      expect(await name(t.c.createContainer(path, { data: "junk" }))).toBe("BADARGUMENTS");
+      expect(names((await t.c.multi([subOps.create(path, "junk")])).body.entries)).toEqual(["BADARGUMENTS"]);
+      expect(await name(t.c.create(`${path}2`, { data: "junk" }))).toBe("OK");
+    }
+    expect(await name(t.c.create(t.at("zookeeper_limits"), { data: "junk" }))).toBe("OK");
+  });
+}, checksQuotaWrites);
+
+conform("the root cannot get a quota", async (t) => {
+  for (const path of ["/zookeeper/quota/zookeeper_limits", "/zookeeper/quota/zookeeper_stats"]) {
+    expect(await name(t.c.create(path, { data: "count=1,bytes=1" }))).toBe("BADARGUMENTS");
+  }
+}, checksQuotaWrites);

@@ -67,6 +67,7 @@ async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string |
 /** The limits of a znode's quota are in the znode `limitsOf(path)` (Quotas). */
 export const quotaRoot = "/zookeeper/quota";
 export const limitsName = "zookeeper_limits";
+const quotaZnodePattern = /^\/zookeeper\/quota\/(.*\/)?zookeeper_(limits|stats)$/;
 
 export function limitsOf(path: string): string {
   return `${quotaRoot}${path}/${limitsName}`;
@@ -109,6 +110,9 @@ function sentenceFor(error: ZkError): string | null {
     case ErrorCode.badArguments:
       if (op === "delete" && path !== null && (path === "/" || isServersOwn(path))) {
         return `${path} belongs to the server and cannot be deleted`;
+      }
+      if ((op === "create" || op === "setData") && path !== null && quotaZnodePattern.test(path)) {
+        return `${path} takes only a text such as count=10,bytes=-1, and / cannot have a quota; setquota writes it for you`;
       }
       return `${path === null ? "" : `${path}: `}${reason}`;
     case ErrorCode.invalidACL:

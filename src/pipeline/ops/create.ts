@@ -114,6 +114,7 @@ function prepareCreate(preparation: Preparation, body: JuteReader, code: CreateC
   if (ownerKind(parent.owner, preparation.settings.ownerRules) === "ephemeral") {
     return ErrorCode.noChildrenForEphemerals;
   }
+  if (preparation.isInvalidQuota(body.bytes, dataStart, dataLength)) return ErrorCode.badArguments;
   if (preparation.exceedsQuota(1, Math.max(dataLength, 0))) return ErrorCode.quotaExceeded;
 
   const type = code === OpCode.createTTL && !isTtl ? OpCode.create : code;

@@ -26,6 +26,7 @@ export const setData: WriteOp = {
     // Only a missing znode can have an invalid path.
     if (znode === null) return path.isValid ? missing(path) : ErrorCode.badArguments;
     if (!preparation.access.allows(znode.acl, Perms.write, preparation.authIds)) return ErrorCode.noAuth;
+    if (preparation.isInvalidQuota(body.bytes, dataStart, dataLength)) return ErrorCode.badArguments;
     const growth = Math.max(dataLength, 0) - Math.max(znode.dataLength, 0);
     if (preparation.exceedsQuota(0, growth)) return ErrorCode.quotaExceeded;
     if (expected !== -1 && expected !== znode.version) return ErrorCode.badVersion;
