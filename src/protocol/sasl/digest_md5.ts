@@ -88,6 +88,8 @@ export class DigestServer {
     }
     if ((fields.get("qop") ?? "auth") !== "auth") return refused(`user ${user}: qop is not auth`);
     if (!Object.hasOwn(this.#passwords, user)) return refused(`user ${user} has no password here`);
+    const authorizationId = fields.get("authzid");
+    if ((authorizationId ?? user) !== user) return refused(`user ${user} asks to act as ${authorizationId}`);
     const login = {
       user,
       realm: name,
@@ -95,7 +97,7 @@ export class DigestServer {
       nonce: this.#nonce,
       cnonce: fields.get("cnonce") ?? "",
       uri,
-      authorizationId: fields.get("authzid"),
+      authorizationId,
     };
     // Java's clients hash names and passwords as Latin-1 where possible. Other clients always hash UTF-8.
     for (const encode of [latin1OrUtf8, (text: string) => utf8.encode(text)]) {

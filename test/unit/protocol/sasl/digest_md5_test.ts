@@ -81,6 +81,15 @@ test("an answer to another challenge, realm or service is refused", () => {
   });
 });
 
+test("a user who asks to act as another one is refused", () => {
+  const client = new DigestClient(systemHasher, seededRandom(2), clientRealm, "bob", "bob secret");
+  const answer = textOf(client.answer(server(seededRandom(1)).challenge())!);
+  expect(server(seededRandom(1)).judge(bytes(`${answer},authzid="qp"`))).toEqual({
+    kind: "refused",
+    reason: "user bob asks to act as qp",
+  });
+});
+
 test("any input from a peer gives a verdict and no exception", () => {
   const random = seededRandom(7);
   const good = textOf(

@@ -88,6 +88,16 @@ test("a server refuses passwords, forgeries, security layers and a second login"
   }
 });
 
+test("a client may ask to act as itself, and as nobody else", () => {
+  const choose = (name: string) => {
+    const server = new GssapiServer(new FakeContext([["request", ""]]));
+    server.step(bytes("request"));
+    return server.step(bytes(`W\u0001\0\0\0${name}`));
+  };
+  expect(choose("ada/laptop@ZOON.TEST").kind).toBe("done");
+  expect(choose("root")).toEqual({ kind: "refused", reason: "ada/laptop@ZOON.TEST asks to act as root" });
+});
+
 test("a client leaves a server that it cannot trust", async () => {
   const begun = async () => {
     const client = new GssapiClient(new FakeContext([["", "request"], ["proof", ""]]), "zookeeper/h");
