@@ -16,7 +16,7 @@ import {
   requestFrame,
 } from "../wire/frames.ts";
 import { ByteReader } from "../wire/reader.ts";
-import { conform, name } from "./harness.ts";
+import { conform, flavor, name } from "./harness.ts";
 
 /** Default of jute.maxbuffer: the largest payload a server reads. */
 const payloadBytesMax = 0xfffff;
@@ -267,25 +267,23 @@ conform("check outside a multi is an unknown opcode", async (t) => {
   await t.c.ended();
 }, { except: { "apache-3.8": "before 3.8.5 and 3.9.3 a stand-alone check was executed" } });
 
-for (
-  const [op, type] of [["createSession", opcode.createSession], [
-    "deleteContainer",
-    opcode.deleteContainer,
-  ]] as const
-) {
-  const reason = "Apache executes this internal request for any client; refusing it is deliberate";
-  conform(`${op} from a client is refused as an unknown opcode`, async (t) => {
-    await t.c.create(t.at("a"));
-    const body = type === opcode.createSession
-      ? new ByteWriter().int(10_000).bytes()
-      : bodies.deleteContainer(t.at("a"));
-    const reply = await t.c.raw(type, body);
-    expect([reply.name, reply.zxid]).toEqual(["UNIMPLEMENTED", -1n]);
-    await t.c.ended();
-    const other = await t.open();
-    expect(await name(other.exists(t.at("a")))).toBe("OK");
-  }, { except: { "apache-3.8": reason, "apache-3.9": reason } });
-}
+const executesInternal = "Apache executes this internal request for any client; refusing it is deliberate";
+
+conform("createSession from a client is refused as an unknown opcode", async (t) => {
+  const reply = await t.c.raw(opcode.createSession, new ByteWriter().int(10_000).bytes());
+  expect([reply.name, reply.zxid]).toEqual(["UNIMPLEMENTED", -1n]);
+  await t.c.ended();
+}, { except: { "apache-3.8": executesInternal, "apache-3.9": executesInternal } });
+
+conform("deleteContainer from a client ends its connection and deletes nothing", async (t) => {
+  await t.c.create(t.at("a"));
+  // Apache closes the connection without a reply.
+  const outcome = await name(t.c.raw(opcode.deleteContainer, bodies.deleteContainer(t.at("a"))));
+  expect(outcome).toBe(flavor === "zoon" ? "UNIMPLEMENTED" : "CLOSED");
+  await t.c.ended();
+  const other = await t.open();
+  expect(await name(other.exists(t.at("a")))).toBe("OK");
+}, { except: { "apache-3.8": executesInternal } });
 
 conform("the xid of a request is echoed, whatever it is", async (t) => {
   for (const xid of [0, 5, 5, -3, -7, 0x7fffffff, -0x80000000]) {

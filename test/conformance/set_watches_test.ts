@@ -161,7 +161,7 @@ conform("catch-up events need READ, except NodeDeleted", async (t) => {
   await other.auth("digest", "reader:wrong");
   expect(await t.events(other)).toEqual(["deleted /gone"]);
   expect(await name(other.checkWatches(t.at("a"), watcherType.any))).toBe("NOWATCHER");
-}, { except: { "apache-3.8": "catch-up asked for no permission before 3.9.6" } });
+}, { except: { "apache-3.8": "catch-up asked for no permission up to 3.9.5" } });
 
 conform("catch-up events wait for credentials that come after the watches", async (t) => {
   await createProtected(t, "a");

@@ -85,8 +85,7 @@ export class Generator {
     while (steps.length < length) {
       const step = this.#step({ slot, reach: "any" });
       steps.push(random.chance(4) ? this.#mutated(step) : step);
-      // Apache checks requests pipelined after a setACL by the old ACL until the new one is applied.
-      if (step.type === opcode.setACL) break;
+      if (step.type === opcode.setACL && !this.#profile.pipelinedSetAcl) break;
     }
     return { kind: "serial", steps };
   }
@@ -401,6 +400,9 @@ export class Generator {
       "count=-1,bytes=-1=;byteHardLimit=60;countHardLimit=8",
       "count=3,bytes=20=;byteHardLimit=40;countHardLimit=-1",
       "count=-1,bytes=-1=;countHardLimit=12",
+      ...this.#profile.malformedQuotas
+        ? [random.pick(["junk", "count=", ",count=1", "count=1,bytes=x"])]
+        : [],
     ]);
     const path = `${base}/${random.pick(["zookeeper_limits", "zookeeper_stats"])}`;
     const data = path.endsWith("limits") ? limits : "count=0,bytes=0";

@@ -3,9 +3,7 @@
  *
  * Left out of every run, because no client should depend on the replies:
  * - request types between servers;
- * - quotas on "/", and a negative ttl with flags for a znode without ttl;
- * - requests pipelined behind a setACL: until it is applied Apache checks them by the old ACL
- *   (PrepRequestProcessor, case setACL);
+ * - a negative ttl with flags for a znode without ttl;
  * - createContainer with the flags of an ephemeral: Apache treats it as an ephemeral while the create is
  *   pending;
  * - auth after setWatches on one connection: Zoon then sends the events that Apache has dropped for lack of
@@ -75,7 +73,13 @@ export const knownDifferences: readonly KnownDifference[] = [
 /** @returns What may be generated for two servers: what the older one supports. */
 export function profileOf(flavors: readonly string[]): Profile {
   const modern = !flavors.includes("apache-3.8");
-  return { persistentWatches: modern, unreadableNodes: modern, multiCreate2: modern };
+  return {
+    persistentWatches: modern,
+    unreadableNodes: modern,
+    multiCreate2: modern,
+    pipelinedSetAcl: modern,
+    malformedQuotas: modern,
+  };
 }
 
 /** @returns True if both servers put the txn's zxid into watch events. */

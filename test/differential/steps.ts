@@ -54,6 +54,10 @@ export interface Profile {
    * 3.8.2, 3.9.0: create2 in a multi answers with type 15, bad flags or a null ACL fail the multi as a whole.
    */
   multiCreate2: boolean;
+  /** 3.9.7: requests pipelined behind a setACL are checked by the new ACL. */
+  pipelinedSetAcl: boolean;
+  /** 3.9.7: malformed limits of a quota are refused. */
+  malformedQuotas: boolean;
 }
 
 /** @returns Number of requests in a window. */
