@@ -50,6 +50,11 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
       "`104857600`",
       "limit for the total size of pending large requests; a client that exceeds it is disconnected",
     ],
+    "multiRead.maxOps": ["`0`", "a multiRead with more reads fails; 0 is no limit. Apache's default is 1000"],
+    "multiRead.maxResponseBytes": [
+      "`0`",
+      "a multiRead fails if its data and names are larger; 0 leaves the [limit for all replies](limits.md#memory)",
+    ],
     "readonlymode.enabled": ["`false`", "answer reads without a quorum"],
     localSessionsEnabled: ["`false`", "a new session is local: only the server that opened it knows it"],
     localSessionsUpgradingEnabled: [

@@ -205,6 +205,8 @@ export const knownKeys = {
   connection_throttle_decrease_ratio: noEffect(fraction(0, 1), 0),
   connection_throttle_weight_enabled: noEffect(flag, false),
   largeRequestMaxBytes: decoded({ min: 0, unit: bytes }),
+  "multiRead.maxOps": decoded(),
+  "multiRead.maxResponseBytes": decoded({ max: Infinity, unit: bytes }),
   largeRequestThreshold: decoded({ min: -1, unit: bytes }),
   watchManagerName: noEffect(text, "org.apache.zookeeper.server.watch.WatchManager"),
   "enforce.auth.enabled": protects(flag, false),

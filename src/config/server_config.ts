@@ -196,6 +196,11 @@ function buildLimits({ values, whereOf }: ConfigParts) {
     largeRequestBytes: largeRequestBytes > 0 ? largeRequestBytes : undefined,
     /** Bytes of all pending large requests. Further ones are refused. */
     largeRequestsBytesMax: values.largeRequestMaxBytes ?? 104_857_600,
+    /** Reads in one multiRead, and bytes of their data and names. Apache's defaults are 1000 and 64 MiB. */
+    multiRead: {
+      opsMax: Math.max(0, values["multiRead.maxOps"] ?? 0) || Infinity,
+      responseBytesMax: Math.max(0, values["multiRead.maxResponseBytes"] ?? 0) || Infinity,
+    },
     /** A connection without a session is closed after this time. */
     sessionlessConnectionMs: values["nio.sessionlessCnxnTimeout"] ?? 10_000,
   };

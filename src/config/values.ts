@@ -57,7 +57,7 @@ function wholeNumber(
   pattern: RegExp,
   read: (text: string) => number,
 ): ValueType<number> {
-  const bounds = max === 0x7fffffff
+  const bounds = max === 0x7fffffff || max === Infinity
     ? (min === -0x80000000 ? "" : `, at least ${min}`)
     : `, from ${min} to ${max}`;
   return {

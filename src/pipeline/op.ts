@@ -11,6 +11,12 @@ import type { WriteOp } from "./preparation.ts";
 
 export type { WriteOp, WriteReply } from "./preparation.ts";
 
+/** `multiRead.maxOps` and `multiRead.maxResponseBytes`; Infinity is no limit. */
+export interface MultiReadLimits {
+  readonly opsMax: number;
+  readonly responseBytesMax: number;
+}
+
 /** What a read needs: the tree, and the connection that sent the request. */
 export interface ReadContext {
   readonly tree: DataTree;
@@ -22,6 +28,7 @@ export interface ReadContext {
   readonly authIds: readonly AuthId[];
   readonly sessionId: SessionId;
   readonly keeperZnodes: KeeperZnodes;
+  readonly multiReadLimits: MultiReadLimits;
   /** True if the client is a ClickHouse server. It expects multiRead replies in Keeper's format. */
   readonly isClickHouse: boolean;
   /**
@@ -31,6 +38,8 @@ export interface ReadContext {
    * @param bytes The work, given as the size of a reply that would take the same time.
    */
   addWork(bytes: number): void;
+  /** A request is refused because it, or its reply, is too large. */
+  onTooLarge(reason: string): void;
   /**
    * Sends a watch event before the reply: one that the client missed while it was disconnected.
    *

@@ -138,7 +138,7 @@ export class Admission {
   /** A request from ClickHouse is refused because it, or its reply, is too large. */
   onTooLarge(client: RefusedClient, reason: string): void {
     this.#parts.metrics.largeRequestsRejected.add(1);
-    this.#warn("A request of ClickHouse is refused: it is too large", client, { reason });
+    this.#warn("Request refused: it is too large", client, { reason });
   }
 
   onBadConnectRequest(client: RefusedClient): void {

@@ -7,7 +7,7 @@ import { ChunkIntake } from "../jute/frame.ts";
 import { JuteReader } from "../jute/reader.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
-import type { WriteOp } from "../pipeline/op.ts";
+import type { MultiReadLimits, WriteOp } from "../pipeline/op.ts";
 import { createsTtl } from "../pipeline/ttl_creation.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
@@ -62,6 +62,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly watches: WatchManager;
   readonly access: Access;
   readonly keeperZnodes: KeeperZnodes;
+  readonly multiReadLimits: MultiReadLimits;
   readonly metrics: ServerMetrics;
   readonly budget: MemoryBudget;
   readonly frameBytesMax: number;
@@ -106,6 +107,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.frameBytesMax = config.limits.frameBytesMax;
     this.fieldBytesMax = config.limits.fieldBytesMax;
     this.apacheFieldBytesMax = config.limits.apacheFieldBytesMax;
+    this.multiReadLimits = config.limits.multiRead;
     this.keeperZnodes = new KeeperZnodes({
       abilities: () => ({
         createsTtl: createsTtl(config.tree, this.tree),

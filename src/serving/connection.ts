@@ -7,7 +7,7 @@ import { type FrameHandler, FrameSplitter } from "../jute/frame.ts";
 import { int32At } from "../jute/int_at.ts";
 import { JuteError } from "../jute/reader.ts";
 import type { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
-import type { ReadContext } from "../pipeline/op.ts";
+import type { MultiReadLimits, ReadContext } from "../pipeline/op.ts";
 import { opOf } from "../pipeline/op_table.ts";
 import { type AuthId, Perms } from "../protocol/acl.ts";
 import {
@@ -134,6 +134,10 @@ export class Connection
 
   get keeperZnodes(): KeeperZnodes {
     return this.host.keeperZnodes;
+  }
+
+  get multiReadLimits(): MultiReadLimits {
+    return this.host.multiReadLimits;
   }
 
   get sessionOwner(): this {

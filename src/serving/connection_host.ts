@@ -4,7 +4,7 @@ import type { ChunkIntake } from "../jute/frame.ts";
 import type { JuteReader } from "../jute/reader.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { KeeperZnodes } from "../pipeline/keeper_znodes.ts";
-import type { WriteOp } from "../pipeline/op.ts";
+import type { MultiReadLimits, WriteOp } from "../pipeline/op.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
 import type { SessionTracker } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
@@ -27,6 +27,7 @@ export interface ConnectionHost<Connection> {
   readonly watches: WatchManager;
   readonly access: Access;
   readonly keeperZnodes: KeeperZnodes;
+  readonly multiReadLimits: MultiReadLimits;
   readonly metrics: ServerMetrics;
   readonly turn: EventLoopTurn;
   readonly flow: FlowControl;

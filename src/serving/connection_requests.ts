@@ -31,8 +31,6 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
   /** False before the client has a session, and once the connection ends. */
   readonly isConnected: boolean;
   readonly isHeld: boolean;
-  /** A request is refused because it, or its reply, is too large. */
-  onTooLarge(reason: string): void;
   /** Sends the watch events that waited for one of these ids. */
   sendWithheldEvents(ids: readonly AuthId[]): void;
   /** No request is pending any more. */

@@ -18,7 +18,7 @@ import { int32At } from "../jute/int_at.ts";
 import { JuteError, JuteReader } from "../jute/reader.ts";
 import { JuteWriter } from "../jute/writer.ts";
 import type { ReadContext } from "../pipeline/op.ts";
-import { answerPart } from "../pipeline/ops/multi_read.ts";
+import { MultiReadParts } from "../pipeline/ops/multi_read.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import type { ClientMemory } from "./client_memory.ts";
 
@@ -111,6 +111,7 @@ export class LongRead {
   problem: string | null = null;
   readonly #memory: ClientMemory;
   readonly #reader = new JuteReader();
+  readonly #parts = new MultiReadParts();
   /** Portions that have not been sent, oldest first. */
   #portions: Uint8Array[] = [];
   #heldBytes = 0;
@@ -128,12 +129,13 @@ export class LongRead {
     reply.bytesMax = bytesMax;
     try {
       for (let parts = 0; !this.isComplete && parts < portionParts && reply.length < portionBytes; parts++) {
-        this.isComplete = !answerPart(context, this.#reader, reply);
+        this.isComplete = !this.#parts.answerNext(context, this.#reader, reply);
       }
     } catch (thrown) {
       if (!(thrown instanceof JuteError)) throw thrown;
       return this.#fail(thrown.message);
     }
+    if (this.#parts.problem !== null) return this.#fail(this.#parts.problem);
     this.#portions.push(reply.copy());
     this.replyBytes += reply.length;
     this.#hold(reply.length);

@@ -9,7 +9,7 @@ import { createFlags } from "../wire/codes.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { connectFrame, openAcl, subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
-import { conform, deleteAll, flavor, name } from "./harness.ts";
+import { type Conditions, conform, deleteAll, flavor, name } from "./harness.ts";
 import { until } from "../wire/until.ts";
 import { startPrepared } from "./settings.ts";
 
@@ -31,6 +31,7 @@ function onServer(
   title: string,
   cfg: Record<string, string>,
   body: (server: RunningServer) => Promise<void>,
+  when: Conditions = {},
 ): void {
   conform(title, async () => {
     const server = await startPrepared(flavor, { cfg });
@@ -39,7 +40,7 @@ function onServer(
     } finally {
       await server.kill();
     }
-  }, { needsLaunch: true });
+  }, { ...when, needsLaunch: true });
 }
 
 onServer("without extended types a TTL create is UNIMPLEMENTED and keeps the connection", {
@@ -66,6 +67,28 @@ onServer("without enforceQuota a hard limit never refuses", { enforceQuota: "" }
   expect((await session.getData("/zookeeper/quota/a/zookeeper_stats")).body.text).toBe("count=2,bytes=0");
   await session.close();
 });
+
+onServer("a multiRead over multiRead.maxOps or multiRead.maxResponseBytes fails as a whole", {
+  "multiRead.maxOps": "3",
+  "multiRead.maxResponseBytes": "20",
+}, async (server) => {
+  const session = await WireSession.open(server);
+  await session.create("/ten", { data: "0123456789" });
+  await session.create("/ten/sixsix", { data: "1" });
+  await session.create("/hidden", { data: "x".repeat(99), acl: [{ ...openAcl[0], perms: 30 }] });
+  const [ten, one, hidden, missing] = ["/ten", "/ten/sixsix", "/hidden", "/no"].map((path) =>
+    subOps.getData(path)
+  );
+  // A name counts with the 4 bytes of its length.
+  const names = subOps.getChildren("/ten");
+  expect(await name(session.multiRead([missing, missing, missing, missing]))).toBe("BADARGUMENTS");
+  expect(await name(session.multiRead([ten, ten, one]))).toBe("BADARGUMENTS");
+  expect(await name(session.multiRead([names, names, one]))).toBe("BADARGUMENTS");
+  expect(await name(session.multiRead([ten, names, hidden]))).toBe("OK");
+  expect(await name(session.multiRead([ten, ten, missing]))).toBe("OK");
+  expect(await name(session.getData("/ten"))).toBe("OK");
+  await session.close();
+}, { except: { "apache-3.8": "these limits came after 3.9.5" } });
 
 onServer(
   "the default whitelist of four-letter words has srvr alone",

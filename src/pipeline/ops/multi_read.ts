@@ -45,33 +45,54 @@ export const multiRead: ReadOp = {
   execute(context, body, reply) {
     const start = body.position;
     // Reserves the whole reply at once, which refuses one over the limit before it is built.
-    reply.reserve(skimParts(context, body));
+    reply.reserve(Math.min(skimParts(context, body), context.multiReadLimits.responseBytesMax));
     body.position = start;
-    while (answerPart(context, body, reply)) { /* The next part follows. */ }
-    return ErrorCode.ok;
+    const parts = new MultiReadParts();
+    while (parts.answerNext(context, body, reply)) { /* The next part follows. */ }
+    if (parts.problem === null) return ErrorCode.ok;
+    context.onTooLarge(parts.problem);
+    return ErrorCode.badArguments;
   },
 };
 
-/**
- * Answers the next part of a multiRead, or writes the end of the reply.
- *
- * @returns False at the end.
- * @throws {JuteError} If the part cannot be decoded or is not allowed.
- */
-export function answerPart(context: ReadContext, body: JuteReader, reply: JuteWriter): boolean {
-  const type = partType(context, body);
-  if (type === null) {
-    writeMultiEnd(reply);
-    return false;
+/** Answers the parts of one multiRead, within the limits that the operator has set. */
+export class MultiReadParts {
+  /** The limit that the request exceeds. It then fails as a whole, with BADARGUMENTS. */
+  problem: string | null = null;
+  #count = 0;
+  /** Of data, and of names with their lengths (FinalRequestProcessor). */
+  #responseBytes = 0;
+
+  /**
+   * Answers the next part, or writes the end of the reply.
+   *
+   * @returns False at the end, or if there is a {@link problem}.
+   * @throws {JuteError} If the part cannot be decoded or is not allowed.
+   */
+  answerNext(context: ReadContext, body: JuteReader, reply: JuteWriter): boolean {
+    const type = partType(context, body);
+    if (type === null) {
+      writeMultiEnd(reply);
+      return false;
+    }
+    const at = reply.length;
+    writeMultiHeader(reply, type, ErrorCode.ok);
+    const error = readPart(context, type, body, reply);
+    if (error === ErrorCode.ok) {
+      const emptyBytes = type === OpCode.getChildren ? partBytes - statBytes : partBytes;
+      this.#responseBytes += Math.max(reply.length - at - emptyBytes, 0);
+    } else {
+      reply.rewind(at);
+      if (context.isClickHouse) writeMultiHeader(reply, type, error);
+      else writeMultiError(reply, error);
+    }
+    const { opsMax, responseBytesMax } = context.multiReadLimits;
+    if (++this.#count > opsMax) this.problem = `it has more reads than multiRead.maxOps=${opsMax}`;
+    else if (this.#responseBytes > responseBytesMax) {
+      this.problem = `its reply exceeds multiRead.maxResponseBytes=${responseBytesMax}`;
+    }
+    return this.problem === null;
   }
-  const at = reply.length;
-  writeMultiHeader(reply, type, ErrorCode.ok);
-  const error = readPart(context, type, body, reply);
-  if (error === ErrorCode.ok) return true;
-  reply.rewind(at);
-  if (context.isClickHouse) writeMultiHeader(reply, type, error);
-  else writeMultiError(reply, error);
-  return true;
 }
 
 /**

@@ -73,6 +73,7 @@ describe("a zoo.cfg with nothing but a data directory and a port", () => {
         outstandingRequestsMax: 1000,
         largeRequestBytes: undefined,
         largeRequestsBytesMax: 104857600,
+        multiRead: { opsMax: Infinity, responseBytesMax: Infinity },
         sessionlessConnectionMs: 10000,
       },
       auth: {
@@ -152,6 +153,8 @@ describe("a zoo.cfg", () => {
       nio.sessionlessCnxnTimeout=5000
       largeRequestThreshold=100
       largeRequestMaxBytes=1000
+      multiRead.maxOps=50
+      multiRead.maxResponseBytes=4294967296
       4lw.commands.whitelist=ruok, mntr
       DigestAuthenticationProvider.superDigest=super:abc=
       enforce.auth.enabled=true
@@ -198,6 +201,7 @@ describe("a zoo.cfg", () => {
         outstandingRequestsMax: 7,
         largeRequestBytes: 100,
         largeRequestsBytesMax: 1000,
+        multiRead: { opsMax: 50, responseBytesMax: 2 ** 32 },
         sessionlessConnectionMs: 5000,
       },
       auth: { skipAcl: true, superDigest: "super:abc=", enforcedSchemes: ["digest", "ip"] },

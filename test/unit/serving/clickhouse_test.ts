@@ -462,6 +462,13 @@ describe("large requests of ClickHouse", () => {
     expect(new Set(resultsIn(replies[1].body))).toEqual(new Set([2]));
   });
 
+  test.each(["multiRead.maxOps=3000", "multiRead.maxResponseBytes=30000"])("a long read obeys %s", (line) => {
+    const { bench, client } = withZnode(10, [line]);
+    expect(ask(bench, client, OpCode.multiRead, reads(3001, "/a")).error).toBe(ErrorCode.badArguments);
+    expect(ask(bench, client, OpCode.multiRead, reads(3000, "/a")).error).toBe(ErrorCode.ok);
+    expect(bench.hub.memory.longReads).toBe(0);
+  });
+
   test("a client that disconnects, or finds no room, leaves no memory taken", () => {
     const { bench, client } = withZnode(100_000, ["jute.maxbuffer=200000"]);
     const { memory } = bench.hub;
