@@ -8,8 +8,8 @@ import { type Rig, startChild } from "./rig.ts";
 /** The product that is measured. */
 export type Side = "zoon" | "apache";
 
-/** The release of Apache that speed is compared with. */
-export const apacheVersion: ApacheVersion = "3.9.5";
+/** The version of Apache that speed is compared with. */
+export const apacheVersion: ApacheVersion = "3.9";
 export type Sides = readonly (readonly [Side, ServerOptions?])[];
 export const bothSides: Sides = [["zoon"], ["apache", { version: apacheVersion }]];
 

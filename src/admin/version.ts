@@ -5,7 +5,7 @@ export const zoonVersion: string = version;
 /**
  * The version of Apache ZooKeeper that this server is compatible with. Some clients enable features by it.
  */
-export const zookeeperVersion = "3.9.5";
+export const zookeeperVersion = "3.9.7";
 
 /**
  * The version in four-letter words, in the format of Version.getFullVersion: number, dash, revision, comma,

@@ -3,19 +3,22 @@
  *
  * - `3.8`: the Debian packages `zookeeper` and `libzookeeper-java`, installed with apt-get when they are
  *   missing and we are root.
- * - any other version (`3.9.5`): Maven Central, with the runtime dependencies that ZooKeeper's own
- *   distribution ships although its pom calls them "provided" (metrics, snappy, jetty, jackson, cli, jline).
- *   Kept in `.cache/apache/<version>/lib`, which git ignores.
+ * - `3.9`: Maven Central, with the runtime dependencies that ZooKeeper's own distribution ships although
+ *   its pom calls them "provided" (metrics, snappy, jetty, jackson, cli, jline). Kept in
+ *   `.cache/apache/<release>/lib`, which git ignores.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 
 /** The Apache releases the suites are validated against. */
-export type ApacheVersion = "3.8" | "3.9" | "3.9.5";
+export type ApacheVersion = "3.8" | "3.9";
+
+/** The release that the version "3.9" stands for. */
+export const apacheRelease = "3.9.7";
 
 /** Names of all {@linkcode ApacheVersion}s, for flags. */
-export const apacheVersions: readonly ApacheVersion[] = ["3.8", "3.9", "3.9.5"];
+export const apacheVersions: readonly ApacheVersion[] = ["3.8", "3.9"];
 
 /** What a JVM needs to run Apache's server or client. */
 export interface ApacheInstall {
@@ -31,31 +34,18 @@ const debianNeeded = ["zookeeper.jar", "slf4j-api.jar", "slf4j-simple.jar"];
 /** What the manifest of Debian's zookeeper.jar leaves out, and clients with TLS need. */
 const nettyForTls = ["netty-codec", "netty-resolver", "netty-transport-native-unix-common"];
 
-/** Dependencies with "provided" scope in zookeeper-3.9.5.pom, at the versions its parent pom names. */
-const providedDependencies: Record<Exclude<ApacheVersion, "3.8">, string[]> = {
-  "3.9": [
-    "io.dropwizard.metrics:metrics-core:4.1.12.1",
-    "org.xerial.snappy:snappy-java:1.1.10.5",
-    "org.eclipse.jetty:jetty-server:9.4.58.v20250814",
-    "org.eclipse.jetty:jetty-servlet:9.4.58.v20250814",
-    "org.eclipse.jetty:jetty-client:9.4.58.v20250814",
-    "com.fasterxml.jackson.core:jackson-databind:2.22.3",
-    "commons-cli:commons-cli:1.5.0",
-    "org.jline:jline:3.30.14",
-    "org.slf4j:slf4j-simple:2.0.13",
-  ],
-  "3.9.5": [
-    "io.dropwizard.metrics:metrics-core:4.1.12.1",
-    "org.xerial.snappy:snappy-java:1.1.10.5",
-    "org.eclipse.jetty:jetty-server:9.4.58.v20250814",
-    "org.eclipse.jetty:jetty-servlet:9.4.58.v20250814",
-    "org.eclipse.jetty:jetty-client:9.4.58.v20250814",
-    "com.fasterxml.jackson.core:jackson-databind:2.15.2",
-    "commons-cli:commons-cli:1.5.0",
-    "org.jline:jline:3.25.1",
-    "org.slf4j:slf4j-simple:2.0.13",
-  ],
-};
+/** Dependencies with "provided" scope in the pom of that release, at the versions that it names. */
+const providedDependencies = [
+  "io.dropwizard.metrics:metrics-core:4.1.12.1",
+  "org.xerial.snappy:snappy-java:1.1.10.5",
+  "org.eclipse.jetty:jetty-server:9.4.58.v20250814",
+  "org.eclipse.jetty:jetty-servlet:9.4.58.v20250814",
+  "org.eclipse.jetty:jetty-client:9.4.58.v20250814",
+  "com.fasterxml.jackson.core:jackson-databind:2.22.3",
+  "commons-cli:commons-cli:1.5.0",
+  "org.jline:jline:3.30.14",
+  "org.slf4j:slf4j-simple:2.0.13",
+];
 
 /**
  * Finds Apache ZooKeeper `version`, installing it when it is missing.
@@ -63,7 +53,7 @@ const providedDependencies: Record<Exclude<ApacheVersion, "3.8">, string[]> = {
  * @throws {Error} When Java, apt-get or Maven are missing or fail; the message says what to install by hand.
  */
 export function ensureApache(version: ApacheVersion): ApacheInstall {
-  const classpath = version === "3.8" ? ensureDebian() : ensureMaven(version);
+  const classpath = version === "3.8" ? ensureDebian() : ensureMaven();
   if (!succeeds("java", ["-version"])) {
     if (!aptInstall(["default-jre-headless"]) || !succeeds("java", ["-version"])) {
       throw new Error(`Apache ZooKeeper ${version} needs a Java runtime (Debian: default-jre-headless)`);
@@ -89,10 +79,9 @@ function ensureDebian(): string {
   );
 }
 
-function ensureMaven(version: Exclude<ApacheVersion, "3.8">): string {
-  const release = version === "3.9" ? "3.9.7" : version;
-  const coordinates = [`org.apache.zookeeper:zookeeper:${release}`, ...providedDependencies[version]];
-  return mavenJars(join("apache", release), coordinates);
+function ensureMaven(): string {
+  const coordinates = [`org.apache.zookeeper:zookeeper:${apacheRelease}`, ...providedDependencies];
+  return mavenJars(join("apache", apacheRelease), coordinates);
 }
 
 /**

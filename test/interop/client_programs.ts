@@ -111,9 +111,11 @@ export function goProgram(): Program {
 /** A main class of Apache's own, without its log. */
 export function apacheProgram(version: ApacheVersion, mainClass: string, ...args: string[]): Program {
   const silence = "-Dorg.slf4j.simpleLogger.defaultLogLevel=off";
+  // JLine prints a prompt in pieces, and the shell's other thread may print a watch event between them.
+  const jars = ensureApache(version).classpath.split(delimiter).filter((jar) => !jar.includes("jline"));
   return {
     command: "java",
-    args: [silence, ...quickJvm, utf8, "-cp", ensureApache(version).classpath, mainClass, ...args],
+    args: [silence, ...quickJvm, utf8, "-cp", jars.join(delimiter), mainClass, ...args],
   };
 }
 

@@ -18,7 +18,7 @@ import { WireSession } from "../wire/session.ts";
 const scratch = mkdtempSync(join(tmpdir(), "zoon-swap-"));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-const apaches: Flavor[] = ["apache-3.8", "apache-3.9.5"];
+const apaches: Flavor[] = ["apache-3.8", "apache-3.9"];
 /** The server under test and both of Apache's, each once. */
 const everyone: Flavor[] = [target, ...apaches.filter((flavor) => flavor !== target)];
 
@@ -87,8 +87,8 @@ async function write(flavor: Flavor, cfg: Record<string, string>): Promise<Writt
 const writers: { flavor: Flavor; compression: string }[] = [
   { flavor: "apache-3.8", compression: "" },
   { flavor: "apache-3.8", compression: "snappy" },
-  { flavor: "apache-3.9.5", compression: "" },
-  { flavor: "apache-3.9.5", compression: "gz" },
+  { flavor: "apache-3.9", compression: "" },
+  { flavor: "apache-3.9", compression: "gz" },
   ...(target === "zoon" ? ["", "gz"].map((compression) => ({ flavor: target, compression })) : []),
 ];
 
@@ -143,7 +143,7 @@ test("the servers open one directory in turn, and each continues to write", asyn
   const round: { flavor: Flavor; leave: "stop" | "kill" }[] = [
     { flavor: "apache-3.8", leave: "kill" },
     { flavor: target, leave: "stop" },
-    { flavor: "apache-3.9.5", leave: "stop" },
+    { flavor: "apache-3.9", leave: "stop" },
     { flavor: target, leave: "kill" },
     { flavor: "apache-3.8", leave: "stop" },
     { flavor: target, leave: "kill" },
@@ -177,7 +177,7 @@ describe("Apache's offline tools read what was written", () => {
       .sort((a, b) => parseInt(a.split(".")[1], 16) - parseInt(b.split(".")[1], 16))
       .map((name) => join(versionDir, name));
   };
-  const versions: ApacheVersion[] = ["3.8", "3.9.5"];
+  const versions: ApacheVersion[] = ["3.8", "3.9"];
 
   for (const version of versions) {
     test(`TxnLogToolkit ${version} lists every txn`, async () => {

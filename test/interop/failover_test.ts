@@ -17,7 +17,7 @@ import { type Flavor, target } from "./target.ts";
 import { dumpTree } from "./tree_dump.ts";
 
 const faults: LeaderFault[] = isLong ? ["is stopped", "is killed", "is frozen", "hands over"] : ["is killed"];
-const apaches: Flavor[] = isLong ? ["apache-3.8", "apache-3.9.5"] : ["apache-3.9.5"];
+const apaches: Flavor[] = isLong ? ["apache-3.8", "apache-3.9"] : ["apache-3.9"];
 
 /** Starts a program that holds a lock and writes. @returns What ends it, and tells what it has printed. */
 async function hold(program: Program, address: string, path: string): Promise<() => Promise<string>> {

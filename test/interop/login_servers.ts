@@ -111,7 +111,7 @@ export async function startLoginServers(
   const login = "java.security.auth.login.config";
   const start = (cfg: Record<string, string>, jaas: string): Promise<RunningServer> =>
     flavor === "Zoon" ? startZoon({ cfg: { ...cfg, [login]: jaas }, env: kdc.env }) : startApache({
-      version: "3.9.5",
+      version: "3.9",
       cfg: {
         ...cfg,
         serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
@@ -120,6 +120,8 @@ export async function startLoginServers(
         "authProvider.x509": "org.apache.zookeeper.server.auth.X509AuthenticationProvider",
         // Without it the server reads its stores anew for each connection, which takes a fifth of a second.
         "ssl.authProvider": "x509",
+        // In FIPS mode the server refuses DIGEST-MD5.
+        "fips-mode": "false",
       },
       jvmProps: { [login]: jaas, "java.security.krb5.conf": kdc.configFile },
     });

@@ -26,7 +26,7 @@ const help = `Usage: npm run test:interop [-- [--target FLAVOR] [--long] [WORDâ€
 Apache's zkCli and Java client, Curator, the C client, kazoo, the Go client and ClickHouse drive a server; data
 directories are swapped with Apache's server; ensembles are mixed with Apache's servers and migrated from and to
 them under load; seeded streams of requests are compared; runs of the simulator are replayed in Apache's TLA+
-specification. Installs what it needs: Debian packages by apt-get (as root), Apache 3.9.5 by Maven,
+specification. Installs what it needs: Debian packages by apt-get (as root), Apache 3.9 by Maven,
 TLC and ClickHouse by pip.
 
   --target FLAVOR   server to test: ${flavors.join(", ")} (default zoon, from dist/, built first)
@@ -35,7 +35,7 @@ TLC and ClickHouse by pip.
   --no-build        use dist/zoon as it is
   WORD              only suites whose name contains one of these words
 
-Example: npm run test:interop -- --target apache-3.9.5 kazoo`;
+Example: npm run test:interop -- --target apache-3.9 kazoo`;
 
 /** It repeats the suite for Apache 3.9. Migration and reconfiguration mix Zoon with 3.8 in every run. */
 const longOnly = ["interop mixed ensemble 38"];
@@ -93,7 +93,7 @@ export function installSuite(): Suite {
   const needs: [string, () => void][] = [
     ["Java compiler", ensureJavac],
     ["Apache ZooKeeper 3.8", () => ensureApache("3.8")],
-    ["Apache ZooKeeper 3.9.5", () => ensureApache("3.9.5")],
+    ["Apache ZooKeeper 3.9", () => ensureApache("3.9")],
     ["Curator", ensureCurator],
     ["C client", ensureCShell],
     ["kazoo", ensureKazoo],

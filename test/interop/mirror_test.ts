@@ -147,8 +147,8 @@ async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void>
 }
 
 test(
-  "a copy of Apache 3.9.5 with TLS and logins between its servers",
-  () => copyAndPromote("apache-3.9.5", true),
+  "a copy of Apache 3.9 with TLS and logins between its servers",
+  () => copyAndPromote("apache-3.9", true),
   240_000,
 );
 test("a copy of Zoon with TLS and logins between its servers", () => copyAndPromote("zoon", true), 240_000);

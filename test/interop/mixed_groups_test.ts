@@ -8,7 +8,7 @@ import { createEnsemble } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import { type Flavor, target } from "./target.ts";
 
-const flavors: Flavor[] = [target, "apache-3.9.5", "apache-3.8", target, "apache-3.9.5", target];
+const flavors: Flavor[] = [target, "apache-3.9", "apache-3.8", target, "apache-3.9", target];
 
 test("a majority of the weight in a majority of the groups is a quorum, with mixed servers", async () => {
   await using servers = await createEnsemble(flavors, {

@@ -45,7 +45,7 @@ async function writeAt(member: Member, root: string): Promise<unknown> {
 }
 
 test("writes of ClickHouse Keeper have the same results under a leader that does not know them", async () => {
-  const flavors = [target, target, "apache-3.9.5"] as const;
+  const flavors = [target, target, "apache-3.9"] as const;
   await using servers = await createEnsemble(flavors);
   const apache = await startLedByLast(servers);
   const expected = { errors: [0, 0, 0, 0, 0, -111, 0, 0, -110, 0], children: ["a"] };

@@ -28,7 +28,7 @@ function jaasFile(password: string): string {
  * With two of Zoon's and one of Apache's in the middle, each kind connects to both kinds, and in turn leads
  * the other.
  */
-const flavors: Flavor[] = [target, "apache-3.9.5", target];
+const flavors: Flavor[] = [target, "apache-3.9", target];
 
 test(`turned on step by step: ${flavors.join(", ")}`, async () => {
   const cfg = {

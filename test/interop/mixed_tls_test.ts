@@ -16,11 +16,9 @@ test("servers with TLS, without, and with both understand each other", async () 
     "zookeeper.ssl.quorum.keyStore.password": "changeit",
     "zookeeper.ssl.quorum.trustStore.location": store("trust.p12"),
     "zookeeper.ssl.quorum.trustStore.password": "changeit",
-    // Else Apache's servers check no names.
-    "zookeeper.fips-mode": "false",
   };
-  await using servers = await createEnsemble([target, "apache-3.9.5", target, {
-    flavor: "apache-3.9.5",
+  await using servers = await createEnsemble([target, "apache-3.9", target, {
+    flavor: "apache-3.9",
     isObserver: true,
   }], { cfg });
   try {

@@ -8,7 +8,7 @@ import { WireSession } from "../wire/session.ts";
 import { createEnsemble, type Ensemble, isLooking, type Member, startLedByLast } from "../kit/ensemble.ts";
 import { type Flavor, target } from "./target.ts";
 
-const apache: Flavor = "apache-3.9.5";
+const apache: Flavor = "apache-3.9";
 
 /**
  * Words with replies of one shape everywhere. `envi` describes the runtime, `mntr` has a test of its own, and

@@ -23,13 +23,13 @@ const help = `Usage: npm run damage [-- [--only WORD] [--with FLAVOR]… [--writ
 Needs dist/zoon. Takes about 5 minutes on an idle machine with 2 cores.
 
   --only WORD    only the kinds with this word in their name
-  --with FLAVOR  damage only servers of this kind: ${flavors.join(", ")} (default: zoon and apache-3.9.5)
+  --with FLAVOR  damage only servers of this kind: ${flavors.join(", ")} (default: zoon and apache-3.9)
   --write        put the table into ${page}`;
 
 const { values } = parseArgs({
   options: {
     only: { type: "string", default: "" },
-    with: { type: "string", multiple: true, default: ["zoon", "apache-3.9.5"] },
+    with: { type: "string", multiple: true, default: ["zoon", "apache-3.9"] },
     write: { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
   },

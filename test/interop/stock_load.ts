@@ -39,16 +39,16 @@ export interface LoadFigures {
 }
 
 /** Whose client the load is: Debian's kazoo, or Apache's own of either release. */
-export type StockClient = "kazoo" | "java-3.8" | "java-3.9.5";
+export type StockClient = "kazoo" | "java-3.8" | "java-3.9";
 
 /** Names of all {@linkcode StockClient}s, for flags. */
-export const stockClients: readonly StockClient[] = ["kazoo", "java-3.8", "java-3.9.5"];
+export const stockClients: readonly StockClient[] = ["kazoo", "java-3.8", "java-3.9"];
 
 function programOf(client: StockClient): Program {
   if (client === "kazoo") {
     return { command: ensureKazoo(), args: [join(import.meta.dir, "python", "ensemble_load.py")] };
   }
-  const { classpath } = ensureApache(client === "java-3.8" ? "3.8" : "3.9.5");
+  const { classpath } = ensureApache(client === "java-3.8" ? "3.8" : "3.9");
   const { command, args } = javaProgram("EnsembleLoad", classpath);
   const quiet = ["-Xmx128m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"];
   return { command, args: [...quiet, ...args] };

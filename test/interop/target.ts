@@ -5,10 +5,10 @@
 import { type ApacheVersion, type RunningServer, startApache, startZoon } from "./apache_server.ts";
 
 /** What a suite can be pointed at. */
-export type Flavor = "zoon" | "apache-3.8" | "apache-3.9" | "apache-3.9.5";
+export type Flavor = "zoon" | "apache-3.8" | "apache-3.9";
 
 /** Names of all flavours. */
-export const flavors: readonly Flavor[] = ["zoon", "apache-3.8", "apache-3.9.5"];
+export const flavors: readonly Flavor[] = ["zoon", "apache-3.8", "apache-3.9"];
 
 /** Environment variable that names the {@linkcode Flavor} under test. */
 export const targetVariable = "ZOON_INTEROP_TARGET";

@@ -1,5 +1,5 @@
 /**
- * Zoon under the name zkCli.sh beside Apache's own shell 3.9.5. Each has a server of its own, and both get
+ * Zoon under the name zkCli.sh beside Apache's own shell 3.9. Each has a server of its own, and both get
  * the same scripts: stdout, stderr, the exit code and the resulting tree must be the same.
  * `ZOON_ZKCLI_SEEDS=50` runs more generated scripts.
  */
@@ -23,7 +23,7 @@ const ours: Program = { command: join(directory, "zkCli.sh"), args: [] };
 symlinkSync(zoonBinary, ours.command);
 
 // With JLine it would treat a script as typed: print prompts, drop backslashes, and replace "!!".
-const jars = ensureApache("3.9.5").classpath.split(delimiter).filter((jar) => !jar.includes("jline"));
+const jars = ensureApache("3.9").classpath.split(delimiter).filter((jar) => !jar.includes("jline"));
 const theirs: Program = {
   command: "java",
   args: [
