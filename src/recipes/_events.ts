@@ -15,9 +15,11 @@ export interface RecipeEvent {
    *   their last values.
    * - `lost`: the session has expired; or the membership or leadership has ended for another reason, which
    *   `reason` tells.
-   * - `refused`: the schema refuses the new configuration. The last good one stays.
+   * - `refused`: a server has refused a request, or the schema refuses the new configuration. The recipe
+   *   continues with what it has, and tries again. `ready` follows when it has recovered.
+   * - `stopped`: the recipe has ended for good, although the program did not close it.
    */
-  readonly type: "ready" | "interrupted" | "lost" | "refused";
+  readonly type: "ready" | "interrupted" | "lost" | "refused" | "stopped";
   /** For people to read; null if nothing failed. */
   readonly reason: string | null;
 }

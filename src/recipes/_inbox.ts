@@ -22,6 +22,11 @@ export class Readers<K, T> {
     this.#merge = merge;
   }
 
+  /** True if somebody reads the stream. */
+  get isRead(): boolean {
+    return this.#inboxes.size > 0;
+  }
+
   put(key: K, value: T): void {
     for (const { waiting, wake } of this.#inboxes) {
       const older = waiting.get(key);

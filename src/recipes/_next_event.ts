@@ -1,20 +1,35 @@
-import { ifMissing } from "../client/errors.ts";
+import type { Timer } from "../base/clock.ts";
+import { ifMissing, NoNodeError } from "../client/errors.ts";
 import type { NodeChildren, NodeContent, WatcherType, WatchEvent, WatchListener } from "../client/types.ts";
+import type { Stat } from "../protocol/stat.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { Deadline } from "./_deadline.ts";
-import type { RecipeSession } from "./_session.ts";
+import { checkMs, type RecipeSession } from "./_session.ts";
+
+/** The result of a read. */
+interface WithStat {
+  /** Null if the znode is missing. */
+  readonly stat: Stat | null;
+}
 
 /** A read that sets a watch. */
 export interface WatchedRead<T> {
   readonly path: string;
   readonly type: Extract<WatcherType, "data" | "children">;
   read(watch: WatchListener): Promise<T>;
+  /** True to end the wait when the znode becomes unreadable. Default: print a warning, and keep waiting. */
+  readonly endsIfRefused?: boolean;
 }
 
 /** What was read, and its watch. To dispose of it removes the watch, unless it has fired. */
 export interface Watched<T> extends Disposable {
   readonly value: T;
-  /** Waits for the watch's event. @throws The reason of the deadline. */
+  /**
+   * Waits for the watch's event, and checks the znode every {@linkcode checkMs}. A change without an event
+   * gives one of type `None`.
+   *
+   * @throws The reason of the deadline.
+   */
   next(): Promise<WatchEvent>;
   /**
    * The client's `lastZxid` when the event came; 0 until then. A txn with a higher zxid was answered after
@@ -28,39 +43,67 @@ export interface Watched<T> extends Disposable {
  *
  * @throws {ZkError} The read's error; no watch is set. @throws The reason of the deadline.
  */
-export async function readWatched<T>(
+export async function readWatched<T extends WithStat>(
   session: RecipeSession,
   deadline: Deadline,
-  { path, type, read }: WatchedRead<T>,
+  { path, type, read, endsIfRefused = false }: WatchedRead<T>,
 ): Promise<Watched<T>> {
-  let listener!: WatchListener;
+  const { zk } = session;
+  let deliver!: WatchListener;
+  const event = new Promise<WatchEvent>((resolve) => deliver = resolve);
   let isOver = false;
   let lastZxidAtEvent: Zxid = 0;
-  const event = new Promise<WatchEvent>((resolve) =>
-    listener = (event) => {
-      isOver = true;
-      lastZxidAtEvent = session.zk.lastZxid;
-      resolve(event);
-    }
-  );
+  let timer: Timer | null = null;
+  let hasWarned = false;
+  const listener: WatchListener = (fired) => {
+    isOver = true;
+    timer?.cancel();
+    lastZxidAtEvent = zk.lastZxid;
+    deliver(fired);
+  };
   const forget = () => {
     if (isOver) return;
     isOver = true;
-    session.zk.removeWatches(path, type, { listener, local: true }).catch(() => {});
+    timer?.cancel();
+    zk.removeWatches(path, type, { listener, local: true }).catch(() => {});
+  };
+  const hasChanged = async (seen: Stat | null): Promise<boolean> => {
+    const field = type === "data" ? "mzxid" : "pzxid";
+    try {
+      return (await session.insist(() => zk.exists(path)))?.[field] !== seen?.[field];
+    } catch (error) {
+      if (endsIfRefused || !session.isRefusal(error)) return true;
+      if (!hasWarned) {
+        session.warn(`A recipe keeps waiting for a znode that it cannot read: ${error.message}`);
+      }
+      hasWarned = true;
+      return false;
+    }
+  };
+  const checkLater = (seen: Stat | null) => {
+    if (isOver) return;
+    timer = session.setTimer(checkMs, async () => {
+      if (await hasChanged(seen)) deliver({ type: "None", path, state: zk.state, zxid: -1 });
+      else checkLater(seen);
+    });
   };
   const reading = session.insist(() => read(listener));
   try {
     const value = await deadline.race(reading);
     return {
       value,
-      next: () => deadline.race(event),
+      next() {
+        if (timer === null) checkLater(value.stat);
+        return deadline.race(event);
+      },
       get lastZxidAtEvent() {
         return lastZxidAtEvent;
       },
       [Symbol.dispose]: forget,
     };
   } catch (error) {
-    reading.then(forget, () => {});
+    // A read of several requests may have set the watch before it failed.
+    if (!(error instanceof NoNodeError)) reading.then(forget, forget);
     throw error;
   }
 }

@@ -15,7 +15,7 @@ import { childPath, nodeName } from "../protocol/path.ts";
 import { sequenceNumbersLeft, sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import "./_dispose.ts";
-import type { EndingNode, ParentMode, RecipeSession } from "./_session.ts";
+import { checkMs, type EndingNode, type ParentMode, type RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 
 /** Name of a sequential znode, without its number. */
@@ -32,6 +32,8 @@ export interface NodeLabel {
 export interface OwnNodeOptions {
   /** The whole name; or the parts around a UUID, for a sequential znode. */
   readonly label: NodeLabel | string;
+  /** True to append a number to a whole name. Other znodes may begin with the same name. */
+  readonly sequential?: boolean;
   /** Default: empty. Null would break members of other libraries that read it. */
   readonly data?: DataInput | undefined;
   /** Also for missing parents. */
@@ -66,7 +68,7 @@ export class OwnNode implements EndingNode, Disposable {
     this.#session = session;
     this.#parent = parent;
     this.#options = options;
-    this.#isNumbered = typeof options.label !== "string";
+    this.#isNumbered = typeof options.label !== "string" || options.sequential === true;
     this.#stem = typeof options.label === "string" ? options.label : nameOf(options.label, session.uuid());
   }
 
@@ -88,12 +90,13 @@ export class OwnNode implements EndingNode, Disposable {
    * Creates the znode, and its parents if they are missing. Lists the parent's children at the same time, to
    * save a round trip.
    *
+   * @param lists False if the caller needs no list, and may lack the permission for one.
    * @returns Names of the parent's children.
    * @throws {NodeExistsError} Somebody else has a znode of this name.
    * @throws {SystemError} The parent has no sequence numbers left.
    */
-  create(): Promise<string[]> {
-    const creating = this.#create();
+  create(lists = true): Promise<string[]> {
+    const creating = this.#create(lists);
     this.#creating = creating.catch(() => {});
     return creating;
   }
@@ -109,12 +112,13 @@ export class OwnNode implements EndingNode, Disposable {
     this.#onGone = onGone;
     this.#watchTimer?.cancel();
     if (this.isGone) this.#tellGone();
-    else if (!this.#isWatched) this.#watchTimer = this.#session.clock.setTimer(watchDelayMs, this.watchNow);
+    else if (this.#isWatched) this.#checkLater();
+    else this.#watchTimer = this.#session.clock.setTimer(watchDelayMs, this.watchNow);
   }
 
   readonly watchNow = (): void => {
-    this.#watchTimer?.cancel();
     if (this.#isWatched || this.#onGone === null) return;
+    this.#watchTimer?.cancel();
     this.#isWatched = true;
     void this.#watch();
   };
@@ -157,7 +161,7 @@ export class OwnNode implements EndingNode, Disposable {
     if (!this.#isKept) void this.remove();
   }
 
-  async #create(): Promise<string[]> {
+  async #create(lists: boolean): Promise<string[]> {
     const { zk, clock, lease } = this.#session;
     const { data, acl, parentMode } = this.#options;
     for (;;) {
@@ -167,7 +171,7 @@ export class OwnNode implements EndingNode, Disposable {
         sequential: this.#isNumbered,
         acl,
       });
-      const listed = zk.getChildren(this.#parent);
+      const listed = lists ? zk.getChildren(this.#parent) : Promise.resolve({ children: [] });
       // Its result matters only if the create succeeds.
       listed.catch(() => {});
       try {
@@ -209,13 +213,13 @@ export class OwnNode implements EndingNode, Disposable {
     // A write comes after all that was proposed before it. After a mere `sync`, the lost create could still
     // be committed.
     await this.#session.insist(() => this.#session.lease.confirm());
-    const names = await this.#session.children(this.#parent);
-    const name = names.find((one) => this.#isNumbered ? one.startsWith(this.#stem) : one === this.#stem);
-    if (name === undefined) return;
-    const path = childPath(this.#parent, name);
-    const stat = await this.#session.insist(() => zk.exists(path));
-    if (stat === null || stat.ephemeralOwner !== zk.sessionId) return;
-    this.#exists(path, stat.czxid);
+    const names = this.#isNumbered ? await this.#session.children(this.#parent) : [this.#stem];
+    for (const name of names.filter((name) => name.startsWith(this.#stem))) {
+      const path = childPath(this.#parent, name);
+      const stat = await this.#session.insist(() => zk.exists(path));
+      if (stat?.ephemeralOwner !== zk.sessionId) continue;
+      if (!this.#isNumbered || !this.#session.ownNodes.has(path)) return this.#exists(path, stat.czxid);
+    }
   }
 
   #exists(path: string, czxid: Zxid): void {
@@ -229,9 +233,16 @@ export class OwnNode implements EndingNode, Disposable {
     try {
       const stat = await this.#session.insist(() => zk.exists(this.path, { watch: this.#onEvent }));
       if (stat?.czxid !== this.#czxid) this.#tellGone();
-    } catch {
-      // The session has ended. The lease tells the lock's holder.
+    } catch (error) {
+      // If the session has ended, the lease tells the lock's holder.
+      if (!this.#session.isRefusal(error)) return;
     }
+    this.#checkLater();
+  }
+
+  #checkLater(): void {
+    this.#watchTimer?.cancel();
+    if (this.#onGone !== null) this.#watchTimer = this.#session.setTimer(checkMs, () => void this.#watch());
   }
 
   readonly #onEvent = ({ type }: WatchEvent): void => {
@@ -242,7 +253,7 @@ export class OwnNode implements EndingNode, Disposable {
   #tellGone(): void {
     this.isGone = true;
     const onGone = this.#onGone;
-    this.#onGone = null;
+    this.unwatch();
     onGone?.();
     this.#tellOver();
   }
@@ -260,8 +271,9 @@ export class OwnNode implements EndingNode, Disposable {
     if (path === null || this.isGone) return;
     if (!this.#isNumbered) {
       // Somebody else may have replaced the znode by one of the same name.
-      const stat = await session.insist(() => session.zk.exists(path)).catch(() => null);
-      if (stat?.czxid !== this.#czxid) return;
+      const isOwn = await session.insist(() => session.zk.exists(path))
+        .then((stat) => stat?.czxid === this.#czxid, (error) => session.isRefusal(error));
+      if (!isOwn) return;
     }
     await session.remove(path);
   }

@@ -1,38 +1,65 @@
-import { ifMissing, NodeExistsError, SessionExpiredError, ZkError } from "../client/errors.ts";
+import {
+  errorOf,
+  ifMissing,
+  MultiError,
+  NoAuthError,
+  NodeExistsError,
+  NoNodeError,
+  type ZkError,
+} from "../client/errors.ts";
 import type { DataInput, StateChange } from "../client/types.ts";
 import type { Acl } from "../protocol/acl.ts";
+import { ErrorCode } from "../protocol/error_code.ts";
 import { childPath } from "../protocol/path.ts";
 import type { Deadline } from "./_deadline.ts";
-import { type RecipeEvent, tell } from "./_events.ts";
+import type { RecipeEvent } from "./_events.ts";
 import { OwnNode } from "./_own_node.ts";
 import type { RecipeSession } from "./_session.ts";
+import { RecipeStatus } from "./_status.ts";
 import { LockLostError, type LossReason } from "./errors.ts";
 import { hasNext, inAnySession, type SessionSource } from "./sessions.ts";
+
+/** The kind of znode. A sequential one is ephemeral, and has a number after its name. */
+export type PresenceMode = "ephemeral" | "sequential" | "persistent";
 
 /** What a {@linkcode Presence} looks like. */
 export interface PresenceOptions {
   /** For events. */
   readonly recipe: RecipeEvent["recipe"];
+  readonly mode: PresenceMode;
   readonly data: DataInput;
   readonly acl: readonly Acl[] | undefined;
 }
 
+/** How long a new client has to create its znode after it has deleted the old one, in ms. */
+const restoreMs = 500;
+
 /**
- * An ephemeral znode with a fixed name, which shows that its client is present. It is created again if
- * another client deletes it, and in the next session if there is one.
+ * A znode which shows that a member or a service is present. It is created again in each new session, and an
+ * ephemeral one also if another client deletes it. If a server refuses that, it keeps trying.
  *
  * A new client takes the name over by replacing the znode. So a restarted program need not wait until its old
  * session expires.
  */
 export class Presence {
+  /** Without the number of a sequential znode. */
   readonly path: string;
   readonly #source: SessionSource;
   readonly #parent: string;
   readonly #name: string;
   readonly #options: PresenceOptions;
+  readonly #status: RecipeStatus;
   readonly #controller = new AbortController();
   #data: DataInput;
+  /** Null for a persistent znode. */
   #node: OwnNode | null = null;
+  /** Settles when the znode is not being created. */
+  #creating: Promise<unknown> = Promise.resolve();
+  /** True once the znode was created for the first time. */
+  #hasJoined = false;
+  /** True if the program has asked for `signal`. */
+  #isObserved = false;
+  #leaving: Promise<void> | null = null;
   #stopListening: () => void = () => {};
 
   constructor(source: SessionSource, parent: string, name: string, options: PresenceOptions) {
@@ -41,35 +68,54 @@ export class Presence {
     this.#parent = parent;
     this.#name = name;
     this.#options = options;
+    this.#status = new RecipeStatus(source, options.recipe, this.path);
     this.#data = options.data;
   }
 
   /** Aborts when there is no session any more, or a newer znode has taken the name. */
   get signal(): AbortSignal {
+    this.#isObserved = true;
     return this.#controller.signal;
   }
 
-  /** Creates the znode. @throws {NodeExistsError} The same session has one of this name already. */
+  /** Creates the znode. @throws {NodeExistsError} The same session has an ephemeral one of this name. */
   async begin(deadline: Deadline): Promise<void> {
     try {
       await deadline.race(this.#join());
     } catch (error) {
-      void this.leave();
+      // A persistent znode of this name may be that of an earlier registration, and must stay.
+      this.#end("deleted");
+      void this.#node?.remove();
       throw error;
     }
   }
 
-  /** Replaces the znode's data. */
+  /** Replaces the znode's data. @throws {LockLostError} Another client has taken the name. */
   async update(data: DataInput): Promise<void> {
+    if (this.#leaving !== null) return;
+    const lost: LockLostError | undefined = this.#controller.signal.reason;
+    if (lost?.why === "deleted") throw lost;
+    const before = this.#data;
     this.#data = data;
-    await inAnySession(this.#source, (session) => session.insist(() => session.zk.setData(this.path, data)))
-      .catch(ifMissing);
+    try {
+      await inAnySession(this.#source, async (session) => {
+        await this.#creating;
+        const path = this.#node?.path ?? this.path;
+        // A missing znode gets the data when it is created again.
+        if (path === "" || this.#node?.isGone === true) return;
+        await session.insist(() => session.zk.setData(path, data)).catch(ifMissing);
+      });
+    } catch (error) {
+      // The next session must not create the znode with data that was refused.
+      if (this.#data === data) this.#data = before;
+      throw error;
+    }
   }
 
   /** Deletes the znode. Never rejects. */
-  async leave(): Promise<void> {
-    this.#end("deleted", null);
-    await this.#node?.remove();
+  leave(): Promise<void> {
+    this.#end("deleted");
+    return this.#leaving ??= this.#node?.remove() ?? this.#deletePersistent();
   }
 
   get #isOver(): boolean {
@@ -77,48 +123,98 @@ export class Presence {
   }
 
   /** Creates the znode in the present session, and follows the state of that session. */
-  async #join(): Promise<void> {
-    await inAnySession(this.#source, async (session) => {
-      await this.#create(session);
+  #join(): Promise<void> {
+    return inAnySession(this.#source, async (session) => {
+      await this.#createUntilDone(session);
       // It may have ended meanwhile. Then this fails.
       if (session.isOver) await session.zk.connected();
+      if (this.#isOver) return;
       this.#stopListening = session.zk.onState((change) => this.#onState(session, change));
+      this.#hasJoined = true;
+      this.#status.reportReady();
     });
-    if (!this.#isOver) this.#report("ready", null);
   }
 
   #onState(session: RecipeSession, { state, reason }: StateChange): void {
-    if (state === "closed") this.#end("closed", reason);
-    if (state !== "expired" && state !== "authFailed") return;
-    if (!hasNext(this.#source, session)) return this.#end("expired", reason);
+    if (state !== "closed" && state !== "expired" && state !== "authFailed") return;
     this.#stopListening();
-    this.#report("lost", reason);
-    this.#join().catch((error: Error) => this.#end("expired", error.message));
+    if (reason !== null) this.#status.report("lost", reason);
+    if (state === "closed") return this.#end("closed");
+    if (hasNext(this.#source, session)) {
+      return void this.#join().catch((error: ZkError) => this.#stop("expired", error));
+    }
+    const code = state === "expired" ? ErrorCode.sessionExpired : ErrorCode.authFailed;
+    this.#stop("expired", errorOf(code, { op: null, path: this.path, ...reason !== null && { reason } }));
   }
 
-  async #create(session: RecipeSession): Promise<void> {
-    const { zk } = session;
+  /** Creates the znode. A refusal is thrown only the first time, when a caller waits for the result. */
+  async #createUntilDone(session: RecipeSession, create = () => this.#create(session)): Promise<void> {
     while (!this.#isOver) {
-      const node = new OwnNode(session, this.#parent, {
-        label: this.#name,
-        data: this.#data,
-        acl: this.#options.acl,
-      });
-      this.#node = node;
       try {
-        await node.create();
-        if (this.#isOver) void node.remove();
-        else {
-          node.watch(() => void this.#restore(session));
-          node.watchNow();
-        }
-        return;
+        const creating = create();
+        this.#creating = creating.catch(() => {});
+        return await creating;
       } catch (error) {
-        if (!(error instanceof NodeExistsError)) throw error;
+        if (!this.#hasJoined || this.#isOver) throw error;
+        await this.#status.waitToRetry(session, error, "cannot create its znode, and tries again");
+      }
+    }
+  }
+
+  #create(session: RecipeSession): Promise<void> {
+    return this.#options.mode === "persistent"
+      ? this.#createPersistent(session)
+      : this.#createEphemeral(session);
+  }
+
+  async #createEphemeral(session: RecipeSession): Promise<void> {
+    const { zk } = session;
+    const { mode, acl } = this.#options;
+    while (!this.#isOver) {
+      const options = { label: this.#name, sequential: mode === "sequential", data: this.#data, acl };
+      const node = this.#node = new OwnNode(session, this.#parent, options);
+      try {
+        await node.create(false);
+        if (this.#isOver) return void node.remove();
+        node.watch(() => void this.#restore(session, node.path));
+        return node.watchNow();
+      } catch (error) {
+        if (!(error instanceof NodeExistsError) || mode === "sequential") throw error;
         const stat = await session.insist(() => zk.exists(this.path));
-        if (stat?.ephemeralOwner === zk.sessionId) throw error;
+        if (stat?.ephemeralOwner === zk.sessionId && !this.#hasJoined) throw error;
         await session.insist(() => zk.delete(this.path)).catch(ifMissing);
       }
+    }
+  }
+
+  /** The first time, this replaces a znode of the same name. In later sessions it leaves that as it is. */
+  async #createPersistent(session: RecipeSession): Promise<void> {
+    const { path } = this;
+    const { acl } = this.#options;
+    while (!this.#isOver) {
+      const outcome = await session.create(path, this.#data, { acl });
+      if (outcome === "again") continue;
+      if (outcome === "created" || this.#hasJoined) return;
+      try {
+        // In one transaction, so that a refused create leaves the old znode in place.
+        await session.insist(() =>
+          session.zk.multi().delete(path).create(path, this.#data, { acl }).commit()
+        );
+        return;
+      } catch (error) {
+        const cause = error instanceof MultiError ? error.cause : error;
+        if (!(cause instanceof NoNodeError)) throw cause;
+      }
+    }
+  }
+
+  async #deletePersistent(): Promise<void> {
+    await this.#creating;
+    try {
+      await inAnySession(this.#source, (session) => session.insist(() => session.zk.delete(this.path)))
+        .catch(ifMissing);
+    } catch (error) {
+      this.#status.reportRefusal(error as ZkError, "stays registered");
     }
   }
 
@@ -126,31 +222,35 @@ export class Presence {
    * The znode was deleted, perhaps by a new client that takes the name over. Creates it again if no other
    * appears.
    */
-  async #restore(session: RecipeSession): Promise<void> {
-    const replaced = "another client has taken the name";
-    try {
-      await session.pause(restoreMs);
-      const stat = await session.insist(() => session.zk.exists(this.path));
-      if (stat === null) await this.#create(session);
-      else this.#end("deleted", replaced);
-    } catch (error) {
-      if (!(error instanceof ZkError)) throw error;
-      // If the session has expired, #onState() decides.
-      if (!(error instanceof SessionExpiredError)) this.#end("deleted", error.message);
-    }
+  async #restore(session: RecipeSession, path: string): Promise<void> {
+    const createIfMissing = async () => {
+      const isTaken = await session.insist(() => session.zk.exists(path)).then(Boolean, (error) => {
+        // Only a znode that exists has an ACL.
+        if (error instanceof NoAuthError) return true;
+        throw error;
+      });
+      if (!isTaken) return await this.#create(session);
+      const reason = "another client has taken the name";
+      if (!this.#isOver) this.#status.report("lost", reason);
+      this.#stop("deleted", errorOf(ErrorCode.nodeExists, { op: null, path, reason }));
+    };
+    await session.pause(restoreMs);
+    // This fails only if the session has ended. Then #onState() decides.
+    await this.#createUntilDone(session, createIfMissing).catch(() => {});
+    if (!this.#isOver && !session.isOver && this.#status.problem !== null) this.#status.reportReady();
   }
 
-  #end(why: LossReason, reason: string | null): void {
+  /** Ends for a reason other than the program's wish. */
+  #stop(why: LossReason, error: ZkError): void {
+    if (this.#isOver) return;
+    this.#end(why);
+    // A persistent znode is meant to outlive its session.
+    if (this.#options.mode !== "persistent") this.#status.reportStop(error, this.#isObserved);
+  }
+
+  #end(why: LossReason): void {
     if (this.#isOver) return;
     this.#stopListening();
     this.#controller.abort(new LockLostError(this.path, why));
-    if (reason !== null) this.#report("lost", reason);
-  }
-
-  #report(type: RecipeEvent["type"], reason: string | null): void {
-    tell(this.#source, { recipe: this.#options.recipe, path: this.path, type, reason });
   }
 }
-
-/** How long a new client has to create its znode after it has deleted the old one, in ms. */
-const restoreMs = 500;

@@ -1,5 +1,8 @@
 /** Service instances as Curator's discovery writes them: one JSON object a znode, all keys present. */
 
+/** Curator's kinds of registration. */
+export const serviceTypes = ["DYNAMIC", "STATIC", "PERMANENT", "DYNAMIC_SEQUENTIAL"] as const;
+
 /** One running instance of a service, with the fields of Curator's `ServiceInstance`. */
 export interface ServiceInstance {
   /** Name of the service. */
@@ -12,6 +15,10 @@ export interface ServiceInstance {
   readonly payload: unknown;
   /** Milliseconds since 1970. */
   readonly registrationTimeUTC: number;
+  /**
+   * `DYNAMIC` (the default) ends with its session. So does `DYNAMIC_SEQUENTIAL`, and several such instances
+   * may have the same id. `STATIC` and `PERMANENT` stay until they are unregistered.
+   */
   readonly serviceType: "DYNAMIC" | "STATIC" | "PERMANENT" | "DYNAMIC_SEQUENTIAL";
   readonly uriSpec:
     | { readonly parts: readonly { readonly value: string; readonly variable: boolean }[] }
@@ -38,6 +45,12 @@ export function instanceToJson(instance: ServiceInstance): string {
   });
 }
 
+/** @returns True if `value` has the form of a `uriSpec`. */
+export function isUriSpec(value: unknown): value is NonNullable<ServiceInstance["uriSpec"]> {
+  const parts = (value as ServiceInstance["uriSpec"] | undefined)?.parts;
+  return Array.isArray(parts) && parts.every((part) => typeof part?.value === "string");
+}
+
 /** @returns Null for a znode that is no instance: others may have put it there. */
 export function instanceFromJson(data: Uint8Array | null): ServiceInstance | null {
   let value: Partial<ServiceInstance>;
@@ -55,8 +68,8 @@ export function instanceFromJson(data: Uint8Array | null): ServiceInstance | nul
     sslPort: typeof value.sslPort === "number" ? value.sslPort : null,
     payload: value.payload ?? null,
     registrationTimeUTC: typeof value.registrationTimeUTC === "number" ? value.registrationTimeUTC : 0,
-    serviceType: value.serviceType ?? "DYNAMIC",
-    uriSpec: value.uriSpec ?? null,
+    serviceType: serviceTypes.find((type) => type === value.serviceType) ?? "DYNAMIC",
+    uriSpec: isUriSpec(value.uriSpec) ? value.uriSpec : null,
     enabled: value.enabled !== false,
   };
 }

@@ -1,12 +1,14 @@
-import type { Clock } from "../base/clock.ts";
+import type { Clock, Timer } from "../base/clock.ts";
 import type { Random } from "../base/random.ts";
 import { environmentOf } from "../client/environment.ts";
 import {
   ClientClosedError,
+  ConnectionLossError,
   ifMissing,
   NodeExistsError,
   NoNodeError,
   ThrottledOpError,
+  ZkError,
 } from "../client/errors.ts";
 import type { CreateOptions, DataInput, NodeContent } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
@@ -16,6 +18,12 @@ import { isLostReply, SessionLease } from "./_session_lease.ts";
 
 /** Delay before a retry, in ms, if a request was refused because too many were pending. */
 export const busyPauseMs = 100;
+
+/**
+ * How often a recipe checks the znode that it watches, in ms. Servers send no event for a change of an ACL,
+ * nor for a znode that the client may not read at that moment. A watch alone could wait for ever.
+ */
+export const checkMs = 5_000;
 
 const sessions = new WeakMap<ZooKeeper, RecipeSession>();
 
@@ -43,7 +51,10 @@ export class RecipeSession {
   readonly lease: SessionLease;
   /** The znodes of this client's recipes, by path. Without those that it is deleting. */
   readonly ownNodes = new Map<string, EndingNode>();
-  readonly #warn: ((message: string) => void) | undefined;
+  /** Prints a warning for the operator of the program. */
+  readonly warn: (message: string) => void;
+  /** The callbacks of the timers that are set. */
+  readonly #timers = new Set<() => void>();
   readonly #uuidStart: string;
   #uuidCount = 0;
 
@@ -62,7 +73,10 @@ export class RecipeSession {
     this.zk = zk;
     this.clock = clock;
     this.random = random;
-    this.#warn = warn;
+    this.warn = warn ?? (() => {});
+    zk.onState(() => {
+      if (this.isOver) [...this.#timers].forEach((fire) => fire());
+    });
     this.lease = new SessionLease(zk, clock);
     const digits = [0, 0, 0].map(() => random.uint32().toString(16).padStart(8, "0")).join("");
     this.#uuidStart = digits.replace(/^(.{8})(.{4}).(.{3})(.)(.{3}).*/, "$1-$2-4$3-a$5-");
@@ -79,9 +93,30 @@ export class RecipeSession {
     return this.#uuidStart + (++this.#uuidCount).toString(16).padStart(12, "0");
   }
 
-  /** Resolves after `delayMs`. */
+  /** @returns True if a server refused a request, and the session lives on. A retry may succeed. */
+  isRefusal(error: unknown): error is ZkError {
+    if (error instanceof ClientClosedError || error instanceof ConnectionLossError) return false;
+    return error instanceof ZkError && !this.isOver;
+  }
+
+  /** Sets a timer that fires early if the session ends, so that it cannot keep the program alive. */
+  setTimer(delayMs: number, callback: () => void): Timer {
+    const cancel = () => {
+      timer.cancel();
+      this.#timers.delete(fire);
+    };
+    const fire = () => {
+      cancel();
+      callback();
+    };
+    const timer = this.clock.setTimer(this.isOver ? 0 : delayMs, fire);
+    this.#timers.add(fire);
+    return { cancel };
+  }
+
+  /** Resolves after `delayMs`, or when the session ends. */
   pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.clock.setTimer(delayMs, resolve));
+    return new Promise((resolve) => this.setTimer(delayMs, resolve));
   }
 
   /**
@@ -112,7 +147,7 @@ export class RecipeSession {
       // A session deletes its ephemeral znodes when it ends.
       if (error instanceof NoNodeError || error instanceof ClientClosedError || this.isOver) return;
       const reason = error instanceof Error ? error.message : String(error);
-      this.#warn?.(`${path} cannot be deleted, so others wait for it until the session ends: ${reason}`);
+      this.warn(`${path} cannot be deleted, so others wait for it until the session ends: ${reason}`);
     }
   }
 

@@ -6,23 +6,30 @@
  * Persistent watches do not report changes during a lost connection. So the cache reads the whole subtree
  * again each time a server serves the session. A znode that was deleted and created in between has another
  * czxid.
+ *
+ * A znode that the client may not read is left out, and read again from time to time. Servers send no events
+ * for such a znode, so the cache also checks its root and the root's list of children every few seconds.
  */
+import type { Timer } from "../base/clock.ts";
 import {
   clientClosedCode,
   ClientClosedError,
+  NoAuthError,
   NoNodeError,
   SessionExpiredError,
+  SessionMovedError,
   ThrottledOpError,
+  type ZkError,
 } from "../client/errors.ts";
 import type { ClientState, NodeContent, StateChange, WatchEvent } from "../client/types.ts";
-import type { ZooKeeper } from "../client/zookeeper.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { childPath, nodeName, parentPath } from "../protocol/path.ts";
+import type { Zxid } from "../protocol/zxid.ts";
 import { type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
-import { tell } from "./_events.ts";
 import { Readers } from "./_inbox.ts";
-import { busyPauseMs, type RecipeSession } from "./_session.ts";
+import { busyPauseMs, checkMs, type RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
+import { RecipeStatus } from "./_status.ts";
 import { hasNext, inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe } from "./_arguments.ts";
 
@@ -41,9 +48,11 @@ export interface CacheChange {
 
 /** Most reads in flight. */
 const readsMax = 500;
+/** Each read that a retry needs delays it by this many ms, so that retries cannot overload a server. */
+const retryMsPerRead = 10;
 
 /**
- * A copy of a subtree in memory, kept up to date.
+ * A copy of a subtree in memory, kept up to date. Znodes that the client may not read are left out.
  *
  * @example
  * ```ts
@@ -55,6 +64,7 @@ const readsMax = 500;
 export class Cache implements AsyncDisposable {
   readonly path: string;
   readonly #source: SessionSource;
+  readonly #status: RecipeStatus;
   #session: RecipeSession;
   readonly #nodes = new Map<string, NodeContent>();
   /** Names of the cached children of each path, even if the znode at that path itself is not read yet. */
@@ -63,6 +73,15 @@ export class Cache implements AsyncDisposable {
   /** Znodes to read; true if their children are to be read, too. */
   readonly #toRead = new Map<string, boolean>();
   readonly #reading = new Set<string>();
+  /** Znodes whose last read a server refused. */
+  readonly #refused = new Map<string, ZkError>();
+  /** Why a server refused the watch; null if none did. */
+  #watchError: ZkError | null = null;
+  /** A refusal to report when all reads are done. */
+  #newRefusal: ZkError | null = null;
+  /** The root's `pzxid` when its children were last listed. */
+  #listedZxid: Zxid | undefined;
+  #checkTimer: Timer | null = null;
   #waiters: { resolve(): void; reject(error: unknown): void }[] = [];
   /**
    * True from the moment when a server serves the session and the subtree is being read again, until the
@@ -73,15 +92,17 @@ export class Cache implements AsyncDisposable {
   #isWatching = false;
   /** True if the listeners were told that the cache is current. */
   #isReady = false;
+  /** False until the cache was current for the first time. */
+  #isOpen = false;
   #revision = 0;
   #stopListening: () => void = () => {};
-  #end: { readonly error: unknown } | null = null;
+  #end: { readonly error: ZkError | undefined } | null = null;
 
   /**
    * Reads a subtree. Resolves when all of it is read. A missing znode is an empty subtree.
    *
    * @param source A client; or `Sessions`, so that the cache outlives its session.
-   * @throws {WaitTimeoutError} @throws {ZkError} The session has ended, or the server refused.
+   * @throws {WaitTimeoutError} @throws {ZkError} The session has ended, or `path` itself may not be read.
    */
   static async open(source: SessionSource, path: string, options: WaitOptions = {}): Promise<Cache> {
     checkRecipe("cache", { source, path, isLasting: true });
@@ -98,13 +119,19 @@ export class Cache implements AsyncDisposable {
   private constructor(source: SessionSource, path: string) {
     this.path = path;
     this.#source = source;
+    this.#status = new RecipeStatus(source, "cache", path);
     this.#session = sessionOf(source);
     this.#follow();
   }
 
   /** True if the cache is connected and has read every change that it knows of. */
   get isCurrent(): boolean {
-    return this.#isFollowing && this.#reading.size === 0 && this.#toRead.size === 0;
+    return this.#isFollowing && this.#watchError === null && this.#reading.size + this.#toRead.size === 0;
+  }
+
+  /** Why the cache has stopped, or lacks a znode that it keeps trying to read. Otherwise null. */
+  get problem(): ZkError | null {
+    return this.#end?.error ?? this.#watchError ?? this.#refused.values().next().value ?? null;
   }
 
   /** Number of changes so far. While it stays the same, the cache has not changed. */
@@ -190,14 +217,14 @@ export class Cache implements AsyncDisposable {
       case "connectedReadOnly":
         return this.#readAll();
       case "disconnected":
-        if (wasReady) this.#report("interrupted", reason);
+        if (wasReady) this.#status.report("interrupted", reason);
         return;
       case "closed":
         return this.#finish(undefined);
       case "expired":
       case "authFailed":
-        this.#report("lost", reason);
-        if (!hasNext(this.#source, this.#session)) return this.#finish(this.#expiredError());
+        this.#status.report("lost", reason);
+        if (!hasNext(this.#source, this.#session)) return this.#finish(expiredError(this.path));
         this.#stopListening();
         this.#session = sessionOf(this.#source);
         return this.#follow();
@@ -208,6 +235,7 @@ export class Cache implements AsyncDisposable {
   #pause(): void {
     this.#isFollowing = this.#isReady = false;
     this.#toRead.clear();
+    this.#checkTimer?.cancel();
   }
 
   /**
@@ -215,18 +243,29 @@ export class Cache implements AsyncDisposable {
    * is missed in between.
    */
   #readAll(): void {
-    const { zk } = this.#session;
     this.#isFollowing = true;
-    if (!this.#isWatching) {
-      zk.addWatch(this.path, "persistentRecursive", this.#onEvent).then(
-        () => {
-          if (this.#end !== null) void this.#unwatch();
-          else if (zk === this.#session.zk) this.#isWatching = true;
-        },
-        (error: unknown) => this.#onFailure(zk, error),
-      );
-    }
+    if (!this.#isWatching) this.#watch();
     this.#read(this.path, true);
+    // No listing leads to the znodes below one that is left out.
+    for (const parent of this.#children.keys()) {
+      if (!this.#nodes.has(parent)) this.#readCachedChildren(parent);
+    }
+    this.#checkLater();
+  }
+
+  #watch(): void {
+    const session = this.#session;
+    session.zk.addWatch(this.path, "persistentRecursive", this.#onEvent).then(() => {
+      if (this.#end !== null) return void this.#unwatch();
+      if (session !== this.#session) return;
+      this.#isWatching = true;
+      this.#watchError = null;
+    }, (error: ZkError) => {
+      if (!this.#isOpen || !session.isRefusal(error)) return this.#onFailure(session, error);
+      if (this.#watchError === null) this.#status.reportRefusal(error, "has no watch, and tries again");
+      this.#watchError = error;
+      this.#checkLater();
+    });
   }
 
   async #unwatch(): Promise<void> {
@@ -238,8 +277,10 @@ export class Cache implements AsyncDisposable {
     if (this.#end !== null) return;
     switch (type) {
       case "NodeCreated":
-      case "NodeDataChanged":
         return this.#read(path, false);
+      case "NodeDataChanged":
+        // If the znode is not cached, it may have been unreadable until now.
+        return this.#read(path, !this.#nodes.has(path));
       case "NodeDeleted":
         return this.#drop(path);
       case "PersistentWatchRemoved":
@@ -255,6 +296,10 @@ export class Cache implements AsyncDisposable {
     this.#readMore();
   }
 
+  #readCachedChildren(path: string): void {
+    for (const name of this.children(path)) this.#read(childPath(path, name), true);
+  }
+
   #readMore(): void {
     for (const [path, withChildren] of this.#toRead) {
       if (this.#reading.size >= readsMax || !this.#isFollowing) return;
@@ -262,43 +307,96 @@ export class Cache implements AsyncDisposable {
       if (this.#reading.has(path)) continue;
       this.#toRead.delete(path);
       this.#reading.add(path);
-      void this.#readOne(path, withChildren);
+      void this.#readOne(path, withChildren || this.#refused.has(path));
     }
   }
 
   async #readOne(path: string, withChildren: boolean): Promise<void> {
-    const { zk } = this.#session;
+    const session = this.#session;
+    const { zk } = session;
     try {
       const listed = withChildren ? zk.getChildren(path) : null;
       listed?.catch(() => {});
       this.#put(path, await zk.getData(path));
       if (listed !== null) {
-        const { children } = await listed;
+        const { children, stat } = await listed;
         const present = new Set(children);
         for (const name of this.children(path)) if (!present.has(name)) this.#drop(childPath(path, name));
         for (const name of children) this.#toRead.set(childPath(path, name), true);
+        if (path === this.path) this.#listedZxid = stat.pzxid;
+        this.#refused.delete(path);
       }
     } catch (error) {
       if (error instanceof NoNodeError) this.#drop(path);
-      else if (error instanceof ThrottledOpError) {
-        await this.#session.pause(busyPauseMs);
+      else if (error instanceof ThrottledOpError || error instanceof SessionMovedError) {
+        await session.pause(busyPauseMs);
         this.#read(path, withChildren);
-      } else this.#onFailure(zk, error);
+      } else if (session.isRefusal(error) && (this.#isOpen || path !== this.path)) {
+        this.#leaveOut(path, error);
+      } else this.#onFailure(session, error as ZkError);
     }
     this.#reading.delete(path);
     this.#readMore();
-    if (!this.isCurrent) return;
-    if (!this.#isReady) {
-      this.#isReady = true;
-      this.#report("ready", null);
+    if (this.isCurrent) this.#onCurrent();
+  }
+
+  /** A server has refused to read this znode. Its children have ACLs of their own, so they stay. */
+  #leaveOut(path: string, error: ZkError): void {
+    const isNew = !this.#refused.has(path);
+    this.#refused.set(path, error);
+    if (!isNew) return;
+    this.#newRefusal = error;
+    if (error instanceof NoAuthError) this.#remove(path);
+    this.#readCachedChildren(path);
+  }
+
+  #onCurrent(): void {
+    const isWhole = this.#refused.size === 0;
+    if (isWhole && (!this.#isReady || this.#status.problem !== null)) this.#status.reportReady();
+    else if (!this.#isReady) this.#status.report("ready", null);
+    if (!isWhole && this.#newRefusal !== null) {
+      this.#status.reportRefusal(this.#newRefusal, "leaves out what it cannot read, and tries again");
+      this.#checkLater();
     }
+    this.#newRefusal = null;
+    this.#isReady = this.#isOpen = true;
     for (const { resolve } of this.#waiters.splice(0)) resolve();
   }
 
-  #onFailure(zk: ZooKeeper, error: unknown): void {
-    if (zk !== this.#session.zk) return;
-    const isNext = error instanceof SessionExpiredError && hasNext(this.#source, this.#session);
-    if (isLostReply(error) || isNext) this.#pause();
+  #checkLater(): void {
+    this.#checkTimer?.cancel();
+    if (!this.#isFollowing) return;
+    const reads = this.#watchError === null ? this.#refused.size : this.#nodes.size;
+    const delayMs = this.problem === null
+      ? checkMs
+      : Math.max(this.#status.backOff(), reads * retryMsPerRead);
+    this.#checkTimer = this.#session.clock.setTimer(delayMs, () => this.#check());
+  }
+
+  /** Repeats what was refused, and looks for changes that came without an event. */
+  #check(): void {
+    if (this.#watchError !== null) return this.#readAll();
+    for (const path of this.#refused.keys()) this.#read(path, true);
+    if (!this.#refused.has(this.path)) this.#checkRoot().catch(() => this.#read(this.path, true));
+    this.#checkLater();
+  }
+
+  /** Reads the root and its children again, where they differ from the cache. */
+  async #checkRoot(): Promise<void> {
+    const { path } = this;
+    const { zk } = this.#session;
+    const stat = await zk.exists(path);
+    if (stat?.mzxid !== this.#nodes.get(path)?.stat.mzxid) this.#read(path, !this.#nodes.has(path));
+    if (stat === null || stat.pzxid === this.#listedZxid) return;
+    const listed = new Set((await zk.getChildren(path)).children);
+    this.#listedZxid = stat.pzxid;
+    for (const name of this.children()) if (!listed.delete(name)) this.#read(childPath(path, name), true);
+    for (const name of listed) this.#read(childPath(path, name), true);
+  }
+
+  #onFailure(session: RecipeSession, error: ZkError): void {
+    if (session !== this.#session) return;
+    if (isLostReply(error) || hasNext(this.#source, session)) this.#pause();
     else this.#finish(error);
   }
 
@@ -317,8 +415,14 @@ export class Cache implements AsyncDisposable {
     this.#tell({ type: before === null ? "created" : "changed", path, node, before });
   }
 
+  /** The znode was deleted, and with it all below. */
   #drop(path: string): void {
     for (const name of this.#children.get(path) ?? []) this.#drop(childPath(path, name));
+    this.#refused.delete(path);
+    this.#remove(path);
+  }
+
+  #remove(path: string): void {
     const before = this.#nodes.get(path);
     if (before === undefined) return;
     this.#nodes.delete(path);
@@ -329,23 +433,15 @@ export class Cache implements AsyncDisposable {
     this.#tell({ type: "deleted", path, node: null, before });
   }
 
-  #report(type: "ready" | "interrupted" | "lost", reason: string | null): void {
-    tell(this.#source, { recipe: "cache", path: this.path, type, reason });
-  }
-
-  #expiredError(): Error {
-    const reason = "the session ended, and the cache with it";
-    return new SessionExpiredError(ErrorCode.sessionExpired, { op: "cache", path: this.path, reason });
-  }
-
   #tell(change: CacheChange): void {
     this.#revision++;
     this.#readers.put(change.path, change);
   }
 
-  #finish(error: unknown): void {
+  #finish(error: ZkError | undefined): void {
     if (this.#end !== null) return;
     this.#end = { error };
+    if (error !== undefined && this.#isOpen) this.#status.reportStop(error, this.#readers.isRead);
     this.#pause();
     this.#stopListening();
     for (const { reject } of this.#waiters.splice(0)) reject(error ?? closedError(this.path));
@@ -355,6 +451,11 @@ export class Cache implements AsyncDisposable {
 
 function isServed(state: ClientState): boolean {
   return state === "connected" || state === "connectedReadOnly";
+}
+
+function expiredError(path: string): ZkError {
+  const reason = "the session ended, and the cache with it";
+  return new SessionExpiredError(ErrorCode.sessionExpired, { op: "cache", path, reason });
 }
 
 function closedError(path: string): Error {

@@ -1,11 +1,11 @@
-import { ifMissing } from "../client/errors.ts";
-import type { NodeData, WatchListener } from "../client/types.ts";
+import { ifMissing, type ZkError } from "../client/errors.ts";
+import type { WatchListener } from "../client/types.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { Deadline, type SignalOption, type WaitOptions, withDeadline } from "./_deadline.ts";
-import { tell } from "./_events.ts";
 import { Readers } from "./_inbox.ts";
 import { readWatched } from "./_next_event.ts";
 import type { RecipeSession } from "./_session.ts";
+import { RecipeStatus } from "./_status.ts";
 import { InvalidDataError } from "./errors.ts";
 import { inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { checkRecipe, refuse } from "./_arguments.ts";
@@ -38,11 +38,11 @@ export interface ConfigOptions {
 
 /**
  * Configuration in one znode, checked by a schema and read again whenever it changes. If the schema refuses a
- * change, `problem` says why and `value` stays as it was.
+ * change, or the znode cannot be read, `problem` says why and `value` stays as it was.
  *
  * @example
  * ```ts
- * const schema = z.object({ port: z.number().default(8080) });
+ * const schema = z.object({ port: z.number().default(8080) }).prefault({});
  * const config = await Config.open(zk, "/config/web", schema);
  * config.value.port;
  * for await (const { port } of config.changes()) listen(port);
@@ -53,18 +53,21 @@ export class Config<T> implements AsyncDisposable {
   readonly #source: SessionSource;
   readonly #schema: StandardSchema<T>;
   readonly #parse: (text: string) => unknown;
+  readonly #status: RecipeStatus;
   readonly #closing = new AbortController();
   readonly #readers = new Readers<null, T>((_older, newer) => newer);
   #value!: T;
   /** The txn that wrote the newest data; undefined if the znode is missing. */
   #mzxid: Zxid | undefined;
+  /** Why the schema refuses the data of that txn; null if it accepts it. */
+  #invalid: InvalidDataError | null = null;
   #isOpen = false;
-  #problem: InvalidDataError | null = null;
 
   /**
    * @param source A client; or `Sessions`, so that the configuration outlives its session.
    * @throws {InvalidDataError} The schema refuses what is there, or refuses `undefined` if the znode is
-   *   missing.
+   *   missing or empty. For a missing znode, end a zod schema with `.prefault({})`.
+   * @throws {ZkError} The session has ended, or the znode may not be read.
    * @throws {WaitTimeoutError}
    */
   static async open<T>(
@@ -97,7 +100,8 @@ export class Config<T> implements AsyncDisposable {
     this.path = path;
     this.#source = source;
     this.#schema = schema;
-    this.#parse = options.parse ?? JSON.parse;
+    this.#parse = options.parse ?? parseJson;
+    this.#status = new RecipeStatus(source, "config", path);
   }
 
   /** The newest configuration that the schema accepts. */
@@ -105,9 +109,12 @@ export class Config<T> implements AsyncDisposable {
     return this.#value;
   }
 
-  /** Why the schema refuses the newest data; null if it accepts it. */
-  get problem(): InvalidDataError | null {
-    return this.#problem;
+  /**
+   * Why `value` may be out of date: the schema refuses the newest data (an `InvalidDataError`), the znode
+   * cannot be read, or the session has ended. Otherwise null.
+   */
+  get problem(): ZkError | null {
+    return this.#status.problem;
   }
 
   /**
@@ -134,7 +141,8 @@ export class Config<T> implements AsyncDisposable {
     try {
       await inAnySession(this.#source, (session) => this.#followIn(session, deadline, opened));
     } catch (error) {
-      failed(error);
+      if (!this.#isOpen) failed(error);
+      else if (!this.#closing.signal.aborted) this.#status.reportStop(error as ZkError, this.#readers.isRead);
       this.#finish(error);
     }
   }
@@ -142,49 +150,65 @@ export class Config<T> implements AsyncDisposable {
   async #followIn(session: RecipeSession, deadline: Deadline, opened: () => void): Promise<never> {
     const { path } = this;
     const { zk } = session;
-    const read = async (watch: WatchListener): Promise<NodeData | null> =>
-      await zk.exists(path, { watch }) === null ? null : await zk.getData(path).catch(ifMissing);
+    const read = async (watch: WatchListener) =>
+      await zk.exists(path, { watch }) === null
+        ? missing
+        : await zk.getData(path).catch(ifMissing) ?? missing;
     for (;;) {
-      using watched = await readWatched(session, deadline, { path, type: "data", read });
-      const { data = null, stat } = watched.value ?? {};
-      // The next session reads what the last one may have read already.
-      if (stat?.mzxid !== this.#mzxid || !this.#isOpen) await this.#take(data);
-      this.#mzxid = stat?.mzxid;
-      if (!this.#isOpen && this.#problem !== null) throw this.#problem;
-      this.#isOpen = true;
-      opened();
-      await watched.next();
+      try {
+        using watched = await readWatched(session, deadline, {
+          path,
+          type: "data",
+          read,
+          endsIfRefused: true,
+        });
+        const { data, stat } = watched.value;
+        // The next session reads what the last one may have read already.
+        if (stat?.mzxid !== this.#mzxid || !this.#isOpen) await this.#take(data);
+        else if (this.problem !== this.#invalid) this.#reportValidity();
+        this.#mzxid = stat?.mzxid;
+        this.#isOpen = true;
+        opened();
+        await watched.next();
+      } catch (error) {
+        if (!this.#isOpen) throw error;
+        await this.#status.waitToRetry(session, error, "keeps its last value, and tries again");
+      }
     }
   }
 
   /** Checks new data, and makes it the current value if the schema accepts it. */
   async #take(data: Uint8Array | null): Promise<void> {
     const checked = await this.#check(data);
-    this.#problem = checked instanceof InvalidDataError ? checked : null;
-    tell(this.#source, {
-      recipe: "config",
-      path: this.path,
-      type: this.#problem === null ? "ready" : "refused",
-      reason: this.#problem?.reason ?? null,
-    });
+    this.#invalid = checked instanceof InvalidDataError ? checked : null;
+    if (this.#invalid !== null && !this.#isOpen) {
+      this.#status.report("refused", this.#invalid.reason);
+      throw this.#invalid;
+    }
+    this.#reportValidity();
     if (checked instanceof InvalidDataError) return;
     this.#value = checked.value;
     this.#readers.put(null, checked.value);
   }
 
+  #reportValidity(): void {
+    if (this.#invalid === null) this.#status.reportReady();
+    else this.#status.reportRefusal(this.#invalid, "keeps its last valid value", this.#invalid.reason);
+  }
+
   async #check(data: Uint8Array | null): Promise<{ readonly value: T } | InvalidDataError> {
-    const text = data === null ? undefined : new TextDecoder().decode(data);
-    let input: unknown;
+    let step = "its text cannot be parsed";
     try {
-      input = text === undefined ? undefined : this.#parse(text);
+      const input = data === null ? undefined : this.#parse(new TextDecoder().decode(data));
+      step = "the schema threw an error";
+      const result = await this.#schema["~standard"].validate(input);
+      if (result.issues === undefined) return result;
+      const issues = result.issues.map(formatIssue).join("; ");
+      return new InvalidDataError("config", this.path, input === undefined ? explainMissing(issues) : issues);
     } catch (error) {
-      const reason = `its text cannot be parsed: ${error instanceof Error ? error.message : error}`;
+      const reason = `${step}: ${error instanceof Error ? error.message : error}`;
       return new InvalidDataError("config", this.path, reason, error);
     }
-    const result = await this.#schema["~standard"].validate(input);
-    if (result.issues === undefined) return result;
-    const missing = text === undefined ? "the znode is missing or empty: " : "";
-    return new InvalidDataError("config", this.path, missing + result.issues.map(textOf).join("; "));
   }
 
   #finish(error: unknown): void {
@@ -193,7 +217,19 @@ export class Config<T> implements AsyncDisposable {
   }
 }
 
-function textOf({ message, path = [] }: SchemaIssue): string {
+/** What a read of a missing znode gives. */
+const missing = { data: null, stat: null };
+
+function parseJson(text: string): unknown {
+  return text === "" ? undefined : JSON.parse(text);
+}
+
+function explainMissing(issues: string): string {
+  return `the znode is missing or empty: ${issues}. Write the configuration into the znode, or give the ` +
+    "whole schema a default: with zod, z.object({ … }).prefault({}) uses the defaults of its fields";
+}
+
+function formatIssue({ message, path = [] }: SchemaIssue): string {
   const where = path.map((part) => String(typeof part === "object" ? part.key : part)).join(".");
   return where === "" ? message : `${where}: ${message}`;
 }

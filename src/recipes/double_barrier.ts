@@ -85,11 +85,12 @@ export class DoubleBarrier extends Recipe {
    * @returns True if the round that began counts this member.
    */
   async #untilReady(session: RecipeSession, deadline: Deadline, node: OwnNode): Promise<boolean> {
-    const read = (watch: WatchListener) => this.source.exists(this.#ready, { watch });
+    const read = async (watch: WatchListener) => ({ stat: await this.source.exists(this.#ready, { watch }) });
     for (;;) {
       using watched = await readWatched(session, deadline, { path: this.#ready, type: "data", read });
       const isCounted = node.path !== "";
-      if (watched.value !== null) return isCounted && watched.value.czxid > node.czxid;
+      const { stat } = watched.value;
+      if (stat !== null) return isCounted && stat.czxid > node.czxid;
       const names = await deadline.race(isCounted ? session.children(this.path) : node.create());
       if (!names.includes(readyName) && membersOf(names).length >= this.memberCount) {
         const created = session.insist(() => this.source.create(this.#ready, null, { acl: this.acl }));

@@ -10,10 +10,11 @@ import { isFunction } from "../client/arguments.ts";
  * answers, this keeps trying.
  *
  * @param connect Opens a session, such as `() => connect("h1:2181,h2:2181")`.
- * @param work Its `signal` aborts when the session has expired, and when `options.signal` aborts. The next
- *   session begins when `work` has ended.
+ * @param work Its `signal` aborts when the session has expired or its login is refused, and when
+ *   `options.signal` aborts. The next session begins when `work` has ended.
  * @returns The result of `work`, if its session was alive at the end.
  * @throws The error of `work`, if its session was alive at the end. @throws The reason of `options.signal`.
+ * @throws {AuthFailedError} A server refused the credentials.
  * @example
  * ```ts
  * await eachSession(() => connect("h1:2181"), async (zk, signal) => {
@@ -36,21 +37,25 @@ export async function eachSession<T>(
     const zk = await connected(connect, signal);
     const ended = new AbortController();
     const stop = zk.onState(({ state, reason }) => {
-      if (state === "expired") ended.abort(new Error(reason ?? "the session has expired"));
+      if (state !== "expired" && state !== "authFailed") return;
+      ended.abort(new Error(reason ?? "the session has expired"));
     });
+    const isLive = () => zk.state !== "expired" && zk.state !== "authFailed" && signal?.aborted !== true;
     try {
       const value = await work(
         zk,
         signal === undefined ? ended.signal : AbortSignal.any([ended.signal, signal]),
       );
-      if (zk.state !== "expired" && signal?.aborted !== true) return value;
+      if (isLive()) return value;
     } catch (error) {
-      if (zk.state !== "expired" && signal?.aborted !== true) throw error;
+      if (isLive()) throw error;
     } finally {
       stop();
       await zk.close();
     }
     signal?.throwIfAborted();
+    // This throws the reason. The same credentials would be refused again.
+    if (zk.state === "authFailed") await zk.connected();
   }
 }
 

@@ -179,15 +179,15 @@ export class Election {
   async #watchForSome(
     session: RecipeSession,
     deadline: Deadline,
-  ): Promise<Watched<NodeData | null> | null> {
+  ): Promise<Watched<unknown> | null> {
     const { path } = this;
     const { zk } = session;
-    const read = async (watch: WatchListener): Promise<boolean> => {
-      if (await zk.exists(path, { watch }) === null) return false;
-      return lineOf((await zk.getChildren(path, { watch })).children).length > 0;
-    };
+    const read = async (watch: WatchListener) =>
+      await zk.exists(path, { watch }) === null
+        ? { stat: null, children: [] }
+        : await zk.getChildren(path, { watch });
     const watched = await readWatched(session, deadline, { path, type: "children", read }).catch(ifMissing);
-    if (watched?.value === false) return { ...watched, value: null };
+    if (watched !== null && lineOf(watched.value.children).length === 0) return watched;
     watched?.[Symbol.dispose]();
     return null;
   }

@@ -1,3 +1,4 @@
+import { NoAuthError } from "../client/errors.ts";
 import type { DataInput, NodeContent } from "../client/types.ts";
 import { childPath } from "../protocol/path.ts";
 import type { SignalOption, WaitOptions } from "./_deadline.ts";
@@ -21,7 +22,7 @@ export interface Membership extends AsyncDisposable {
   readonly id: string;
   /** Aborts when there is no session any more, or another client has joined under this id. */
   readonly signal: AbortSignal;
-  /** Replaces this member's `data`. */
+  /** Replaces this member's `data`. @throws {LockLostError} Another client has joined under this id. */
   update(data: DataInput, options?: WaitOptions): Promise<void>;
   /** Leaves the group. Never rejects. */
   leave(): Promise<void>;
@@ -56,13 +57,16 @@ export class Group extends Recipe<SessionSource> {
     refuse("join", this.path, isName(id, "an id"));
     const presence = new Presence(this.source, this.path, id, {
       recipe: "member",
+      mode: "ephemeral",
       data: options.data ?? "",
       acl: this.acl,
     });
     await this.within("join", options, (_session, deadline) => presence.begin(deadline));
     return {
       id,
-      signal: presence.signal,
+      get signal() {
+        return presence.signal;
+      },
       // Curator's GroupMember fails for the whole group if one member has null data.
       update: (data, limits = {}) =>
         this.within("update", limits, () => presence.update(data ?? ""), presence.path),
@@ -71,13 +75,17 @@ export class Group extends Recipe<SessionSource> {
     };
   }
 
-  /** @returns The present members, by id. @throws {WaitTimeoutError} */
+  /** @returns The present members that this client may read, by id. @throws {WaitTimeoutError} */
   members(options: WaitOptions = {}): Promise<Member[]> {
     return this.within("list", options, () =>
       inAnySession(this.source, async (session) => {
         const ids = (await session.freshChildren(this.path)).sort();
         const members = await Promise.all(ids.map(async (id) => {
-          const node = await session.read(childPath(this.path, id));
+          const node = await session.read(childPath(this.path, id)).catch((error: unknown) => {
+            if (!(error instanceof NoAuthError)) throw error;
+            session.warn(`The group ${this.path} leaves out a member that it cannot read: ${error.message}`);
+            return null;
+          });
           return node === null ? null : memberOf(id, node);
         }));
         return members.filter((member) => member !== null);

@@ -1,15 +1,22 @@
 import type { Clock } from "../base/clock.ts";
 import { type Random, randomBelow } from "../base/random.ts";
+import type { ZkError } from "../client/errors.ts";
 import { childPath } from "../protocol/path.ts";
 import type { WaitOptions } from "./_deadline.ts";
-import { Presence } from "./_presence.ts";
+import { Presence, type PresenceMode } from "./_presence.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
-import { instanceFromJson, instanceToJson, type ServiceInstance } from "./_service_instance.ts";
+import {
+  instanceFromJson,
+  instanceToJson,
+  isUriSpec,
+  type ServiceInstance,
+  serviceTypes,
+} from "./_service_instance.ts";
 import type { RecipeSession } from "./_session.ts";
 import { Cache } from "./cache.ts";
 import { inAnySession, sessionOf, type SessionSource } from "./sessions.ts";
 import { isName, refuse } from "./_arguments.ts";
-import { isFlag, isNumber, isOneOf, valuesProblem } from "../client/arguments.ts";
+import { type Check, isFlag, isNumber, isOneOf, isText, valuesProblem } from "../client/arguments.ts";
 
 export type { ServiceInstance } from "./_service_instance.ts";
 
@@ -19,13 +26,21 @@ export interface Registration extends Partial<ServiceInstance> {
   readonly address: string;
 }
 
-/** A registered instance. It stays registered while the session lives; with `Sessions` also in later ones. */
+/**
+ * A registered instance. It stays registered while the session lives; with `Sessions` also in later ones. A
+ * `STATIC` or `PERMANENT` one also outlives its program.
+ */
 export interface RegisteredService extends AsyncDisposable {
   readonly instance: ServiceInstance;
   /** Aborts when there is no session any more, or another instance has taken this id. */
   readonly signal: AbortSignal;
-  /** Changes what others see, such as `{ enabled: false }` before maintenance. */
+  /**
+   * Changes what others see, such as `{ enabled: false }` before maintenance. `serviceType` cannot change.
+   *
+   * @throws {LockLostError} Another instance has taken this id.
+   */
   update(changes: Partial<Omit<ServiceInstance, "name" | "id">>, options?: WaitOptions): Promise<void>;
+  /** Removes the instance, of any `serviceType`. Disposing of this object does the same. Never rejects. */
   unregister(): Promise<void>;
 }
 
@@ -35,18 +50,51 @@ export interface RegisteredService extends AsyncDisposable {
  */
 export type PickStrategy = "roundRobin" | "random" | "sticky";
 
-/** The other fields of a {@linkcode ServiceInstance}. */
-const instanceFields = ["name", "id", "address", "payload", "registrationTimeUTC", "serviceType", "uriSpec"];
+const modes: Readonly<Record<ServiceInstance["serviceType"], PresenceMode>> = {
+  DYNAMIC: "ephemeral",
+  DYNAMIC_SEQUENTIAL: "sequential",
+  STATIC: "persistent",
+  PERMANENT: "persistent",
+};
+
+const instanceChecks: Readonly<Record<keyof ServiceInstance, Check>> = {
+  name: (value) => isName(value, "a service's name"),
+  id: (value) => isName(value, "an id"),
+  address: isText,
+  port: isNumber,
+  sslPort: isNumber,
+  payload: () => null,
+  registrationTimeUTC: isNumber,
+  serviceType: isOneOf(...serviceTypes),
+  uriSpec: (value) =>
+    isUriSpec(value) ? null : 'uriSpec is { parts: [{ value: "address", variable: true }, …] }',
+  enabled: isFlag,
+};
 
 /** @param registration What `register()` takes. */
 function registrationProblem(registration: unknown): string | null {
-  const { name, address, id } = (registration ?? {}) as Partial<Registration>;
+  const { name, address } = (registration ?? {}) as Partial<Registration>;
   if (typeof registration !== "object" || typeof address !== "string") {
     return 'a service has a name and an address: { name: "api", address: "10.0.0.7", port: 8080 }';
   }
-  const checks = { port: isNumber, sslPort: isNumber, enabled: isFlag };
-  return isName(name, "a service's name") ?? (id === undefined ? null : isName(id, "an id")) ??
-    valuesProblem(registration, checks, {}, instanceFields);
+  return isName(name, "a service's name") ?? valuesProblem(registration, instanceChecks);
+}
+
+/** @param changes What `update()` takes. */
+function updateProblem(changes: Partial<ServiceInstance>, instance: ServiceInstance): string | null {
+  const fixed = (["name", "id", "serviceType"] as const)
+    .find((field) => (changes?.[field] ?? instance[field]) !== instance[field]);
+  return fixed === undefined
+    ? valuesProblem(changes, instanceChecks)
+    : `${fixed} cannot change: unregister the instance, and register a new one`;
+}
+
+/** @returns `instance` with `changes`. Undefined keeps a field, and null clears an optional one. */
+function applyChanges(instance: ServiceInstance, changes: Partial<ServiceInstance> = {}): ServiceInstance {
+  const isOptional = (field: string) => ["address", "port", "sslPort", "payload", "uriSpec"].includes(field);
+  const given = Object.entries(changes)
+    .filter(([field, value]) => value !== undefined && (value !== null || isOptional(field)));
+  return { ...instance, ...Object.fromEntries(given) };
 }
 
 /**
@@ -66,12 +114,14 @@ export class Services extends Recipe<SessionSource> {
     super("services", { source, path, options, isLasting: true });
   }
 
-  /** Registers an instance, as long as the session lives. Its default id is a UUID. */
+  /** Registers an instance. Its default id is a UUID, and its `serviceType` says how long it stays. */
   async register(registration: Registration, options: WaitOptions = {}): Promise<RegisteredService> {
     refuse("register", this.path, registrationProblem(registration));
     const session = sessionOf(this.source);
-    let instance: ServiceInstance = {
+    let instance = applyChanges({
+      name: registration.name,
       id: session.uuid(),
+      address: null,
       port: null,
       sslPort: null,
       payload: null,
@@ -79,10 +129,10 @@ export class Services extends Recipe<SessionSource> {
       serviceType: "DYNAMIC",
       uriSpec: null,
       enabled: true,
-      ...registration,
-    };
+    }, registration);
     const presence = new Presence(this.source, childPath(this.path, instance.name), instance.id, {
       recipe: "service",
+      mode: modes[instance.serviceType],
       data: instanceToJson(instance),
       acl: this.acl,
     });
@@ -91,10 +141,19 @@ export class Services extends Recipe<SessionSource> {
       get instance() {
         return instance;
       },
-      signal: presence.signal,
-      update: (changes, limits = {}) => {
-        instance = { ...instance, ...changes };
-        return this.within("update", limits, () => presence.update(instanceToJson(instance)), presence.path);
+      get signal() {
+        return presence.signal;
+      },
+      update: async (changes, limits = {}) => {
+        refuse("update", presence.path, updateProblem(changes, instance));
+        const before = instance;
+        const after = instance = applyChanges(instance, changes);
+        const write = () =>
+          presence.update(instanceToJson(after)).catch((error: unknown) => {
+            if (instance === after) instance = before;
+            throw error;
+          });
+        await this.within("update", limits, write, presence.path);
       },
       unregister: () => presence.leave(),
       [Symbol.asyncDispose]: () => presence.leave(),
@@ -135,12 +194,12 @@ export class Service implements AsyncDisposable {
   readonly #strategy: PickStrategy;
   readonly #clock: Clock;
   readonly #random: Random;
-  /** Times of the failures of each instance, in ms. */
+  /** Times of the failures of each instance, in ms, by {@linkcode makeKey}. */
   readonly #failures = new Map<string, number[]>();
   #instances: ServiceInstance[] = [];
   #revision = -1;
   #count = 0;
-  #stickyId: string | null = null;
+  #stickyKey: string | null = null;
 
   /** @ignore */
   constructor(cache: Cache, strategy: PickStrategy, clock: Clock, random: Random) {
@@ -148,6 +207,16 @@ export class Service implements AsyncDisposable {
     this.#strategy = strategy;
     this.#clock = clock;
     this.#random = random;
+  }
+
+  /** False while the connection is lost or changes are being read, and after the service has stopped. */
+  get isCurrent(): boolean {
+    return this.#cache.isCurrent;
+  }
+
+  /** Why the service has stopped, or lacks an instance that it keeps trying to read. Otherwise null. */
+  get problem(): ZkError | null {
+    return this.#cache.problem;
   }
 
   /** All instances that are enabled, by id. */
@@ -158,8 +227,8 @@ export class Service implements AsyncDisposable {
       this.#instances = cache.children()
         .map((id) => instanceFromJson(cache.get(childPath(cache.path, id))?.data ?? null))
         .filter((instance) => instance?.enabled === true) as ServiceInstance[];
-      const ids = new Set(this.#instances.map(({ id }) => id));
-      for (const id of this.#failures.keys()) if (!ids.has(id)) this.#failures.delete(id);
+      const keys = new Set(this.#instances.map(makeKey));
+      for (const key of this.#failures.keys()) if (!keys.has(key)) this.#failures.delete(key);
     }
     return this.#instances;
   }
@@ -167,21 +236,23 @@ export class Service implements AsyncDisposable {
   /** @returns An instance to use now; null if there is none. */
   pick(): ServiceInstance | null {
     const all = this.instances;
-    const healthy = all.filter(({ id }) => !this.#isOut(id));
+    const healthy = this.#failures.size === 0 ? all : all.filter((one) => !this.#isOut(makeKey(one)));
     // If all have failed, the fault may be on this side.
     const usable = healthy.length > 0 ? healthy : all;
     if (usable.length === 0) return null;
     if (this.#strategy === "roundRobin") return usable[this.#count++ % usable.length];
-    const sticky = this.#strategy === "sticky" ? usable.find(({ id }) => id === this.#stickyId) : undefined;
+    const sticky = this.#strategy === "sticky"
+      ? usable.find((one) => makeKey(one) === this.#stickyKey)
+      : undefined;
     const picked = sticky ?? usable[randomBelow(this.#random, usable.length)];
-    this.#stickyId = picked.id;
+    this.#stickyKey = makeKey(picked);
     return picked;
   }
 
   /** Reports that an instance failed. After two failures within 30 s it is not picked for 30 s. */
   failed(instance: ServiceInstance): void {
-    const recent = this.#recentFailures(instance.id);
-    this.#failures.set(instance.id, [...recent, this.#clock.monotonicMs()].slice(-failuresMax));
+    const key = makeKey(instance);
+    this.#failures.set(key, [...this.#recentFailures(key), this.#clock.monotonicMs()].slice(-failuresMax));
   }
 
   /** Stops watching. The last known instances stay. */
@@ -193,25 +264,42 @@ export class Service implements AsyncDisposable {
     return this.close();
   }
 
-  #isOut(id: string): boolean {
-    const times = this.#failures.get(id) ?? [];
+  #isOut(key: string): boolean {
+    const times = this.#failures.get(key) ?? [];
     return times.length === failuresMax && this.#clock.monotonicMs() - times[failuresMax - 1] < failureMs;
   }
 
-  #recentFailures(id: string): number[] {
+  #recentFailures(key: string): number[] {
     const sinceMs = this.#clock.monotonicMs() - failureMs;
-    return (this.#failures.get(id) ?? []).filter((atMs) => atMs > sinceMs);
+    return (this.#failures.get(key) ?? []).filter((atMs) => atMs > sinceMs);
   }
 }
 
-/** @returns The URL of an instance: made from its `uriSpec` if it has one, else `http://address:port`. */
+/** @returns What tells an instance from the others. Sequential ones may share their id. */
+function makeKey({ id, serviceType, address, port, sslPort }: ServiceInstance): string {
+  return serviceType === "DYNAMIC_SEQUENTIAL" ? `${id} ${address} ${port} ${sslPort}` : id;
+}
+
+/** Schemes that use TLS. A final "s" alone does not tell: "redis" and "nats" are plain. */
+const tlsScheme = /^(?:http|ws|grpc|ftp|ldap|amqp|mqtt|redis|imap|smtp|sip|coap|rtsp|tcp)s$|ssl|tls/i;
+
+/**
+ * @param scheme Default: `https` if the instance has an `sslPort`, else `http`. If it has both ports, a
+ *   scheme with TLS, such as `https` or `wss`, gets `sslPort`, and any other gets `port`.
+ * @returns The URL of an instance: made from its `uriSpec` if it has one, else `scheme://address:port`.
+ * @throws {BadArgumentsError} There is no instance, or it has neither an address nor a `uriSpec`.
+ */
 export function uriOf(instance: ServiceInstance, scheme?: string): string {
   refuse("uriOf", null, instance ? null : "there is no instance: pick() returns null if none is registered");
-  const { address, port, sslPort, uriSpec } = instance;
-  const usualScheme = scheme ?? (sslPort === null ? "http" : "https");
-  if (uriSpec === null) return `${usualScheme}://${address}:${sslPort ?? port}`;
-  const variables: Readonly<Record<string, unknown>> = {
-    scheme: usualScheme,
+  const { address = null, port = null, sslPort = null, uriSpec = null } = instance;
+  scheme ??= sslPort === null ? "http" : "https";
+  if (uriSpec === null) {
+    refuse("uriOf", null, address ? null : `the instance "${instance.id}" has neither address nor uriSpec`);
+    const chosen = tlsScheme.test(scheme) ? sslPort ?? port : port ?? sslPort;
+    return `${scheme}://${formatHost(address!)}${chosen === null ? "" : `:${chosen}`}`;
+  }
+  const variables = new Map<string, unknown>(Object.entries({
+    scheme,
     name: instance.name,
     id: instance.id,
     address,
@@ -221,8 +309,18 @@ export function uriOf(instance: ServiceInstance, scheme?: string): string {
     "service-type": instance.serviceType.toLowerCase(),
     "[": "{",
     "]": "}",
-  };
-  return uriSpec.parts.map(({ value, variable }) => variable ? String(variables[value] ?? "") : value).join(
-    "",
-  );
+  }));
+  let uri = "";
+  for (const { value, variable } of uriSpec.parts) {
+    const text = variable ? String(variables.get(value) ?? "") : value;
+    if (variable && value === "address" && /(?:^|\/\/|@)$/.test(uri)) uri += formatHost(text);
+    else if (variable && value.endsWith("port") && text === "") uri = uri.replace(/:$/, "");
+    else uri += text;
+  }
+  return uri;
+}
+
+/** @returns The address as a URL has it: one of IPv6 in brackets, with the "%" before its zone escaped. */
+function formatHost(address: string): string {
+  return /^[^[:]*:[^:]*:/.test(address) ? `[${address.replace("%", "%25")}]` : address;
 }

@@ -1,3 +1,4 @@
+import { environmentOf } from "../client/environment.ts";
 import { badArguments, SessionExpiredError } from "../client/errors.ts";
 import type { ClientState } from "../client/types.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
@@ -66,6 +67,10 @@ export class Sessions implements AsyncDisposable {
     client.onState(({ state, reason }) => {
       const type = eventTypes[state];
       if (type !== undefined) tell(this, { recipe: "session", path: null, type, reason });
+      if (state === "authFailed") {
+        tell(this, { recipe: "session", path: null, type: "stopped", reason });
+        environmentOf(client).warn?.(`Sessions opens no further session, since the login failed: ${reason}`);
+      }
       // The next session begins at once, even if no recipe asks for it.
       void this.client;
     });
@@ -93,7 +98,12 @@ export function sessionOf(source: SessionSource): RecipeSession {
 
 /** @returns True if the session has expired, and `source` has opened another one. */
 export function hasNext(source: SessionSource, { zk }: RecipeSession): boolean {
-  return source instanceof Sessions && zk.state === "expired" && source.client.state !== "expired";
+  try {
+    return source instanceof Sessions && zk.state === "expired" && source.client.state !== "expired";
+  } catch {
+    // The program's function cannot open a session. `Sessions` throws that as an uncaught error.
+    return false;
+  }
 }
 
 /**

@@ -1,9 +1,11 @@
+import { clientClosedCode, ClientClosedError } from "../client/errors.ts";
 import type { ZooKeeper } from "../client/zookeeper.ts";
 import { childPath } from "../protocol/path.ts";
 import { assign } from "./_assignment.ts";
-import type { SignalOption } from "./_deadline.ts";
+import { onAbort, type SignalOption } from "./_deadline.ts";
 import { type AclOption, Recipe } from "./_recipe.ts";
 import { RecipeSession } from "./_session.ts";
+import type { LockLostError } from "./errors.ts";
 import { Group } from "./group.ts";
 import { type Lock, untilDone } from "./lock.ts";
 import { Mutex } from "./mutex.ts";
@@ -44,8 +46,8 @@ export class WorkSplit extends Recipe {
    *
    * @throws The error of `work`, if it still had its item.
    * @throws The reason of `signal`.
-   * @throws {ZkError} The session has
-   *   ended.
+   * @throws {LockLostError} Another member has joined under this `id`.
+   * @throws {ZkError} The session has ended.
    */
   async run(
     work: (item: string, lock: Lock) => void | Promise<void>,
@@ -60,6 +62,11 @@ export class WorkSplit extends Recipe {
     const group = new Group(this.source, childPath(this.path, "members"), { acl: this.acl });
     const running = new Map<string, { readonly stop: AbortController; readonly ended: Promise<void> }>();
     const membership = await group.join(id, { signal });
+    onAbort(membership.signal, () => {
+      // If the session has ended, follow() throws.
+      const lost: LockLostError = membership.signal.reason;
+      if (lost.why === "deleted") failed.abort(lost);
+    });
     try {
       for await (const members of group.follow({ signal })) {
         const own = new Set(assign(members.map((member) => member.id), this.items).get(id));
@@ -73,7 +80,9 @@ export class WorkSplit extends Recipe {
           running.set(item, { stop, ended });
         }
       }
-      throw signal.reason;
+      const reason = "the client was closed";
+      throw signal.reason ??
+        new ClientClosedError(clientClosedCode, { op: "split", path: this.path, reason });
     } finally {
       for (const { stop } of running.values()) stop.abort(signal.reason ?? movedOn);
       await Promise.all([...running.values()].map(({ ended }) => ended));

@@ -1,5 +1,6 @@
 import { Client } from "../../../src/client/client.ts";
 import type { ClientOptions } from "../../../src/client/types.ts";
+import { Sessions } from "../../../src/recipes/sessions.ts";
 import { ports } from "../sim_config.ts";
 import type { SimEnsemble } from "../sim_ensemble.ts";
 import type { SimHost } from "../../kit/sim_network.ts";
@@ -36,6 +37,8 @@ export class Actor {
   readonly name: string;
   readonly host: SimHost;
   readonly process: SimProcess;
+  /** What its clients and recipes have warned of. */
+  readonly warnings: string[] = [];
   readonly #ensemble: SimEnsemble;
   readonly #connect: () => Client;
   #zk: Client;
@@ -57,7 +60,8 @@ export class Actor {
     const network = ensemble.network.for(process, this.host);
     const addresses = servers.map((id) => `${machineOf(id).name}:${ports.client}`).join();
     const random = ensemble.chance.fork();
-    this.#connect = () => new Client({ network, clock: process, random }, addresses, rest);
+    const warn = (message: string) => void this.warnings.push(message);
+    this.#connect = () => new Client({ network, clock: process, random, warn }, addresses, rest);
     this.#zk = this.#connect();
   }
 
@@ -73,6 +77,14 @@ export class Actor {
   /** Opens another session. */
   reconnect(): void {
     this.#zk = this.#connect();
+  }
+
+  /** Opens one session after another. */
+  openSessions(): Sessions {
+    return new Sessions(() => {
+      this.reconnect();
+      return this.zk;
+    });
   }
 
   pause(ms: number): Promise<void> {

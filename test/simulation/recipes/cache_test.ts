@@ -3,7 +3,6 @@ import { expect, test } from "bun:test";
 import { ConnectionLossError } from "../../../src/client/errors.ts";
 import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
 import { Cache } from "../../../src/recipes/cache.ts";
-import { Sessions } from "../../../src/recipes/sessions.ts";
 import { Chance } from "../../kit/chance.ts";
 import type { Actor, Task } from "./actor.ts";
 import { read, textOf } from "./cache_play.ts";
@@ -59,10 +58,7 @@ function play(seed: number, disturb: (stage: RecipeStage, reader: Actor, chance:
   const chance = new Chance(seed);
   const stage = new RecipeStage({ seed });
   const [writer, reader] = [stage.actor(), stage.actor()];
-  const sessions = new Sessions(() => {
-    reader.reconnect();
-    return reader.zk;
-  });
+  const sessions = reader.openSessions();
   let opening: Task<readonly [Cache, Replica]> | null = null;
   for (let phase = 0; phase < 5; phase++) {
     const writing = writer.do((zk) => Promise.all(names.map(() => change(zk, chance, 50))));

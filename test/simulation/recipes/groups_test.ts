@@ -3,7 +3,9 @@ import { expect, test } from "bun:test";
 import { eachSession } from "../../../src/recipes/each_session.ts";
 import { Group } from "../../../src/recipes/group.ts";
 import { Mutex } from "../../../src/recipes/mutex.ts";
-import { Services, uriOf } from "../../../src/recipes/services.ts";
+import { serviceTypes } from "../../../src/recipes/_service_instance.ts";
+import { type Registration, Services, uriOf } from "../../../src/recipes/services.ts";
+import type { SessionSource } from "../../../src/recipes/sessions.ts";
 import { WorkSplit } from "../../../src/recipes/work_split.ts";
 import { RecipeStage } from "./lock_stage.ts";
 
@@ -160,4 +162,78 @@ test("work goes on with a new session when one has expired", () => {
     eachSession(() => Promise.resolve(zk), () => Promise.reject(new Error("a bug")))
   );
   expect(() => stage.result(failing)).toThrow("a bug");
+});
+
+test("each kind of service stays as long as it does with Curator", () => {
+  const stage = new RecipeStage();
+  const [one, two] = [stage.actor(), stage.actor()];
+  const sessions = one.openSessions();
+  const register = (source: SessionSource, port: number) =>
+    Promise.all(
+      serviceTypes.map((serviceType) =>
+        new Services(source, "/s").register({ name: "api", id: serviceType, address: "h", port, serviceType })
+      ),
+    );
+  const names = () => stage.children("/s/api").map((name) => name.replace(/\d{10}$/, "#")).sort();
+  const all = ["DYNAMIC", "DYNAMIC_SEQUENTIAL#", "PERMANENT", "STATIC"];
+  stage.result(one.do(() => register(sessions, 1)));
+  expect(names()).toEqual(all);
+  stage.expire(one, () => {
+    stage.until("the persistent ones alone", () => names().join() === "PERMANENT,STATIC");
+    stage.result(two.do((zk) => zk.delete("/s/api/STATIC")));
+  });
+  stage.until("all of them", () => names().join() === all.join());
+  stage.result(one.do(() => sessions.close()));
+  expect(names()).toEqual(["PERMANENT", "STATIC"]);
+
+  const again = stage.result(two.do((zk) => register(zk, 2)));
+  const api = stage.result(two.do((zk) => new Services(zk, "/s").discover("api")));
+  expect(api.instances.map(({ port }) => port)).toEqual([2, 2, 2, 2]);
+  stage.result(two.do(() => Promise.all(again.map((service) => service.update({ port: 3 })))));
+  stage.until("the updates", () => api.instances.every(({ port }) => port === 3));
+  expect(() => stage.result(two.do(() => again[0].update({ serviceType: "STATIC" })))).toThrow(
+    "cannot change",
+  );
+  stage.result(two.do(() => Promise.all(again.map((service) => service.unregister()))));
+  expect([names(), one.warnings, two.warnings]).toEqual([[], [], []]);
+});
+
+test("sequential instances share an id, and a lost reply registers none twice", () => {
+  const stage = new RecipeStage();
+  const one = stage.actor();
+  const instance = { name: "api", id: "a", address: "h", serviceType: "DYNAMIC_SEQUENTIAL" } as const;
+  const register = (port: number) => one.do((zk) => new Services(zk, "/s").register({ ...instance, port }));
+  const first = stage.result(register(1));
+  one.loseAnswers();
+  const second = stage.result(register(2));
+  const api = stage.result(one.do((zk) => new Services(zk, "/s").discover("api")));
+  expect(api.instances.map(({ id, port }) => `${id} ${port}`)).toEqual(["a 1", "a 2"]);
+  for (let count = 0; count < 2; count++) api.failed(first.instance);
+  expect([api.pick()?.port, api.pick()?.port]).toEqual([2, 2]);
+  stage.result(one.do(() => second.unregister()));
+  expect(stage.children("/s/api")).toEqual(["a0000000000"]);
+});
+
+test("a field that is undefined has its default", () => {
+  const stage = new RecipeStage();
+  const blank = { id: undefined, port: undefined, enabled: undefined, serviceType: undefined };
+  const given = { name: "api", address: "h", ...blank } as unknown as Registration;
+  const { instance } = stage.result(stage.actor().do((zk) => new Services(zk, "/s").register(given)));
+  expect(instance).toMatchObject({
+    id: expect.any(String),
+    port: null,
+    enabled: true,
+    serviceType: "DYNAMIC",
+  });
+});
+
+test("work is told when its login is refused, and does not begin again", () => {
+  const stage = new RecipeStage();
+  const working = stage.actor().do((zk) =>
+    eachSession(() => Promise.resolve(zk), async (zk, signal) => {
+      zk.addAuth("unknown", "x").catch(() => {});
+      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+    })
+  );
+  expect(() => stage.result(working)).toThrow("AUTHFAILED");
 });

@@ -18,35 +18,16 @@ import {
   type RecipeEvent,
   Semaphore,
   Services,
-  Sessions,
   UniqueIds,
   WaitTimeoutError,
 } from "../../../src/recipes/mod.ts";
-import type { Actor } from "./actor.ts";
 import { RecipeStage } from "./lock_stage.ts";
-
-/** Sessions of an actor, one after another. */
-function sessionsOf(actor: Actor): Sessions {
-  return new Sessions(() => {
-    actor.reconnect();
-    return actor.zk;
-  });
-}
-
-/** Cuts an actor off until its session has expired. `meanwhile` happens before it is back. */
-function expire(stage: RecipeStage, actor: Actor, meanwhile: () => void = () => {}): void {
-  const { zk } = actor;
-  actor.cut();
-  stage.until("the end of the session", () => zk.state === "expired");
-  meanwhile();
-  actor.heal();
-}
 
 test("configuration that is bad while the session expires keeps its last good value, and follows the next one", () => {
   const stage = new RecipeStage();
   const [one, two] = [stage.actor(), stage.actor()];
   stage.result(two.do((zk) => zk.create("/config", '{"port":81}')));
-  const sessions = sessionsOf(one);
+  const sessions = one.openSessions();
   const schema = z.object({ port: z.number() });
   const config = stage.result(one.do(() => Config.open(sessions, "/config", schema)));
   const ports: number[] = [];
@@ -55,12 +36,12 @@ test("configuration that is bad while the session expires keeps its last good va
   });
   stage.result(two.do((zk) => zk.setData("/config", "bad")));
   stage.until("the problem", () => config.problem !== null);
-  expire(stage, one);
+  stage.expire(one);
   stage.until("the next session", () => one.zk.state === "connected");
   stage.pass(50);
   expect(config.value).toEqual({ port: 81 });
   expect(config.problem).not.toBeNull();
-  expire(stage, one, () => stage.result(two.do((zk) => zk.setData("/config", '{"port":82}'))));
+  stage.expire(one, () => stage.result(two.do((zk) => zk.setData("/config", '{"port":82}'))));
   stage.until("the new value", () => config.value.port === 82);
   expect(config.problem).toBeNull();
   expect(ports).toEqual([82]);
@@ -70,7 +51,7 @@ test("configuration that is bad while the session expires keeps its last good va
 test("members and services are back after their session has expired, and say what they went through", () => {
   const stage = new RecipeStage();
   const [one, two] = [stage.actor(), stage.actor()];
-  const sessions = sessionsOf(one);
+  const sessions = one.openSessions();
   const events: string[] = [];
   const published: unknown[] = [];
   provideEventChannel({ hasSubscribers: true, publish: (event) => published.push(event) });
@@ -79,7 +60,7 @@ test("members and services are back after their session has expired, and say wha
   const service = stage.result(
     one.do(() => new Services(sessions, "/s").register({ name: "api", address: "h", id: "1" })),
   );
-  expire(stage, one, () => stage.until("the end of the member", () => stage.children("/g").length === 0));
+  stage.expire(one, () => stage.until("the end of the member", () => stage.children("/g").length === 0));
   stage.until("the member", () => stage.children("/g").length === 1 && stage.children("/s/api").length === 1);
   stage.pass(10);
   expect([membership.signal.aborted, service.signal.aborted]).toEqual([false, false]);
@@ -104,7 +85,7 @@ test("members and services are back after their session has expired, and say wha
 test("a candidate whose session expires campaigns again, and leads again", () => {
   const stage = new RecipeStage();
   const one = stage.actor();
-  const sessions = sessionsOf(one);
+  const sessions = one.openSessions();
   const terms: Lock[] = [];
   const stopping = new AbortController();
   const running = one.do(() =>
@@ -114,7 +95,7 @@ test("a candidate whose session expires campaigns again, and leads again", () =>
     }, { signal: stopping.signal })
   );
   stage.until("the first term", () => terms.length === 1);
-  expire(stage, one);
+  stage.expire(one);
   stage.until("the second term", () => terms.length === 2);
   expect([terms[0].held, terms[1].held]).toEqual([false, true]);
   one.do(() => stopping.abort(new Error("enough")));
@@ -161,7 +142,7 @@ test("every wait fails at once if the client is closed or its session has expire
   const stage = new RecipeStage();
   const [closed, expired] = [stage.actor(), stage.actor()];
   stage.result(closed.do((zk) => zk.close()));
-  expire(stage, expired);
+  stage.expire(expired);
   for (const [actor, name] of [[closed, "ClientClosedError"], [expired, "SessionExpiredError"]] as const) {
     const tasks = waits.map((wait) => actor.do((zk) => wait(zk, {})));
     stage.pass(10);

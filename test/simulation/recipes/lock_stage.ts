@@ -24,6 +24,15 @@ export class RecipeStage extends Stage {
     return task.result;
   }
 
+  /** Cuts an actor off until its session has expired. `meanwhile` happens before it is back. */
+  expire(actor: Actor, meanwhile: () => void = () => {}): void {
+    const { zk } = actor;
+    actor.cut();
+    this.until("the end of the session", () => zk.state === "expired");
+    meanwhile();
+    actor.heal();
+  }
+
   /** @returns Names of a znode's children as the leader has them, in their order. */
   children(path: string): string[] {
     const store = this.leader.store!;

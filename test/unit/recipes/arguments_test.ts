@@ -14,6 +14,11 @@ const mistakes: [string, (zk: unknown) => unknown, string][] = [
   ["a promise of a client", (zk) => new r.Mutex(Promise.resolve(zk), "/a"), "write await connect("],
   ["Sessions for a lock", (zk) => new r.Mutex(new r.Sessions(() => zk), "/a"), "pass sessions.client"],
   ["a missing path", (zk) => new r.Barrier(zk), "a path is text"],
+  [
+    "an unknown kind of service",
+    (zk) => new r.Services(zk, "/a").register({ name: "a", address: "h", serviceType: "static" }),
+    "STATIC",
+  ],
   ["a path without a slash", (zk) => new r.Queue(zk, "a"), 'must start with "/"'],
   [
     "a time limit for the lock itself",
