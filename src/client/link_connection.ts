@@ -33,6 +33,9 @@ export interface ConnectionOwner {
   hangUp(attempt: Attempt): void;
 }
 
+/** The clients that have warned of a reply that is too large. */
+const warnedOwners = new WeakSet<ConnectionOwner>();
+
 /**
  * One connection to a server. It cuts the received bytes into frames and gives each to the part that waits
  * for it: first the ConnectResponse, then the replies to a login if there is one, then the replies to
@@ -178,9 +181,15 @@ export class LinkConnection implements SocketEvents, LoginOwner {
   }
 
   onBadLength(length: number): void {
-    const reason = length < 0 || !this.#hasConnectResponse
-      ? `the server does not speak ZooKeeper's protocol: a frame of ${length} bytes`
-      : `a reply of ${length} bytes is larger than replyBytesMax allows`;
+    if (length < 0 || !this.#hasConnectResponse) {
+      return this.end(`the server does not speak ZooKeeper's protocol: a frame of ${length} bytes`);
+    }
+    const reason = `a reply of ${length} bytes is larger than replyBytesMax allows`;
+    // A recipe takes this for a lost connection, and would repeat its request in silence.
+    if (!warnedOwners.has(this.#owner)) {
+      this.#owner.environment.warn?.(`The client disconnects each time ${reason}. Raise that option`);
+    }
+    warnedOwners.add(this.#owner);
     this.end(reason);
   }
 

@@ -244,6 +244,10 @@ export class RequestPipe {
     this.#machine.onContact(this.#contacts.onReply());
     if (zxid > this.#machine.lastZxid) this.#machine.lastZxid = zxid;
     request.answer(code, zxid, reader, this.#watches);
+    // Otherwise the watches would never fire. The next connection sets them again.
+    if (code === ErrorCode.throttledOp && request.kind.op === "setWatches") {
+      return "the server was too busy to set the watches again";
+    }
     return null;
   }
 

@@ -360,3 +360,14 @@ test("getConfig() watches the ensemble's members, whatever the chroot", async ()
   await world.settle();
   expect(heard.events).toMatchObject([{ type: "NodeDataChanged", path: "/zookeeper/config" }]);
 });
+
+test("if the server is too busy to set the watches again, the next connection sets them", async () => {
+  const session = await connectFake();
+  await watchAll(session, () => {});
+  await reconnect(session);
+  const busy = session.connection;
+  busy.reply(busy.expect(OpCode.setWatches2), { code: -127 });
+  await session.world.advance(2_000);
+  expect(session.connection).not.toBe(busy);
+  session.connection.expect(OpCode.setWatches2);
+});
