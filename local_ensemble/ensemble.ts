@@ -6,7 +6,8 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { connect, type ZooKeeper } from "../mod.ts";
-import { zoonCommand } from "../src/io/zoon_program.ts";
+import { actAsBun } from "../src/io/bun_runtime.ts";
+import { findZoonExecutables, zoonCommand } from "../src/io/zoon_program.ts";
 import { fsyncDelayMs } from "./fsync_delay.ts";
 import type {
   KeptServerPlace,
@@ -116,7 +117,7 @@ export async function startEnsemble(options: EnsembleOptions = {}): Promise<Ense
   }
   const own = Object.keys(config).find((key) => ownKeys.test(key));
   if (own !== undefined) throw new RangeError(`"${own}" is set by startEnsemble() itself`);
-  const command = await zoonCommand((message) => process.stderr.write(`${message}\n`));
+  const command = await zoonCommand((message) => process.stderr.write(`${message}\n`), findZoonExecutables());
   const supervisor = new SupervisorProcess(command[0]);
   try {
     const text = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, String(value)]));
@@ -220,7 +221,7 @@ class SupervisorProcess {
     const child = spawn(bun, [file], {
       stdio: ["pipe", "pipe", "inherit"],
       detached: true,
-      env: { ...process.env, BUN_BE_BUN: "1" },
+      env: { ...process.env, ...actAsBun },
     });
     this.#child = child;
     this.#ended = new Promise((done) => {

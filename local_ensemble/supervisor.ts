@@ -34,7 +34,7 @@ const directoryName = /^zoon-testing-(\d+)-/;
  */
 const leftoverMsMin = 3600 * 1000;
 
-/** Removes the files of keepers that were killed, as test runners do when a test takes too long. */
+/** Removes the files of supervisors that were killed. */
 function removeLeftovers(): void {
   for (const name of readdirSync(tmpdir())) {
     const pid = Number(directoryName.exec(name)?.[1] ?? 0);
@@ -137,8 +137,8 @@ async function end(): Promise<void> {
   }
 }
 
-// This variable makes the zoon executable run this file. The servers must not inherit it.
-delete process.env.BUN_BE_BUN;
+// When a test times out, `bun test` sends SIGTERM to all child processes. Later tests still need the servers.
+process.on("SIGTERM", () => {});
 const answer = (number: number, content: SupervisorAnswer) =>
   process.stdout.write(`${JSON.stringify({ ...content, number })}\n`);
 // The test may have ended. Then stdin ends, too, and that is handled below.

@@ -5,6 +5,19 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import process from "node:process";
 
+/** With this in its environment, the `zoon` executable acts as the Bun that it contains. */
+export const actAsBun = { BUN_BE_BUN: "1" };
+
+/** Where to look for Bun. */
+export interface BunPlaces {
+  /** Where this package is installed. */
+  readonly packageRoot: string;
+  /** Directory for a fetched Bun. */
+  readonly cache: string;
+  /** Zoon executables that may stand in for Bun. */
+  readonly executables: readonly string[];
+}
+
 /**
  * Finds Bun in this version, or a later one with the same major number. The first of these that fits is
  * taken:
@@ -13,18 +26,16 @@ import process from "node:process";
  * 2. the npm package `bun`, installed for this package or in the working directory
  * 3. the one that was fetched before
  * 4. `bun` in the PATH
- * 5. a new one from npm
+ * 5. one of `executables`
+ * 6. a new one from npm
  *
- * @param packageRoot Where this package is installed.
- * @param cache Directory for a fetched Bun.
  * @param notice Called with a message for the user before Bun is fetched.
  * @returns The path of the executable.
  * @throws {Error} If there is none and it cannot be fetched.
  */
 export async function findBun(
   version: string,
-  packageRoot: string,
-  cache: string,
+  { packageRoot, cache, executables }: BunPlaces,
   notice: (message: string) => void,
 ): Promise<string> {
   if (isEnough(process.versions.bun, version)) return process.execPath;
@@ -33,7 +44,18 @@ export async function findBun(
   const home = join(cache, `bun-${version}`);
   const cached = executableIn(join(home, "node_modules", "bun"));
   if (existsSync(cached)) return cached;
-  if (isEnough(versionOf("bun"), version)) return "bun";
+  const found = ["bun", ...executables].find((executable) => isEnough(versionOf(executable), version));
+  if (found !== undefined) return found;
+  const [npm, ...npmWords] = npmCommand();
+  if (versionOf(npm, npmWords) === undefined) {
+    throw new Error(
+      `Zoon's servers need Bun ${version} or a later ${
+        version.split(".")[0]
+      }.x, and there is no npm to fetch ` +
+        "it. Put bun (https://bun.sh) or npm in the PATH. For zoon/testing, the zoon executable of this " +
+        "release works, too.",
+    );
+  }
   notice(`Fetching Bun ${version}, which runs Zoon's servers, into ${home}. This happens once.`);
   await fetchBun(home, version);
   return cached;
@@ -110,8 +132,11 @@ function executableIn(bunPackage: string): string {
   return join(bunPackage, "bin", "bun.exe");
 }
 
-function versionOf(executable: string): string | undefined {
-  return spawnSync(executable, ["--version"], { encoding: "utf8" }).stdout?.trim();
+/** @returns Undefined if the executable cannot be run. */
+function versionOf(executable: string, words: readonly string[] = []): string | undefined {
+  const env = { ...process.env, ...actAsBun };
+  return spawnSync(executable, [...words, "--version"], { encoding: "utf8", env }).stdout?.trim() ||
+    undefined;
 }
 
 /** True if `version` is the wanted one, or a later one with the same major number. */

@@ -4,9 +4,9 @@
  * The npm package has the `zoon` command as JavaScript for Bun, with bytecode beside it. So Bun need not
  * compile it at each start.
  */
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
-import { dirname, join } from "node:path";
+import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { findBun } from "./bun_runtime.ts";
@@ -16,17 +16,31 @@ const packageRoot = rootAbove(dirname(fileURLToPath(import.meta.url)));
 
 /**
  * @param notice Called with a message for the user before Bun is fetched.
+ * @param executables Zoon executables that may stand in for Bun. The caller must set `actAsBun` then.
  * @returns Bun, and the file of the `zoon` command for it.
  * @throws {Error} If Bun is not installed and cannot be fetched.
  */
 export async function zoonCommand(
   notice: (message: string) => void,
+  executables: readonly string[] = [],
 ): Promise<readonly [bun: string, file: string]> {
   const version: string =
     JSON.parse(readFileSync(join(packageRoot, "package.json"), "utf8")).devDependencies.bun;
   // This module is JavaScript in the package. In the repository the sources run as they are.
   const file = import.meta.url.endsWith(".js") ? join("lib", "cli", "zoon.js") : join("cli", "main.ts");
-  return [await findBun(version, packageRoot, cacheDirectory(packageRoot), notice), join(packageRoot, file)];
+  const bun = await findBun(
+    version,
+    { packageRoot, cache: cacheDirectory(packageRoot), executables },
+    notice,
+  );
+  return [bun, join(packageRoot, file)];
+}
+
+/** @returns The `zoon` executables in the PATH, without the npm package's command, which needs Bun. */
+export function findZoonExecutables(): string[] {
+  const name = process.platform === "win32" ? "zoon.exe" : "zoon";
+  return (process.env.PATH ?? "").split(delimiter).filter(Boolean).map((directory) => join(directory, name))
+    .filter(existsSync).map((file) => realpathSync(file)).filter((file) => !/node_modules|\.js$/.test(file));
 }
 
 function cacheDirectory(packageRoot: string): string {

@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, setDefaultTimeout, test } from "bun:test";
 import { packForNpm } from "../../packaging/release/build.ts";
-import { type TestServer, testServer } from "./shell_harness.ts";
+import { type TestServer, testServer, zoonCommand } from "./shell_harness.ts";
 
 const root = resolve(import.meta.dir, "../..");
 const bin = join(root, "node_modules", ".bin");
@@ -158,6 +158,26 @@ test("a znode outlives its server", async () => {
 `,
   );
   expect(run("node", "--test", "servers.test.mjs")).toMatch(/^# pass 1$/m);
+});
+
+test("zoon/testing on Deno alone says what to install, and runs with the zoon executable", () => {
+  writeFileSync(
+    join(project, "alone.mjs"),
+    `import { startEnsemble } from "zoon/testing";
+await using ensemble = await startEnsemble({ servers: 1 });
+console.log("leader", (await ensemble.leader()).id);
+`,
+  );
+  const deno = join(root, "node_modules", "deno", "deno");
+  const runWith = (PATH: string) =>
+    spawnSync(deno, ["run", "-A", "alone.mjs"], {
+      cwd: project,
+      encoding: "utf8",
+      env: { PATH, HOME: project, NO_COLOR: "1" },
+    });
+  expect(runWith(project).stderr).toContain("Put bun (https://bun.sh) or npm in the PATH");
+  // Without a built executable, the command is Bun with the sources.
+  if (zoonCommand.length === 1) expect(runWith(dirname(zoonCommand[0])).stdout).toBe("leader 1\n");
 });
 
 test("the example of a service passes its own tests", () => {

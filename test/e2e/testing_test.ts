@@ -1,6 +1,6 @@
 /** `zoon/testing`: tests start servers, break them, and leave nothing behind. */
 import { spawn, spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, setDefaultTimeout, test } from "bun:test";
@@ -101,6 +101,30 @@ test("nothing is left when the test's process is killed, not even a paused serve
   expect(processes().includes(directory)).toBe(true);
   child.kill("SIGKILL");
   while (readdirSync(directory).length > 0 || processes().includes(directory)) await Bun.sleep(20);
+  rmSync(directory, { recursive: true });
+});
+
+test("the servers outlive a test that times out, and end with the test process", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "zoon-timeout-"));
+  const file = join(directory, "slow.test.ts");
+  writeFileSync(
+    file,
+    `import { beforeAll, test } from "bun:test";
+    import { connect } from ${JSON.stringify(join(root, "mod.ts"))};
+    import { startEnsemble } from ${JSON.stringify(join(root, "testing.ts"))};
+    let ensemble;
+    beforeAll(async () => void (ensemble = await startEnsemble({ servers: 1 })), 30_000);
+    test("slow", () => new Promise(() => {}), 10);
+    test("next", async () => {
+      await ensemble.leader();
+      await (await connect(ensemble.connectionString)).close();
+    }, 20_000);`,
+  );
+  const env = { ...process.env, TMPDIR: directory };
+  const { stderr } = spawnSync(process.execPath, ["test", file], { cwd: directory, env, encoding: "utf8" });
+  expect(stderr).toMatch(/timed out[^]* 1 pass\n 1 fail/);
+  const hasServers = () => readdirSync(directory).some((name) => name.startsWith("zoon-testing-"));
+  while (hasServers() || processes().includes(directory)) await Bun.sleep(20);
   rmSync(directory, { recursive: true });
 });
 
