@@ -68,6 +68,11 @@ test("Curator's counters, group, discovery, double barrier and leader latch", as
     await new Group(zk, "/curator/group").join("zoon", { data: "from Zoon" });
     const service = { name: "api", id: "zoon", address: "10.0.0.7", port: 80, payload: "from Zoon" };
     await new Services(zk, "/curator/services").register(service);
+    for (
+      const [id, serviceType] of [["a", "STATIC"], ["b", "PERMANENT"], ["c", "DYNAMIC_SEQUENTIAL"]] as const
+    ) {
+      await new Services(zk, "/curator/services").register({ ...service, name: "kinds", id, serviceType });
+    }
   }, async (zk, printed) => {
     const term = await new Election(zk, "/curator/leader", { id: "zoon", layout: "latch" }).campaign();
     const round = await new DoubleBarrier(zk, "/curator/double", 2).enter({ timeoutMs: 30_000 });
@@ -92,6 +97,7 @@ test("Curator's counters, group, discovery, double barrier and leader latch", as
     "int64 7",
     "group from Zoon",
     "service zoon 80 from Zoon",
+    "kinds [a=STATIC, b=PERMANENT, c=DYNAMIC_SEQUENTIAL]",
     "entered",
     "left",
     "leads early false zoon",

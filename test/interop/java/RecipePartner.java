@@ -1,4 +1,5 @@
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.recipes.atomic.DistributedAtomicInteger;
@@ -37,6 +38,8 @@ public class RecipePartner {
     for (ServiceInstance<String> found : discovery.queryForInstances("api")) {
       System.out.println("service " + found.getId() + " " + found.getPort() + " " + found.getPayload());
     }
+    System.out.println("kinds " + discovery.queryForInstances("kinds").stream()
+        .map(found -> found.getId() + "=" + found.getServiceType()).sorted().collect(Collectors.toList()));
     discovery.registerService(ServiceInstance.<String>builder().name("api").id("java").address("10.0.0.8").port(81)
         .payload("from Curator").build());
 
