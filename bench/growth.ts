@@ -1,6 +1,7 @@
 #!/usr/bin/env bun
 /** `npm run bench:growth`: how rates, latencies, CPU time and memory change while one thing grows. */
-import { type ReportedResult, type SeriesFlag, stepOf } from "../cli/bench/report/report.ts";
+import { readListValue } from "../cli/bench/report/names.ts";
+import type { ReportedResult } from "../cli/bench/report/report.ts";
 import { benchCommand, runBench } from "./command.ts";
 import { fillTree, resultsOf, type Target } from "./load.ts";
 import { numberText, tableText } from "./markdown.ts";
@@ -23,7 +24,7 @@ interface Sweep {
   /** Of `zoon bench`. */
   readonly flags: string;
   /** The flag that has a list. */
-  readonly list?: SeriesFlag;
+  readonly list?: string;
   readonly mixes?: readonly string[];
   readonly setups?: readonly Setup[];
 }
@@ -121,12 +122,12 @@ async function tableOf(rig: Rig, name: string, sweep: Sweep): Promise<string> {
     if (setup.prepare !== undefined) await Bun.sleep(rig.quick ? 1000 : 4000);
     const byMix: ReportedResult[][] = figures[`${name} ${setup.at ?? ""}`.trim()] = [];
     for (const mix of mixes) {
-      byMix.push(await resultsOf(rig.binary, target, `--mix ${mix} ${flags} ${setup.load ?? ""}`));
+      byMix.push(await resultsOf(rig.binary, target, `--mix ${mix} --rounds 1 ${flags} ${setup.load ?? ""}`));
     }
     rows.push(...byMix[0].map(({ parameters }, step) => [
       ...list === undefined
         ? [setup.at!, memoryMb(target.pids[0], "VmHWM")]
-        : [stepOf(list, parameters!).value.toLocaleString("en")],
+        : [Number(readListValue(list, parameters!)).toLocaleString("en")],
       ...byMix.flatMap((results) => cells(results[step])),
     ]));
   }

@@ -12,15 +12,10 @@ import { type Interval, type Outcome, Seconds } from "./outcome.ts";
 import { LiveLine } from "./report/live_line.ts";
 import { type Result, resultOf } from "./result.ts";
 import { runRound } from "./round.ts";
-import { sumOf } from "./statistics.ts";
 import { factsOf, type ServerFacts, type Target } from "./target.ts";
 
-/** One load on one ensemble. */
-export interface Round {
-  /** Index of the ensemble. */
-  readonly target: number;
-  /** 1 for the first on this ensemble. */
-  readonly round: number;
+/** What one load has measured. */
+export interface Measurement {
   readonly outcome: Outcome;
   readonly result: Result;
 }
@@ -37,49 +32,46 @@ export interface Cluster {
 }
 
 export interface RoundSettings {
-  /** Index of the ensemble (default: 0). */
-  readonly target?: number;
   /** Stands before the bar of progress. */
-  readonly label?: string;
+  readonly label: string;
+  /** Fields for the JSON object of each second; undefined without `--ticks`. */
+  readonly ticks?: object;
   readonly keepsLedger?: boolean;
   /** Called when the warm-up begins. */
   onStart?(): void;
   onInterval?(interval: Interval): void;
 }
 
-/**
- * Runs loads on one ensemble or two. It creates the znodes that they need, and {@link cleanUp} deletes those.
- */
+/** Runs loads on one ensemble. It creates the znodes that they need, and {@link cleanUp} deletes those. */
 export class Bench {
-  readonly targets: readonly Target[];
-  readonly rounds: Round[] = [];
-  /** By ensemble: what its servers said before the first load, and the parent of its znodes. */
-  readonly facts: (readonly ServerFacts[])[] = [];
-  readonly trees: BenchTree[] = [];
-  /** By ensemble: what creating the znodes has written, and the parent znodes of other runs. */
-  readonly #prepared: Written[];
-  readonly #otherTrees: (readonly string[])[] = [];
-  readonly #pids: (readonly number[] | null)[] = [];
+  readonly target: Target;
+  /** What the servers said before the first load. */
+  facts: ServerFacts[] = [];
+  /** All that exist, and by {@link describeShape} those that loads may use. */
+  readonly #trees = new Set<BenchTree>();
+  readonly #treesByShape = new Map<string, BenchTree>();
+  readonly #written = new Written();
+  #otherTrees: readonly string[] = [];
   readonly #interruption: Interruption;
-  readonly #ticks: boolean;
   readonly #live = LiveLine.onStandardError();
-  readonly #leftovers: CliError[] = [];
-  /** Keys and values of the trees. */
-  #shape = "";
+  #pids: readonly number[] | null = null;
   #nextNumber = 0;
 
-  /** @param ticks True to print a JSON object for each second. */
-  constructor(targets: readonly Target[], interruption: Interruption, ticks: boolean) {
-    this.targets = targets;
-    this.#prepared = targets.map(() => new Written());
+  constructor(target: Target, interruption: Interruption) {
+    this.target = target;
     this.#interruption = interruption;
-    this.#ticks = ticks;
-    interruption.leftover(() => this.#lastingTrees.map(({ path, hosts }) => `${path} is left on ${hosts}`));
+    if (target.temporary) return;
+    interruption.leftover(() => [...this.#trees].map(({ path, hosts }) => `${path} is left on ${hosts}`));
   }
 
   /** True after a request to stop. */
   get stopped(): boolean {
     return this.#interruption.signal.aborted;
+  }
+
+  get cluster(): Cluster {
+    const { hosts, temporary } = this.target;
+    return { hosts, servers: this.facts, written: this.#written, leftovers: this.#otherTrees, temporary };
   }
 
   /**
@@ -88,21 +80,24 @@ export class Bench {
    * @returns Undefined if the user stopped the run before the load began.
    * @throws {CliError} The znodes cannot be created, or the sessions cannot be opened.
    */
-  async round(load: LoadPlan, settings: RoundSettings = {}): Promise<Round | undefined> {
-    const { target = 0, label = "measuring", keepsLedger = false, onStart } = settings;
-    if (!this.stopped) await this.#prepare(load);
+  async runLoad(load: LoadPlan, settings: RoundSettings): Promise<Measurement | undefined> {
+    const { label, ticks, keepsLedger = false, onStart } = settings;
     if (this.stopped) return undefined;
-    const { servers, chroot, hosts } = this.targets[target];
-    const root = chroot + this.trees[target].path;
-    const round = this.resultsOf(target).length + 1;
-    const seconds = new Seconds((second) => this.#tell({ event: "tick", cluster: hosts, round, ...second }));
+    const { servers, chroot, hosts } = this.target;
+    const root = chroot + (await this.prepare(load)).path;
+    if (this.stopped) return undefined;
+    // If the reader has closed the pipe, the run stops and still cleans up.
+    const seconds = new Seconds((second) => {
+      const line = `${JSON.stringify({ event: "tick", cluster: hosts, ...ticks, ...second })}\n`;
+      if (!this.stopped && !writeAll(1, line)) this.#interruption.stop();
+    });
     const outcome = await runRound({ ...load, servers, root, firstNumber: this.#nextNumber, keepsLedger }, {
       signal: this.#interruption.signal,
-      pids: this.#pids[target],
+      pids: this.#pids,
       onStart,
       onInterval: (interval) => {
         settings.onInterval?.(interval);
-        if (this.#ticks) seconds.add(interval);
+        if (ticks) seconds.add(interval);
         this.#live.onInterval(label, interval, load);
       },
     }).catch((error: Error) => {
@@ -110,98 +105,63 @@ export class Bench {
     }).finally(() => this.#live.end());
     seconds.end();
     this.#nextNumber = Math.max(this.#nextNumber, outcome.most(({ nextNumber }) => nextNumber));
-    this.rounds.push({ target, round, outcome, result: resultOf(outcome, this.facts[target]) });
-    return this.rounds.at(-1);
+    this.#written.txns += outcome.sum(({ written }) => written.txns);
+    this.#written.bytes += outcome.sum(({ written }) => written.bytes);
+    return { outcome, result: resultOf(outcome, this.facts) };
   }
 
-  get clusters(): Cluster[] {
-    return this.targets.map(({ hosts, temporary }, at) => {
-      const ends = this.rounds.flatMap(({ target, outcome }) => target === at ? outcome.ends : []);
-      const parts = [this.#prepared[at], ...ends.map(({ written }) => written)];
-      const written = {
-        txns: sumOf(parts.map(({ txns }) => txns)),
-        bytes: sumOf(parts.map(({ bytes }) => bytes)),
-      };
-      return {
-        hosts,
-        servers: [...this.facts[at] ?? []],
-        written,
-        leftovers: this.#otherTrees[at] ?? [],
-        temporary,
-      };
-    });
-  }
-
-  resultsOf(target: number): Result[] {
-    return this.rounds.filter((each) => each.target === target).map(({ result }) => result);
-  }
-
-  /** The trees on servers that outlive the bench. */
-  get #lastingTrees(): BenchTree[] {
-    return this.trees.filter((tree) =>
-      this.targets.some(({ hosts, temporary }) => hosts === tree.hosts && !temporary)
-    );
-  }
-
-  /** Deletes the znodes. @returns An error for each tree that is left. */
-  async cleanUp(trees = this.#lastingTrees): Promise<readonly CliError[]> {
-    for (const tree of trees) {
-      await tree.remove().catch((error) => {
-        if (!(error instanceof CliError)) throw error;
-        this.#leftovers.push(error);
-      });
-      this.trees.splice(this.trees.indexOf(tree), 1);
-    }
-    return this.#leftovers;
-  }
-
-  /**
-   * Prints the measurements of a second. If the reader has closed the pipe, the run stops and still cleans
-   * up.
-   */
-  #tell(second: object): void {
-    if (!this.stopped && !writeAll(1, `${JSON.stringify(second)}\n`)) this.#interruption.stop();
-  }
-
-  async #mentionOtherTrees(tree: BenchTree): Promise<string[]> {
-    const others = (await tree.siblings()).filter(({ path }) => this.trees.every((own) => own.path !== path));
-    for (const { path, createdMs } of others) {
-      const age = durationText(Math.max(0, Date.now() - createdMs));
-      writeErr(
-        `zoon: another run created ${path} ${age} ago. If that run has ended: ${tree.removal(path)}\n`,
-      );
-    }
-    return others.map(({ path }) => path);
-  }
-
-  /** Creates the znodes of the load on each ensemble, unless those of the last load fit. */
-  async #prepare(load: LoadPlan): Promise<void> {
-    const shape = [load.keyCount, load.valueBytesMin, load.valueBytesMax].join();
-    if (shape === this.#shape) return;
-    this.#shape = shape;
-    await this.cleanUp([...this.trees]);
+  /** Creates the znodes of a load, unless those of an earlier one fit. @throws {CliError} */
+  async prepare(load: LoadPlan): Promise<BenchTree> {
+    const { hosts, servers } = this.target;
+    const known = this.#treesByShape.get(describeShape(load));
+    if (known !== undefined) return known;
+    const tree = new BenchTree(hosts, load, this.#written);
     try {
-      for (const [target, { hosts, servers }] of this.targets.entries()) {
-        const tree = new BenchTree(hosts, load, this.#prepared[target]);
-        await tree.create().catch((error) => {
-          const isAbsent = target === 0 && error instanceof CliError &&
-            error.message.includes(nothingListensThere);
-          throw isAbsent
-            ? failure(`${error.message}\n"${selfName()} bench --servers 3" measures a temporary ensemble`)
-            : error;
-        });
-        this.trees.push(tree);
-        this.#otherTrees[target] ??= await this.#mentionOtherTrees(tree);
-        await tree.fill(this.#interruption.signal, (part) => this.#live.show("preparing", part));
-        const facts = this.facts[target] ??= await Promise.all(servers.map(factsOf));
-        this.#pids[target] = await localProcessesOf(
-          servers.filter((_, at) => facts[at].problem === undefined),
-        );
-      }
+      await tree.create();
+      this.#trees.add(tree);
+      if (this.#trees.size === 1) this.#otherTrees = await mentionOtherTrees(tree);
+      await tree.fill(this.#interruption.signal, (part) => this.#live.show("preparing", part));
+      this.#treesByShape.set(describeShape(load), tree);
+      if (this.facts.length === 0) this.facts = await Promise.all(servers.map(factsOf));
+      this.#pids = await localProcessesOf(servers.filter((_, at) => this.facts[at].problem === undefined));
     } catch (error) {
-      if (!(error instanceof CliError && this.stopped)) throw error;
+      if (!(error instanceof CliError)) throw error;
+      const advice = `\n"${selfName()} bench --servers 3" measures a temporary ensemble`;
+      if (!this.stopped) {
+        throw error.message.includes(nothingListensThere) ? failure(error.message + advice) : error;
+      }
     } finally {
       this.#live.end();
     }
+    return tree;
   }
+
+  /** Makes the next load of this kind create new znodes. */
+  retireTree(load: LoadPlan): void {
+    this.#treesByShape.delete(describeShape(load));
+  }
+
+  /** Deletes the znodes, unless the servers are temporary. @returns An error for each tree that is left. */
+  async cleanUp(): Promise<unknown[]> {
+    const errors: unknown[] = [];
+    for (const tree of this.target.temporary ? [] : this.#trees) {
+      await tree.remove().catch((error) => errors.push(error));
+      this.#trees.delete(tree);
+    }
+    return errors;
+  }
+}
+
+/** @returns A text that is equal for loads that can use the same znodes. */
+function describeShape({ keyCount, valueBytesMin, valueBytesMax }: LoadPlan): string {
+  return [keyCount, valueBytesMin, valueBytesMax].join();
+}
+
+async function mentionOtherTrees(tree: BenchTree): Promise<string[]> {
+  const others = (await tree.siblings()).filter(({ path }) => !BenchTree.ownPaths.has(path));
+  for (const { path, createdMs } of others) {
+    const age = durationText(Math.max(0, Date.now() - createdMs));
+    writeErr(`zoon: another run created ${path} ${age} ago. If that run has ended: ${tree.removal(path)}\n`);
+  }
+  return others.map(({ path }) => path);
 }

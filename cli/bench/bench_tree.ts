@@ -24,6 +24,8 @@ const absenceMaxMs = 5_000;
 
 /** The parent znode of a run on one ensemble. */
 export class BenchTree {
+  /** The paths of all trees of this process. */
+  static readonly ownPaths = new Set<string>();
   /** Connection string, chroot included. */
   readonly hosts: string;
   /** Path below the chroot. */
@@ -35,6 +37,7 @@ export class BenchTree {
     this.#written = written;
     this.hosts = hosts;
     this.#load = load;
+    BenchTree.ownPaths.add(this.path);
   }
 
   /**

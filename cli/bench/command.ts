@@ -17,6 +17,7 @@ import {
   range,
   rateMax,
   serverCount,
+  vary,
 } from "./flags.ts";
 import { connectionsMax, keyCountMax } from "./load/layout.ts";
 import { operationNames } from "./load/operations.ts";
@@ -29,12 +30,15 @@ Operations: ${operationNames.join(", ")}.
   multi             checks one znode and sets two
   watch             changes one znode that all connections watch, until each has its event; cannot be mixed
   connect           opens and closes sessions on all connections; cannot be mixed
+  lock              hands one fair lock from connection to connection; cannot be mixed
+  herd-lock         the same with the naive lock, where all watch one znode; cannot be mixed
 
 Without --rate each connection sends its next request when it has a reply (closed loop). With --rate each connection
 has a fixed schedule, and latencies count from the scheduled time. A request that could not be sent (NOTSENT) or got no
 reply (NOTANSWERED, CONNECTIONLOSS) is an error, and the time that it waited counts as a latency.
 
 One of --servers, --fsync-delay, --connections, --in-flight, --value-size, --keys and --rate may be a list: 1,10,1k.
+Its values take turns in rounds, and each is compared with the first. The rounds share --duration, unless --rounds is given.
 Durations are 500ms, 10s, 2m or a number of seconds; sizes are 100, 4k or 0-4k.
 
 A goal limits any percentile, max, mean or deviation, of all requests or of some: 'p99<5ms,set:max<1s'. It also demands
@@ -49,18 +53,20 @@ the installed server or 127.0.0.1:2181. It works below a znode of its own, /zoon
 end, also after Ctrl-C and errors. Each session sends the credentials in ZOON_AUTH, such as digest:user:password, or
 those of the JAAS file that ZOON_JAAS names.
 
-Exit code: 0 measured; 1 failed, the servers stopped answering, a goal is missed, B is too slow, or writes are missing;
+Exit code: 0 measured; 1 failed, the servers stopped answering, a goal is missed, a variant is too slow, writes are missing, or two held the lock;
 2 wrong usage; 3 --fail-if-slower cannot tell; 130 stopped by Ctrl-C (prints what was measured until then).
 
 Examples:
   $ zoon bench --servers 1,3,5 --html size.html
   $ zoon bench --servers 3 --fsync-delay 0,2ms,10ms
+  $ zoon bench --servers 3 --vary forceSync=yes,no
   $ zoon bench -s zk1:2181,zk2:2181/app --mix get=4,set=1 --connections 100 --duration 30s
   $ zoon bench --goal 'p99<5ms'
   $ zoon bench --connections 1,10,50 --html bench.html
   $ zoon bench -s apache1:2181 --against zoon1:2181 --mix set
   $ zoon bench compare before.json after.json --fail-if-slower 10%
-  $ zoon bench --servers 3 --fault kill:leader@3s`;
+  $ zoon bench --servers 3,5 --fault kill:leader@3s --rounds 5
+  $ zoon bench --mix lock --connections 2,10,50`;
 
 const serverOption = () => new Option("-s, --server <hosts>", "servers to load: host:port,host:port…/chroot");
 const serversOption = () =>
@@ -73,7 +79,7 @@ const htmlOption = () => new Option("--html <file>", "also write a page with cha
 const slowerOption = () =>
   new Option(
     "--fail-if-slower <percent>",
-    "exit with 1 if B is slower than A by more than this, such as 10%, or if a request failed",
+    "exit with 1 if B, or a later value of a list, is slower by more than this, such as 10%, or if a request failed",
   )
     .argParser(percent);
 
@@ -85,15 +91,6 @@ export function defineBenchCommand() {
     .description("Measure how fast servers are, Apache's too.")
     .usage("[options] | <command>")
     .addOption(serverOption())
-    .optionsGroup("Local servers:")
-    .addOption(serversOption())
-    .option("--fsync-delay <time>", "add this to each of its fsyncs, such as 2ms", list(fsyncDelay))
-    .option("--set <key=value>", "any key of its zoo.cfg; may be repeated", collect)
-    .option("--base-port <port>", "its first port for clients (default: free ports)", whole(0, basePortMax))
-    .option(
-      "--data-dir <dir>",
-      `where to put its files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
-    )
     .optionsGroup("Questions:")
     .option(
       "--goal <limits>",
@@ -103,7 +100,7 @@ export function defineBenchCommand() {
     .option("--against <hosts>", "also load these servers (B), in turns, and say whether they differ")
     .option(
       "--rounds <n>",
-      "runs of the load (default: 1; with --against 3 to 30, as the noise needs)",
+      "runs of each load (default: 1; a list divides --duration into up to 10; --against takes 3 to 30)",
       whole(1, 1000),
     )
     .addOption(slowerOption())
@@ -113,6 +110,16 @@ export function defineBenchCommand() {
       fault,
     )
     .option("--kill-leader", "the fault kill:leader, half way through the run")
+    .optionsGroup("Local servers:")
+    .addOption(serversOption())
+    .option("--fsync-delay <time>", "add this to each of its fsyncs, such as 2ms", list(fsyncDelay))
+    .option("--set <key=value>", "any key of its zoo.cfg; may be repeated", collect)
+    .option("--vary <key=values>", "compare values of a key of its zoo.cfg, such as forceSync=yes,no", vary)
+    .option("--base-port <port>", "its first port for clients (default: free ports)", whole(0, basePortMax))
+    .option(
+      "--data-dir <dir>",
+      `where to put its files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
+    )
     .optionsGroup("Load:")
     .addOption(
       new Option("--mix <parts>", "operations and their weights (default: get=10,set=1)").argParser(mix)
@@ -144,7 +151,7 @@ export function defineBenchCommand() {
     )
     .option(
       "--duration <time>",
-      "how long to measure (default: 10s; 3s if the bench chooses the rounds)",
+      "how long to measure (default: 10s; 3s for a round of --against or a step of --goal)",
       durationMs,
     )
     .addOption(

@@ -8,8 +8,8 @@ import { within } from "../lib/kit/within.ts";
 import { askLauncher } from "../lib/servers/control_client.ts";
 import type { NodeAction } from "../lib/servers/control_protocol.ts";
 import { controlPath } from "../lib/servers/ensemble_directory.ts";
-import { isLeading, type NodeView } from "../lib/servers/node_view.ts";
-import type { Bench, Round } from "./bench.ts";
+import { isLeading, isServing, type NodeView } from "../lib/servers/node_view.ts";
+import type { Bench, Measurement, RoundSettings } from "./bench.ts";
 import { FaultPhases, type FaultSpan, type PhaseFigures } from "./fault_phases.ts";
 import type { Fault } from "./flags.ts";
 import { machineMs } from "./load/cue.ts";
@@ -22,8 +22,18 @@ export const remedies = { kill: "start", stop: "start", pause: "resume", cut: "h
 
 /** How long the end of a run waits for a command. It may be a server that stays in the foreground. */
 const commandWaitMs = 10_000;
+/** How long the next round waits for a server that a fault has hit. */
+const rejoinMs = 20_000;
 /** Faults that are closer together than this are reported with one common outage. */
 const togetherMs = 100;
+
+/** The ensemble that faults hit. */
+export interface LocalEnsemble {
+  readonly dataDir: string;
+  /** Variables for the commands of `run:`. */
+  readonly env: Readonly<Record<string, string>>;
+  readonly fsyncDelayMs: number;
+}
 
 /** The outcome of a fault. Times count from the start of the measurement. */
 export interface FaultEvent {
@@ -64,7 +74,7 @@ export function wentWell({ events, writes }: FaultReport): boolean {
   return writes.missing === 0 && events.every(({ problem }) => problem === null);
 }
 
-/** The faults of one run. */
+/** The faults of one round. */
 export class Faults {
   readonly #faults: readonly Fault[];
   readonly #dataDir: string;
@@ -72,17 +82,14 @@ export class Faults {
   readonly #isOver = Promise.withResolvers<true>();
   readonly #env: Readonly<Record<string, string>>;
   /** The value of `--fsync-delay`. A fault adds to it, and its end goes back to it. */
-  #baseDelayMs = 0;
+  readonly #baseDelayMs: number;
   #beganMs = 0;
 
-  /**
-   * @param dataDir Directory of the local ensemble.
-   * @param env Variables for the commands of `run:`.
-   */
-  constructor(faults: readonly Fault[], dataDir: string, env: Readonly<Record<string, string>> = {}) {
-    this.#env = env;
+  constructor(faults: readonly Fault[], { dataDir, env, fsyncDelayMs }: LocalEnsemble) {
     this.#faults = faults;
     this.#dataDir = dataDir;
+    this.#env = env;
+    this.#baseDelayMs = fsyncDelayMs;
   }
 
   /** A message for each fault that is not undone yet. */
@@ -133,19 +140,19 @@ export class Faults {
   }
 
   /** Slows the disks of all servers down for the whole run. @throws {CliError} */
-  async delayFsyncs(delayMs: number): Promise<void> {
-    this.#baseDelayMs = delayMs;
-    for (const { id } of await this.#nodes()) await this.#order("slow", id, delayMs);
+  async delayFsyncs(): Promise<void> {
+    for (const { id } of await this.#nodes()) await this.#order("slow", id, this.#baseDelayMs);
   }
 
   /**
    * Runs the load with the faults, and then looks for its writes.
    * @returns Undefined if the user stopped it before it began.
    */
-  async run(bench: Bench, load: LoadPlan): Promise<FaultReport | undefined> {
+  async run(bench: Bench, load: LoadPlan, settings: RoundSettings) {
     let all: Promise<unknown> | undefined;
     const phases = new FaultPhases(load.durationMs);
-    const round = await bench.round(load, {
+    const round = await bench.runLoad(load, {
+      ...settings,
       onInterval: (interval) => phases.add(interval, this.#spans),
       keepsLedger: true,
       onStart: () => {
@@ -156,7 +163,23 @@ export class Faults {
       this.#isOver.resolve(true);
       await all;
     });
-    return round && this.#report(round, phases.figures(), await findMissingWrites(bench, round.outcome));
+    if (round === undefined) return undefined;
+    await this.#awaitRejoin(bench);
+    const faults = this.#report(round, phases.figures(), await findMissingWrites(bench, round.outcome));
+    // The next round must not find these writes, or they would stand in for its missing ones.
+    bench.retireTree(load);
+    const pauseMs = maxOf(faults.events.map(({ longestWaitMs }) => longestWaitMs));
+    return { ...round, result: { ...round.result, pauseMs, faults } };
+  }
+
+  /** Waits until the servers that were hit serve again. Else the next fault might cost the quorum. */
+  async #awaitRejoin(bench: Bench): Promise<void> {
+    const hit = this.#events.flatMap(({ node, problem }) => problem === null ? node ?? [] : []);
+    for (const endMs = this.#nowMs + rejoinMs; hit.length > 0 && !bench.stopped && this.#nowMs < endMs;) {
+      const nodes = await this.#nodes().catch(() => []);
+      if (nodes.every(({ id, state }) => !hit.includes(id) || isServing(state))) return;
+      await Bun.sleep(100);
+    }
   }
 
   /** A kill or a stop without a length is over at once: the ensemble goes on without that server. */
@@ -221,7 +244,7 @@ export class Faults {
     if (!reply.results[0].done) throw failure(reply.results[0].message);
   }
 
-  #report({ outcome, result }: Round, phases: readonly PhaseFigures[], writes: Writes): FaultReport {
+  #report({ outcome, result }: Measurement, phases: readonly PhaseFigures[], writes: Writes): FaultReport {
     const connections = outcome.ends.flatMap(({ silencesMs }) => silencesMs.map(Math.round));
     const onMachine = (atMs: number) => machineMs(this.#beganMs + atMs);
     const events = this.#events.map((event) => {

@@ -62,6 +62,14 @@ export function fsyncDelay(text: string): number {
   return /^0(m?s)?$/.test(text) ? 0 : milliseconds(fsyncDelayMs.max)(text);
 }
 
+/** Reads `forceSync=yes,no`. */
+export function vary(text: string, earlier?: unknown): { key: string; values: readonly string[] } {
+  if (earlier !== undefined) throw new InvalidArgumentError("A run varies one key. --set sets the others.");
+  const [, key, values] = /^ *([\w.]+) *=(.*,.*)$/.exec(text) ?? [];
+  if (key !== undefined) return { key, values: list(String)(values) };
+  throw new InvalidArgumentError("It is a key of zoo.cfg and two or more values, such as forceSync=yes,no.");
+}
+
 export function mix(text: string): readonly MixPart[] {
   const parsed = parseMix(text);
   if (typeof parsed === "string") throw new InvalidArgumentError(parsed);

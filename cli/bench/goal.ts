@@ -1,10 +1,11 @@
 /** Judges a round by a goal, and finds the highest rate that meets it. */
+import type { PhaseFigures } from "./fault_phases.ts";
 import { type Condition, rateMax } from "./flags.ts";
-import { isWrite, type OperationName } from "./load/operations.ts";
+import { isLock, isWrite, type OperationName } from "./load/operations.ts";
 import { type Outcome, rounded } from "./outcome.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
-import { maxOf } from "./statistics.ts";
+import { maxOf, sumOf } from "./statistics.ts";
 import { counted } from "../lib/kit/text/quantities.ts";
 
 /**
@@ -23,35 +24,50 @@ export interface Judgement {
   readonly lines: readonly { readonly passed: boolean; readonly text: string }[];
 }
 
-export function goalText({ conditions }: Goal): string {
-  return conditions.map(({ text }) => text).join(",");
-}
-
 /** @returns True if the condition is about this operation. */
 export function covers({ subject }: Condition, operation: OperationName): boolean {
   return subject === "all" || subject === operation || subject === (isWrite(operation) ? "write" : "read");
 }
 
-/** Judges a round that had a `--rate`. */
-export function judge(outcome: Outcome, { conditions, rateMin = keptShare }: Goal): Judgement {
+/**
+ * Judges a load that had a `--rate`.
+ *
+ * @param faults Those of each round. A fault is expected to break connections: the requests that are lost
+ *   with them count with their wait, but not as failures. Sessions must survive.
+ */
+export function judge(
+  outcome: Outcome,
+  { conditions, rateMin = keptShare }: Goal,
+  faults: readonly { readonly phases: readonly PhaseFigures[] }[] = [],
+): Judgement {
   const all = outcome.tally();
-  const [asked, rate] = [outcome.load.rate!, outcome.rateOf(all)];
-  const lost = outcome.sum((end) => end.lostConnections);
-  const names = Object.keys(all.errors).join(", ");
+  const during = faults.flatMap(({ phases }) => phases).filter(({ phase }) => phase === "during");
+  const excused = sumOf(during.map(({ errors }) => errors.CONNECTIONLOSS ?? 0));
+  const failed = all.failed - excused;
+  const names = Object.keys(all.errors).filter((name) =>
+    name !== "CONNECTIONLOSS" || all.errors[name] > excused
+  );
+  const [least, rate] = [
+    (outcome.load.rate! - outcome.rateOf({ done: excused })) * rateMin,
+    outcome.rateOf(all),
+  ];
+  const [kept, lost] = faults.length > 0
+    ? ["session", outcome.sum((end) => end.lostSessions)]
+    : ["connection", outcome.sum((end) => end.lostConnections)];
+  const apart = excused === 0 ? "" : `, apart from ${countText(excused)} on connections that the fault broke`;
   const lines = [
     {
-      passed: rate >= asked * rateMin,
-      text: `Throughput is ${countText(rate)}/s, and must be at least ${countText(asked * rateMin)}/s`,
+      passed: rate >= least,
+      text: `Throughput is ${countText(rate)}/s, and must be at least ${countText(least)}/s`,
     },
     ...conditions.map((condition) => judgeLatency(outcome, condition)),
     {
-      passed: all.failed === 0,
-      text: all.failed === 0 ? "No request failed" : `${counted(all.failed, "request")} failed (${names})`,
+      passed: failed === 0,
+      text:
+        (failed === 0 ? "No request failed" : `${counted(failed, "request")} failed (${names.join(", ")})`) +
+        apart,
     },
-    {
-      passed: lost === 0,
-      text: lost === 0 ? "No connection was lost" : `Clients lost ${counted(lost, "connection")}`,
-    },
+    { passed: lost === 0, text: lost === 0 ? `No ${kept} was lost` : `Clients lost ${counted(lost, kept)}` },
   ];
   return { passed: !outcome.isStopped && lines.every(({ passed }) => passed), lines };
 }
@@ -74,12 +90,14 @@ function judgeLatency(outcome: Outcome, condition: Condition) {
     ? "not known"
     : `${isWithin(Number(brief)) === passed ? brief : rounded(ms)} ms`;
   const limit = `and must be ${mayEqual ? "at most" : "below"} ${rounded(limitMs)} ms`;
-  const of = subject === "all" ? "" : ` of ${requestsOf(subject)}`;
+  const of = subject === "all" ? "" : ` of ${nameRequests([subject])}`;
   return { passed, text: `The ${name}${of} is ${value}, ${limit}` };
 }
 
-/** @returns `sets`, or `exists requests` for an operation without a plural. */
-export function requestsOf(operation: string): string {
+/** @returns `sets`, `exists requests` for an operation without a plural, or `requests` for several. */
+export function nameRequests([operation, ...others]: readonly string[]): string {
+  if (others.length > 0) return "requests";
+  if (isLock(operation)) return "hand-overs";
   return `${operation}${/^(exists|children|create-ephemeral|watch)$/.test(operation) ? " request" : ""}s`;
 }
 

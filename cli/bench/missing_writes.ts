@@ -34,7 +34,8 @@ export async function findMissingWrites(bench: Bench, outcome: Outcome): Promise
     unknown: outcome.sum(({ ledger }) => ledger?.unknown ?? 0),
   };
   if (counts.size === 0) return { ...sums, missing: 0, servers: [] };
-  const [{ hosts, chroot, servers: addresses }] = bench.targets;
+  const { hosts, chroot, servers: addresses } = bench.target;
+  const { path } = await bench.prepare(outcome.load);
   const wait = { timeoutMs: bench.stopped ? undefined : recoveryMs, evenIfRefused: true };
   const isBack = await openSession(hosts, {}, wait).then((client) => client.close()).then(
     () => true,
@@ -45,7 +46,7 @@ export async function findMissingWrites(bench: Bench, outcome: Outcome): Promise
       try {
         if (!isBack) return { server, missing: null };
         await using client = await openSession(server + chroot);
-        return { server, missing: await missingOn(client, bench.trees[0].path, outcome.load.depth, counts) };
+        return { server, missing: await missingOn(client, path, outcome.load.depth, counts) };
       } catch {
         // The report names the servers that could not be asked.
         return { server, missing: null };

@@ -4,7 +4,7 @@ import type { LoadPlan } from "./load/plan.ts";
 import { longestShared, type Silence } from "./load/silences.ts";
 import { type Tick, tickMs, type WorkerEnd } from "./load/tick.ts";
 import type { CpuUse } from "./machine.ts";
-import { maxOf, sumOf } from "./statistics.ts";
+import { maxOf, meanOf, sumOf } from "./statistics.ts";
 
 /** Requests of some operations, or of some time. */
 export class Tally {
@@ -81,6 +81,25 @@ export class Outcome {
     this.load = load;
   }
 
+  /** @returns The outcome of these rounds, as if they had been one. */
+  static join(load: LoadPlan, rounds: readonly Outcome[]): Outcome {
+    const sum = new Outcome(load);
+    for (const { rates, timeline, mediansMs, ends, isStopped } of rounds) {
+      for (const [at, rate] of rates.entries()) {
+        sum.rates.push(rate);
+        for (const name of ["p50Ms", "p99Ms", "maxMs"] as const) sum.timeline[name].push(timeline[name][at]);
+      }
+      for (const [name, ms] of mediansMs) sum.mediansMs.set(name, [...sum.mediansMs.get(name) ?? [], ...ms]);
+      if (ends.length > 0) sum.ends = ends.map((end, at) => sum.ends[at] ? joinEnds(sum.ends[at], end) : end);
+      sum.isStopped ||= isStopped;
+    }
+    for (const name of sum.mediansMs.keys()) {
+      sum.#operations.set(name, Tally.of(rounds.flatMap((round) => round.#operations.get(name) ?? [])));
+    }
+    sum.cpu = averageCpu(rounds.flatMap(({ cpu }) => cpu ?? []));
+    return sum;
+  }
+
   /** Adds the next interval. @param ticks One of each worker that still runs. */
   add(ticks: readonly Tick[]): Interval {
     const tally = new Tally();
@@ -125,7 +144,7 @@ export class Outcome {
   }
 
   /** Successes per second. */
-  rateOf({ done }: Tally): number {
+  rateOf({ done }: Pick<Tally, "done">): number {
     return this.measuredMs === 0 ? 0 : done * 1000 / this.measuredMs;
   }
 
@@ -159,6 +178,33 @@ export class Outcome {
     const all = this.ends.flatMap(({ writeSilences }) => writeSilences === null ? [] : [writeSilences]);
     return all.length === 0 ? null : longestShared(all, fromMs, toMs);
   }
+}
+
+/** @returns The final report of a worker for two rounds, with the time between them cut out. */
+function joinEnds(one: WorkerEnd, next: WorkerEnd): WorkerEnd {
+  const shift = (ms: number) => ms - next.beganMs + one.beganMs + one.measuredMs;
+  const measuredMs = one.measuredMs + next.measuredMs;
+  return {
+    ...one,
+    measuredMs,
+    cpuShare: (one.cpuShare * one.measuredMs + next.cpuShare * next.measuredMs) / (measuredMs || 1),
+    stallMs: Math.max(one.stallMs, next.stallMs),
+    silences: [...one.silences, ...next.silences.map(shift)],
+    writeSilences: one.writeSilences && [...one.writeSilences, ...next.writeSilences!.map(shift)],
+    lastSilenceMs: Math.max(one.lastSilenceMs, next.lastSilenceMs),
+    served: one.served.map((count, at) => count + next.served[at]),
+    lostConnections: one.lostConnections + next.lostConnections,
+    lostSessions: one.lostSessions + next.lostSessions,
+    watchEvents: one.watchEvents + next.watchEvents,
+    problem: one.problem ?? next.problem,
+  };
+}
+
+function averageCpu(rounds: readonly CpuUse[]): CpuUse | null {
+  if (rounds.length === 0) return null;
+  const mean = (name: keyof CpuUse) => meanOf(rounds.map((cpu) => cpu[name] ?? NaN));
+  const servers = Number.isNaN(mean("servers")) ? null : mean("servers");
+  return { cores: rounds[0].cores, busy: mean("busy"), servers, serversKernel: mean("serversKernel") };
 }
 
 /** Sums intervals by seconds, for `--ticks`. */

@@ -1,19 +1,19 @@
-/** Turns the flags of `zoon bench` into loads and what to do with them. */
+/** Turns the flags of `zoon bench` into variants and rounds. */
 import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
+import type { Method, Rounds } from "./comparison.ts";
 import { type Condition, type Fault, fault, type SizeRange } from "./flags.ts";
 import { covers, type Goal, inFlightFor } from "./goal.ts";
-import { defaultMix, isLone, mixOfReadRatio, type MixPart } from "./load/operations.ts";
+import { defaultMix, isLock, isLone, mixOfReadRatio, type MixPart } from "./load/operations.ts";
 import type { Distribution, LoadPlan } from "./load/plan.ts";
-import type { OutputFlags } from "./report/output.ts";
-import type { SeriesFlag } from "./report/report.ts";
 import { maxOf } from "./statistics.ts";
 
-export interface BenchFlags extends OutputFlags {
+export interface BenchFlags {
   readonly server?: string;
   readonly servers?: readonly number[];
   readonly fsyncDelay?: readonly number[];
   readonly set?: readonly string[];
+  readonly vary?: { readonly key: string; readonly values: readonly string[] };
   readonly basePort?: number;
   readonly mix?: readonly MixPart[];
   readonly readRatio?: number;
@@ -39,42 +39,49 @@ export interface BenchFlags extends OutputFlags {
   readonly dataDir?: string;
 }
 
-export interface Question {
-  /** One load, or the steps of a series. */
-  readonly loads: readonly LoadPlan[];
-  readonly series: SeriesFlag | undefined;
+/** Servers plus a load. */
+export interface Variant {
+  readonly load: LoadPlan;
+  /** The servers of `--against`; undefined for those of `-s` or `--servers`. */
+  readonly against?: string;
+}
+
+export interface Question extends Method {
+  readonly variants: readonly Variant[];
+  /** The flag that has a list, or the key of `--vary`. */
+  readonly list: string | undefined;
   readonly goal: Goal | undefined;
-  /** True if the highest rate that meets the goal is wanted. */
-  readonly isSearch: boolean;
   readonly faults: readonly Fault[];
+  readonly rounds: Rounds;
 }
 
 /** @throws {CliError} The flags contradict each other. */
-export function questionOf(flags: BenchFlags): Question {
+export function readQuestion(flags: BenchFlags): Question {
   const { connections = [50], inFlight, valueSize = [{ min: 100, max: 100 }], keys = [1000], rate } = flags;
-  const { servers, fsyncDelay = [0], set = [] } = flags;
-  const given = {
+  const { servers, fsyncDelay = [0], set = [], vary, against } = flags;
+  const lists = Object.entries({
     servers,
     "fsync-delay": fsyncDelay,
+    vary: vary?.values,
     connections,
     "in-flight": inFlight,
     "value-size": valueSize,
     keys,
     rate,
-  };
-  const lists = (Object.keys(given) as SeriesFlag[]).filter((flag) => (given[flag]?.length ?? 0) > 1);
+  }).flatMap(([flag, { length } = []]) => length > 1 ? { flag, length } : []);
   const goal = flags.goal === undefined ? undefined : { conditions: flags.goal };
   const isSearch = goal !== undefined && rate === undefined;
-  checkQuestions(flags, lists, isSearch);
+  checkFlags(flags, lists.map(({ flag }) => flag), isSearch);
 
   const lastFaultMs = maxOf(flags.fault?.map(({ atMs }) => atMs) ?? []);
   // Many short rounds tell more than a few long ones.
-  const isBrief = isSearch || (flags.against !== undefined && flags.rounds === undefined);
+  const isBrief = isSearch || (against !== undefined && flags.rounds === undefined);
   const durationMs = flags.duration ?? (isBrief ? 3_000 : Math.max(10_000, lastFaultMs + 5_000));
   const seed = flags.seed ?? systemRandom().uint32();
-  const loads = Array.from({ length: given[lists[0]]?.length ?? 1 }, (_, step): LoadPlan => {
+  const loads = Array.from({ length: lists[0]?.length ?? 1 }, (_, step): LoadPlan => {
     const of = <T>(values: readonly T[]) => values[step] ?? values[0];
     const forGoal = goal && rate && inFlightFor(goal, maxOf(rate), of(connections));
+    const settings = vary ? [...set, `${vary.key}=${of(vary.values)}`] : set;
     return {
       mix: flags.mix ?? (flags.readRatio === undefined ? defaultMix : mixOfReadRatio(flags.readRatio)),
       valueBytesMin: of(valueSize).min,
@@ -91,32 +98,89 @@ export function questionOf(flags: BenchFlags): Question {
       sessionTimeoutMs: Math.max(1000, flags.sessionTimeout ?? 10_000),
       seed,
       workers: flags.workers ?? 1,
-      ...servers && { ensemble: { servers: of(servers), fsyncDelayMs: of(fsyncDelay), set } },
+      ...servers && { ensemble: { servers: of(servers), fsyncDelayMs: of(fsyncDelay), set: settings } },
     };
   });
   const faults = flags.killLeader ? fault(`kill:leader@${Math.ceil(durationMs / 2)}ms`) : flags.fault ?? [];
   for (const load of loads) checkLoad(load, flags);
-  return { loads, series: isSearch ? "rate" : lists[0], goal, isSearch, faults };
+  const variants = against === undefined
+    ? loads.map((load) => ({ load }))
+    : [{ load: loads[0] }, { load: { ...loads[0], ensemble: undefined }, against }];
+  const figure = isSearch ? "highestRate" : faults.length > 0 ? "pauseMs" : rate ? "p50Ms" : "opsPerSecond";
+  return {
+    variants,
+    list: vary?.key ?? lists[0]?.flag,
+    goal,
+    faults,
+    figure,
+    source: against === undefined ? "list" : "against",
+    slowerMax: flags.failIfSlower,
+    rounds: chooseRounds(flags, variants, figure),
+  };
 }
 
-/** A run answers one question. */
-function checkQuestions(flags: BenchFlags, lists: readonly SeriesFlag[], isSearch: boolean): void {
-  const { against, rounds, goal, fault, killLeader, ops } = flags;
-  const faultFlags = [...fault === undefined ? [] : ["--fault"], ...killLeader ? ["--kill-leader"] : []];
-  const searchFlags = isSearch ? ["--goal without --rate"] : [];
-  const asked = [
-    ...faultFlags,
-    ...lists.map((flag) => `a list of --${flag}`),
-    ...against !== undefined ? ["--against"] : rounds !== undefined ? ["--rounds"] : [],
-    ...goal !== undefined && against !== undefined ? ["--goal"] : searchFlags,
-  ];
-  if (asked.length > 1) throw wrongUsage(`${asked[0]} and ${asked[1]} do not go together: make two runs`);
-  const [timed] = [...faultFlags, ...searchFlags];
-  if (ops !== undefined && timed !== undefined) throw wrongUsage(`${timed} needs a --duration, not --ops`);
-  if (flags.failIfSlower !== undefined && against === undefined) {
-    throw wrongUsage("--fail-if-slower needs two sides: use --against, or zoon bench compare");
+function chooseRounds(flags: BenchFlags, variants: readonly Variant[], figure: Method["figure"]): Rounds {
+  // A fault has its time within the duration, so that cannot be divided.
+  if (flags.rounds !== undefined || variants.length === 1 || figure === "pauseMs") {
+    return { count: flags.rounds ?? 1, isDivided: false, mayGrow: false };
   }
-  const forOwn = { "--fsync-delay": flags.fsyncDelay, "--set": flags.set, "--base-port": flags.basePort };
+  const mayGrow = figure !== "highestRate" && (flags.against ?? flags.failIfSlower) !== undefined;
+  if (mayGrow && flags.against !== undefined) return { count: 3, isDivided: false, mayGrow };
+  const counts = variants.map(({ load: { durationMs, ops, rate, connections, inFlight, ensemble } }) => {
+    // A round must hold ten requests in a row, and take longer than opening its sessions.
+    const shortestMs = Math.max(
+      200,
+      10_000 / (rate ?? Infinity),
+      10 * (ensemble?.fsyncDelayMs ?? 0),
+      connections / 4,
+    );
+    if (ops !== null) return Math.min(5, ops / (10 * connections * inFlight));
+    return Math.min(durationMs / shortestMs, figure === "highestRate" ? 3 : Math.max(3, durationMs / 400));
+  });
+  return { count: Math.max(1, Math.floor(Math.min(10, ...counts))), isDivided: true, mayGrow };
+}
+
+/** @returns The load of one round, from 1 on. */
+export function planRound(load: LoadPlan, { count, isDivided }: Rounds, round: number): LoadPlan {
+  if (!isDivided) return load;
+  // The shares of `count` rounds add up to the whole.
+  const share = (whole: number) => Math.floor((whole + (round - 1) % count) / count);
+  // Later rounds find the servers warm, and only let their new sessions settle.
+  const warmUpMs = round === 1 ? load.warmUpMs : Math.round(load.warmUpMs / count);
+  return { ...load, warmUpMs, durationMs: share(load.durationMs), ops: load.ops && share(load.ops) };
+}
+
+/** The variants of a run come from one flag, and its rounds measure one thing. */
+function checkFlags(flags: BenchFlags, lists: readonly string[], isSearch: boolean): void {
+  const { against, fault, killLeader, ops, vary } = flags;
+  const faultFlags = [...fault === undefined ? [] : ["--fault"], ...killLeader ? ["--kill-leader"] : []];
+  const againstFlags = against === undefined ? [] : ["--against"];
+  const sources = [
+    ...lists.map((flag) => flag === "vary" ? "--vary" : `a list of --${flag}`),
+    ...againstFlags,
+  ];
+  const [timed] = [...faultFlags, ...isSearch ? ["--goal without --rate"] : []];
+  for (const [one, other] of [sources, [...faultFlags, ...againstFlags]]) {
+    if (other !== undefined) throw wrongUsage(`${one} and ${other} do not go together: make two runs`);
+  }
+  if (isSearch && faultFlags.length > 0) {
+    throw wrongUsage(`--goal with ${timed} needs a rate, such as --rate 1k`);
+  }
+  if (ops !== undefined && timed !== undefined) throw wrongUsage(`${timed} needs a --duration, not --ops`);
+  if (flags.failIfSlower !== undefined && sources.length === 0) {
+    throw wrongUsage(
+      "--fail-if-slower needs something to compare: use a list, --against or zoon bench compare",
+    );
+  }
+  if (vary && flags.set?.some((setting) => setting.split("=")[0].trim() === vary.key)) {
+    throw wrongUsage(`--set and --vary both name ${vary.key}: leave out that --set`);
+  }
+  const forOwn = {
+    "--fsync-delay": flags.fsyncDelay,
+    "--set": flags.set,
+    "--vary": vary,
+    "--base-port": flags.basePort,
+  };
   for (const [flag, value] of Object.entries(forOwn)) {
     if (value === undefined || flags.servers !== undefined) continue;
     throw wrongUsage(`${flag} is for servers that the bench starts itself: use it with --servers 3`);
@@ -134,6 +198,11 @@ function checkLoad(load: LoadPlan, { rate, goal, fault, killLeader }: BenchFlags
   const other = rate ? "rate" : goal ? "goal" : fault ? "fault" : killLeader && "kill-leader";
   if (isLone(operation) && other !== undefined) {
     throw wrongUsage(`--mix ${operation} does not go with --${other}`);
+  }
+  if (isLock(operation) && (workers > 1 || load.inFlight > 1)) {
+    throw wrongUsage(
+      `--mix ${operation} takes neither --workers nor --in-flight: vary --connections instead`,
+    );
   }
   if (workers > connections) {
     throw wrongUsage(`--workers ${workers} must not be more than --connections ${connections}`);

@@ -1,4 +1,5 @@
 /** The figures of a round, as `--json` prints them. All other formats are made from these. */
+import { isLock } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { type Outcome, rounded, type Tally } from "./outcome.ts";
 import { countText, secondsText } from "./report/numbers.ts";
@@ -31,6 +32,8 @@ const withoutReply = new Set([
 /** Upper ends of the histogram's ranges, in µs: four for each doubling. The last range has no end. */
 const edges = Array.from({ length: 101 }, (_, step) => Math.round(16 * 2 ** (step / 4)));
 
+export const notComplete = "The run is not complete";
+
 export type Result = ReturnType<typeof resultOf>;
 
 /** @param facts Of the servers, in the order of the plan. */
@@ -59,6 +62,8 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
     cpu: cpuOf(outcome, all),
     lostConnections: outcome.sum((end) => end.lostConnections),
     lostSessions: outcome.sum((end) => end.lostSessions),
+    ...isLock(outcome.load.mix[0].operation) &&
+      { watchEventsPerHandOver: rounded(outcome.sum((end) => end.watchEvents) / Math.max(1, all.done)) },
     longestSilenceMs: rounded(outcome.longestSilence().ms),
     longestWriteSilenceMs: writeSilence === null ? null : rounded(writeSilence.ms),
     /**
@@ -74,7 +79,7 @@ export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
     all.done > 0 && figures.servers[at].count === 0 && (problem || at < outcome.load.connections)
   );
   const remarks = [
-    ...figures.problem === null ? [] : [`The run is not complete: ${figures.problem}.`],
+    ...figures.problem === null ? [] : [`${notComplete}: ${figures.problem}.`],
     ...serviceRemarks(outcome, all),
     ...idle.map(({ server, problem }) =>
       problem ? `${server} took no load: ${problem}.` : `No request succeeded at ${server}.`

@@ -1,33 +1,43 @@
+/**
+ * A run of `zoon bench` is variants × rounds, in turns.
+ *
+ * A variant is servers plus a load. A list or `--against` gives several. A round measures one variant once:
+ * its rate and latencies, its highest rate within a goal, or its pause at a fault. The variants take turns,
+ * so that other work on the machine hits all alike. `comparison.ts` then compares each with the first.
+ */
 import { dirname } from "node:path";
 import { defaultServers } from "../lib/kit/connect/default_servers.ts";
 import { CliError } from "../lib/kit/errors.ts";
 import { defaultDataDir, hostsOfEnsemble } from "../lib/kit/local_ensemble.ts";
 import { writeErr } from "../lib/kit/output.ts";
 import { isInMemory } from "../lib/server_files/emptied_directory.ts";
-import { Bench } from "./bench.ts";
-import { compare, isSettled } from "./comparison.ts";
+import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
+import { makeDirectory } from "../lib/servers/ensemble_directory.ts";
+import { Bench, type Measurement, type RoundSettings } from "./bench.ts";
+import { chooseNextStep } from "./comparison.ts";
 import { type Decision, exitCodes } from "./decision.ts";
-import { type FaultReport, Faults, wentWell } from "./faults.ts";
-import { findRate, type Found, goalText, inFlightFor, judge } from "./goal.ts";
+import { Faults, type LocalEnsemble } from "./faults.ts";
+import { findRate, inFlightFor, judge } from "./goal.ts";
 import { Interruption } from "./interruption.ts";
-import type { LoadPlan } from "./load/plan.ts";
-import { thisMachine } from "./machine.ts";
-import { startOwnServers } from "./own_servers.ts";
-import { type BenchFlags, type Question, questionOf } from "./question.ts";
-import { csvOf } from "./report/formats.ts";
+import type { EnsemblePlan, LoadPlan } from "./load/plan.ts";
+import { type BenchFlags, planRound, type Question, readQuestion, type Variant } from "./question.ts";
+import { formatCsv } from "./report/formats.ts";
+import { nameListValues } from "./report/names.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
-import { checkPage, output } from "./report/output.ts";
-import { present } from "./report/present_run.ts";
+import { checkPage, output, type OutputFlags } from "./report/output.ts";
+import { present } from "./report/present.ts";
 import type { Presentation } from "./report/presentation.ts";
-import { type Report, stepOf } from "./report/report.ts";
+import { buildReport, buildSides, type Measured, type Report } from "./report/report.ts";
 import { parametersOf } from "./result.ts";
 import { inTurn } from "./statistics.ts";
-import { type Target, targetOf } from "./target.ts";
+import { targetOf } from "./target.ts";
 
 /** A search may take as long as this number of steps without pauses: 84 s with the defaults. */
 const searchSteps = 24;
-/** Without `--rounds`, `--against` adds rounds until its interval is narrow, or until one of these limits. */
-const rounds = { min: 3, max: 30, maxMs: 180_000 };
+/** If the bench chooses the number of rounds, it adds none after one of these limits. */
+const growthMax = { rounds: 30, ms: 180_000 };
+
+type Flags = BenchFlags & OutputFlags;
 
 /** What a preset of `zoon bench` does in its own way. */
 export interface Preset {
@@ -40,38 +50,31 @@ export interface Preset {
  *
  * @throws {CliError} Flags contradict each other, a server cannot be reached, or znodes are left there.
  */
-export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
-  const question = preset?.question ?? questionOf(flags);
+export async function runBench(flags: Flags, preset?: Preset): Promise<number> {
+  const question = preset?.question ?? readQuestion(flags);
   checkPage(flags);
   using interruption = new Interruption();
-  const measured: Measured = { benches: [] };
-  const errors: unknown[] = [];
+  const run = new Run(question, flags, interruption);
+  const { entries, errors } = run;
+  await run.measure().catch((error) => errors.push(error));
+  const stopped = interruption.signal.aborted;
   let decision: Decision | undefined;
   try {
-    try {
-      const { loads, series } = question;
-      // Each size and each disk gets new servers.
-      const parts = series === "servers" || series === "fsync-delay" ? loads.map((load) => [load]) : [loads];
-      for (const loads of parts) {
-        if (!interruption.signal.aborted) {
-          await measure({ ...question, loads }, flags, interruption, measured);
-        }
-      }
-    } catch (error) {
-      // A step that fails must not cost the figures of those before it.
-      if (measured.benches.every(({ rounds }) => rounds.length === 0)) throw error;
-      errors.push(error);
+    // An error must not cost the figures that were measured before it.
+    if (errors.length === 0 ? entries.length > 0 : entries.some(({ rounds }) => rounds.length > 0)) {
+      const { report, sides } = buildReport(entries, question, { stopped, hasFailover: flags.killLeader });
+      const presentation = present(sides, question, report);
+      output(
+        flags,
+        presentation,
+        preset?.formats(report, presentation) ?? { json: report, csv: formatCsv(report) },
+      );
+      decision = presentation.decision;
     }
-    if (measured.benches.length === 0) return exitCodes.stopped;
-    const report = reportOf(measured, question, flags.killLeader === true);
-    const presentation = present(report, flags.failIfSlower);
-    const formats = preset?.formats(report, presentation) ?? { json: report, csv: csvOf(report) };
-    output(flags, presentation, formats);
-    decision = presentation.decision;
   } catch (error) {
     errors.push(error);
   }
-  for (const bench of measured.benches) errors.push(...await bench.cleanUp());
+  for (const bench of new Set(entries.map(({ bench }) => bench))) errors.push(...await bench.cleanUp());
   if (errors.length > 0) {
     const bug = errors.find((error) => !(error instanceof CliError));
     const known = errors as CliError[];
@@ -80,133 +83,153 @@ export async function runBench(flags: BenchFlags, preset?: Preset): Promise<numb
   return exitCodes[interruption.signal.aborted ? "stopped" : decision ?? "pass"];
 }
 
-/** What a run has measured so far. */
-interface Measured {
-  readonly benches: Bench[];
-  found?: Found;
-  faults?: FaultReport;
+/** A variant, its servers, and its rounds so far. */
+interface Entry extends Measured {
+  readonly bench: Bench;
+  readonly local: LocalEnsemble;
 }
 
-/** Starts or finds the servers, runs the loads on them, and adds the results to `measured`. */
-async function measure(
-  question: Question,
-  flags: BenchFlags,
-  interruption: Interruption,
-  measured: Measured,
-): Promise<void> {
-  const [{ ensemble: plan }] = question.loads;
-  await using own = plan && startOwnServers(plan, flags);
-  await own?.ready(interruption.signal);
-  if (interruption.signal.aborted) return;
-  const dataDir = own?.dataDir ?? flags.dataDir ?? defaultDataDir;
-  const faults = new Faults(question.faults, dataDir, own?.env);
-  const isLocal = flags.dataDir !== undefined || question.faults.some(({ action }) => action !== "run");
-  const hosts = own?.hosts ?? flags.server ??
-    (isLocal ? await hostsOfEnsemble(dataDir) ?? "127.0.0.1:2181" : await defaultServers());
-  const temporary = own && { directory: dirname(dataDir), isInMemory: isInMemory(dataDir) };
-  const targets: Target[] = [{ ...await targetOf(hosts), temporary }];
-  if (flags.against !== undefined) targets.push(await targetOf(flags.against));
-  if (isLocal || flags.server === undefined) {
-    await faults.check(flags.killLeader ? "--kill-leader" : "--fault", targets[0]);
+class Run {
+  readonly entries: Entry[] = [];
+  readonly errors: unknown[] = [];
+  readonly #question: Question;
+  readonly #flags: Flags;
+  readonly #interruption: Interruption;
+
+  constructor(question: Question, flags: Flags, interruption: Interruption) {
+    this.#question = question;
+    this.#flags = flags;
+    this.#interruption = interruption;
   }
-  if (plan === undefined) interruption.leftover(() => faults.leftovers);
-  else if (plan.fsyncDelayMs > 0) await faults.delayFsyncs(plan.fsyncDelayMs);
-  const bench = new Bench(targets, interruption, flags.ticks === true);
-  measured.benches.push(bench);
-  if (question.isSearch) measured.found = await search(bench, question, flags);
-  else if (question.faults.length > 0) measured.faults = await faults.run(bench, question.loads[0]);
-  else await runRounds(bench, question, flags);
-}
 
-/** Runs the rounds of each load. */
-async function runRounds(bench: Bench, { loads, series }: Question, flags: BenchFlags): Promise<void> {
-  const { rounds: count, failIfSlower } = flags;
-  const targets = [...bench.targets.keys()];
-  const endMs = performance.now() + rounds.maxMs;
-  const hasEnough = (done: number) => {
-    if (count !== undefined || targets.length === 1) return done >= (count ?? 1);
-    if (done < rounds.min) return false;
-    // More rounds cannot turn a failed request into a PASS.
-    if (failIfSlower !== undefined && bench.rounds.some(({ result }) => result.all.failed > 0)) return true;
-    const found = comparisonOf(bench, loads[0]);
-    return found === null || isSettled(found.verdict, failIfSlower) || done >= rounds.max ||
-      performance.now() > endMs;
-  };
-  for (const load of loads) {
-    const step = series && `${series} ${stepOf(series, parametersOf(load)).text}`;
-    for (let round = 1; !bench.stopped && !hasEnough(round - 1); round++) {
-      for (const target of inTurn(targets, round)) {
-        const label = targets.length > 1 || count ? `${bench.targets[target].hosts}, round ${round}` : step;
-        await bench.round(load, { target, label });
+  /** Starts or finds the servers, and runs all rounds. @throws {CliError} */
+  async measure(): Promise<void> {
+    const { variants, list, rounds } = this.#question;
+    const { signal } = this.#interruption;
+    await using ownServers = new AsyncDisposableStack();
+    const names = list ? nameListValues(list, variants.map(({ load }) => parametersOf(load))) : ["A", "B"];
+    const hasOneEnsemble = /^(connections|in-flight|value-size|keys|rate)$/.test(list ?? "");
+    for (const [at, variant] of variants.entries()) {
+      const servers = hasOneEnsemble && at > 0
+        ? this.entries[0]
+        : await this.#findServers(variant, ownServers);
+      if (servers === undefined) return;
+      this.entries.push({ ...servers, name: names[at], load: variant.load, rounds: [], warmUpRounds: 0 });
+    }
+    await this.#forEach(this.entries, ({ bench, load }) => bench.prepare(load));
+    const endMs = performance.now() + growthMax.ms;
+    for (let round = 1; !signal.aborted; round++) {
+      await this.#forEach(inTurn(this.entries, round), (entry) => this.#measureRound(entry, round));
+      const isOver = round >= growthMax.rounds || performance.now() > endMs || this.errors.length > 0;
+      if (!rounds.mayGrow || isOver) {
+        if (round - this.entries[0].warmUpRounds >= rounds.count) return;
+        continue;
       }
+      const next = chooseNextStep(buildSides(this.entries, this.#question), this.#question, rounds.count);
+      if (next === "end" || signal.aborted) return;
+      if (next === "warm up") { for (const entry of this.entries) entry.warmUpRounds++; }
     }
   }
-}
 
-function comparisonOf(bench: Bench, load: LoadPlan) {
-  const sides = bench.clusters.map((cluster, at) => ({ clusters: [cluster], results: bench.resultsOf(at) }));
-  return compare(sides, parametersOf(load), true);
-}
+  /** A later value of a list may be too much for the servers. That ends only its own rounds. */
+  async #forEach(entries: readonly Entry[], act: (entry: Entry) => Promise<unknown>): Promise<void> {
+    for (const entry of entries) {
+      if (entry.hasFailed || this.#interruption.signal.aborted) continue;
+      await act(entry).catch((error) => {
+        entry.hasFailed = true;
+        if (!(error instanceof CliError) || this.#question.list === undefined || entry === this.entries[0]) {
+          throw error;
+        }
+        this.errors.push(new CliError(error.exitCode, `${entry.name}: ${error.message}`));
+      });
+    }
+  }
 
-function search(bench: Bench, { loads: [load], goal }: Question, flags: BenchFlags): Promise<Found> {
-  const endMs = performance.now() + searchSteps * Math.max(3_500, load.warmUpMs + load.durationMs);
-  let stepMs = 0;
-  return findRate(async (rate) => {
-    const beganMs = performance.now();
-    if (beganMs + stepMs > endMs) return undefined;
-    const inFlight = flags.inFlight?.[0] ?? inFlightFor(goal!, rate, load.connections);
-    const round = await bench.round({ ...load, rate, inFlight }, { label: `${countText(rate)}/s` });
-    if (round === undefined || bench.stopped) return undefined;
-    stepMs = performance.now() - beganMs;
-    const { passed } = judge(round.outcome, goal!);
-    const { opsPerSecond, p50Ms, p99Ms } = round.result.all;
-    const [p50, p99] = [p50Ms, p99Ms].map((ms) => milliseconds(ms).padStart(5));
-    const figures = `${countText(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms`;
-    if (!flags.json) writeErr(`${figures}  ${passed ? "met" : "missed"}\n`);
-    return { passed, reached: opsPerSecond };
-  });
-}
+  /** @returns Undefined if the user stopped the run. */
+  async #findServers({ load: { ensemble }, against }: Variant, ownServers: AsyncDisposableStack) {
+    const [flags, { signal }] = [this.#flags, this.#interruption];
+    const own = ensemble && ownServers.use(this.#startServers(ensemble));
+    await own?.ready(signal);
+    if (signal.aborted) return undefined;
+    const dataDir = own?.dataDir ?? flags.dataDir ?? defaultDataDir;
+    const isLocal = flags.dataDir !== undefined ||
+      this.#question.faults.some(({ action }) => action !== "run");
+    const hosts = own?.hosts ?? against ?? flags.server ??
+      (isLocal ? await hostsOfEnsemble(dataDir) ?? "127.0.0.1:2181" : await defaultServers());
+    const temporary = own && { directory: dirname(dataDir), isInMemory: isInMemory(dataDir) };
+    const target = { ...await targetOf(hosts), temporary };
+    const local = { dataDir, env: own?.env ?? {}, fsyncDelayMs: ensemble?.fsyncDelayMs ?? 0 };
+    const faults = new Faults(this.#question.faults, local);
+    if (against === undefined && (isLocal || flags.server === undefined)) {
+      await faults.check(flags.killLeader ? "--kill-leader" : "--fault", target);
+    }
+    if (local.fsyncDelayMs > 0) await faults.delayFsyncs();
+    return { bench: new Bench(target, this.#interruption), local };
+  }
 
-function reportOf(
-  { benches, found, faults }: Measured,
-  { loads: [load], series, goal }: Question,
-  hasFailover: boolean,
-): Report {
-  const [bench] = benches;
-  const { targets, stopped } = bench;
-  const clusters = benches.flatMap((each) => each.clusters);
-  const parameters = parametersOf(bench.rounds[0]?.outcome.load ?? load);
-  // If there are several benches, each has one ensemble.
-  const all = benches.flatMap(({ rounds }, at) =>
-    rounds.map((each) => ({ ...each, target: at + each.target }))
-  );
-  const results = all.map(({ target, round, outcome, result }) => ({
-    cluster: clusters[target].hosts,
-    clusterIndex: target,
-    round,
-    ...series && { parameters: parametersOf(outcome.load) },
-    ...result,
-    ...goal && { goal: judge(outcome, goal) },
-  }));
-  const isMet = found === undefined
-    ? results.every(({ goal, problem }) => goal?.passed && problem === null)
-    : found.rate !== null;
-  const passed = isMet && !stopped && (faults === undefined || wentWell(faults));
-  const { node = null, atMs: killedAtMs = 0, silenceMs = 0, writeSilenceMs = null } = faults?.events[0] ?? {};
-  const failover = faults &&
-    { node, killedAtMs, silenceMs, writeSilenceMs, connectionsMs: faults.connectionsMs };
-  return {
-    event: "report",
-    date: new Date().toISOString(),
-    machine: thisMachine(),
-    parameters,
-    clusters,
-    stopped,
-    results,
-    ...series && { series: { flag: series } },
-    ...goal && { goal: { text: goalText(goal), passed, ...found } },
-    ...targets.length > 1 && comparisonOf(bench, load),
-    ...faults && { faults },
-    ...hasFailover && node !== null && { failover },
-  };
+  /** The ensembles of a list run at the same time, so only the first can have `--base-port`. */
+  #startServers({ servers, set }: EnsemblePlan): ChildEnsemble {
+    const { dataDir, basePort } = this.#flags;
+    if (dataDir !== undefined) makeDirectory(dataDir);
+    return new ChildEnsemble({
+      words: [String(servers), ...set.map((setting) => `--set=${setting}`)],
+      basePort: this.entries.length === 0 ? basePort : 0,
+      dataDir: makeTemporaryDirectory(dataDir),
+      isTemporary: true,
+    });
+  }
+
+  async #measureRound({ name, bench, local, load: whole, rounds }: Entry, round: number): Promise<void> {
+    const question = this.#question;
+    const load = planRound(whole, question.rounds, round);
+    const hasOthers = question.variants.length > 1;
+    const label = [
+      ...hasOthers ? [name] : [],
+      ...hasOthers || question.rounds.count > 1 ? [`round ${round}`] : [],
+    ];
+    const ticks = this.#flags.ticks && { round, ...hasOthers && { variant: name } };
+    const settings = { label: label.join(", ") || "measuring", ticks };
+    const faults = new Faults(question.faults, local);
+    if (!bench.target.temporary) this.#interruption.leftover(() => faults.leftovers);
+    const measured = question.figure === "highestRate"
+      ? await this.#search(bench, load, label, ticks)
+      : await (question.figure === "pauseMs"
+        ? faults.run(bench, load, settings)
+        : bench.runLoad(load, settings));
+    if (measured !== undefined) rounds.push(measured);
+  }
+
+  /** @param label Empty if this search is the whole run. It then prints each step. */
+  async #search(bench: Bench, load: LoadPlan, label: string[], ticks: RoundSettings["ticks"]) {
+    const [goal, flags] = [this.#question.goal!, this.#flags];
+    const endMs = performance.now() + searchSteps * Math.max(3_500, load.warmUpMs + load.durationMs);
+    const steps: Measurement[] = [];
+    let stepMs = 0;
+    const found = await findRate(async (rate) => {
+      const beganMs = performance.now();
+      if (beganMs + stepMs > endMs) return undefined;
+      const inFlight = flags.inFlight ? load.inFlight : inFlightFor(goal, rate, load.connections);
+      const step = await bench.runLoad({ ...load, rate, inFlight }, {
+        label: [...label, `${countText(rate)}/s`].join(", "),
+        ticks: ticks && label.length === 0 ? { round: steps.length + 1 } : ticks,
+      });
+      if (step !== undefined) steps.push(step);
+      if (step === undefined || bench.stopped) return undefined;
+      stepMs = performance.now() - beganMs;
+      const { passed } = judge(step.outcome, goal);
+      const { opsPerSecond, p50Ms, p99Ms } = step.result.all;
+      const [p50, p99] = [p50Ms, p99Ms].map((ms) => milliseconds(ms).padStart(5));
+      const figures = `${countText(rate).padStart(9)}/s  p50 ${p50} ms  p99 ${p99} ms`;
+      if (!flags.json && label.length === 0) writeErr(`${figures}  ${passed ? "met" : "missed"}\n`);
+      return { passed, reached: opsPerSecond };
+    });
+    const best = steps.findLast(({ outcome }) => outcome.load.rate === found.rate) ?? steps.at(-1);
+    const result = best && { ...best.result, highestRate: found.rate ?? 0, stopped: bench.stopped };
+    if (!flags.json && label.length > 0 && !bench.stopped) {
+      writeErr(
+        `${label.join(", ")}: ${found.rate ? `${countText(found.rate)}/s` : "no rate meets the goal"}\n`,
+      );
+    }
+    return result && { outcome: best.outcome, result, search: { found, steps } };
+  }
 }

@@ -1,6 +1,7 @@
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { checkRates, goal } from "./flags.ts";
-import { type BenchFlags, questionOf } from "./question.ts";
+import { type BenchFlags, readQuestion } from "./question.ts";
+import type { OutputFlags } from "./report/output.ts";
 import { lengthText } from "./report/presentation.ts";
 import { runBench } from "./run.ts";
 
@@ -19,7 +20,9 @@ const common = {
 };
 
 /** Runs `zoon bench --rate … --goal …` with fixed values. @returns 0 if the servers keep every limit. */
-export function runCheck(flags: BenchFlags & { readonly load: keyof typeof checkRates }): Promise<number> {
+export function runCheck(
+  flags: BenchFlags & OutputFlags & { readonly load: keyof typeof checkRates },
+): Promise<number> {
   if ((flags.servers?.length ?? 0) > 1) throw wrongUsage("check takes one value of --servers, not a list");
   const profile = { ...common, rate: checkRates[flags.load] };
   const { connections, keys, valueBytes, rate, rateMin } = profile;
@@ -31,7 +34,7 @@ export function runCheck(flags: BenchFlags & { readonly load: keyof typeof check
   // Enough in flight for a server's pause: requests are then late, not unsent.
   const load = { connections: [connections], keys: [keys], valueSize, rate: [rate], inFlight: [1000] };
   return runBench(flags, {
-    question: { ...questionOf({ ...flags, ...load }), goal: { conditions, rateMin } },
+    question: { ...readQuestion({ ...flags, ...load }), goal: { conditions, rateMin } },
     formats(report, presentation) {
       const [{ hosts }] = report.clusters;
       const result = report.results.at(0);

@@ -1,9 +1,10 @@
 import { wrongUsage } from "../lib/kit/errors.ts";
-import { compare } from "./comparison.ts";
+import { compare, type Method } from "./comparison.ts";
 import { exitCodes } from "./decision.ts";
+import { namePair } from "./report/names.ts";
 import { checkPage, output, type OutputFlags } from "./report/output.ts";
-import { presentComparison } from "./report/present_comparison.ts";
-import { differencesOf, readSavedRun } from "./saved_run.ts";
+import { present } from "./report/present.ts";
+import { averageRounds, differencesOf, readSavedRun } from "./saved_run.ts";
 
 /** Compares two saved runs. @throws {CliError} A file is not such a run, or their loads differ. */
 export function runCompare(
@@ -11,15 +12,18 @@ export function runCompare(
   flags: OutputFlags & { readonly failIfSlower?: number },
 ): number {
   checkPage(flags);
-  const sides = files.map((name) => ({ name, run: readSavedRun(name) }));
-  const [{ run: one }, { run: other }] = sides;
-  const differences = differencesOf(one, other).join("; ");
+  const runs = files.map(readSavedRun);
+  const differences = differencesOf(runs[0], runs[1]).join("; ");
   if (differences !== "") {
     throw wrongUsage(`${files.join(" and ")} ran different loads: ${differences}. Measure both alike`);
   }
-  const found = compare([one, other], one.parameters, false);
-  const presentation = presentComparison(sides, found, { tookTurns: false, slowerMax: flags.failIfSlower });
-  const stopped = sides.some(({ run }) => run.stopped);
+  const names = namePair(runs, files);
+  const sides = runs.map((run, at) => ({ ...run, name: names[at], total: averageRounds(run.results) }));
+  const figure = runs[0].parameters.rate === null ? "opsPerSecond" : "p50Ms";
+  const method: Method = { figure, source: "files", slowerMax: flags.failIfSlower };
+  const [found] = compare(sides, method);
+  const presentation = present(sides, { ...method, files });
+  const stopped = sides.some(({ stopped }) => stopped);
   output(flags, presentation, {
     json: { event: "comparison", files, ...found, remarks: presentation.remarks, stopped, passed: true },
   });

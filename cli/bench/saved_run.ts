@@ -4,6 +4,7 @@ import { decodeText } from "../../src/base/text.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
 import { readNamedFile } from "../lib/kit/files/read_named_file.ts";
 import { showText } from "../lib/kit/text/show.ts";
+import { geometricMeanOf, maxOf, sumOf } from "./statistics.ts";
 
 const amount = z.number().nonnegative();
 const latency = amount.nullable();
@@ -34,6 +35,9 @@ const result = z.object({
   histogram: z.array(z.object({ upToMs: z.number().positive(), count: amount })).optional(),
   servers: z.array(z.object({ server: z.string(), count: amount })).optional(),
   cpu: z.object({ cores: amount, others: amount, othersWereLimit: z.boolean() }).nullish(),
+  highestRate: amount.optional(),
+  pauseMs: amount.optional(),
+  watchEventsPerHandOver: amount.optional(),
   excludesTimer: z.boolean().optional(),
   stopped: z.boolean().optional(),
   problem: z.string().nullable(),
@@ -63,6 +67,8 @@ const run = z.object({
     ops: amount.nullable(),
     durationMs: amount.nullable(),
     seed: amount.optional(),
+    ensemble: z.object({ servers: amount, fsyncDelayMs: amount, set: z.array(z.string()).readonly() })
+      .optional(),
   }),
   clusters: z.array(z.object({
     hosts: z.string(),
@@ -117,7 +123,7 @@ export function readSavedRun(file: string): SavedRun {
     );
   }
   if (data.series !== undefined) {
-    throw refuse(`it has several loads, by --${data.series.flag}. Save one of them`);
+    throw refuse(`it has several loads, by ${data.series.flag}. Save one of them`);
   }
   if (data.clusters.length > 1) throw refuse("it is a comparison itself, made with --against");
   return data.stopped === undefined ? withStopsFound(data) : data;
@@ -137,6 +143,32 @@ function withStopsFound(saved: SavedRun): SavedRun {
     return { ...result, stopped };
   });
   return { ...saved, results, stopped: results.length === 0 || results.some(({ stopped }) => stopped) };
+}
+
+/** @returns One result for the rounds of a saved run. A file lacks their samples, so it has their means. */
+export function averageRounds(rounds: readonly SavedResult[]): SavedResult {
+  const average = (parts: readonly z.infer<typeof figures>[]) => {
+    const mean = (name: keyof typeof parts[number]) =>
+      geometricMeanOf(parts.flatMap((part) => part[name] || [])) || null;
+    return {
+      count: sumOf(parts.map(({ count }) => count)),
+      opsPerSecond: mean("opsPerSecond") ?? 0,
+      ...{ p50Ms: mean("p50Ms"), p90Ms: mean("p90Ms"), p99Ms: mean("p99Ms"), p999Ms: mean("p999Ms") },
+      maxMs: maxOf(parts.map(({ maxMs }) => maxMs ?? 0)) || null,
+    };
+  };
+  const join = (name: "p50Ms" | "p99Ms" | "maxMs") =>
+    rounds.flatMap(({ timeline }) => timeline?.[name] ?? []);
+  const byName = Map.groupBy(rounds.flatMap(({ operations }) => operations), ({ operation }) => operation);
+  return rounds.length === 1 ? rounds[0] : {
+    measuredMs: sumOf(rounds.map(({ measuredMs }) => measuredMs)),
+    operations: [...byName].map(([operation, parts]) => ({ operation, ...average(parts) })),
+    all: { ...average(rounds.map(({ all }) => all)), failed: sumOf(rounds.map(({ all }) => all.failed)) },
+    ratesPerSecond: rounds.flatMap(({ ratesPerSecond }) => ratesPerSecond),
+    timeline: { p50Ms: join("p50Ms"), p99Ms: join("p99Ms"), maxMs: join("maxMs") },
+    histogram: rounds.flatMap(({ histogram = [] }) => histogram),
+    problem: null,
+  };
 }
 
 function jsonOf(text: string): unknown {

@@ -75,11 +75,19 @@ function estimate(ratio: number, logNoise: number, allowance: number): Estimate 
   return { ratio, low: ratio / factor, high: ratio * factor, allowance };
 }
 
-/**
- * Student's t for an interval of 98 %, by degrees of freedom from 1. A formula follows from 6 on, right
- * within 1 %.
- */
-const studentT = [31.82, 6.96, 4.54, 3.75, 3.36];
+/** @returns The value that Student's t exceeds, in either direction, with this probability. */
+export function findStudentT(probability: number, freedom: number): number {
+  // With t = √freedom · tan(angle), the density of the angle is a power of its cosine.
+  const integrate = (angle: number, power = freedom - 1): number => {
+    if (power < 2) return power === 0 ? angle : Math.sin(angle);
+    return (Math.cos(angle) ** (power - 1) * Math.sin(angle) + (power - 1) * integrate(angle, power - 2)) /
+      power;
+  };
+  const wanted = (1 - probability) * integrate(Math.PI / 2);
+  let angle = 0;
+  for (let step = Math.PI / 4; step > 1e-7; step /= 2) if (integrate(angle + step) < wanted) angle += step;
+  return Math.sqrt(freedom) * Math.tan(angle);
+}
 
 /**
  * Two processes of the same program differ by a few percent, by their memory layout and compiled code. No
@@ -89,11 +97,24 @@ const studentT = [31.82, 6.96, 4.54, 3.75, 3.36];
 const pairedAllowance = 0.03;
 const apartAllowance = 0.05;
 
-/** Estimates a ratio from those of two or more pairs of rounds: a t interval of their logarithms. */
-export function estimateOfPairs(ratios: readonly number[]): Estimate {
-  const logs = ratios.map(Math.log);
-  const t = studentT[logs.length - 2] ?? 2.326 + 3.73 / (logs.length - 2.4);
-  return estimate(geometricMeanOf(ratios), t * deviationOf(logs) / Math.sqrt(logs.length), pairedAllowance);
+/** The chance that noise alone puts any interval of a run beside the true ratio. */
+const risk = 0.02;
+
+/**
+ * Estimates a ratio from those of pairs of rounds: a t interval of their logarithms. One pair tells nothing
+ * about the noise, so its interval has no bounds.
+ *
+ * @param all The ratios of each comparison in the run. They share the risk. And among many, one may have
+ *   steady ratios by luck, so each counts as at least half as noisy as their mean.
+ */
+export function estimateOfPairs(ratios: readonly number[], all: readonly (readonly number[])[]): Estimate {
+  const { length } = ratios;
+  const measureNoise = (some: readonly number[]) => deviationOf(some.map(Math.log)) || 0;
+  const noise = Math.max(measureNoise(ratios), meanOf(all.map(measureNoise)) / 2);
+  const width = length < 2
+    ? Infinity
+    : findStudentT(risk / all.length, length - 1) * noise / Math.sqrt(length);
+  return estimate(geometricMeanOf(ratios), width, pairedAllowance);
 }
 
 const partCount = 5;

@@ -114,7 +114,7 @@ describe.concurrent("questions", () => {
     const { code, out, err } = await bench(
       `-s ${await startMock(1500)} ${brief} --goal p50<200ms --duration 500ms`,
     );
-    const [, rate] = /^The servers meet p50<200ms up to ([\d,]+) requests a second\.$/m.exec(out)!;
+    const [, rate] = /^The servers meet p50<200ms up to ([\d,]+) requests a second\./m.exec(out)!;
     expect(Number(rate.replace(",", ""))).toBeLessThan(1650);
     expect(err).toMatch(/^ +1,000\/s +p50 .* ms +p99 .* ms +(met|missed)$/m);
     expect(out).toMatch(/^ *rate +goal +ops\/s +p50 ms/m);
@@ -152,7 +152,7 @@ describe.concurrent("questions", () => {
       `-s ${fast} --against ${slow} --rounds 1 ${words} --fail-if-slower 10%`,
     );
     expect(out).toMatch(
-      /\nB does 0\.\d+ times as many sets a second as A; .* B is \d+ % slower\.\nFAIL {2}B is more than 10 % slower than A\n$/,
+      /\nA \(.*\) does [\d.]+ times \(.*\) as many sets as B \(.*\)\.\n\nFAIL {2}B is more than 10 % slower than A\n$/,
     );
     expect(code).toBe(1);
     const files = [freshPath(), freshPath()];
@@ -162,6 +162,37 @@ describe.concurrent("questions", () => {
     expect((await bench("compare --fail-if-slower 10%", files)).code).toBe(1);
     expect((await bench("compare --fail-if-slower 10%", files.toReversed())).code).toBe(0);
   }, 90_000);
+
+  test("a value of a list that is too much for the servers leaves the others their rounds", async () => {
+    const server = await startServer(freshPath());
+    const words = `-s ${server.host}:${server.port} ${brief} --value-size 1,2m,2 --duration 600ms --json`;
+    const { code, err, report } = await bench(words);
+    expect([code, report().variants.map(({ rounds }) => rounds.length)]).toEqual([1, [3, 0, 3]]);
+    expect(err).toStartWith("zoon: --value-size 2097152: cannot prepare");
+    await server.stop();
+  });
+
+  test("a hand-over of the fair lock wakes one connection, and one of the naive lock wakes the herd", async () => {
+    const server = await startServer(freshPath());
+    const [fair, herd] = await Promise.all(["lock", "herd-lock"].map(async (mix) => {
+      const words =
+        `-s ${server.host}:${server.port} --warmup 0 --connections 10 --ops 60 --json --mix ${mix}`;
+      const [{ all, watchEventsPerHandOver, problem }] = (await bench(words)).report().results;
+      expect([all.count, all.failed, problem]).toEqual([60, 0, null]);
+      return watchEventsPerHandOver!;
+    }));
+    expect(fair).toBeWithin(0.1, 1.01);
+    expect(herd).toBeGreaterThan(2);
+    await server.stop();
+  });
+
+  test("a server that gives the lock to everybody fails", async () => {
+    const { code, out } = await bench(`-s ${await startMock(500)} ${brief} --mix herd-lock`);
+    expect([code, out.trim().split("\n").at(-1)]).toEqual([
+      1,
+      "FAIL  The run is not complete: two connections held the lock at the same time",
+    ]);
+  });
 
   test("several faults in one run lose no write of any kind, and are undone", async () => {
     const dataDir = freshPath();

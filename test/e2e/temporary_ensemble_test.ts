@@ -68,6 +68,23 @@ test("the bench starts servers for each size, with the keys and the disk that we
   expect(run.files()).toEqual([]);
 });
 
+test("each value of --vary gets its servers, and each round its fault", async () => {
+  const fault = "--fault kill:1@100ms+100ms --goal max<20s --rounds 2 --duration 1s";
+  const run = start(`bench --servers 3 --vary tickTime=600,700 ${fault} ${brief}`);
+  const { code } = await run.ended;
+  const { clusters, results, variants }: Report = JSON.parse(run.stdout());
+  expect(clusters.map(({ servers }) => servers[0].configuration?.tickTime)).toEqual(["600", "700"]);
+  expect(variants.map(({ name, rounds }) => [name, rounds.length])).toEqual([["tickTime=600", 2], [
+    "tickTime=700",
+    2,
+  ]]);
+  for (const { lostConnections, faults, goal } of results) {
+    expect(lostConnections).toBeGreaterThanOrEqual(2);
+    expect([faults!.writes.missing, goal!.lines.at(-1)!.text]).toEqual([0, "No session was lost"]);
+  }
+  expect(code).toBe(results.every(({ goal, problem }) => goal!.passed && problem === null) ? 0 : 1);
+});
+
 test.if(existsSync("/dev/shm"))(
   "a fault hits the bench's own servers, and files in memory cause a warning",
   async () => {

@@ -26,6 +26,8 @@ export interface ConnectionHost {
   onOpen(connection: BenchConnection): void;
   /** A reply arrived; `code` is 0 if the request succeeded. */
   onReply?(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void;
+  /** Called before {@link onReply} with the record of a reply. The bytes are valid only during the call. */
+  onRecord?(record: Uint8Array): void;
   /** All replies of one packet were reported. Requests that are added now are sent together. */
   onReplies?(connection: BenchConnection, nowMs: number): void;
   /** A watch fired. */
@@ -424,6 +426,7 @@ export class BenchConnection {
     const slot = xid & this.#slotMask;
     const tag = this.#tags[slot];
     if (tag === tagOf.multi && code === 0) code = multiCode(bytes, body, end);
+    this.#host.onRecord?.(bytes.subarray(body, end));
     this.#host.onReply?.(this, tag, this.#sentMs[slot], this.#nowMs, code);
   }
 

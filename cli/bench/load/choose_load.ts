@@ -3,6 +3,7 @@ import { ConnectLoad } from "./connect_load.ts";
 import type { Cue } from "./cue.ts";
 import { FanOutLoad } from "./fan_out_load.ts";
 import type { Worker } from "./load.ts";
+import { LockLoad } from "./lock_load.ts";
 import { MixLoad } from "./mix_load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import { Requests } from "./requests.ts";
@@ -18,6 +19,9 @@ export function loadOf(plan: BenchPlan, share: Share, say: (cue: Cue) => void): 
   switch (plan.mix[0].operation) {
     case "connect":
       return new ConnectLoad(plan, share);
+    case "lock":
+    case "herd-lock":
+      return new LockLoad(plan, share);
     case "watch":
       // The first worker measures all rounds.
       return new (share.index === 0 ? FanOutLoad : WatchLoad)(

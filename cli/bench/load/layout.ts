@@ -5,8 +5,9 @@
  *     /c/000/00000-000000000  znodes of `create`: directory, connection and number
  *     /e/000/00000-000000000  the same for ephemeral znodes
  *     /w                      the watched znode
+ *     /l/…                    the znodes of a lock: see `lock_load.ts`
  */
-import type { OperationName } from "./operations.ts";
+import { isLock, type OperationName } from "./operations.ts";
 
 const keysPerDirectory = 100;
 /** Keys have seven digits. */
@@ -47,6 +48,10 @@ export function watchedPath(root: string): string {
   return `${root}/w`;
 }
 
+export function lockPath(root: string): string {
+  return `${root}/l`;
+}
+
 /** @returns The directories that a load with these operations needs, parents before their children. */
 export function directoriesFor(
   root: string,
@@ -66,6 +71,7 @@ export function directoriesFor(
     for (let at = 0; at < createDirectories; at++) paths.push(createDirectory(root, kind, at));
   }
   if (operations.has("watch")) paths.push(watchedPath(root));
+  if ([...operations].some(isLock)) paths.push(lockPath(root));
   return paths;
 }
 

@@ -136,6 +136,7 @@ export abstract class Load implements Worker {
       served: [...this.served],
       lostConnections: this.lostConnections,
       lostSessions: this.lostSessions,
+      watchEvents: 0,
       nextNumber: this.plan.firstNumber,
       ledger: null,
       written: this.#written,

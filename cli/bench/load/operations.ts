@@ -12,7 +12,7 @@ const mixableOperations = [
 ] as const;
 
 /** Operations that cannot be mixed. */
-const loneOperations = ["watch", "connect"] as const;
+const loneOperations = ["watch", "connect", "lock", "herd-lock"] as const;
 
 export const operationNames = [...mixableOperations, ...loneOperations] as const;
 
@@ -81,7 +81,11 @@ export function parseMix(text: string): readonly MixPart[] | string {
 
 /** @returns True if the operation cannot be mixed with others. */
 export function isLone(operation: OperationName): boolean {
-  return operation === "watch" || operation === "connect";
+  return loneOperations.some((lone) => lone === operation);
+}
+
+export function isLock(operation: string): boolean {
+  return operation === "lock" || operation === "herd-lock";
 }
 
 /** @returns A mix of get and set. @param ratio Share of gets, from 0 to 1. */

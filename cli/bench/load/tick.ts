@@ -49,6 +49,8 @@ export interface WorkerEnd {
   readonly served: readonly number[];
   readonly lostConnections: number;
   readonly lostSessions: number;
+  /** Counted only by the locks. */
+  readonly watchEvents: number;
   /** The first number that no connection has used in the name of a znode. */
   readonly nextNumber: number;
   /** Null unless the plan asks for it. */

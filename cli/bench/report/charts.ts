@@ -1,8 +1,10 @@
 /** Chooses the charts of a page, and draws them as SVG with the lines of the console's charts. */
 import { linePath, niceMax } from "../../lib/kit/text/chart_lines.ts";
+import { type Method, readFigure, type Side } from "../comparison.ts";
+import type { Condition } from "../flags.ts";
 import { tickMs } from "../load/tick.ts";
 import type { SavedResult } from "../saved_run.ts";
-import { maxOf, meanOf, medianOf, partsOf, sumOf } from "../statistics.ts";
+import { maxOf, meanOf, partsOf, sumOf } from "../statistics.ts";
 import { countText, timeText } from "./numbers.ts";
 
 interface Axis {
@@ -19,9 +21,14 @@ interface Mark {
   readonly to: number | null;
 }
 
-/** A point without a value is a gap in its line. */
-type Point = readonly [number, number | null];
-type Results = readonly SavedResult[];
+/** A point without a value is a gap in its line. One that has missed the goal is drawn as a cross. */
+type Point = readonly [x: number, y: number | null, isMissed?: boolean];
+
+/** A result, and its name in a legend. */
+interface Named {
+  readonly name: string;
+  readonly result: SavedResult;
+}
 
 export interface Chart {
   readonly title: string;
@@ -29,6 +36,8 @@ export interface Chart {
   readonly y: Axis;
   readonly lines: readonly { readonly name: string; readonly points: readonly Point[] }[];
   readonly marks?: readonly Mark[];
+  /** The limits of a goal, as lines across the chart. */
+  readonly conditions?: readonly Condition[];
   readonly hasDots?: boolean;
 }
 
@@ -38,37 +47,36 @@ const timeAxis: Axis = { text: (ms) => ms === 0 ? "0" : timeText(ms) };
 const pointsMax = 300;
 const percentiles = { p50: "p50Ms", p90: "p90Ms", p99: "p99Ms", "p99.9": "p999Ms", max: "maxMs" } as const;
 
-/**
- * @returns Rate and latency over time, and how the latencies are distributed. The rounds of a run follow each
- *   other.
- */
-export function chartsOfRuns(
-  runs: readonly { readonly name: string; readonly results: Results }[],
+/** @returns Rate and latency over time, and how the latencies are distributed. Rounds follow each other. */
+export function chartRuns(
+  runs: readonly Named[],
   marks: readonly Mark[] = [],
+  conditions?: readonly Condition[],
 ): Chart[] {
   const overTime = (values: readonly (number | null)[], merge = maxOf) =>
     partsOf([...values.entries()], pointsMax).map((part): Point => {
       const known = part.flatMap(([, value]) => value ?? []);
       return [(meanOf(part.map(([at]) => at)) + 0.5) * tickMs, known.length === 0 ? null : merge(known)];
     });
-  const latencies = (results: Results, name: "p50" | "p99" | "max") =>
-    overTime(results.flatMap(({ timeline }) => timeline?.[percentiles[name]] ?? []));
-  const lines = (points: (results: Results) => Point[]) =>
-    runs.map(({ name, results }) => ({ name, points: points(results) }));
+  const latencies = ({ timeline }: SavedResult, name: "p50" | "p99" | "max") =>
+    overTime(timeline?.[percentiles[name]] ?? []);
+  const lines = (points: (result: SavedResult) => Point[]) =>
+    runs.map(({ name, result }) => ({ name, points: points(result) }));
   const charts: Chart[] = [{
     title: "Requests a second",
     x: timeAxis,
     y: countAxis,
     marks,
-    lines: lines((results) => overTime(results.flatMap(({ ratesPerSecond }) => ratesPerSecond), meanOf)),
+    lines: lines(({ ratesPerSecond }) => overTime(ratesPerSecond, meanOf)),
   }, {
     title: runs.length === 1 ? "Latency over time" : "99th percentile over time",
     x: timeAxis,
     y: latencyAxis,
     marks,
+    conditions,
     lines: runs.length === 1
-      ? (["p50", "p99", "max"] as const).map((name) => ({ name, points: latencies(runs[0].results, name) }))
-      : lines((results) => latencies(results, "p99")),
+      ? (["p50", "p99", "max"] as const).map((name) => ({ name, points: latencies(runs[0].result, name) }))
+      : lines((result) => latencies(result, "p99")),
   }, {
     title: "Distribution of latencies",
     x: latencyAxis,
@@ -79,19 +87,14 @@ export function chartsOfRuns(
     x: { ticks: [0, 1, 2, 3, 4], text: (at) => Object.keys(percentiles)[at] },
     y: latencyAxis,
     hasDots: true,
-    lines: lines((results) =>
-      Object.values(percentiles).map((name, at) => {
-        const known = results.flatMap(({ all }) => all[name] || []);
-        return [at, known.length === 0 ? null : name === "maxMs" ? maxOf(known) : medianOf(known)];
-      })
-    ),
+    conditions,
+    lines: lines(({ all }) => Object.values(percentiles).map((name, at) => [at, all[name] || null])),
   }];
   return charts.filter(hasValues);
 }
 
 /** @returns The share of the requests, in percent, for each quarter of a doubling of the latency. */
-function distributionOf(results: Results): Point[] {
-  const all = results.flatMap(({ histogram = [] }) => histogram);
+function distributionOf({ histogram: all = [] }: SavedResult): Point[] {
   if (all.length === 0) return [];
   const ranges = Map.groupBy(all, ({ upToMs }) => Math.round(4 * Math.log2(upToMs / 0.016)));
   const [first, last] = [Math.min(...ranges.keys()) - 1, Math.max(...ranges.keys()) + 1];
@@ -102,25 +105,53 @@ function distributionOf(results: Results): Point[] {
   ]);
 }
 
-/** @returns Latency and rate by the value that a series varies. */
-export function chartsOfSeries(
+/** @returns Latency and rate for each row of a table. @param isNumeric False if `x` only counts the rows. */
+export function chartRows(
   name: string,
-  steps: readonly { readonly value: number; readonly result: SavedResult }[],
-  marks: readonly Mark[],
+  rows: readonly (Named & { readonly x: number; readonly label: string; readonly isMissed?: boolean })[],
+  { isNumeric, marks, conditions = [] }: Pick<Chart, "marks" | "conditions"> & { isNumeric: boolean },
 ): Chart[] {
-  const sorted = steps.toSorted((a, b) => a.value - b.value);
-  const [least, most] = [sorted[0].value, sorted.at(-1)!.value];
-  const text = name === "fsync-delay" ? timeAxis.text : countAxis.text;
-  const common = { x: { text, isLog: least > 0 && most >= 20 * least }, marks, hasDots: true };
+  const x = isNumeric
+    ? { text: countAxis.text, isLog: rows.at(-1)!.x >= 20 * rows[0].x }
+    : { ticks: rows.map(({ x }) => x), text: (at: number) => rows[at].label };
   const line = (name: string, figure: keyof SavedResult["all"]) => ({
     name,
-    points: sorted.map(({ value, result }) => [value, result.all[figure]] as const),
+    points: rows.map(({ x, result, isMissed }): Point => [x, result.all[figure], isMissed]),
   });
-  const latencies = [line("p50", "p50Ms"), line("p99", "p99Ms"), line("max", "maxMs")];
+  // With a goal, the percentiles that it limits are enough.
+  const limited = Object.entries(percentiles).filter(([name]) =>
+    conditions.some(({ figure }) => name === figure || name === `p${figure}`)
+  );
+  const shown = limited.length > 0
+    ? limited
+    : (["p50", "p99", "max"] as const).map((name) => [name, percentiles[name]] as const);
+  const common = { x, marks, hasDots: true };
   return [
-    { ...common, title: `Latency by ${name}`, y: latencyAxis, lines: latencies },
+    {
+      ...common,
+      title: `Latency by ${name}`,
+      y: latencyAxis,
+      conditions,
+      lines: shown.map(([name, figure]) => line(name, figure)),
+    },
     { ...common, title: `Throughput by ${name}`, y: countAxis, lines: [line("all", "opsPerSecond")] },
   ].filter(hasValues);
+}
+
+/** @returns The highest rate or the pause in each round. The other figures have a chart over time. */
+export function chartRounds(sides: readonly Side[], figure: Method["figure"]): Chart[] {
+  const title = figure === "pauseMs" ? "Pause" : figure === "highestRate" && "Highest rate";
+  if (!title || sides[0].results.length < 2) return [];
+  return [{
+    title: `${title} by round`,
+    x: { ticks: [...sides[0].results.keys()], text: (at) => String(at + 1) },
+    y: figure === "pauseMs" ? timeAxis : countAxis,
+    hasDots: true,
+    lines: sides.map(({ name, results }) => ({
+      name,
+      points: results.map((result, at) => [at, readFigure(result, figure)]),
+    })),
+  }];
 }
 
 function hasValues({ lines }: Chart): boolean {
@@ -135,23 +166,28 @@ function scaleOf({ isLog, ticks: given }: Axis, values: readonly number[]) {
   const step = isLog ? Math.ceil((most - from) / 6) || 1 : niceMax(most * 1000 / 6) / 1000;
   const length = Math.max(1, Math.ceil((most - from) / step)) + 1;
   const ticks = given ?? Array.from({ length }, (_, at) => isLog ? 10 ** (from + at * step) : at * step);
-  const place = (value: number) => Math.max(0, (along(value) - from) / (along(ticks.at(-1)!) - from));
+  const place = (value: number) => Math.max(0, (along(value) - from) / (along(ticks.at(-1)!) - from || 1));
   return { ticks, place };
 }
 
 const box = { width: 400, height: 170 };
 
 /** @returns A `<figure>`. Names stay text. */
-export function chartHtml({ title, x, y, lines, marks = [], hasDots }: Chart): string {
+export function chartHtml({ title, x, y, lines, marks = [], conditions = [], hasDots }: Chart): string {
   const text = Bun.escapeHTML;
   const all = lines.flatMap(({ points }) => points);
   const across = scaleOf(x, all.map(([value]) => value));
-  const up = scaleOf(y, all.flatMap(([, value]) => value ?? []));
+  const up = scaleOf(y, [
+    ...all.flatMap(([, value]) => value ?? []),
+    ...conditions.map(({ limitMs }) => limitMs),
+  ]);
   const left = (value: number) => Math.round(Math.min(1, across.place(value)) * box.width);
   const top = (value: number) => Math.round(box.height - 1 - up.place(value) * (box.height - 2));
   const label = (left: number, top: number, anchor: string, content: string | number) =>
-    `<text x="${left}" y="${top}" text-anchor="${anchor}">${content}</text>`;
-  const parts = across.ticks.map((tick) => label(left(tick), box.height + 18, "middle", x.text(tick)));
+    `<text x="${left}" y="${top}" text-anchor="${anchor}">${text(String(content))}</text>`;
+  const parts = partsOf(across.ticks, 10).map(([tick]) => tick).map((tick) =>
+    label(left(tick), box.height + 18, "middle", x.text(tick))
+  );
   for (const tick of up.ticks) {
     parts.push(
       `<path class="grid" d="M0 ${top(tick)}H${box.width}"/>`,
@@ -162,16 +198,28 @@ export function chartHtml({ title, x, y, lines, marks = [], hasDots }: Chart): s
   for (const [at, { name, points }] of lines.entries()) {
     const pieces: { atMs: number; value: number }[][] = [[]];
     parts.push(`<g class="s${at % 7}">`);
-    for (const [one, other] of points) {
+    for (const [one, other, isMissed] of points) {
       if (other === null) pieces.push([]);
       else pieces.at(-1)!.push({ atMs: across.place(one), value: up.place(other) });
       if (other === null || !hasDots) continue;
       const hint = text(`${name} at ${x.text(one)}: ${y.text(other)}`);
-      parts.push(`<circle cx="${left(one)}" cy="${top(other)}" r="3"><title>${hint}</title></circle>`);
+      const cross = `<path class="missed" d="M${left(one) - 4} ${
+        top(other) - 4
+      }l8 8m0 -8l-8 8"><title>${hint}</title></path>`;
+      parts.push(
+        isMissed
+          ? cross
+          : `<circle cx="${left(one)}" cy="${top(other)}" r="3"><title>${hint}</title></circle>`,
+      );
     }
     const paths = pieces.map((piece) => linePath(piece, { startMs: 0, endMs: 1 }, { ...box, max: 1 }));
     parts.push(`<path d="${paths.join("")}"/></g>`);
-    if (lines.length > 1) legend.push(`<li><i class="s${at % 7}"></i>${text(name)}</li>`);
+    if (name !== "all") legend.push(`<li><i class="s${at % 7}"></i>${text(name)}</li>`);
+  }
+  if (all.some(([, , isMissed]) => isMissed)) legend.push(`<li><b class="missed">×</b>missed the goal</li>`);
+  for (const { limitMs, text: limit } of conditions) {
+    const name = label(4, top(limitMs) - 4, "start", limit);
+    parts.push(`<g class="mark limit"><path d="M0 ${top(limitMs)}H${box.width}"/>${name}</g>`);
   }
   for (const [at, { name, from, to }] of marks.entries()) {
     const span = `<rect x="${left(from)}" width="${left(to ?? from) - left(from)}" height="${box.height}"/>`;

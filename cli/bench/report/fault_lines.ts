@@ -1,9 +1,10 @@
 /** Says what the faults of a run did to its clients. */
-import { type FaultEvent, type FaultReport, remedies } from "../faults.ts";
+import type { Side } from "../comparison.ts";
+import { type FaultEvent, remedies } from "../faults.ts";
 import type { Writes } from "../missing_writes.ts";
-import type { LoadParameters } from "../result.ts";
 import { countText, secondsText } from "./numbers.ts";
 import type { Line } from "./presentation.ts";
+import type { Report } from "./report.ts";
 import { counted } from "../../lib/kit/text/quantities.ts";
 
 const pastTense = {
@@ -20,7 +21,12 @@ const roles: Record<string, string> = {
   observer: ", an observer,",
 };
 
-export function faultLines(faults: FaultReport, { durationMs }: LoadParameters): Line[] {
+/** Of several rounds it describes the worst. */
+export function describeFaults(
+  { faults, results, parameters: { durationMs } }: Report,
+  sides: readonly Side[],
+): Line[] {
+  if (faults === undefined) return [];
   const { events, lostConnections, lostSessions, writes } = faults;
   const lines = events.flatMap((event): Line[] => {
     const { fault, problem, longestWaitMs, silenceMs, writeSilenceMs } = event;
@@ -30,7 +36,9 @@ export function faultLines(faults: FaultReport, { durationMs }: LoadParameters):
       : `, and between successful writes ${countText(writeSilenceMs)} ms`;
     return [
       { text: eventText(event, durationMs!) },
-      { text: `With this fault, the longest wait of a request was ${countText(longestWaitMs)} ms.` },
+      ...events.length === 1
+        ? []
+        : [{ text: `With this fault, the longest wait of a request was ${countText(longestWaitMs)} ms.` }],
       {
         text: `Over all clients, the longest gap between successful requests was ${
           countText(silenceMs)
@@ -42,7 +50,12 @@ export function faultLines(faults: FaultReport, { durationMs }: LoadParameters):
     counted(lostSessions, "session")
   }.`;
   const unknown = writes.unknown === 0 ? "" : ` The fate of ${counted(writes.unknown, "write")} is unknown.`;
-  if (faults.phases.at(-1)?.phase === "during") {
+  if (sides.length > 1 || results.length > 1) {
+    const owner = sides.length > 1
+      ? `, with ${sides[results.find((each) => each.faults === faults)!.variant!].name}`
+      : "";
+    lines.unshift({ text: `In the worst round${owner}:` });
+  } else if (faults.phases.at(-1)?.phase === "during") {
     lines.push({
       text: 'There is no row "after": end the fault earlier, as in pause:leader@3s+2s, or measure longer.',
     });

@@ -9,49 +9,51 @@ const style = `
 :root { color-scheme: light dark; --line: light-dark(#e1e6e3, #2b3430); --quiet: light-dark(#5b6862, #95a39c); }
 body { max-width: 1040px; margin: 0 auto; padding: 20px 24px; font: 14px/1.5 system-ui, sans-serif; overflow-wrap: anywhere;
   font-variant-numeric: tabular-nums; background: light-dark(#fff, #111513); color: light-dark(#17201c, #e3e9e6); }
-h1 { font-size: 14px; margin: 0; } header, th, dt, li, .dim { color: var(--quiet); } p { margin: 2px 0; }
-section { margin: 18px 0; overflow-x: auto; } section:empty { display: none; }
-.answer { font-size: 16px; } .answer p:only-child, .green, .red, .yellow, .bold, figcaption { font-weight: 600; }
+h1 { font-size: 20px; line-height: 1.3; font-weight: 600; margin: 0 0 6px; } .head, th, dl, li, .dim { color: var(--quiet); } p { margin: 2px 0; }
+section { margin: 14px 0; overflow-x: auto; } section:empty { display: none; }
+.green, .red, .yellow, .bold, figcaption { font-weight: 600; }
 .green, .s0 { color: light-dark(#0b7a57, #4fc59a); } .red, .mark { color: light-dark(#b3261e, #ff9c93); }
 .s1 { color: light-dark(#2a6fb0, #7ab8ea); } .yellow, .s2 { color: light-dark(#b35309, #f0a35a); }
 .s3 { color: light-dark(#7c4dbe, #b99af0); } .s4 { color: light-dark(#b02a6b, #f08ab8); }
 .s5 { color: light-dark(#6b7a00, #c3cf5a); } .s6 { color: light-dark(#586069, #a7b0b8); }
 .remarks { padding: 8px 12px; border-radius: 6px; color: light-dark(#835400, #f0bd5a); background: light-dark(#fdf1d4, #362a10); }
-table { border-collapse: collapse; white-space: nowrap; } .right { text-align: right; } .bar { display: block; height: 12px; }
+table { border-collapse: collapse; white-space: nowrap; } td.red { white-space: normal; overflow-wrap: normal; } .right { text-align: right; } .bar { display: block; height: 12px; }
 th, td { padding: 4px 24px 4px 0; text-align: left; border-bottom: 1px solid var(--line); } th { font-weight: 400; }
 .charts { display: grid; grid-template-columns: repeat(auto-fill, minmax(min(420px, 100%), 1fr)); gap: 14px 28px; }
 figure, dd, ul { margin: 0; padding: 0; } ul { display: flex; flex-wrap: wrap; gap: 0 16px; list-style: none; font-size: 13px; }
 li > * { display: inline-block; margin-right: 6px; } i { width: 14px; height: 3px; vertical-align: middle; background: currentcolor; }
 svg { display: block; } text { font-size: 11px; fill: var(--quiet); } circle, .mark text { fill: currentcolor; }
 path { fill: none; stroke: currentcolor; stroke-width: 1.6; stroke-linejoin: round; } .grid { stroke: var(--line); stroke-width: 1; }
-.mark path { stroke-width: 1; stroke-dasharray: 4 3; } rect { fill: currentcolor; opacity: 0.07; }
-dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; }
+.missed { stroke-width: 2; color: light-dark(#b3261e, #ff9c93); } .mark path { stroke-width: 1; stroke-dasharray: 4 3; } rect { fill: currentcolor; opacity: 0.07; }
+dl { display: grid; grid-template-columns: max-content 1fr; gap: 0 18px; font-size: 12px; }
 `;
 
 const text = (raw: string) => Bun.escapeHTML(oneLine(raw));
 const each = <T>(items: readonly T[], html: (item: T, at: number) => string) => items.map(html).join("\n");
 
-function tableHtml({ columns, rows: body, rates }: Table): string {
+function tableHtml({ columns, rows: body, bars }: Table): string {
   const cell = (tag: string) => (content: Cell, at: number) => {
     const classes = [columns[at].right && "right", typeof content !== "string" && content.style].filter(
       Boolean,
     );
     return `<${tag} class="${classes.join(" ")}">${text(cellText(content))}</${tag}>`;
   };
-  const bars = rates?.map((rate) =>
-    `<td><i class="s0 bar" style="width: ${Math.round(200 * rate / Math.max(1, ...rates))}px"></i></td>`
+  const barCells = bars?.values.map((value) =>
+    `<td><i class="s0 bar" style="width: ${
+      Math.round(140 * value / Math.max(1, ...bars.values))
+    }px"></i></td>`
   );
   const rows = [
-    each(columns.map(({ title }) => title), cell("th")) + (bars ? "<th>ops/s</th>" : ""),
-    ...body.map((row, at) => each(row, cell("td")) + (bars?.[at] ?? "")),
+    each(columns.map(({ title }) => title), cell("th")) + (bars ? `<th>${bars.title}</th>` : ""),
+    ...body.map((row, at) => each(row, cell("td")) + (barCells?.[at] ?? "")),
   ];
   return `<section><table>${each(rows, (row) => `<tr>${row}</tr>`)}</table></section>`;
 }
 
-export function htmlOf({ head, answer, summary, remarks, tables, charts, facts }: Presentation): string {
-  const paragraph = ({ text: raw, style }: Line) =>
-    `<p${style === undefined ? "" : ` class="${style}"`}>${text(raw)}</p>`;
-  const verdict = answer.length === 0 && summary !== undefined ? [{ text: summary }] : answer;
+export function formatHtml({ head, answer, details, remarks, tables, charts, facts }: Presentation): string {
+  const element = (tag: string) => ({ text: raw, style }: Line) =>
+    `<${tag}${style === undefined ? "" : ` class="${style}"`}>${text(raw)}</${tag}>`;
+  const paragraphs = (lines: readonly string[]) => each(lines, (line) => element("p")({ text: line }));
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -59,9 +61,10 @@ export function htmlOf({ head, answer, summary, remarks, tables, charts, facts }
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>zoon bench: ${text(head[0])}</title>
 <style>${style}</style>
-<header><h1>zoon bench</h1>${each(head, (line) => paragraph({ text: line }))}</header>
-<section class="answer">${each(verdict, paragraph)}</section>
-<section class="remarks">${each(remarks, (line) => paragraph({ text: line }))}</section>
+<header class="answer">${each(answer, element("h1"))}</header>
+${each(details.toReversed(), (lines) => `<section>${each(lines, element("p"))}</section>`)}
+<section class="head">${paragraphs(head)}</section>
+<section class="remarks">${paragraphs(remarks)}</section>
 ${each(tables, tableHtml)}
 <section class="charts">${each(charts, chartHtml)}</section>
 <dl>${each(facts, ([label, fact]) => `<dt>${label}</dt><dd>${text(fact)}</dd>`)}</dl>

@@ -27,10 +27,21 @@ export function timeText(ms: number): string {
   return `${Number(value.toPrecision(3))} ${unit}`;
 }
 
-/** @param beside The ratio that decides on the decimals. @returns `0.042`, `0.83`, `1.04`, `4.8`, `19`. */
+/** @param beside The ratio that decides on the decimals. @returns `0.042`, `0.83`, `1.04`, `1.6`, `19`. */
 export function ratioText(ratio: number, beside = ratio): string {
   if (ratio < 0.001) return "under 0.001";
   if (ratio >= 1000) return countText(ratio);
   if (ratio < 0.1) return ratio.toPrecision(2);
-  return ratio.toFixed(Math.min(ratio, beside) < 2 ? 2 : Math.min(ratio, beside) < 10 ? 1 : 0);
+  return ratio.toFixed(Math.min(ratio, beside) < 1.25 ? 2 : Math.min(ratio, beside) < 10 ? 1 : 0);
+}
+
+/** @returns Errors such as `CONNECTIONLOSS 3, NONODE 1`, the most frequent first. */
+export function errorsText(operations: readonly { readonly errors?: Record<string, number> }[]): string {
+  const all = new Map<string, number>();
+  for (const [name, count] of operations.flatMap(({ errors = {} }) => Object.entries(errors))) {
+    all.set(name, (all.get(name) ?? 0) + count);
+  }
+  return [...all].sort(([, a], [, b]) => b - a).map(([name, count]) => `${name} ${countText(count)}`).join(
+    ", ",
+  );
 }

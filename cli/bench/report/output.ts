@@ -4,8 +4,8 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { writeAll, writeErr } from "../../lib/kit/output.ts";
 import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
-import { markdownOf, oneLine, textOf } from "./formats.ts";
-import { htmlOf } from "./html.ts";
+import { formatMarkdown, formatText, oneLine } from "./formats.ts";
+import { formatHtml } from "./html.ts";
 import type { Presentation } from "./presentation.ts";
 
 export interface OutputFlags {
@@ -42,26 +42,25 @@ export function output(
   other: { readonly json: object; readonly csv?: string; readonly text?: Presentation },
 ): void {
   const write = (text: string) => writeAll(flags.ticks && !flags.json ? 2 : 1, text);
-  const { decision, answer } = presentation;
-  const judged = decision &&
-    { decision, passed: decision === "pass", answer: answer.map(({ text }) => text) };
+  const { decision, remarks } = presentation;
+  const answer = [...presentation.details.flat(), ...presentation.answer].map(({ text }) => text);
+  const judged = { ...decision && { decision, passed: decision === "pass" }, answer };
   if (flags.json) write(`${JSON.stringify({ ...other.json, ...judged })}\n`);
-  else if (flags.markdown) write(markdownOf(presentation));
+  else if (flags.markdown) write(formatMarkdown(presentation));
   else if (flags.csv) {
-    const lines = [...presentation.remarks, ...answer.map(({ text }) => text)];
-    for (const line of lines) writeErr(`zoon: ${oneLine(line)}\n`);
+    for (const line of [...remarks, ...answer]) writeErr(`zoon: ${oneLine(line)}\n`);
     write(other.csv!);
   } else {
     const screen = isScreen();
     write(
-      textOf(other.text ?? presentation, {
+      formatText(other.text ?? presentation, {
         paint: paintOf(screen),
         width: screen && process.stdout.columns || Infinity,
       }),
     );
   }
   try {
-    if (flags.html !== undefined) writeFileSync(flags.html, htmlOf(presentation));
+    if (flags.html !== undefined) writeFileSync(flags.html, formatHtml(presentation));
   } catch (error) {
     throw failure(`--html: cannot write ${flags.html}: ${fileReason(error)}`);
   }

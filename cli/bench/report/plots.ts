@@ -1,7 +1,9 @@
 /** Plots in the characters of a terminal. */
+import { showText } from "../../lib/kit/text/show.ts";
 import type { SavedResult } from "../saved_run.ts";
 import { maxOf, meanOf, partsOf, sumOf } from "../statistics.ts";
 import { countText, timeText } from "./numbers.ts";
+import type { Table } from "./presentation.ts";
 
 const eighths = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
 const sparks = "▁▂▃▄▅▆▇█";
@@ -46,23 +48,21 @@ export function rateLine(rates: readonly number[], width: number): string {
   return `rate  ${drawn}  ${countText(least)} to ${countText(maxOf(rates))}/s`;
 }
 
-/** @returns For each step of a series a bar of its rate, and one of its 99th percentile. */
+/** @returns For each row of a table its bar, and one of its 99th percentile. */
 export function seriesLines(
-  steps: readonly { readonly name: string; readonly result: SavedResult }[],
+  rows: readonly { readonly label: string; readonly result: SavedResult }[],
+  { title, values }: NonNullable<Table["bars"]>,
   width: number,
 ): string[] {
-  const nameRoom = maxOf(steps.map(({ name }) => name.length));
+  const nameRoom = maxOf(rows.map(({ label }) => label.length));
   const room = Math.max(8, Math.floor((Math.min(width, 80) - nameRoom - 4) / 2));
-  const columns = [
-    steps.map(({ result }) => result.all.opsPerSecond),
-    steps.map(({ result }) => result.all.p99Ms ?? 0),
-  ];
+  const columns = [values, rows.map(({ result }) => result.all.p99Ms ?? 0)];
   const line = (name: string, cells: readonly string[]) =>
     [name.padStart(nameRoom), ...cells].join("  ").trimEnd();
   return [
-    line("", ["ops/s".padEnd(room), "p99"]),
-    ...steps.map(({ name }, at) =>
-      line(name, columns.map((values) => bar(values[at] / (maxOf(values) || 1), room)))
+    line("", [title.padEnd(room), "p99"]),
+    ...rows.map(({ label }, at) =>
+      line(showText(label), columns.map((values) => bar(values[at] / (maxOf(values) || 1), room)))
     ),
   ];
 }

@@ -1,13 +1,14 @@
 /** What a report means, in parts that text, Markdown and HTML all can show. */
 import { bytesText, counted } from "../../lib/kit/text/quantities.ts";
 import type { Cell, Column } from "../../lib/kit/text/table.ts";
+import type { Method } from "../comparison.ts";
 import type { Decision } from "../decision.ts";
-import type { Result } from "../result.ts";
+import { isLock } from "../load/operations.ts";
+import { notComplete, type Result } from "../result.ts";
 import type { SavedResult, SavedRun } from "../saved_run.ts";
 import { sumOf } from "../statistics.ts";
 import type { Chart } from "./charts.ts";
 import { milliseconds, secondsText } from "./numbers.ts";
-import type { SeriesFlag } from "./report.ts";
 
 /** A sentence of the answer. */
 export interface Line {
@@ -16,24 +17,13 @@ export interface Line {
   readonly style?: "green" | "red" | "yellow";
 }
 
-const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopped": "yellow" } as const;
-
-export function decisionLine(decision: Decision, text = ""): Line {
-  return { style: styles[decision], text: `${decision.toUpperCase()}  ${text}`.trimEnd() };
-}
-
-export const stoppedLine = decisionLine(
-  "stopped",
-  "The run was stopped before its end, so it neither passes nor fails.",
-);
-
 type Fact = readonly [label: string, text: string];
 
 export interface Table {
   readonly columns: readonly Column[];
   readonly rows: readonly (readonly Cell[])[];
-  /** In a series: the rate of each row, which a page draws as a bar. */
-  readonly rates?: readonly number[];
+  /** A figure of each row, which a page draws as a bar. */
+  readonly bars?: { readonly title: string; readonly values: readonly number[] };
 }
 
 export interface Presentation {
@@ -47,40 +37,52 @@ export interface Presentation {
   readonly facts: readonly Fact[];
   /** What a reader must know to trust the figures. */
   readonly remarks: readonly string[];
-  /** The answer to the user's question; empty if the table is the answer. */
+  /** Paragraphs that lead to the answer. The last one belongs next to it. */
+  readonly details: readonly (readonly Line[])[];
+  /** The first lines of a page, and the last in a terminal. */
   readonly answer: readonly Line[];
   /** Undefined if the run was to judge nothing, and nothing went wrong. */
   readonly decision: Decision | undefined;
-  /** Stands for an empty answer at the top of a page. */
-  readonly summary?: string;
 }
 
-/**
- * @param flag It varies in a series.
- * @param isSearch Then the requests in flight vary, too.
- * @returns The load without its length and seed.
- */
-export function loadText(load: SavedRun["parameters"], flag?: SeriesFlag, isSearch = false): string {
+/** @returns The load without its length, its seed, and what a list or a search varies. */
+export function loadText(load: SavedRun["parameters"], figure: Method["figure"], list?: string): string {
   const { mix, connections, inFlight, rate, valueBytes, keys, distribution } = load;
-  const value = (own: SeriesFlag, text: string | number) => own === flag ? "N" : text;
-  const each = isSearch ? "" : `, ${value("in-flight", inFlight)} in flight each`;
+  const [operation] = Object.keys(mix);
+  const isSearch = figure === "highestRate";
+  const unless = (flag: string, text: string | false) => flag !== list && text ? [text] : [];
+  const sessions = [
+    ...unless("connections", counted(connections, "connection")),
+    ...unless(
+      "in-flight",
+      !isSearch && !isLock(operation) &&
+        `${inFlight} in flight ${list === "connections" ? "on each connection" : "each"}`,
+    ),
+  ];
+  if (isLock(operation)) return [operation, ...sessions].join("; ");
   return [
     Object.entries(mix).map(([operation, weight]) => `${operation}=${weight}`).join(),
-    `${value("connections", connections)} connections${each}`,
-    rate === null ? "closed loop" : `${value("rate", rate)}/s on schedule`,
-    `values of ${value("value-size", [...new Set(valueBytes)].join(" to "))} bytes`,
-    `${value("keys", keys)} keys (${distribution})`,
-  ].join("; ");
+    sessions.join(", "),
+    ...unless("rate", !isSearch && (rate === null ? "closed loop" : `${rate}/s on schedule`)),
+    ...unless("value-size", `values of ${[...new Set(valueBytes)].join(" to ")} bytes`),
+    ...unless("keys", `${keys} keys (${distribution})`),
+  ].filter(Boolean).join("; ");
 }
 
 /**
- * @returns How long a run has measured, such as `10 s`, `3 rounds of 500 requests` or
+ * @returns How long a variant was measured, such as `10 s`, `3 rounds of 500 requests` or
  *   `stopped after 2.0 s of 60 s`.
  */
-export function lengthText({ parameters: { ops, durationMs }, results, stopped, series }: SavedRun): string {
-  const planned = ops === null ? `${durationMs! / 1000} s` : counted(ops, "request");
+export function lengthText(
+  { parameters: { ops, durationMs }, results, stopped }: SavedRun,
+  figure?: Method["figure"],
+): string {
+  const planned = ops === null ? `${Number((durationMs! / 1000).toFixed(2))} s` : counted(ops, "request");
   const whole = results.filter((result) => !result.stopped).length;
-  const rounds = `${counted(whole, series === undefined ? "round" : "step")} of ${planned}`;
+  if (figure === "highestRate") {
+    return `${stopped ? "stopped after " : ""}${counted(whole, "search", "searches")} in steps of ${planned}`;
+  }
+  const rounds = `${counted(whole, "round")} of ${planned}`;
   if (!stopped) return whole > 1 ? rounds : planned;
   return `stopped after ${whole > 0 ? rounds : `${secondsText(results[0]?.measuredMs ?? 0)} of ${planned}`}`;
 }
@@ -119,20 +121,31 @@ export function cpuFacts([result, ...others]: readonly Result[]): Fact[] {
   return [["cores", `generator ${generator.toFixed(2)}, ${ofServers}${other}, of ${cores}`]];
 }
 
-export function machineFacts({ machine, date }: SavedRun, side = ""): Fact[] {
+export function machineFacts({ machine, date, parameters: { seed } }: SavedRun, side = ""): Fact[] {
   if (machine === undefined || date === undefined) return [[`machine${side}`, "not saved"]];
   const { cores, cpu, memoryBytes, system, generator } = machine;
   return [
     [`machine${side}`, `${counted(cores, "core")} (${cpu}), ${bytesText(memoryBytes)}, ${system}`],
-    [`date${side}`, `${date.slice(0, 16).replace("T", " ")} UTC, by ${generator.split(" (")[0]}`],
+    [
+      `date${side}`,
+      `${date.slice(0, 16).replace("T", " ")} UTC, by ${generator.split(" (")[0]}, seed ${seed}`,
+    ],
   ];
 }
 
 /** @returns The remarks of several runs. If some differ only in their numbers, the first stands for all. */
 export function remarksOf(runs: readonly { name: string; result: SavedResult }[]): string[] {
-  const all = runs.flatMap(({ name, result }) => (result.remarks ?? []).map((text) => ({ name, text })));
-  const kinds = Map.groupBy(all, ({ text }) => text.replace(/(?<= )[\d.,]+/g, ""));
-  return [...kinds.values()].map(([{ name, text }, ...more]) =>
-    `${name}${more.length > 0 ? ` (similar in ${counted(more.length, "other run")})` : ""}: ${text}`
+  // The answer tells of a run that is not complete, and of the connections that a fault broke.
+  const isTold = (text: string, { pauseMs }: SavedResult) =>
+    text.startsWith(notComplete) || (pauseMs !== undefined && text.endsWith(" lost."));
+  const all = runs.flatMap(({ name, result }) =>
+    (result.remarks ?? []).flatMap((text) => isTold(text, result) ? [] : { name, text })
   );
+  const kinds = Map.groupBy(all, ({ text }) => text.replace(/(?<= )[\d.,]+/g, ""));
+  return [...kinds.values()].map(([{ name, text }, ...more]) => {
+    if (runs.length === 1 || (more.length === runs.length - 1 && text.startsWith("This machine"))) {
+      return text;
+    }
+    return `${name}${more.length > 0 ? ` (similar in ${counted(more.length, "other run")})` : ""}: ${text}`;
+  });
 }

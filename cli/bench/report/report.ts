@@ -1,46 +1,81 @@
-/** What `--json` prints. Text, CSV, Markdown and HTML are made from it. */
-import type { Cluster } from "../bench.ts";
-import type { Comparison } from "../comparison.ts";
-import type { FaultReport } from "../faults.ts";
-import type { Found, Judgement } from "../goal.ts";
-import type { thisMachine } from "../machine.ts";
-import type { LoadParameters, Result } from "../result.ts";
-import { countText } from "./numbers.ts";
+/** Builds what `--json` prints from the rounds of a run. The other formats show the same figures. */
+import type { Bench, Cluster, Measurement } from "../bench.ts";
+import { compare, type Comparison, type Method, readFigure, type Side, type Verdict } from "../comparison.ts";
+import { type FaultReport, wentWell } from "../faults.ts";
+import type { Condition } from "../flags.ts";
+import { type Found, judge, type Judgement } from "../goal.ts";
+import type { LoadPlan } from "../load/plan.ts";
+import { thisMachine } from "../machine.ts";
+import { Outcome } from "../outcome.ts";
+import { planRound, type Question } from "../question.ts";
+import { type LoadParameters, parametersOf, type Result, resultOf } from "../result.ts";
+import { inTurn } from "../statistics.ts";
+import { namePair } from "./names.ts";
 
-/** The flags that may be a list. */
-export type SeriesFlag =
-  | "servers"
-  | "fsync-delay"
-  | "connections"
-  | "in-flight"
-  | "value-size"
-  | "keys"
-  | "rate";
+/** What one round has measured. The round of a search is its best step. */
+export interface Round extends Measurement {
+  readonly result: Result & {
+    /** Of a search; 0 if no rate met the goal. */
+    readonly highestRate?: number;
+    /** The longest wait of a request from the first fault on. */
+    readonly pauseMs?: number;
+    readonly faults?: FaultReport;
+  };
+  readonly search?: { readonly found: Found; readonly steps: readonly Measurement[] };
+}
 
-export interface ReportedResult extends Result {
+/** A variant and its rounds. */
+export interface Measured {
+  readonly name: string;
+  readonly load: LoadPlan;
+  readonly bench: Pick<Bench, "cluster">;
+  readonly rounds: Round[];
+  /** Number of first rounds that are left out of the figures. */
+  warmUpRounds: number;
+  hasFailed?: boolean;
+}
+
+export type ReportedResult = Round["result"] & {
   readonly cluster: string;
   /** Its place in `clusters`. Two may have the same name. */
   readonly clusterIndex: number;
+  /** 1 for the first result of its cluster. */
   readonly round: number;
-  /** In a series: the load of this step. */
+  /** In a list: its place in `variants`. */
+  readonly variant?: number;
+  /** True if the figures of the run leave this round out. */
+  readonly isWarmUp?: true;
+  /** In a series: the load of this result. */
   readonly parameters?: LoadParameters;
   readonly goal?: Judgement;
-}
+};
 
 export interface Report extends Partial<Comparison> {
   readonly event: "report";
   readonly date: string;
   readonly machine: ReturnType<typeof thisMachine>;
-  /** In a series: of its first step. */
+  /** Of the first result. */
   readonly parameters: LoadParameters;
   readonly clusters: Cluster[];
   /** True if the user stopped the run before its end. */
   readonly stopped: boolean;
-  /** In the order in which they ran. */
+  /** One for each value of a list, or each step of a single search. Else the rounds, as they ran. */
   readonly results: ReportedResult[];
-  /** The search for a goal is a series of rates, too. */
-  readonly series?: { readonly flag: SeriesFlag };
-  readonly goal?: { readonly text: string; readonly passed: boolean } & Partial<Found>;
+  /** The flag that has a list, or the key of `--vary`. Else a search is a series of rates. */
+  readonly series?: { readonly flag: string };
+  readonly variants: readonly {
+    readonly name: string;
+    readonly figure: Method["figure"];
+    /** The figure of all rounds together, and of each. */
+    readonly value: number;
+    readonly rounds: readonly number[];
+    /** Its comparison with the first variant. */
+    readonly verdict?: Verdict;
+  }[];
+  readonly goal?:
+    & { readonly text: string; readonly passed: boolean; readonly conditions: readonly Condition[] }
+    & Partial<Found>;
+  /** Of the worst round. */
   readonly faults?: FaultReport;
   /** For `--kill-leader`. */
   readonly failover?: Pick<FaultReport["events"][number], "node" | "silenceMs" | "writeSilenceMs"> & {
@@ -49,32 +84,119 @@ export interface Report extends Partial<Comparison> {
   };
 }
 
-/** @returns The value of a flag in a load, and its text. */
-export function stepOf(
-  flag: SeriesFlag,
-  parameters: LoadParameters,
-): { value: number; text: string } {
-  const { connections, inFlight, valueBytes, keys, rate, ensemble } = parameters;
-  if (flag === "value-size") return { value: valueBytes[1], text: [...new Set(valueBytes)].join("-") };
-  const { servers, fsyncDelayMs } = ensemble ?? {};
-  const value = {
-    servers,
-    "fsync-delay": fsyncDelayMs,
-    connections,
-    "in-flight": inFlight,
-    keys,
-    rate,
-  }[flag]!;
-  return { value, text: String(value) };
+/** Sums up the rounds of each variant. */
+export function buildSides(variants: readonly Measured[], question: Question): (Side & { round: Round })[] {
+  const sides = variants.map(({ name, load, bench: { cluster }, rounds, warmUpRounds, hasFailed }) => {
+    const measured = rounds.slice(warmUpRounds);
+    const round = joinRounds(load, measured, cluster, question.figure);
+    const parameters = parametersOf(planRound(load, question.rounds, 1));
+    const results = measured.map(({ result }) => result);
+    return { name, parameters, clusters: [cluster], results, hasFailed, round, total: round.result };
+  });
+  if (question.source !== "against") return sides;
+  const names = namePair(sides, sides.map(({ clusters }) => clusters[0].hosts));
+  return sides.map((side, at) => ({ ...side, name: names[at] }));
 }
 
-/** @returns Errors such as `CONNECTIONLOSS 3, NONODE 1`, the most frequent first. */
-export function errorsText(operations: readonly { readonly errors?: Record<string, number> }[]): string {
-  const all = new Map<string, number>();
-  for (const [name, count] of operations.flatMap(({ errors = {} }) => Object.entries(errors))) {
-    all.set(name, (all.get(name) ?? 0) + count);
+/** @returns All rounds as one. Of searches that is the median one. The pause is the median, too. */
+function joinRounds(
+  load: LoadPlan,
+  rounds: readonly Round[],
+  { servers }: Cluster,
+  figure: Method["figure"],
+): Round {
+  const whole = rounds.filter(({ result }) => !result.stopped);
+  const sorted = (whole.length > 0 ? whole : rounds)
+    .toSorted((one, other) => readFigure(one.result, figure) - readFigure(other.result, figure));
+  const median = sorted.at(sorted.length / 2);
+  if (median?.search) return median;
+  const outcome = Outcome.join(load, rounds.map(({ outcome }) => outcome));
+  const faults = findWorst(rounds.map(({ result }) => result));
+  return {
+    outcome,
+    result: { ...resultOf(outcome, servers), ...faults && { pauseMs: median!.result.pauseMs, faults } },
+  };
+}
+
+function findWorst(results: readonly Round["result"][]): FaultReport | undefined {
+  return results.flatMap(({ faults }) => faults ?? []).sort((one, other) =>
+    Number(wentWell(other)) - Number(wentWell(one)) || one.longestWaitMs - other.longestWaitMs
+  ).at(-1);
+}
+
+export function buildReport(
+  variants: readonly Measured[],
+  question: Question,
+  { stopped, hasFailover }: { stopped: boolean; hasFailover?: boolean },
+): { report: Report; sides: Side[] } {
+  const { list, goal, figure } = question;
+  const common = { date: new Date().toISOString(), machine: thisMachine(), stopped };
+  const sides = buildSides(variants, question).map((side) => ({ ...side, ...common }));
+  const benches = [...new Set(variants.map(({ bench }) => bench))];
+  const isSearch = figure === "highestRate";
+  const series = list ?? (isSearch ? "rate" : undefined);
+  const rows = chooseRows(variants, sides.map(({ round }) => round), question);
+  const results = rows.map(({ variant, round }, at): ReportedResult => {
+    const { bench, rounds, warmUpRounds } = variant;
+    const faults = (list === undefined ? [round] : rounds).flatMap(({ result }) => result.faults ?? []);
+    return {
+      cluster: bench.cluster.hosts,
+      clusterIndex: benches.indexOf(bench),
+      round: rows.slice(0, at + 1).filter(({ variant }) => variant.bench === bench).length,
+      ...list && { variant: variants.indexOf(variant) },
+      ...rounds.slice(0, warmUpRounds).includes(round) && { isWarmUp: true },
+      ...series && { parameters: parametersOf(round.outcome.load) },
+      ...round.result,
+      ...goal && { goal: judge(round.outcome, goal, faults) },
+    };
+  });
+  const comparisons = compare(sides, question);
+  const faults = findWorst(results);
+  const isMet = isSearch
+    ? sides.every(({ total }) => total.highestRate)
+    : results.every(({ goal, problem, isWarmUp }) => isWarmUp || (goal?.passed && problem === null));
+  const passed = isMet && !stopped && !sides.some(({ hasFailed }) => hasFailed) &&
+    (faults === undefined || wentWell(faults));
+  const text = goal?.conditions.map(({ text }) => text).join() ?? "";
+  const found = sides.length === 1 && sides[0].round.search?.found;
+  const { node = null, atMs: killedAtMs = 0, silenceMs = 0, writeSilenceMs = null } = faults?.events[0] ?? {};
+  const failover = faults &&
+    { node, killedAtMs, silenceMs, writeSilenceMs, connectionsMs: faults.connectionsMs };
+  const report: Report = {
+    event: "report",
+    ...common,
+    parameters: parametersOf(rows[0]?.round.outcome.load ?? variants[0].load),
+    clusters: benches.map(({ cluster }) => cluster),
+    results,
+    ...series && { series: { flag: series } },
+    variants: sides.map(({ name, total, results }, at) => ({
+      name,
+      figure,
+      value: readFigure(total, figure),
+      rounds: results.map((result) => readFigure(result, figure)),
+      verdict: comparisons[at - 1]?.verdict,
+    })),
+    ...goal && { goal: { text, passed, ...found, ...goal } },
+    ...sides.length === 2 && comparisons[0],
+    ...faults && { faults },
+    ...hasFailover && node !== null && { failover },
+  };
+  return { report, sides };
+}
+
+/** @returns What becomes the `results` of the report. */
+function chooseRows(variants: readonly Measured[], totals: readonly Round[], { list, rounds }: Question) {
+  const rows: { variant: Measured; round: Round }[] = [];
+  const add = (variant: Measured, round?: Round) => round && rows.push({ variant, round });
+  const [first] = variants;
+  const steps = variants.length === 1 && rounds.count === 1 && first.rounds[0]?.search?.steps;
+  if (list !== undefined) variants.forEach((variant, at) => add(variant, variant.rounds[0] && totals[at]));
+  else if (steps) steps.forEach((step) => add(first, step));
+  else {
+    // A run may have been stopped when only the second variant had its turn.
+    for (let round = 1; round <= first.rounds.length + 1; round++) {
+      for (const variant of inTurn(variants, round)) add(variant, variant.rounds[round - 1]);
+    }
   }
-  return [...all].sort(([, a], [, b]) => b - a).map(([name, count]) => `${name} ${countText(count)}`).join(
-    ", ",
-  );
+  return rows;
 }

@@ -2,14 +2,14 @@
 import { operationNames } from "../../../../cli/bench/load/operations.ts";
 import type { LoadPlan } from "../../../../cli/bench/load/plan.ts";
 import { Counters, type WorkerEnd } from "../../../../cli/bench/load/tick.ts";
-import { thisMachine } from "../../../../cli/bench/machine.ts";
 import { Outcome } from "../../../../cli/bench/outcome.ts";
-import { questionOf } from "../../../../cli/bench/question.ts";
-import type { Report } from "../../../../cli/bench/report/report.ts";
-import { parametersOf, resultOf } from "../../../../cli/bench/result.ts";
+import { type Question, readQuestion } from "../../../../cli/bench/question.ts";
+import { present } from "../../../../cli/bench/report/present.ts";
+import { buildReport, type Round } from "../../../../cli/bench/report/report.ts";
+import { resultOf } from "../../../../cli/bench/result.ts";
 import type { ServerFacts } from "../../../../cli/bench/target.ts";
 
-export const [load] = questionOf({ duration: 1000, seed: 1 }).loads;
+export const [{ load }] = readQuestion({ duration: 1000, seed: 1 }).variants;
 
 export const end: WorkerEnd = {
   beganMs: 1000,
@@ -23,6 +23,7 @@ export const end: WorkerEnd = {
   served: [1],
   lostConnections: 0,
   lostSessions: 0,
+  watchEvents: 0,
   nextNumber: 0,
   ledger: null,
   written: { txns: 0, bytes: 0 },
@@ -47,15 +48,24 @@ export function outcomeOf(
   return outcome;
 }
 
-export function reportOf(outcome: Outcome, servers: ServerFacts[] = [{ server: "a:1" }]): Report {
+export function roundOf(outcome: Outcome, more: Partial<Round["result"]> = {}): Round {
+  return { outcome, result: { ...resultOf(outcome, []), ...more } };
+}
+
+/** Builds the report and the presentation of a run whose variants had these rounds. */
+export function runOf(question: Question, rounds: Round[][], servers: ServerFacts[] = [{ server: "a:1" }]) {
   const hosts = servers.map(({ server }) => server).join();
-  return {
-    event: "report",
-    date: "2026-01-02T03:04:05.000Z",
-    machine: thisMachine(),
-    parameters: parametersOf(outcome.load),
-    clusters: [{ hosts, servers, written: { txns: 1200, bytes: 250_000 }, leftovers: [] }],
-    stopped: outcome.isStopped,
-    results: [{ cluster: hosts, clusterIndex: 0, round: 1, ...resultOf(outcome, servers) }],
-  };
+  const cluster = { hosts, servers, written: { txns: 1200, bytes: 250_000 }, leftovers: [] };
+  const variants = question.variants.map(({ load }, at) => (
+    { name: `variant ${at + 1}`, load, bench: { cluster }, rounds: rounds[at], warmUpRounds: 0 }
+  ));
+  const stopped = rounds.flat().some(({ result }) => result.stopped);
+  const { report, sides } = buildReport(variants, question, { stopped });
+  return { report, presentation: present(sides, question, report) };
+}
+
+/** A run of one round. */
+export function plainRunOf(outcome: Outcome, servers?: ServerFacts[]) {
+  const round = { outcome, result: resultOf(outcome, servers ?? []) };
+  return runOf({ ...readQuestion({}), variants: [{ load: outcome.load }] }, [[round]], servers);
 }

@@ -3,6 +3,7 @@ import { mixOfReadRatio, parseMix } from "../../../../cli/bench/load/operations.
 import { count, fault, goal, list, percent, range } from "../../../../cli/bench/flags.ts";
 import { durationMs, whole } from "../../../../cli/lib/kit/flags.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
+import { type BenchFlags, planRound, readQuestion } from "../../../../cli/bench/question.ts";
 import { run } from "../_run.ts";
 
 describe("--mix", () => {
@@ -101,6 +102,26 @@ describe("values of flags", () => {
   });
 });
 
+describe("the rounds of a list", () => {
+  const plan = (flags: BenchFlags) => {
+    const { variants: [{ load }], rounds } = readQuestion({ connections: [1, 2], ...flags });
+    return Array.from({ length: rounds.count }, (_, at) => planRound(load, rounds, at + 1));
+  };
+
+  test("share the duration or the number of requests, and the warm-up comes once", () => {
+    expect(plan({}).map(({ durationMs }) => durationMs)).toEqual(new Array(10).fill(1000));
+    expect(plan({ duration: 1000 }).map(({ warmUpMs, durationMs }) => [warmUpMs, durationMs]))
+      .toEqual([[1000, 333], [333, 333], [333, 334]]);
+    expect(plan({ ops: 101 }).map(({ ops }) => ops)).toEqual([20, 20, 20, 20, 21]);
+  });
+
+  test("are fewer if the load is slow, and keep the duration with --rounds or a fault", () => {
+    expect(plan({ rate: [2] })).toHaveLength(2);
+    expect(plan({ rounds: 2 }).map(({ durationMs }) => durationMs)).toEqual([10_000, 10_000]);
+    expect(plan({ fault: fault("kill:leader@3s") }).map(({ durationMs }) => durationMs)).toEqual([10_000]);
+  });
+});
+
 describe("zoon bench", () => {
   const bench = (...words: string[]) => run([defineBenchCommand()], ["bench", ...words]);
 
@@ -114,12 +135,14 @@ describe("zoon bench", () => {
         ["--workers", "9", "--connections", "8"],
         ["--duration", "0"],
         ["--connections", "1,2", "--keys", "1,2"],
-        ["--connections", "1,2", "--goal", "p99<5ms"],
-        ["--goal", "p99<5ms", "--rate", "10", "--against", "127.0.0.1:1"],
+        ["--connections", "1,2", "--against", "127.0.0.1:1"],
+        ["--vary", "forceSync=yes,no"],
+        ["--vary", "forceSync=yes"],
+        ["--mix", "lock", "--workers", "2"],
         ["--goal", "create:p99<5ms"],
         ["--fail-if-slower", "10%"],
         ["--fault", "kill:leader@3s", "--duration", "3s"],
-        ["--fault", "kill:leader@3s", "--rounds", "2"],
+        ["--fault", "kill:leader@3s", "--goal", "max<1s"],
         ["--html", "/no/such/directory/page.html"],
         ["--json", "--markdown"],
         ["--kill-leader", "--ops", "10"],

@@ -1,6 +1,8 @@
 import { describe, expect, test } from "bun:test";
+import type { PhaseFigures } from "../../../../cli/bench/fault_phases.ts";
 import { goal } from "../../../../cli/bench/flags.ts";
 import { findRate, inFlightFor, judge } from "../../../../cli/bench/goal.ts";
+import { Counters } from "../../../../cli/bench/load/tick.ts";
 import { seededRandom } from "../../../../src/base/random.ts";
 import { outcomeOf } from "./_outcome.ts";
 
@@ -25,6 +27,27 @@ describe("a goal", () => {
       "1 request failed (NOAUTH)",
       "Clients lost 2 connections",
     ]);
+  });
+
+  test("lets a fault break connections, but counts their waits, other errors and lost sessions", () => {
+    const failedIn = (phase: string, waitedMs: number, lostSessions = 0) => {
+      const outcome = outcomeOf({ gets: 900 }, {
+        plan: { rate: 1000 },
+        ends: [{ lostConnections: 9, lostSessions }],
+      });
+      const counters = new Counters();
+      counters.failed(0, "CONNECTIONLOSS", 100);
+      counters.waited(0, waitedMs, 100);
+      const { tally: { errors } } = outcome.add([counters.take(1000)]);
+      const { lines } = judge(outcome, { conditions: goal("max<500ms") }, [{
+        phases: [{ phase, errors } as PhaseFigures],
+      }]);
+      return lines.filter(({ passed }) => !passed).map(({ text }) => text);
+    };
+    expect(failedIn("during", 100)).toEqual([]);
+    expect(failedIn("during", 600)).toEqual(["The highest latency is 600 ms, and must be below 500 ms"]);
+    expect(failedIn("during", 100, 1)).toEqual(["Clients lost 1 session"]);
+    expect(failedIn("before", 100)).toContain("100 requests failed (CONNECTIONLOSS)");
   });
 
   test("is not met by requests that never happened", () => {

@@ -1,19 +1,27 @@
 import { describe, expect, test } from "bun:test";
-import { goal } from "../../../../cli/bench/flags.ts";
-import { judge } from "../../../../cli/bench/goal.ts";
-import type { Report } from "../../../../cli/bench/report/report.ts";
+import type { FaultReport } from "../../../../cli/bench/faults.ts";
+import { fault, goal } from "../../../../cli/bench/flags.ts";
+import { readQuestion } from "../../../../cli/bench/question.ts";
 import { Counters } from "../../../../cli/bench/load/tick.ts";
 import type { CpuUse } from "../../../../cli/bench/machine.ts";
 import { Outcome, Seconds } from "../../../../cli/bench/outcome.ts";
-import { csvOf, markdownOf, textOf } from "../../../../cli/bench/report/formats.ts";
-import { htmlOf } from "../../../../cli/bench/report/html.ts";
+import { formatCsv, formatMarkdown, formatText } from "../../../../cli/bench/report/formats.ts";
+import { formatHtml } from "../../../../cli/bench/report/html.ts";
 import { bar, histogramLines, sparkline } from "../../../../cli/bench/report/plots.ts";
-import { present } from "../../../../cli/bench/report/present_run.ts";
 import { resultOf } from "../../../../cli/bench/result.ts";
-import { end, load, outcomeOf, reportOf } from "./_outcome.ts";
+import { end, load, outcomeOf, plainRunOf, roundOf, runOf } from "./_outcome.ts";
 
 const some = { gets: 100, sets: 10, failed: 4 };
-const text = (...given: Parameters<typeof reportOf>) => textOf(present(reportOf(...given)));
+const text = (...given: Parameters<typeof plainRunOf>) => formatText(plainRunOf(...given).presentation);
+const harmless: FaultReport = {
+  events: [],
+  longestWaitMs: 1,
+  phases: [],
+  connectionsMs: { median: 1, max: 1 },
+  lostConnections: 0,
+  lostSessions: 0,
+  writes: { acknowledged: 0, unknown: 0, missing: 0, servers: [] },
+};
 const remarksOf = (outcome: Outcome) => resultOf(outcome, []).remarks;
 
 describe("a result", () => {
@@ -48,16 +56,16 @@ describe("a result", () => {
   });
 
   test("has no latency without samples, in any format", () => {
-    const report = reportOf(outcomeOf({ gets: 10, failed: 3 }));
+    const { report, presentation } = plainRunOf(outcomeOf({ gets: 10, failed: 3 }));
     expect(report.results[0].operations[1]).toMatchObject({
       count: 0,
       meanMs: null,
       p50Ms: null,
       maxMs: null,
     });
-    expect(textOf(present(report))).toMatch(/^set +0( +-){5} +NOAUTH 3$/m);
-    expect(csvOf(report)).toContain("a:1,1,set,0,0,,,,,,NOAUTH 3\n");
-    expect(markdownOf(present(report))).toContain("| set | 0 | - | - | - | - | - | NOAUTH 3 |");
+    expect(formatText(presentation)).toMatch(/^set +0( +-){5} +NOAUTH 3$/m);
+    expect(formatCsv(report)).toContain("a:1,1,set,0,0,,,,,,NOAUTH 3\n");
+    expect(formatMarkdown(presentation)).toContain("| set | 0 | - | - | - | - | - | NOAUTH 3 |");
   });
 
   test("is not complete if nothing succeeded, or if it ended in silence", () => {
@@ -123,16 +131,17 @@ describe("the text", () => {
     expect(shown).toContain("b:2 took no load: connection refused.");
     expect(shown).toMatch(/^wrote +1,200 txns, about 250 KB of log on each server/m);
     expect(shown).toMatch(/^machine +\d+ cores? /m);
-    expect(shown).toMatch(/^date +2026-01-02 03:04 UTC/m);
+    expect(shown).toMatch(/^date +\S+ \S+ UTC, by zoon .*, seed 1$/m);
+    expect(shown).toEndWith("\n110 requests a second; the 99th percentile is 1.00 ms; 4 errors.\n");
   });
 
   test("says so if nothing was measured", () => {
     expect(text(new Outcome(load))).toEndWith("\nNothing was measured.\n");
   });
 
-  test("fits its table and plots into the terminal", () => {
-    const [, ...blocks] = textOf(present(reportOf(outcomeOf(some))), { width: 60 }).split("\n\n").slice(0, 4);
-    for (const line of blocks.join("\n").split("\n")) expect(Bun.stringWidth(line)).toBeLessThanOrEqual(60);
+  test("fits into the terminal", () => {
+    const lines = formatText(plainRunOf(outcomeOf(some)).presentation, { width: 60 }).split("\n");
+    for (const line of lines) expect(Bun.stringWidth(line)).toBeLessThanOrEqual(60);
   });
 
   test("bars are proportional, and a small value never has an empty one", () => {
@@ -159,50 +168,100 @@ describe("the text", () => {
 });
 
 describe("a goal that the figures meet", () => {
-  function reportWithGoal(isStopped: boolean): Report {
-    const outcome = outcomeOf({ gets: 100 }, { plan: { rate: 100, durationMs: 60_000 } });
+  function runWithGoal(isStopped: boolean, faults?: FaultReport) {
+    const question = readQuestion({ rate: [100], duration: 60_000, goal: goal("p99<1s") });
+    const outcome = outcomeOf({ gets: 100 }, { plan: question.variants[0].load });
     outcome.isStopped = isStopped;
-    const report = reportOf(outcome);
-    const judged = judge(outcome, { conditions: goal("p99<1s") });
-    return {
-      ...report,
-      results: [{ ...report.results[0], goal: judged }],
-      goal: { text: "p99<1s", passed: judged.passed },
-    };
+    return runOf(question, [[roundOf(outcome, { faults })]]);
   }
 
-  test("passes", () => {
-    expect(textOf(present(reportWithGoal(false)))).toEndWith("\nPASS\n");
+  test("passes, and the page draws its limit", () => {
+    const { presentation } = runWithGoal(false);
+    expect(formatText(presentation)).toEndWith("\nPASS\n");
+    expect(formatHtml(presentation)).toMatch(/class="mark limit".*?>p99&lt;1s</);
   });
 
   test("does not pass if the run was stopped, and every format says so", () => {
-    const report = reportWithGoal(true);
-    const presentation = present(report);
-    for (const format of [textOf, markdownOf, htmlOf]) {
+    const { report, presentation } = runWithGoal(true);
+    for (const format of [formatText, formatMarkdown, formatHtml]) {
       expect(format(presentation)).toContain("stopped after 1.0 s of 60 s");
       expect(format(presentation)).not.toContain("PASS");
     }
-    expect(csvOf(report)).toMatch(/,stopped\n.*,true\n$/);
+    expect(formatCsv(report)).toMatch(/,stopped\n.*,true\n$/);
     expect([presentation.decision, report.goal!.passed]).toEqual(["stopped", false]);
   });
 
   test("does not pass if acknowledged writes are missing", () => {
     const writes = { acknowledged: 9, unknown: 0, missing: 1, servers: [{ server: "a:1", missing: 1 }] };
-    const faults = {
-      events: [],
-      longestWaitMs: 1,
-      phases: [],
-      connectionsMs: { median: 1, max: 1 },
-      lostConnections: 0,
-      lostSessions: 0,
-      writes,
-    };
-    expect(textOf(present({ ...reportWithGoal(false), faults }))).toEndWith("\nFAIL\n");
+    expect(formatText(runWithGoal(false, { ...harmless, writes }).presentation)).toEndWith("\nFAIL\n");
   });
 });
 
+describe("a list", () => {
+  const question = readQuestion({ servers: [3, 5], duration: 3000 });
+  const rounds = (...rates: number[]) => rates.map((gets, at) => roundOf(outcomeOf({ gets, ms: 1 + at })));
+
+  test("has one result for each value, with the requests of all its rounds", () => {
+    const { report } = runOf(question, [rounds(161, 160, 159), rounds(100, 100, 100)]);
+    expect(report.results).toMatchObject([
+      { variant: 0, measuredMs: 3000, all: { count: 480, opsPerSecond: 160, maxMs: 3 } },
+      { variant: 1, parameters: { durationMs: 3000, ensemble: { servers: 5 } }, all: { count: 300 } },
+    ]);
+    expect(report.variants).toMatchObject([{ rounds: [161, 160, 159] }, { verdict: { ratio: 0.625 } }]);
+    const [head, , second, end] = formatCsv(report).split("\n");
+    expect(head).toEndWith(",errors,servers,rounds,figure,value,min,max,ratio,ratio_low,ratio_high");
+    expect([second, end]).toEqual([expect.stringContaining(",5,3,opsPerSecond,100,100,100,0.625,"), ""]);
+  });
+
+  test("has its answer first on the page and in Markdown, and last in the terminal", () => {
+    const { presentation } = runOf(question, [rounds(160, 160, 160), rounds(100, 100, 100)]);
+    const answer = "variant 1 does 1.60 times (1.55 to 1.65) as many requests as variant 2.";
+    expect(formatText(presentation)).toEndWith(`\n${answer}\n`);
+    expect(formatMarkdown(presentation)).toStartWith(`**${answer}**`);
+    expect(formatHtml(presentation)).toContain(`</style>\n<header class="answer"><h1>${answer}`);
+    expect(formatText(presentation)).not.toMatch(/\bN\b/);
+  });
+
+  test("with faults gives the pause of each with its range, and fails if any round lost a write", () => {
+    const writes = { acknowledged: 9, unknown: 0, missing: 1, servers: [{ server: "a:1", missing: 1 }] };
+    const pausing = (pauseMs: number, faults = harmless) => roundOf(outcomeOf(some), { pauseMs, faults });
+    const { presentation } = runOf(readQuestion({ servers: [3, 5], rounds: 3, fault: fault("kill:1@1s") }), [
+      [pausing(90), pausing(300), pausing(100)],
+      [pausing(9, { ...harmless, writes }), pausing(200), pausing(200, { ...harmless, longestWaitMs: 200 })],
+    ]);
+    expect(formatText(presentation)).toContain(
+      "With variant 1, the longest pause was 100 ms (90 to 300 in 3 rounds).",
+    );
+    expect(formatText(presentation)).toEndWith("\nFAIL  Acknowledged writes are missing\n");
+  });
+});
+
+test("a page of --against has the same median in its table and its chart", () => {
+  const rounds = [1, 8, 9].map((ms) => roundOf(outcomeOf({ gets: 100, sets: 10, ms })));
+  const { tables: [{ rows }], charts } =
+    runOf(readQuestion({ against: "b:1" }), [rounds, rounds]).presentation;
+  const [[, drawn]] = charts.find(({ title }) => title === "Latency by percentile")!.lines[0].points;
+  expect(rows.at(-2)!.slice(1, 3)).toEqual(["p50 ms", drawn!.toFixed(2)]);
+});
+
+test("the answer of a search tells of lower rates that missed, and the page crosses them out", () => {
+  const steps = [[1000, 200], [1000, 1], [2000, 200], [2000, 1], [4000, 1], [4100, 200], [4100, 200]]
+    .map(([rate, ms]) => roundOf(outcomeOf({ gets: rate, ms }, { plan: { rate } })));
+  const search = { steps, found: { rate: 4000, missedRate: 4100, isPrecise: true } };
+  const round = { ...roundOf(steps[4].outcome, { highestRate: 4000 }), search };
+  const { presentation } = runOf(readQuestion({ goal: goal("p99<100ms") }), [[round]]);
+  expect(presentation.answer.map(({ text }) => text)).toEqual([
+    "The servers meet p99<100ms up to 4,000 requests a second. " +
+    "But not every time: 1,000/s and 2,000/s missed it in one try of two.",
+  ]);
+  const [latencies] = formatHtml(presentation).match(/<figure>.*?<\/figure>/s)!;
+  expect([/<path class="missed"/g, /<circle/g].map((mark) => latencies.match(mark)!.length)).toEqual([4, 3]);
+});
+
 test("csv has a line per operation, quoted where need be", () => {
-  const [head, get, set] = csvOf(reportOf(outcomeOf(some), [{ server: "a:1" }, { server: "b:2" }])).split(
+  const [head, get, set] = formatCsv(
+    plainRunOf(outcomeOf(some), [{ server: "a:1" }, { server: "b:2" }]).report,
+  ).split(
     "\n",
   );
   expect(head).toBe("cluster,round,operation,count,ops_per_s,p50_ms,p90_ms,p99_ms,p99.9_ms,max_ms,errors");
@@ -221,26 +280,27 @@ describe("names from servers and flags", () => {
     endedAtMs: 600,
     problem: null,
   } as const;
-  const presentation = present({
-    ...reportOf(outcomeOf(some), [{ server: `a${name}`, version: name }]),
-    faults: {
-      events: [{ ...event, longestWaitMs: 1, silenceMs: 1, writeSilenceMs: null }],
-      longestWaitMs: 1,
-      phases: [],
-      connectionsMs: { median: 1, max: 1 },
-      lostConnections: 0,
-      lostSessions: 0,
-      writes: { acknowledged: 0, unknown: 0, missing: 0, servers: [] },
-    },
+  const faults = {
+    ...harmless,
+    events: [{ ...event, longestWaitMs: 1, silenceMs: 1, writeSilenceMs: null }],
+  };
+  const round = roundOf(outcomeOf(some), { faults });
+  const { presentation } = runOf(readQuestion({}), [[round]], [{ server: `a${name}`, version: name }]);
+
+  test("stay text as the values of --vary", () => {
+    const question = readQuestion({ servers: [1], vary: { key: "a", values: [name, "b"] } });
+    const { presentation } = runOf(question, [[round], [round]]);
+    expect(formatHtml(presentation)).not.toContain("<img");
+    expect(formatText(presentation)).not.toContain("\x1b");
   });
 
   test("stay text in a terminal and in Markdown", () => {
-    expect(textOf(presentation)).not.toMatch(/\x1b|^# b/m);
-    expect(markdownOf(presentation)).not.toMatch(/\x1b|^# b|[^\\]<img|x.?>\|/m);
+    expect(formatText(presentation)).not.toMatch(/\x1b|^# b/m);
+    expect(formatMarkdown(presentation)).not.toMatch(/\x1b|^# b|[^\\]<img|x.?>\|/m);
   });
 
   test("stay text on the page, which fetches nothing and has a number wherever it draws", async () => {
-    const html = htmlOf(presentation);
+    const html = formatHtml(presentation);
     const tags = new Set<string>();
     await new HTMLRewriter().on("*", {
       element({ tagName, attributes }) {

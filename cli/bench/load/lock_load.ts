@@ -1,0 +1,216 @@
+/**
+ * All connections compete for one lock. The holder reads one znode, releases the lock and asks for it again.
+ * The rate is that of the hand-overs, and the latency is the wait for the lock.
+ *
+ * - `lock` is ZooKeeper's fair lock. Each connection creates a sequential znode, and watches only the one
+ *   before it. A release wakes one connection.
+ * - `herd-lock` is the naive lock. All try to create the same znode, and the losers watch it. A release wakes
+ *   all of them: the herd effect.
+ *
+ * All connections are in this process, so it sees if two hold the lock at once. That ends the run.
+ */
+import { JuteReader } from "../../../src/jute/reader.ts";
+import { JuteWriter } from "../../../src/jute/writer.ts";
+import { encodeAcl, openAcl } from "../../../src/protocol/acl.ts";
+import { CreateFlag } from "../../../src/protocol/create_mode.ts";
+import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
+import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
+import { Connections } from "./connections.ts";
+import { lockPath } from "./layout.ts";
+import { Load, overdueMs } from "./load.ts";
+import { tagOf } from "./operations.ts";
+import { intAt } from "./requests.ts";
+import type { WorkerEnd } from "./tick.ts";
+
+/** A connection, and how far it is on its way to the lock. */
+interface Contender {
+  readonly connection: BenchConnection;
+  /** The request in flight, or "wait" for a watch event, or "rest". */
+  step: "new" | "rest" | "sync" | "create" | "list" | "watch" | "wait" | "hold" | "release";
+  /** When it asked for the lock; Infinity if it does not wait for it. */
+  askedMs: number;
+  /** The znode that it deletes to release the lock. */
+  path: string;
+}
+
+/** Digits that a server appends to the name of a sequential znode. */
+const sequenceDigits = 10;
+
+export class LockLoad extends Load implements ConnectionHost {
+  readonly #tag = tagOf[this.plan.mix[0].operation];
+  readonly #isFair = this.#tag === tagOf.lock;
+  readonly #directory = lockPath(this.plan.root);
+  readonly #connections: Connections = new Connections(this.share.connections, this.optionsFor(1), this);
+  readonly #contenders = this.#connections.all.map((connection): Contender => (
+    { connection, step: "new", askedMs: Infinity, path: `${this.#directory}/lock` }
+  ));
+  #holder: Contender | null = null;
+  #handedOverMs = 0;
+  #record: Uint8Array = new Uint8Array(0);
+  #watchEvents = 0;
+  #violation: string | null = null;
+
+  connect(): Promise<void> {
+    return this.#connections.connect();
+  }
+
+  close(): Promise<void> {
+    return this.#connections.close();
+  }
+
+  /** The server may lag behind: it must see the directory, and what this session did at another server. */
+  onOpen({ number }: BenchConnection): void {
+    const contender = this.#contenders[number];
+    this.#send(contender, contender.step === "new" ? "new" : "sync", OpCode.sync, this.#directory);
+  }
+
+  onRecord(record: Uint8Array): void {
+    this.#record = record;
+  }
+
+  onReply({ number }: BenchConnection, _tag: number, _sentMs: number, nowMs: number, code: number): void {
+    this.heard(nowMs);
+    const contender = this.#contenders[number];
+    const { step } = contender;
+    if (step === "new") {
+      contender.step = "rest";
+      return this.#connections.onReady();
+    }
+    if (this.phase === "connecting" || this.phase === "ended") return;
+    if (step === "create" && code === ErrorCode.nodeExists) return this.#watch(contender, contender.path);
+    if (step === "watch" && code === ErrorCode.noNode) return this.#tryAgain(contender);
+    if (code !== ErrorCode.ok) this.failed(this.#tag, errorName(code), contender.askedMs);
+    if (step === "hold") this.#release(contender);
+    else if (code !== ErrorCode.ok || step === "release") this.#ask(contender, nowMs);
+    else if (step === "list") this.#onList(contender, nowMs);
+    else if (step === "sync" || (step === "create" && this.#isFair)) this.#tryAgain(contender);
+    // After a lost connection, the znode that it watches may be its own.
+    else if (step === "create" || (!this.#isFair && intAt(this.#record, 4) === number)) {
+      this.#hold(contender, nowMs);
+    } else contender.step = "wait";
+  }
+
+  onEvent({ number }: BenchConnection): void {
+    if (this.phase === "measuring" || (this.isCounting && this.share.ops !== null)) this.#watchEvents++;
+    const contender = this.#contenders[number];
+    if (contender.step === "wait" && this.phase !== "ended") this.#tryAgain(contender);
+  }
+
+  /** Without a connection, a client must assume that it has lost the lock. */
+  onLost({ number }: BenchConnection): void {
+    this.lostConnections++;
+    this.failed(this.#tag, "CONNECTIONLOSS", this.#contenders[number].askedMs);
+    if (this.#holder === this.#contenders[number]) this.#holder = null;
+  }
+
+  onExpired(): void {
+    this.lostSessions++;
+  }
+
+  protected begin(nowMs: number): void {
+    for (const contender of this.#contenders) this.#ask(contender, nowMs);
+  }
+
+  protected oldestMs(): number {
+    return this.#contenders.reduce((oldest, { askedMs }) => Math.min(oldest, askedMs), Infinity);
+  }
+
+  protected conclude(nowMs: number): Partial<WorkerEnd> {
+    this.#connections.stop();
+    // Waiting is no error while the lock changes hands. But a connection that starves must show in `max`.
+    const waitedMs = nowMs - this.oldestMs();
+    if (nowMs - this.#handedOverMs >= overdueMs) {
+      for (const { askedMs } of this.#contenders) this.unanswered(this.#tag, askedMs, nowMs);
+    } else if (this.phase === "draining" && waitedMs > 0) this.counters.waited(this.#tag, waitedMs);
+    return { watchEvents: this.#watchEvents, ...this.#violation !== null && { problem: this.#violation } };
+  }
+
+  /** Ends the contender's turn, and begins its next one if the run goes on. */
+  #ask(contender: Contender, nowMs: number): void {
+    if (contender.askedMs !== Infinity) this.inFlight--;
+    Object.assign(contender, { step: "rest", askedMs: Infinity });
+    if (!this.maySend) return this.settle();
+    this.left--;
+    this.inFlight++;
+    contender.askedMs = nowMs;
+    this.#create(contender);
+  }
+
+  /** Both the name in the fair lock and the data in the naive lock tell which connection owns a znode. */
+  #create(contender: Contender): void {
+    const { number } = contender.connection;
+    const path = this.#isFair ? `${this.#directory}/${number}-` : contender.path;
+    this.#send(contender, "create", OpCode.create, path, (writer) => {
+      for (const lengthAndData of [4, number]) writer.int(lengthAndData);
+      writer.vector(openAcl, encodeAcl);
+      writer.int(this.#isFair ? CreateFlag.ephemeralSequential : CreateFlag.ephemeral);
+    });
+  }
+
+  #tryAgain(contender: Contender): void {
+    if (!this.#isFair) return this.#create(contender);
+    this.#send(contender, "list", OpCode.getChildren, this.#directory, (writer) => writer.bool(false));
+  }
+
+  #onList(contender: Contender, nowMs: number): void {
+    const sequence = (name: string) => Number(name.slice(-sequenceDigits));
+    const reader = new JuteReader(this.#record);
+    const queue = Array.from({ length: reader.int() }, () => reader.string()!)
+      .sort((one, other) => sequence(one) - sequence(other));
+    const place = queue.findIndex((name) => name.startsWith(`${contender.connection.number}-`));
+    if (place < 0) return this.#create(contender);
+    contender.path = `${this.#directory}/${queue[place]}`;
+    if (place === 0) this.#hold(contender, nowMs);
+    else this.#watch(contender, `${this.#directory}/${queue[place - 1]}`);
+  }
+
+  #watch(contender: Contender, path: string): void {
+    this.#send(contender, "watch", OpCode.getData, path, (writer) => writer.bool(true));
+  }
+
+  #hold(contender: Contender, nowMs: number): void {
+    if (this.#holder !== null) {
+      this.#violation = "two connections held the lock at the same time";
+      return this.stop();
+    }
+    this.#holder = contender;
+    this.#handedOverMs = nowMs;
+    // It has not asked if it found its znode again after a lost connection.
+    if (contender.askedMs !== Infinity) {
+      if (this.done(this.#tag, contender.askedMs, nowMs)) this.served[contender.connection.serverIndex]++;
+      contender.askedMs = Infinity;
+      this.inFlight--;
+    }
+    // Serving all who wait could take the herd minutes.
+    if (this.phase === "draining") return this.stop();
+    this.#send(contender, "hold", OpCode.getData, contender.path, (writer) => writer.bool(false));
+  }
+
+  #release(contender: Contender): void {
+    this.#holder = null;
+    this.#send(contender, "release", OpCode.delete, contender.path, (writer) => writer.int(-1));
+  }
+
+  #send(
+    contender: Contender,
+    step: Contender["step"],
+    opCode: number,
+    path: string,
+    writeRest?: (writer: JuteWriter) => void,
+  ): void {
+    const { connection } = contender;
+    contender.step = step;
+    // It goes on when it has a connection again.
+    if (!connection.isOpen || connection.inFlight > 0) return;
+    const writer = new JuteWriter(128);
+    for (const field of [0, 0, opCode]) writer.int(field);
+    writer.string(path);
+    writeRest?.(writer);
+    writer.intAt(0, writer.length - 4);
+    const at = connection.reserve(writer.length);
+    connection.out.set(writer.copy(), at);
+    connection.commit(writer.length, this.#tag, 0);
+    connection.flush();
+  }
+}

@@ -1,0 +1,229 @@
+/** The answer of a run in sentences, and whether the run passes. */
+import { counted } from "../../lib/kit/text/quantities.ts";
+import {
+  isAtLimit,
+  isSlowerBy,
+  isSpeedingUp,
+  type Method,
+  readFigure,
+  type Side,
+  type Verdict,
+} from "../comparison.ts";
+import type { Decision } from "../decision.ts";
+import { wentWell } from "../faults.ts";
+import { nameRequests } from "../goal.ts";
+import { notComplete } from "../result.ts";
+import { sumOf } from "../statistics.ts";
+import { describeFaults } from "./fault_lines.ts";
+import { withVerb } from "./names.ts";
+import { countText, errorsText, milliseconds, percentText } from "./numbers.ts";
+import { lengthText, type Line, type Presentation } from "./presentation.ts";
+import type { Report } from "./report.ts";
+
+const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopped": "yellow" } as const;
+/** An interval that is wider than this factor on each side may hide that a variant is 20 % slower. */
+const hidingFactor = 1.2;
+
+/** The decisions that a run can have. The first one that applies wins. */
+const precedence = ["stopped", "fail", "cannot tell", "pass"] as const;
+
+type Ruling = readonly [Decision, string];
+/** For each side after the first; undefined if it cannot be compared. */
+type Verdicts = readonly (Verdict | undefined)[];
+
+function formatRuling([decision, text]: Ruling): Line {
+  return { style: styles[decision], text: `${decision.toUpperCase()}  ${text}`.trimEnd() };
+}
+
+/**
+ * The answer is the most decisive thing that a run has: PASS or FAIL, else its comparisons, else its figures.
+ *
+ * @param report Undefined for saved runs.
+ */
+export function findAnswer(
+  sides: readonly Side[],
+  verdicts: Verdicts,
+  method: Method,
+  report?: Report,
+): Pick<Presentation, "details" | "answer" | "decision"> {
+  const rulings: Ruling[] = report?.stopped
+    ? [["stopped", "The run was stopped before its end, so it neither passes nor fails."]]
+    : [...ruleOnRun(sides, method, report), ...ruleOnSlowdown(sides, verdicts, method)];
+  const decision = precedence.find((worst) => rulings.some(([each]) => each === worst));
+  // The goal of a plain run is judged line by line, and one word sums that up.
+  const checks = report?.results.length === 1 && !report.series && report.results[0].goal?.lines || [];
+  const hasOneWord = checks.length > 0 && decision !== "stopped";
+  const final: Ruling[] = hasOneWord ? [[decision!, ""]] : rulings.filter(([each]) => each === decision);
+  const checked = checks.map(({ passed, text }): Ruling => [passed ? "pass" : "fail", text]);
+  const others = [...hasOneWord ? checked : [], ...rulings].filter((each) =>
+    each[1] && !final.includes(each)
+  );
+  const details: Line[][] = [
+    report ? describeFaults(report, sides) : [],
+    describeDoubts(sides, verdicts, method).map((text) => ({ style: "yellow", text })),
+    describeSides(sides, method, report).map((text) => ({ text })),
+    verdicts.flatMap((verdict) => verdict ? { text: verdict.text } : []),
+    others.map(formatRuling),
+    final.map(formatRuling),
+  ];
+  const shown = details.filter((lines) => lines.length > 0);
+  return { answer: shown.pop() ?? [], details: shown, decision: decision ?? (report?.goal && "pass") };
+}
+
+/** @returns What each variant has measured. The rates of several variants are left to the table. */
+function describeSides(sides: readonly Side[], { figure }: Method, report?: Report): string[] {
+  const measured = sides.filter(({ total }) => total.measuredMs > 0);
+  if (measured.length === 0) return ["Nothing was measured."];
+  return measured.flatMap(({ name, total, results, parameters }) => {
+    const { all, pauseMs, highestRate, watchEventsPerHandOver } = total;
+    const shown = figure === "p50Ms" ? "opsPerSecond" : figure;
+    const values = results.flatMap((result) => result.stopped ? [] : readFigure(result, shown));
+    const [min, max] = [Math.min(...values), Math.max(...values)].map(countText);
+    const range = values.length < 2 ? "" : ` (${min} to ${max} in ${values.length} rounds)`;
+    const value = countText(readFigure(total, shown));
+    const the = sides.length > 1 ? `With ${name}, the` : "The";
+    if (figure === "pauseMs") return pauseMs ? `${the} longest pause was ${value} ms${range}.` : [];
+    if (figure === "highestRate") {
+      const misses = sides.length === 1 && results.length === 1 ? describeMisses(report!) : "";
+      return highestRate
+        ? `${the} servers meet ${report!.goal!.text} up to ${value} requests a second${range}.${misses}`
+        : [];
+    }
+    const events = watchEventsPerHandOver?.toFixed(1);
+    if (sides.length > 1) return events ? `With ${name}, a hand-over caused ${events} watch events.` : [];
+    const rate = `${value} ${nameRequests(Object.keys(parameters.mix))} a second${range}`;
+    const latency = `the 99th percentile is ${milliseconds(all.p99Ms)} ms`;
+    return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${
+      counted(all.failed, "error")
+    }.`;
+  });
+}
+
+/** @returns What a reader must know beside the highest rate of a single search. */
+function describeMisses({ results, goal }: Report): string {
+  const tries = Map.groupBy(results.filter(({ stopped }) => !stopped), ({ parameters }) => parameters!.rate!);
+  const spell = (count: number) => ["no", "one", "two", "three"][count] ?? count;
+  const lower = [...tries].sort(([one], [other]) => one - other).flatMap(([rate, steps]) => {
+    const misses = steps.filter(({ goal }) => !goal!.passed).length;
+    const share = `${spell(misses)} ${misses === 1 ? "try" : "tries"} of ${spell(steps.length)}`;
+    return rate <= goal!.rate! && misses > 0 ? { rate: `${countText(rate)}/s`, share } : [];
+  });
+  const parts = [...Map.groupBy(lower, ({ share }) => share)].map(([share, misses]) =>
+    `${joinWords(misses.map(({ rate }) => rate))} missed it in ${share}`
+  );
+  return (parts.length === 0 ? "" : ` But not every time: ${parts.join(", and ")}.`) +
+    (goal!.isPrecise ? "" : " The search ended early, so a higher rate may meet the goal, too.");
+}
+
+function joinWords(words: readonly string[]): string {
+  return new Intl.ListFormat("en-GB").format(words);
+}
+
+/** @returns Reasons to doubt a comparison, with their remedies. */
+function describeDoubts(sides: readonly Side[], verdicts: Verdicts, method: Method): string[] {
+  if (sides.length === 1 || sides[0].stopped) return [];
+  const doubts: string[] = [];
+  const cold = sides.filter((side) => isSpeedingUp(side, method.figure)).map(({ name }) => name);
+  if (cold.length > 0) {
+    const subject = cold.length === sides.length ? "The servers" : joinWords(cold);
+    doubts.push(`${subject} still got faster during the run, as cold servers do. Try a longer --warmup.`);
+  }
+  // With a limit, the ruling says the rest.
+  if (method.slowerMax !== undefined) return doubts;
+  if (verdicts.some((each) => each && !each.isDifferent && each.high / each.low > hidingFactor ** 2)) {
+    doubts.push(`Noise may hide a difference of 20 % or more. ${suggestRemedy(sides, method)}`);
+  }
+  const failures = method.source === "list" ? [] : sides.flatMap(describeFailures);
+  return [...doubts, ...failures.map((text) => `${text}.`)];
+}
+
+/** @returns What fails a run whatever its speed, and whether it meets its goal. */
+function ruleOnRun(sides: readonly Side[], { figure, source }: Method, report?: Report): Ruling[] {
+  const { goal, faults, results = [] } = report ?? {};
+  const failures = sides.flatMap((side) => {
+    const { name, total, results, stopped } = side;
+    const of = sides.length > 1 ? ` with ${name}` : "";
+    if (side.hasFailed) return `${notComplete}${of}: an error ended it`;
+    // The search for a rate overloads the servers on purpose.
+    if (figure === "highestRate") {
+      return total.highestRate ? [] : `No rate that was tried meets ${goal!.text}${of}.`;
+    }
+    // The short rounds of a list count as one.
+    const rounds = source === "list" && sides.length > 1 ? [] : results;
+    const problem = stopped
+      ? `it was ${lengthText(side)}`
+      : [total, ...rounds].find(({ problem }) => problem)?.problem;
+    return problem ? `${notComplete}${of}: ${problem}` : [];
+  });
+  if (faults && !wentWell(faults)) {
+    const { missing } = faults.writes;
+    const lost = `Acknowledged writes ${missing === null ? "may be" : "are"} missing`;
+    failures.push(missing === 0 ? "A fault did not go as planned" : lost);
+  }
+  const rulings = failures.map((text): Ruling => ["fail", text]);
+  if (goal === undefined || figure === "highestRate") return rulings;
+  const judged = results.filter(({ isWarmUp }) => !isWarmUp);
+  const met = judged.filter(({ goal, problem }) => goal?.passed && problem === null).length;
+  const tally = judged.length === 1 ? "" : `${goal.text} is met in ${met} of ${judged.length} runs`;
+  return [...rulings, [met === judged.length ? "pass" : "fail", tally]];
+}
+
+/** PASS needs runs without a failed request, and an interval that lies within the limit. */
+function ruleOnSlowdown(
+  sides: readonly Side[],
+  verdicts: Verdicts,
+  method: Method,
+): Ruling[] {
+  const { slowerMax, source, figure } = method;
+  if (slowerMax === undefined && source === "list") return [];
+  // A search and a fault make requests fail on purpose.
+  const failures = slowerMax === undefined || figure === "highestRate" || figure === "pauseMs"
+    ? []
+    : sides.flatMap(describeFailures);
+  if (failures.length > 0) return failures.map((text) => ["fail", text]);
+  return verdicts.flatMap((verdict, at): Ruling[] => {
+    const [a, b] = source === "list" ? [sides[0].name, sides[at + 1].name] : ["A", "B"];
+    if (verdict === undefined) return [["fail", `${a} and ${b} have no figure that can be compared`]];
+    if (slowerMax === undefined) return [];
+    const limit = `more than ${percentText(slowerMax)} slower than ${a}`;
+    const [isSlower, bIs] = [isSlowerBy(verdict, slowerMax), withVerb(b, "are", "is")];
+    if (isSlower !== null) return [isSlower ? ["fail", `${bIs} ${limit}`] : ["pass", `${bIs} not ${limit}`]];
+    const near = `It is within ${percentText(verdict.allowance)} of that limit`;
+    const remedy = isAtLimit(verdict, slowerMax)
+      ? `${near}, and longer runs cannot resolve so little: choose another limit.`
+      : suggestRemedy(sides, method);
+    return [["cannot tell", `${b} may or may not be ${limit}. ${remedy}`]];
+  });
+}
+
+function describeFailures({ name, results, faults }: Side): string[] {
+  const failed = sumOf(results.map(({ all }) => all.failed));
+  const errors = errorsText(results.flatMap(({ operations }) => operations));
+  const missing = faults?.writes?.missing ?? 0;
+  return [
+    ...failed > 0 ? [`${counted(failed, "request")} to ${name} failed${errors && `: ${errors}`}`] : [],
+    ...missing > 0 ? [`${name} has lost ${counted(missing, "acknowledged write")}`] : [],
+  ];
+}
+
+/** @returns What narrows the interval. */
+function suggestRemedy(sides: readonly Side[], { source, figure }: Method): string {
+  const [{ results, parameters }] = sides;
+  if (source !== "files") {
+    const rounds = Math.min(1000, Math.max(figure === "pauseMs" ? 5 : 10, 3 * results.length));
+    // With --rounds each round takes the whole duration.
+    const each = parameters.ops === null && source === "list" && figure !== "pauseMs"
+      ? ` --duration ${Math.ceil(parameters.durationMs! / 1000)}s`
+      : "";
+    return `Measure longer, with --rounds ${rounds}${each}.`;
+  }
+  const old = sides.filter(({ parameters, results }) =>
+    parameters.rate !== null && !results[0].excludesTimer
+  );
+  if (old.length > 0) {
+    const names = old.map((side) => "AB"[sides.indexOf(side)]).join(" and ");
+    return `Measure ${names} again: an earlier release counted up to 1 ms of its own timer as latency.`;
+  }
+  const longer = parameters.ops === null ? "a longer --duration" : "more --ops";
+  return `Measure both with ${longer}, or in turns with --against.`;
+}

@@ -1,0 +1,61 @@
+/** Names the variants of a run by what differs between them. */
+import { counted } from "../../lib/kit/text/quantities.ts";
+import type { SavedRun } from "../saved_run.ts";
+
+type Parameters = SavedRun["parameters"];
+
+/** @returns The value that a load has for the flag of a list, or for the key of `--vary`. */
+export function readListValue(flag: string, { ensemble, valueBytes, ...load }: Parameters): string {
+  if (flag === "servers") return String(ensemble!.servers);
+  if (flag === "fsync-delay") return String(ensemble?.fsyncDelayMs ?? 0);
+  if (flag === "value-size") return [...new Set(valueBytes)].join("-");
+  if (flag === "in-flight") return String(load.inFlight);
+  if (flag === "connections" || flag === "keys" || flag === "rate") return String(load[flag]);
+  return ensemble!.set.at(-1)!.slice(flag.length + 1);
+}
+
+/** @returns For example `3 servers`, `--fsync-delay 2ms` or `forceSync=no`. */
+function nameListValue(flag: string, parameters: Parameters): string {
+  const value = readListValue(flag, parameters);
+  if (/^(servers|connections|keys)$/.test(flag)) return counted(Number(value), flag.slice(0, -1));
+  if (flag === "fsync-delay") return `--${flag} ${value}${value === "0" ? "" : "ms"}`;
+  return /^(in-flight|value-size|rate)$/.test(flag) ? `--${flag} ${value}` : `${flag}=${value}`;
+}
+
+/** Equal values are told apart by their places. */
+export function nameListValues(flag: string, loads: readonly Parameters[]): string[] {
+  return loads.map((load) => nameListValue(flag, load)).map((name, at, all) =>
+    all.indexOf(name) === all.lastIndexOf(name) ? name : `${name} (#${at + 1})`
+  );
+}
+
+/** @returns `A (…)` and `B (…)`, with what differs between them; else with their files or addresses. */
+export function namePair(runs: readonly Omit<SavedRun, "results">[], sources: readonly string[]): string[] {
+  const traits = runs.map(({ parameters, clusters }) =>
+    new Map<string, string>([
+      ["product", nameProduct({ clusters }) || "version not known"],
+      ["servers", counted(clusters[0].servers.length, "server")],
+      ["delay", nameListValue("fsync-delay", parameters)],
+      ...parameters.ensemble?.set.map((setting) => [setting.split("=")[0], setting] as const) ?? [],
+    ])
+  );
+  const [one, other] = traits;
+  const differing = [...new Map([...one, ...other]).keys()].filter((key) => one.get(key) !== other.get(key));
+  return traits.map((own, at) => {
+    const text = differing.map((key) => own.get(key) ?? `default ${key}`).join(", ");
+    return `${"AB"[at]} (${text || sources[at].replace(/,.*/, ",…")})`;
+  });
+}
+
+/** @returns Product and version of the servers, such as `Zoon 0.2.0`; "" if none has told them. */
+export function nameProduct({ clusters: [{ servers }] }: Pick<SavedRun, "clusters">): string {
+  const names = servers.flatMap(({ version = "" }) =>
+    version.replace(/.*-zoon-/, "Zoon ").replace(/^\d/, "Apache ZooKeeper $&") || []
+  );
+  return [...new Set(names)].join(" and ");
+}
+
+/** @returns The name as the subject of a verb: `3 servers do`, but `forceSync=no does`. */
+export function withVerb(name: string, plural: string, singular = `${plural}s`): string {
+  return `${name} ${/^[\d,]+ \w+s\b/.test(name) ? plural : singular}`;
+}
