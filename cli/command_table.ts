@@ -54,6 +54,7 @@ const shown: Readonly<Record<string, Definitions>> = {
 
 /** Commands that the help does not list. */
 const hidden: Definitions = {
+  "help guide": async () => (await import("./setup/guide/command.ts")).defineGuideCommand(),
   complete: async () => {
     const { expectInShell } = await import("./shell/command.ts");
     return (await import("./setup/completion/command.ts")).defineCompleteCommand(expectInShell);
@@ -67,6 +68,29 @@ const hidden: Definitions = {
   "zk-server-initialize": async () =>
     (await import("./setup/zk_scripts/command.ts")).defineInitializeCommand(),
 };
+
+/** Pages of the manual, with the commands that they explain. The help of a command names its page. */
+export const manualPages: Readonly<Record<string, readonly string[]>> = {
+  server: ["server"],
+  ensemble: ["ensemble"],
+  shell: ["shell"],
+  bench: ["bench"],
+  console: ["console"],
+  scripts: ["lock", "elect", "barrier", "watch", "discover"],
+  operations: ["status", "top", "health", "purge"],
+  troubleshooting: ["doctor"],
+  migrating: ["upgrade-check", "mirror", "install-links"],
+  backup: ["backup", "restore"],
+  "look-back": ["history", "at", "diff", "undelete"],
+  damage: ["recover-quorum"],
+  security: ["certificates", "secure"],
+  containers: ["container"],
+};
+
+function addManualPage(command: CommandUnknownOpts): CommandUnknownOpts {
+  const page = Object.keys(manualPages).find((each) => manualPages[each].includes(command.name()));
+  return page === undefined ? command : command.addHelpText("after", `\nManual: zoon help guide ${page}`);
+}
 
 /**
  * Commands that print while they change files or znodes. A closed pipe or a full disk must not stop them
@@ -110,7 +134,7 @@ export async function loadCommands(first = ""): Promise<Commands> {
   const needsAll = !["--version", ...names].includes(first) || first === "complete";
   const load = (definitions: Definitions) => {
     const needed = Object.entries(definitions).filter(([name]) => needsAll || name === first);
-    return Promise.all(needed.map(([, define]) => define()));
+    return Promise.all(needed.map(([, define]) => define().then(addManualPage)));
   };
   const groups: Record<string, readonly CommandUnknownOpts[]> = {};
   for (const [heading, definitions] of Object.entries(shown)) groups[heading] = await load(definitions);

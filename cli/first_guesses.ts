@@ -17,6 +17,7 @@ const guesses: readonly (readonly [RegExp, string])[] = [
     "for the shell, run: zoon shell, or zoon shell -s HOST:PORT",
   ],
   [/^(?:cluster|quorum)$/, "to start three servers on this machine: zoon ensemble"],
+  [/^(?:guide|manual|man|docs?|tutorial)$/, "for the manual, run: zoon help guide"],
   [/^(?:benchmark|perf|load)$/, "to measure servers: zoon bench"],
 ];
 

@@ -18,8 +18,14 @@ async function readWords(calledAs: string, given: readonly string[]): Promise<st
   return wordsOfScript(calledAs, (await import("./setup/zk_scripts/link.ts")).enterByLink(calledAs, given));
 }
 
+/** @returns The arguments, changed if they ask `help` for a page of the manual and not for a command. */
+async function routeHelp(words: string[]): Promise<string[]> {
+  if (words[0] !== "help" || !isUnknown(words[1])) return words;
+  return (await import("./setup/guide/command.ts")).toGuideCall(words.slice(1)) ?? words;
+}
+
 async function main(): Promise<void> {
-  const words = await readWords(process.argv0, process.argv.slice(2));
+  const words = await routeHelp(await readWords(process.argv0, process.argv.slice(2)));
   if (changingCommands.has(words[0])) outputIsOnlyReport();
   const { groups, hidden } = await loadCommands(words[0]);
   const advice = isUnknown(words[0]) ? (await import("./first_guesses.ts")).adviceFor(words) : null;

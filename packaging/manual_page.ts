@@ -3,6 +3,7 @@ import { spawnSync } from "node:child_process";
 import type { CommandUnknownOpts } from "@commander-js/extra-typings";
 import { loadCommands } from "../cli/command_table.ts";
 import { buildProgram } from "../cli/lib/kit/program.ts";
+import { fitText } from "../cli/lib/kit/text/wrap_text.ts";
 import manifest from "../package.json";
 import { root } from "./repository.ts";
 
@@ -50,7 +51,7 @@ function pagesOf(command: CommandUnknownOpts, name: string): string[] {
 function helpOf(command: CommandUnknownOpts): string {
   let text = "";
   command.configureOutput({ writeOut: (part) => text += part }).outputHelp();
-  return text.trim();
+  return fitText(text.trim(), 80);
 }
 
 function preformatted(text: string): string {

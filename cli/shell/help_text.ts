@@ -1,13 +1,11 @@
 import type { FlagSpec, ShellCommand } from "./shell_command.ts";
 import { flagsOf, usageLine } from "./parse_call.ts";
-import { wrapText } from "../lib/kit/text/wrap_text.ts";
-
-/** Width of paragraphs. */
-const columns = 88;
+import { helpWidth, wrapIndented, wrapText } from "../lib/kit/text/wrap_text.ts";
 
 /** The help of one command: usage, flags, rules, examples. */
 export function commandHelp(command: ShellCommand): string {
-  const lines = [usageLine(command), "", `${command.about}.`];
+  const columns = helpWidth();
+  const lines = [...wrapIndented(usageLine(command), columns), "", ...wrapText(`${command.about}.`, columns)];
   if (command.aliases !== undefined) lines.push(`Also: ${command.aliases.join(", ")}.`);
   const flags = Object.entries(flagsOf(command))
     .map(([long, spec]) => ({ names: flagText(long, spec), about: spec.about }));
@@ -15,7 +13,7 @@ export function commandHelp(command: ShellCommand): string {
   if (flags.length > 0) {
     lines.push(
       "",
-      ...flags.map(({ names, about }) => `  ${names.padEnd(width)}${about}`),
+      ...flags.flatMap(({ names, about }) => wrapIndented(`  ${names.padEnd(width)}${about}`, columns)),
     );
   }
   if (command.details !== undefined) {

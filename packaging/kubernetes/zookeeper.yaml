@@ -109,7 +109,7 @@ spec:
             timeoutSeconds: 5
           resources:
             requests: { cpu: 250m, memory: 1Gi }
-            # The server divides this memory, and limits its tree to fit: see docs/guide/limits.md.
+            # The server divides this memory, and limits its tree to fit: see "zoon help guide limits".
             limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false

@@ -95,7 +95,7 @@ export function nextText(
     `Server ${own} is the only member now.`,
     ...kept.map((path) => `Old files: ${path}`),
     `Next: start it, for example with: ${selfName()} server ${shellWord(zooCfg)}`,
-    "Then add new servers, as docs/guide/members.md says.",
+    `Then add new servers: see "${selfName()} help guide members".`,
     neverText(gone),
   ]);
 }

@@ -10,9 +10,13 @@ import { refusalOfFile } from "./files/file_reason.ts";
 import { refuseDash, takeParentFlags, warnOfRepeats } from "./flag_checks.ts";
 import { writeErr, writeOut } from "./output.ts";
 import { versionText } from "./version.ts";
-import { fitText } from "./text/wrap_text.ts";
+import { fitText, helpWidth } from "./text/wrap_text.ts";
 
-const examples = `
+const more = `
+The manual:
+  zoon help guide        lists the pages, from the tutorial to all keys
+  zoon help environment  all variables; also exit-codes and json
+
 Examples:
   $ zoon ensemble
   $ zoon server --data-dir /var/lib/zoon
@@ -65,14 +69,20 @@ export function buildProgram(
     .showHelpAfterError("(-h prints the help)")
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => writeOut(fitted(text, process.stdout)),
-      writeErr: (text) => writeErr(fitted(text, process.stderr)),
+      writeOut: (text) => writeOut(fitText(text, helpWidth())),
+      // An error stays on one line in a pipe, so that a log or grep has all of it.
+      writeErr: (text) =>
+        writeErr(
+          text.startsWith("error:") && !process.stderr.isTTY
+            ? text
+            : fitText(text, helpWidth(process.stderr)),
+        ),
       outputError: (text, write) =>
         write(hostFlag.test(text) ? `${text.split("\n")[0]}\n(${hostAdvice})\n` : text),
     })
     // The default leaves options as they are on a narrow terminal.
-    .configureHelp({ minWidthToWrap: 20, groupItems })
-    .addHelpText("after", examples);
+    .configureHelp({ minWidthToWrap: 20, groupItems, subcommandTerm })
+    .addHelpText("after", more);
   for (const [heading, commands] of Object.entries(groups)) {
     program.commandsGroup(heading);
     for (const command of commands) {
@@ -89,8 +99,9 @@ export function buildProgram(
   return program;
 }
 
-function fitted(text: string, { columns }: { readonly columns?: number }): string {
-  return columns ? fitText(text, columns) : text;
+/** Lists the many commands of `zoon` without their arguments, which would take half of each line. */
+function subcommandTerm(command: CommandUnknownOpts): string {
+  return command.parent?.parent ? Help.prototype.subcommandTerm(command) : command.name();
 }
 
 /**

@@ -30,7 +30,8 @@ export async function readWords(
     const word = before[at];
     // After the name of one of the shell's commands, the flags are that command's.
     const isOwn = command.name() !== "shell" || operands.length === 0 || /^--server(?:=|$)/.test(word);
-    const child = operands.length === 0 ? command.commands.find((each) => each.name() === word) : undefined;
+    const name = word === "guide" ? `${before[at - 1]} guide` : word;
+    const child = operands.length === 0 ? command.commands.find((each) => each.name() === name) : undefined;
     if (child !== undefined) command = child;
     else if (word === "help" && command.commands.length > 0) continue;
     else if (!isOwn || !word.startsWith("-")) operands.push(word);

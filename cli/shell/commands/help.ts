@@ -1,5 +1,6 @@
 import { type Answer, defineCommand, families, type ShellCommand } from "../shell_command.ts";
 import { wrongUsage } from "../../lib/kit/errors.ts";
+import { helpWidth, wrapIndented } from "../../lib/kit/text/wrap_text.ts";
 import { findCommand, unknownCommand } from "../find_command.ts";
 import { commandHelp } from "../help_text.ts";
 
@@ -67,5 +68,5 @@ function tableText(commands: readonly ShellCommand[]): string {
   lines.push("help <command> shows its flags and examples; so does <command> -h.");
   lines.push("Quotes: \"two words\\n\" knows escapes, 'two words' is literal.");
   lines.push("Variables: me = create -s /n- keeps the result; then $me, and ${me.version} from its Stat.");
-  return lines.join("\n");
+  return lines.flatMap((line) => wrapIndented(line, helpWidth())).join("\n");
 }

@@ -1,0 +1,83 @@
+import { failure, wrongUsage } from "../../lib/kit/errors.ts";
+import { writeOut } from "../../lib/kit/output.ts";
+import { shellWord } from "../../lib/kit/text/shell_word.ts";
+import { isScreen, type Paint, paintOf } from "../../lib/kit/text/style.ts";
+import { fitText, helpWidth, wrapText } from "../../lib/kit/text/wrap_text.ts";
+import { extractText, listElements, listRows, parsePage, selectBlocks } from "./markdown.ts";
+import { guideCommand, PageRenderer } from "./page_renderer.ts";
+import type { Manual } from "./read_pages.ts";
+import { packManual } from "./read_pages.ts" with { type: "macro" };
+
+const json = Bun.gunzipSync(Uint8Array.fromBase64(packManual()));
+const { contents, pages }: Manual = JSON.parse(new TextDecoder().decode(json));
+
+/** Longer lines are hard to read. */
+const widthMax = 110;
+
+/** Prints a page of the manual, or without a name the list of pages. */
+export async function runGuide(name: string | undefined, terms: readonly string[]): Promise<void> {
+  const width = Math.min(helpWidth(), widthMax);
+  const paint = paintOf(isScreen());
+  const text = name === undefined ? renderContents(width, paint) : renderPage(name, terms, width, paint);
+  const isLong = isScreen() && text.split("\n").length > process.stdout.rows;
+  if (!isLong || !await showInPager(text)) writeOut(text);
+}
+
+/** @returns The pages, in the groups of the table of contents. */
+export function renderContents(width: number, paint: Paint): string {
+  const start = Math.max(...Object.keys(pages).map((name) => name.length)) + 4;
+  const blocks = parsePage(contents);
+  const groups = blocks.flatMap((block, at) => {
+    const rows = block.type === "table" ? listRows(block).slice(1) : [];
+    const lines = rows.flatMap(([link, about]) => {
+      const name = /^guide\/(.*)\.md$/.exec(listElements(link)[0].props.href ?? "")?.[1];
+      if (name === undefined) return [];
+      const text = wrapText(extractText(about).trim(), width - start).join(`\n${" ".repeat(start)}`);
+      return `  ${paint("cyan", name.padEnd(start - 2))}${text}\n`;
+    });
+    return lines.length === 0 ? [] : `${paint("bold", `${extractText(blocks[at - 1])}:`)}\n${lines.join("")}`;
+  });
+  const examples = `Examples:
+  $ ${guideCommand} tutorial
+  $ ${guideCommand} keys syncLimit    # only the parts that have this word\n`;
+  return [`Usage: ${guideCommand} [page] [terms...]\n`, ...groups, fitText(examples, width)].join("\n");
+}
+
+/**
+ * @param terms If there are any, only the sections and rows that have them.
+ * @throws {CliError} If there is no such page, or it lacks the terms.
+ */
+export function renderPage(name: string, terms: readonly string[], width: number, paint: Paint): string {
+  if (!Object.hasOwn(pages, name)) {
+    const advice = adviseOtherPages([name, ...terms]);
+    throw wrongUsage(`the manual has no page ${shellWord(name)}. "${guideCommand}" lists the pages${advice}`);
+  }
+  // A terminal cannot draw these diagrams, and the text around them says the same.
+  const page = parsePage(pages[name]).filter(({ props }) => props.language !== "mermaid");
+  const blocks = terms.length === 0 ? page : selectBlocks(page, terms);
+  if (blocks.length === 0) {
+    throw failure(`the page ${name} does not have "${terms.join(" ")}"${adviseOtherPages(terms)}`);
+  }
+  return new PageRenderer(name, paint).render(blocks, width);
+}
+
+/** @returns The end of a message: the commands that show the terms on other pages, if there are any. */
+function adviseOtherPages(terms: readonly string[]): string {
+  const calls = Object.keys(pages).filter((name) => selectBlocks(parsePage(pages[name]), terms).length > 0)
+    .map((name) => `\n  ${guideCommand} ${name} ${terms.map(shellWord).join(" ")}`);
+  return calls.length === 0 ? "" : `. Found in:${calls.join("")}`;
+}
+
+/** @returns False if there is no pager, or it has failed. */
+async function showInPager(text: string): Promise<boolean> {
+  const pager = process.env.PAGER ?? (Bun.which("less") === null ? "" : "less");
+  if (pager === "" || Bun.which("sh") === null) return false;
+  // Ctrl-C is for the pager, which has the terminal.
+  process.on("SIGINT", () => {});
+  const child = Bun.spawn(["sh", "-c", pager], {
+    stdio: [new Blob([text]), "inherit", "inherit"],
+    // R lets less show colours.
+    env: { ...process.env, LESS: `${process.env.LESS ?? "-FX"} -R` },
+  });
+  return await child.exited === 0 || child.signalCode !== null;
+}
