@@ -8,6 +8,7 @@ import { CliError } from "../lib/kit/errors.ts";
 import type { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import type { EnsembleWatch } from "./ensemble_watch.ts";
+import { Stage } from "./happenings.ts";
 import { pastRightsOf } from "./past_rights.ts";
 import { findRecipes } from "./find_recipes.ts";
 import type { PageEvents, SearchLine, WatchersReply } from "./messages.ts";
@@ -225,7 +226,7 @@ export class ConsoleService {
     const { launcher, ensemble } = this.#parts;
     if (launcher === null) throw new RequestError(409, "These servers belong to no local ensemble.");
     ensemble.watchClosely();
-    ensemble.tell("You", `asked to ${action} server ${node}`);
+    ensemble.tell("You", `asked to ${action} server ${node}`, Stage.order);
     const reply = await askLauncher(launcher, { command: action, nodes: [String(node)] });
     if (reply === undefined) throw new RequestError(409, "The local ensemble does not run any more.");
     if (reply.kind === "refused") throw new RequestError(409, reply.message);

@@ -13,6 +13,7 @@ import { ConsoleService } from "./console_service.ts";
 import { ConsoleSession } from "./console_session.ts";
 import type { EnsembleView } from "./ensemble_messages.ts";
 import { EnsembleWatch } from "./ensemble_watch.ts";
+import { Stage } from "./happenings.ts";
 import { membersOf } from "./members.ts";
 import type { ConnectionView } from "./messages.ts";
 import { PageStreams } from "./page_streams.ts";
@@ -164,7 +165,11 @@ export class ConsoleSite {
     // Its first connection is no news.
     if (view.state === "connecting" || view.state === "connected" && !this.#wasLost) return;
     this.#wasLost = view.state !== "connected";
-    this.#ensemble.tell("This console", connectionText(view));
+    this.#ensemble.tell(
+      "This console",
+      connectionText(view),
+      this.#wasLost ? Stage.consoleLost : Stage.consoleBack,
+    );
   }
 
   async #findMembers(): Promise<void> {

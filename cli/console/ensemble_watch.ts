@@ -10,7 +10,8 @@ import { epochIn, findingOf, lookingFindingOf } from "../lib/servers/server_repo
 import { problemOf, sicknessAdvice, sicknessOf } from "../lib/servers/server_status.ts";
 import { stateOf } from "../lib/servers/status_text.ts";
 import { type Answered, type Waiting, waitingAmong, waitingOf, waitingText } from "../lib/servers/waiting.ts";
-import type { EnsembleView, Figures, Happening, Sample, ServerView } from "./ensemble_messages.ts";
+import type { EnsembleView, Figures, Sample, ServerView } from "./ensemble_messages.ts";
+import { classifyChange, Happenings, Stage } from "./happenings.ts";
 import type { Member, Members } from "./members.ts";
 
 const answerMaxMs = 1_000;
@@ -22,7 +23,6 @@ const watchfulMs = 4_000;
 /** Sizes on disk change slowly. */
 const diskMs = 10_000;
 const samplesMax = 180;
-const happeningsMax = 60;
 
 interface Watched extends Member {
   view: ServerView;
@@ -32,6 +32,8 @@ interface Watched extends Member {
   answered: Answered;
   samples: Sample[];
   diskAskedMs: number;
+  /** When its last poll began, in ms since 1970. */
+  polledMs: number;
   /** The epoch of its last election that is in the list of events. */
   explainedEpoch?: number;
   isRemoved: boolean;
@@ -52,7 +54,7 @@ export class EnsembleWatch {
   readonly #onChange: () => void;
   #servers: readonly Watched[] = [];
   #quorum: EnsembleView["quorum"] = null;
-  #happenings: Happening[] = [];
+  readonly #happenings = new Happenings();
   #nodes: ReadonlyMap<string, NodeView> = new Map();
   #watchfulUntilMs = 0;
   /** Counts starts, so that the loops of an earlier one end. */
@@ -100,7 +102,7 @@ export class EnsembleWatch {
         };
       }),
       quorum: this.#quorum,
-      happenings: this.#happenings,
+      happenings: this.#happenings.all,
     };
   }
 
@@ -134,6 +136,7 @@ export class EnsembleWatch {
         answered: { server },
         samples: [],
         diskAskedMs: -diskMs,
+        polledMs: 0,
         isRemoved: false,
       };
       if (this.#isRunning) this.#follow(added);
@@ -143,8 +146,8 @@ export class EnsembleWatch {
   }
 
   /** Adds a line to the list of events. */
-  tell(who: string, text: string): void {
-    this.#happenings = [...this.#happenings.slice(1 - happeningsMax), { atMs: Date.now(), who, text }];
+  tell(who: string, text: string, stage: Stage): void {
+    this.#happenings.add({ atMs: Date.now(), who, text }, stage);
     this.#onChange();
   }
 
@@ -161,13 +164,19 @@ export class EnsembleWatch {
     const round = this.#round;
     while (this.#isRunning && round === this.#round && !isOver()) {
       await work();
-      await Bun.sleep(performance.now() < this.#watchfulUntilMs ? busyMs : quietMs);
+      // A change that another poll finds ends the long pause, too.
+      const dueMs = performance.now() + quietMs;
+      do await Bun.sleep(busyMs); while (
+        performance.now() < dueMs && performance.now() >= this.#watchfulUntilMs
+      );
     }
   }
 
   async #look(server: Watched): Promise<void> {
     const { address } = server;
     const name = server.view.server;
+    const lastPolledMs = server.polledMs;
+    server.polledMs = Date.now();
     const leader = this.#servers.find(({ view }) => view.state === "leader")?.view.zxid ?? undefined;
     const finding = findingOf(await this.#ask(address, "srvr", answerMaxMs));
     const sick = sicknessOf({ finding });
@@ -190,6 +199,7 @@ export class EnsembleWatch {
         server,
         { ...nothingKnown, server: name, problem: problemOf(status), sickness, state },
         noFigures,
+        lastPolledMs,
       );
     }
     const { report } = finding;
@@ -209,7 +219,9 @@ export class EnsembleWatch {
       server.explainedEpoch = epochIn(report.zxid);
       // At the first look, the election may be long past.
       const isFirst = server.view.state === nothingKnown.state;
-      this.tell(isFirst ? "Earlier" : `Epoch ${server.explainedEpoch}`, electionText(election));
+      const who = isFirst ? "Earlier" : `Epoch ${server.explainedEpoch}`;
+      const happening = { atMs: Date.now(), who, text: electionText(election) };
+      this.#happenings.add(happening, isFirst ? Stage.earlier : Stage.election, lastPolledMs);
     }
     this.#see(server, {
       ...nothingKnown,
@@ -237,10 +249,11 @@ export class EnsembleWatch {
       behind: lagTxnsOf(report.zxid, leader) ?? null,
       connections: report.connections,
       sessions: number("global_sessions"),
-    });
+    }, lastPolledMs);
   }
 
-  #see(server: Watched, view: ServerView, figures: Figures): void {
+  /** @param sinceMs A change of the state happened after this time. */
+  #see(server: Watched, view: ServerView, figures: Figures, sinceMs: number): void {
     const before = server.view.state;
     server.view = view;
     const atMs = Date.now();
@@ -257,8 +270,10 @@ export class EnsembleWatch {
     }
     if (view.state !== before && before !== nothingKnown.state) {
       this.watchClosely();
-      this.tell(view.server, `${before} → ${view.state}`);
-    } else this.#onChange();
+      const happening = { atMs, who: view.server, text: `${before} → ${view.state}` };
+      this.#happenings.add(happening, classifyChange(before, view.state), sinceMs);
+    }
+    this.#onChange();
   }
 
   async #askLauncher(path: string): Promise<void> {
