@@ -1,5 +1,5 @@
 # Three servers for Kubernetes 1.28 and newer:  kubectl apply -k packaging/kubernetes
-# Clients of the same namespace connect to zookeeper:2181.
+# Clients of the same namespace connect to zookeeper:2181. The pods meet the "restricted" standard.
 apiVersion: v1
 kind: Service
 metadata:
@@ -58,6 +58,11 @@ spec:
         runAsUser: 1000
         runAsGroup: 1000
         fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
+      volumes:
+        # The entry point writes zoo.cfg here.
+        - name: conf
+          emptyDir: {}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -114,7 +119,9 @@ spec:
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
+            readOnlyRootFilesystem: true
           volumeMounts:
+            - { name: conf, mountPath: /conf }
             - { name: data, mountPath: /data }
             - { name: log, mountPath: /datalog }
   volumeClaimTemplates:

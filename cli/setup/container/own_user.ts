@@ -27,7 +27,7 @@ export function continueAsOwnUser({ confDir, dataDir, dataLogDir }: ImagePaths):
   const ownConfDir = existsSync(join(confDir, "zoo.cfg")) ? undefined : confDir;
   for (const directory of [dataDir, dataLogDir, process.env.ZOO_LOG_DIR, ownConfDir]) {
     if (directory === undefined || directory === "") continue;
-    mkdirSync(directory, { recursive: true });
+    asFarAsAllowed(() => mkdirSync(directory, { recursive: true }));
     giveTo(directory, uid, gid);
   }
   try {
@@ -44,16 +44,20 @@ export function continueAsOwnUser({ confDir, dataDir, dataLogDir }: ImagePaths):
   process.execve!(process.execPath, [...selfCommand(), "container"], environment);
 }
 
-/**
- * Changes the owner of a directory and all in it, as far as possible: the server names files that it cannot
- * use.
- */
+/** Changes the owner of a directory and all in it. */
 function giveTo(path: string, uid: number, gid: number): void {
   const stat = lstatSync(path, { throwIfNoEntry: false });
   if (stat === undefined || stat.isSymbolicLink()) return;
-  try {
+  asFarAsAllowed(() => {
     if (stat.uid !== uid) chownSync(path, uid, gid);
     if (stat.isDirectory()) { for (const name of readdirSync(path)) giveTo(join(path, name), uid, gid); }
+  });
+}
+
+/** Ignores a read-only file system and missing permissions: the server names the files that it cannot use. */
+function asFarAsAllowed(change: () => void): void {
+  try {
+    change();
   } catch (error) {
     if (!["EROFS", "EPERM", "EACCES"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
   }

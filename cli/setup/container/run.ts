@@ -5,6 +5,7 @@ import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { readJavaFlags } from "../../../src/config/java_flags.ts";
+import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { readFile } from "../../lib/kit/files/read_file.ts";
 import { configSources } from "../../lib/server_files/config_sources.ts";
 import { runServer } from "../../lib/servers/run_server.ts";
@@ -35,30 +36,38 @@ export async function runContainer(
   if (isPrinted) return writeOut(files.zooCfg);
   const made: string[] = [];
   const writeNew = (directory: string, name: string, text: string) => {
-    mkdirSync(directory, { recursive: true });
     const path = join(directory, name);
-    // It may hold passwords.
-    writeFileSync(path, text, { flag: "wx", mode: 0o600 });
+    try {
+      mkdirSync(directory, { recursive: true });
+      // It may hold passwords.
+      writeFileSync(path, text, { flag: "wx", mode: 0o600 });
+    } catch (error) {
+      const reason = explainFailedWrite(error as NodeJS.ErrnoException, directory, name === "myid");
+      throw failure(`cannot write ${path}: ${reason}`);
+    }
     made.push(path);
   };
-  try {
-    if (existsSync(zooCfg)) writeErr(`zoon: ${zooCfg} exists, so the variables for it have no effect\n`);
-    else {
-      if (files.logins !== undefined) writeNew(confDir, "zoo_jaas.conf", files.logins);
-      writeNew(confDir, "zoo.cfg", files.zooCfg);
-    }
-    if (!existsSync(join(files.dataDir, "myid"))) writeNew(files.dataDir, "myid", `${files.myId}\n`);
-  } catch (error) {
-    const { code, path, message } = error as NodeJS.ErrnoException;
-    const reason = code === "EACCES" || code === "EROFS"
-      ? `user ${
-        process.getuid?.() ?? "?"
-      } may not write there; change the volume's owner, or mount your own zoo.cfg and myid`
-      : message;
-    throw failure(`cannot write ${path}: ${reason}`);
+  if (existsSync(zooCfg)) writeErr(`zoon: ${zooCfg} exists, so the variables for it have no effect\n`);
+  else {
+    if (files.logins !== undefined) writeNew(confDir, "zoo_jaas.conf", files.logins);
+    writeNew(confDir, "zoo.cfg", files.zooCfg);
   }
+  if (!existsSync(join(files.dataDir, "myid"))) writeNew(files.dataDir, "myid", `${files.myId}\n`);
   checkId(requireValid(zooCfg, made), files);
   await runServer(zooCfg, { logLevel: files.logLevel, logFormat: "text" });
+}
+
+/** @param isData The directory must outlive the container. @returns The cause, and what to do. */
+function explainFailedWrite(error: NodeJS.ErrnoException, directory: string, isData: boolean): string {
+  const orOwn = isData ? "" : ", or mount your own zoo.cfg";
+  if (error.code === "EROFS") {
+    const volume = isData
+      ? `a writable, persistent volume at ${directory}`
+      : `a writable volume at ${directory} (an emptyDir in Kubernetes, "-v ${directory}" in Docker)`;
+    return `the file system is read-only; mount ${volume}${orOwn}`;
+  }
+  if (error.code !== "EACCES") return fileReason(error);
+  return `user ${process.getuid?.() ?? "?"} may not write there; change the volume's owner${orOwn}`;
 }
 
 /** @throws {CliError} */

@@ -27,3 +27,25 @@ test("each folder names files of its own, and other folders that do not contain 
     }
   }
 });
+
+test('the pods meet the "restricted" standard, and can write zoo.cfg under a read-only root', async () => {
+  const documents = await read(join(packaging, "kubernetes/zookeeper.yaml")) as unknown[];
+  expect(documents.at(-1)).toHaveProperty(
+    "spec.template.spec",
+    expect.objectContaining({
+      securityContext: expect.objectContaining({
+        runAsNonRoot: true,
+        seccompProfile: { type: "RuntimeDefault" },
+      }),
+      volumes: [{ name: "conf", emptyDir: {} }],
+      containers: [expect.objectContaining({
+        securityContext: {
+          allowPrivilegeEscalation: false,
+          capabilities: { drop: ["ALL"] },
+          readOnlyRootFilesystem: true,
+        },
+        volumeMounts: expect.arrayContaining([{ name: "conf", mountPath: "/conf" }]),
+      })],
+    }),
+  );
+});
