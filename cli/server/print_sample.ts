@@ -1,5 +1,5 @@
 import { writeOut } from "../lib/kit/output.ts";
-import { sampleConfig } from "./sample_config.ts" with { type: "macro" };
+import { sampleConfig } from "../lib/server_files/sample_config.ts" with { type: "macro" };
 
 export function printSample(): void {
   writeOut(sampleConfig());

@@ -14,6 +14,7 @@ import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
 import { binary } from "../../packaging/executable/build.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { until } from "../wire/until.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "zoon-scripts-"));
 const environment: NodeJS.ProcessEnv = { ...process.env, ZOO_LOG_DIR: join(directory, "logs") };
@@ -122,6 +123,36 @@ function install(name: string, files: Record<string, string>) {
   const sh = (line: string) => spawnSync("sh", ["-c", line], { encoding: "utf8", cwd: home, env });
   return { home, write, sh };
 }
+
+test("a tutorial can begin with the sample, which hides no other configuration", () => {
+  const { home, write, sh } = install("tutorial", {});
+  write("etc/zookeeper/zoo.cfg", "");
+  expect(sh("zkServer.sh print-cmd").stderr).toBe(`Using config: ${home}/etc/zookeeper/zoo.cfg\n`);
+  expect(sh("cp conf/zoo_sample.cfg conf/zoo.cfg && zkServer.sh print-cmd").stderr)
+    .toBe(`Using config: ${home}/conf/zoo.cfg\n`);
+  expect(readFileSync(join(home, "conf/zoo.cfg"), "utf8")).toBe(sh('"$ZOON" server --sample-config').stdout);
+  const apache = install("with a sample", { "conf/zoo_sample.cfg": "tickTime=1" });
+  expect(apache.sh("cat conf/zoo_sample.cfg").stdout).toBe("tickTime=1");
+});
+
+test("the status of a member without a quorum says that it waits, and names no role", async () => {
+  const members = [];
+  for (const id of [1, 2, 3]) members.push(`server.${id}=127.0.0.1:${await freePort()}:${await freePort()}`);
+  const cfg = ["dataDir=data", "initLimit=5", "syncLimit=2", `clientPort=${await freePort()}`, ...members];
+  const { sh } = install("waiting", { "conf/zoo.cfg": cfg.join("\n"), "data/myid": "1" });
+  sh("zkServer.sh start");
+  try {
+    const { status, stdout } = await until("its answer", () => {
+      const result = sh("zkServer.sh status");
+      return result.stdout.includes("does not answer") ? undefined : result;
+    });
+    expect([status, stdout]).toEqual([1, expect.stringContaining("It is running, and waits for a quorum")]);
+    expect(stdout).not.toMatch(/Mode|leader|follower/);
+  } finally {
+    sh("zkServer.sh stop");
+  }
+  expect(sh("zkServer.sh status").stdout).toEndWith("It is probably not running.\n");
+});
 
 test("the files are sourced by bash and in Apache's order, however the script is called", () => {
   const { home, sh } = install("with a blank", {

@@ -1,5 +1,5 @@
 /** Finds the files of the installation that ZooKeeper's scripts belong to. */
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { readEnvFiles } from "../../../src/config/env_files.ts";
@@ -19,12 +19,23 @@ export function installation(): string {
   return absolute(`${process.env.ZOOBINDIR || dirname(process.argv0)}/..`);
 }
 
+export const sampleName = "zoo_sample.cfg";
+
+/**
+ * True if there is a `conf` next to `bin`. One with only the sample of `install-links` does not count: it
+ * would hide a configuration in /etc.
+ */
+export function hasOwnConf(): boolean {
+  const conf = join(installation(), "conf");
+  return existsSync(join(conf, sampleName)) ? readdirSync(conf).length > 1 : existsSync(conf);
+}
+
 /** Chooses the configuration directory as `script.sh` does, if that has not run. */
 export function configDirectory(file = process.env.ZOOCFG || "zoo.cfg"): string {
   const { ZOOCFGDIR } = process.env;
   if (ZOOCFGDIR === "/conf" && !existsSync("/conf/zoo.cfg") && existsSync(bitnami)) return bitnami;
   const [conf, etc] = ["conf", "etc/zookeeper"].map((name) => join(installation(), name));
-  if (ZOOCFGDIR || existsSync(conf)) return ZOOCFGDIR || conf;
+  if (ZOOCFGDIR || hasOwnConf()) return ZOOCFGDIR || conf;
   if (existsSync(etc) && !existsSync(join(etc, "conf"))) return etc;
   if (file.includes("/")) return dirname(file);
   return ["/etc/zookeeper/conf", "/conf", bitnami].find((each) => existsSync(join(each, file))) ?? conf;

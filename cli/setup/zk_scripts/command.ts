@@ -7,8 +7,12 @@ Each script sources zookeeper-env.sh and java.env, and does what ZooKeeper's scr
 A system without a shell gets links to zoon instead. The names are:
   ${scriptNames.join(", ")}
 
-Example:
-  $ sudo zoon install-links /usr/local/bin`;
+Next to a "bin" of your own it also writes conf/zoo_sample.cfg.
+
+Examples:
+  $ sudo zoon install-links /usr/local/bin
+  $ zoon install-links bin
+  $ cp conf/zoo_sample.cfg conf/zoo.cfg && bin/zkServer.sh start`;
 
 /** `zoon install-links DIR`: ZooKeeper's script names, for the scripts and habits that use them. */
 export function defineInstallLinksCommand() {

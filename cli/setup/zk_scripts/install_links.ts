@@ -8,11 +8,13 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { CliError, failure } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { writeOut } from "../../lib/kit/output.ts";
 import { selfCommand } from "../../lib/kit/self.ts";
+import { sampleName } from "../../lib/server_files/installation.ts";
+import { sampleConfig } from "../../lib/server_files/sample_config.ts" with { type: "macro" };
 import { scriptNames } from "./names.ts";
 import { scriptHead, scriptText } from "./script_text.ts";
 
@@ -36,6 +38,33 @@ export function installLinks(directory: string): void {
     if (error instanceof CliError) throw error;
     throw failure(`cannot write the scripts into ${directory}: ${fileReason(error)}`);
   }
+  writeOut(`${installSample(directory)}\n`);
+}
+
+/** Their `bin` is shared by many programs, so a `conf` beside it would not be ZooKeeper's. */
+const systemPrefixes = ["/", "/usr", "/usr/local"];
+
+/**
+ * Writes `conf/zoo_sample.cfg` next to a directory `bin`, as ZooKeeper's archive has it. A sample that is
+ * there stays.
+ *
+ * @returns A line that says where the sample is, or how to get it.
+ */
+function installSample(directory: string): string {
+  const printIt = "For a sample of zoo.cfg, run: zoon server --sample-config";
+  const prefix = dirname(resolve(directory));
+  const conf = join(prefix, "conf");
+  const isOwnPrefix = basename(resolve(directory)) === "bin" && !systemPrefixes.includes(prefix) &&
+    !existsSync(join(prefix, "etc/zookeeper"));
+  if (!isOwnPrefix && !existsSync(conf)) return printIt;
+  const path = join(conf, sampleName);
+  try {
+    mkdirSync(conf, { recursive: true });
+    if (!existsSync(path)) writeFileSync(path, sampleConfig());
+  } catch (error) {
+    return `Cannot write ${path}: ${fileReason(error)}. ${printIt}`;
+  }
+  return `${path} is a sample of zoo.cfg`;
 }
 
 function isForeign(path: string): boolean {

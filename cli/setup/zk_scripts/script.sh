@@ -20,11 +20,18 @@ zoon_can_source() {
   fi
 }
 
+# Succeeds if there is a conf next to $ZOOBIN. One with only the sample of "zoon install-links" does not count:
+# it would hide a configuration in /etc.
+zoon_has_conf() {
+  set -- "$ZOOBIN"/../conf/*
+  [ -e "$ZOOBIN/../conf" ] && [ "$#${1##*/}" != 1zoo_sample.cfg ]
+}
+
 # Finds the installation. A link to this script counts as one if it has its own conf directory.
 zoon_self=${BASH_SOURCE:-$0}
 while :; do
   case $zoon_self in */*) ZOOBIN=${zoon_self%/*} ;; *) ZOOBIN=. ;; esac
-  [ -L "$zoon_self" ] && [ ! -e "$ZOOBIN/../conf" ] || break
+  [ -L "$zoon_self" ] && ! zoon_has_conf || break
   zoon_self=$(readlink "$zoon_self" 2>/dev/null)
   [ "${zoon_self##*/}" = "$zoon_script" ] || break
   case $zoon_self in /*) ;; *) zoon_self=$ZOOBIN/$zoon_self ;; esac
@@ -58,7 +65,7 @@ zoon_env=$ZOOBINDIR/zkEnv.sh
 if ! { [ -f "$zoon_env" ] && grep -q '^[^#]*java\.env' "$zoon_env"; }; then
   zoon_file=${ZOOCFG:-zoo.cfg}
   [ "$zoon_script" = zkServer.sh ] && zoon_file=${2:-$zoon_file}
-  [ -e "$ZOOKEEPER_PREFIX/conf" ] && : "${ZOOCFGDIR:=$ZOOKEEPER_PREFIX/conf}"
+  zoon_has_conf && : "${ZOOCFGDIR:=$ZOOKEEPER_PREFIX/conf}"
   zoon_dir=$ZOOKEEPER_PREFIX/etc/zookeeper
   [ -e "$zoon_dir" ] && [ ! -e "$zoon_dir/conf" ] && : "${ZOOCFGDIR:=$zoon_dir}"
   case $zoon_file in */*) : "${ZOOCFGDIR:=${zoon_file%/*}/}" ;; esac

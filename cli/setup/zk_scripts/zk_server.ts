@@ -9,6 +9,7 @@ import type { TlsOptions } from "../../../src/client/types.ts";
 import { envFilesVariable } from "../../../src/config/env_files.ts";
 import { apacheVariables } from "../../../src/config/java_flags.ts";
 import type { KnownValues } from "../../../src/config/keys.ts";
+import { hostAndPort } from "../../../src/base/host.ts";
 import { plainText, secretText } from "../../../src/base/text.ts";
 import { clientTls, serverTls } from "../../lib/kit/connect/client_tls.ts";
 import { askWord } from "../../lib/kit/connect/four_letter_word.ts";
@@ -19,12 +20,14 @@ import { readNamedFile } from "../../lib/kit/files/read_named_file.ts";
 import { ExitCode, failure } from "../../lib/kit/errors.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { findingOf } from "../../lib/servers/server_report.ts";
+import { runningServer } from "../../lib/server_files/data_user.ts";
 import {
   absolute,
   configOf,
   configPath,
   dataDirOf,
   envFileVariable,
+  hasOwnConf,
   installation,
   valuesOf,
 } from "../../lib/server_files/installation.ts";
@@ -174,7 +177,7 @@ function openLog(
   };
   if (given !== undefined) return open(given);
   for (
-    const directory of existsSync(join(installation(), "conf")) ? [join(installation(), "logs"), "."] : ["."]
+    const directory of hasOwnConf() ? [join(installation(), "logs"), "."] : ["."]
   ) {
     try {
       return open(directory);
@@ -216,7 +219,14 @@ async function status(zooCfg: string): Promise<ExitCode> {
   const identity = isSecure ? clientTls() ?? identityOf(values) : null;
   const finding = findingOf(await askWord({ host, port: address.port }, "srvr", statusMs, identity));
   if (finding.kind === "serving") return say(`Mode: ${finding.report.mode}\n`);
-  writeOut("Error contacting service. It is probably not running.\n");
+  // Scripts search the output for "Mode", "leader" and "follower". So the server's own reason is left out.
+  const pid = values.dataDir === undefined ? undefined : runningServer(values.dataDir);
+  const state = finding.kind === "looking"
+    ? `It is running, and waits for a quorum. For details: zoon status -s ${hostAndPort(host, address.port)}`
+    : pid === undefined
+    ? "It is probably not running."
+    : `It is running as process ${pid}, but does not answer. It may still be loading its data: see its log.`;
+  writeOut(`Error contacting service. ${state}\n`);
   return ExitCode.failed;
 }
 
