@@ -55,6 +55,11 @@ export const workingKeys: Readonly<Record<string, KeyTexts>> = {
       "`0`",
       "a multiRead fails if its data and names are larger; 0 leaves the [limit for all replies](limits.md#memory)",
     ],
+    "java.net.preferIPv6Addresses": [
+      "`false`",
+      "try a name's IPv6 addresses first; `system` keeps their order",
+    ],
+    "java.net.preferIPv4Stack": ["`false`", "listen on IPv4 only, and ignore the IPv6 addresses of names"],
     "readonlymode.enabled": ["`false`", "answer reads without a quorum"],
     localSessionsEnabled: ["`false`", "a new session is local: only the server that opened it knows it"],
     localSessionsUpgradingEnabled: [
@@ -290,6 +295,7 @@ export const otherKeys: readonly (readonly [keys: RegExp, meaning: string])[] = 
     "followers pass txns on to observers; see [Migrating](migrating.md#an-ensemble-without-downtime)",
   ],
   [/^multiAddress\./, "a check of addresses by ICMP"],
+  [/^jdk\.net\.hosts\.file$/, "a file in place of /etc/hosts and DNS"],
   [/^oraclePath$/, "a file that breaks ties in an ensemble of two"],
   [/^jvm\.|exportJvmInfo$/, "monitoring of the JVM"],
   [

@@ -246,6 +246,10 @@ export const knownKeys = {
   "leader.nodelay": javaOnly(noEffect(flag, true)),
   "follower.nodelay": javaOnly(noEffect(flag, true)),
   "java.security.auth.login.config": javaOnly(path("a JAAS file")),
+  // Java starts with any value of these two.
+  "java.net.preferIPv6Addresses": javaOnly({ ...text, expected: "true, false or system" }),
+  "java.net.preferIPv4Stack": javaOnly({ ...text, expected: "true or false" }),
+  "jdk.net.hosts.file": javaOnly(noEffect(text)),
 } as const;
 
 /**

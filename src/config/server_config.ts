@@ -92,6 +92,7 @@ export function buildServerConfig(parts: ConfigParts) {
     /** Only shown: the runtime always uses the system's default. */
     listenBacklog: values.clientPortListenBacklog ?? -1,
     clientTcpKeepAlive: values.clientTcpKeepAlive ?? false,
+    ipVersions: readIpVersions(parts),
     /** Unit of all timeouts. */
     tickMs,
     minSessionTimeoutMs,
@@ -151,6 +152,15 @@ function checkNeededKeys(parts: ConfigParts): void {
       refuse(parts, `${port}Address`, `is set but ${port} is not set`);
     }
   }
+}
+
+/** Which addresses of a host name a server uses, and in which order. */
+export type IpVersions = "IPv4 first" | "IPv6 first" | "system's order" | "IPv4 only";
+
+function readIpVersions({ values }: ConfigParts): IpVersions {
+  if (values["java.net.preferIPv4Stack"]?.toLowerCase() === "true") return "IPv4 only";
+  const prefersIpv6 = values["java.net.preferIPv6Addresses"]?.toLowerCase();
+  return prefersIpv6 === "true" ? "IPv6 first" : prefersIpv6 === "system" ? "system's order" : "IPv4 first";
 }
 
 function timeoutOr(given: number | undefined, otherwise: number): number {

@@ -5,6 +5,7 @@ import type { ServerConfig } from "../config/server_config.ts";
 import type { ServerEnvironment } from "../server/environment.ts";
 import { ZnodeStore } from "../tree/znode_store.ts";
 import { BunNetwork } from "./network/bun_network.ts";
+import { useIpVersions } from "./network/system_names.ts";
 import { nodeDisk } from "./node_disk.ts";
 import { packerFor } from "./packers.ts";
 import { limitGarbage } from "./process/garbage.ts";
@@ -29,6 +30,7 @@ export function machine(
 ): ServerEnvironment {
   const random = systemRandom();
   useNativeChecksums(Bun.hash);
+  useIpVersions(config.ipVersions);
   return {
     clock: new SystemClock(),
     disk: nodeDisk,

@@ -1,8 +1,8 @@
 import { isIP } from "node:net";
-import { networkInterfaces } from "node:os";
-import { hostAndPort } from "../../../src/base/host.ts";
+import { hostAndPort, isLoopback } from "../../../src/base/host.ts";
 import { noAddress } from "../../../src/base/host_names.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { chooseListenAddress, isOwnAddress, sortAddresses } from "../../../src/io/network/address.ts";
 import { nodeDialer } from "../../../src/io/network/node_network.ts";
 import type { EnsembleAddress, EnsembleMember } from "../../../src/quorum/membership.ts";
 import { connectionProblem } from "../kit/connect/connection_problem.ts";
@@ -21,7 +21,7 @@ export async function checkNetwork(
   timeoutMs: number,
   add: AddFinding,
   resolve: (host: string) => Promise<readonly string[]> = nodeDialer.resolve,
-  isOwn: (address: string) => boolean = isAddressOfThisMachine,
+  isOwn: (address: string) => boolean = isOwnAddress,
 ): Promise<void> {
   const voters = new Map<string, string[]>();
   const here: number[] = [];
@@ -33,26 +33,27 @@ export async function checkNetwork(
   for (const server of servers) {
     for (const address of server.addresses) {
       const { host } = address;
-      const addresses = await lookups.get(host)!;
+      const found = await lookups.get(host)!;
       const name = `server.${server.id}`;
-      if (typeof addresses === "string") {
+      if (typeof found === "string") {
         add(
           "error",
-          `${name}: the DNS lookup of ${host} fails: ${addresses}`,
+          `${name}: the DNS lookup of ${host} fails: ${found}`,
           "check the name servers in /etc/resolv.conf, or add the name to /etc/hosts",
         );
         continue;
       }
+      const addresses = isIP(host) === 0 ? sortAddresses(found, config.ipVersions) : found;
       if (addresses.length === 0) {
         add("error", `${name}: the name ${host} has no address`, "add it to DNS or /etc/hosts");
         continue;
       }
       if (addresses.some(isOwn)) here.push(server.id);
-      if (!server.observer && isIP(host) === 0) {
-        voters.set(addresses[0], [...voters.get(addresses[0]) ?? [], host]);
-      }
-      if (server.id === config.serverId) checkOwnName(name, host, addresses, add);
-      else await checkPortsOf(server, { ...address, host: addresses[0] }, timeoutMs, add);
+      const used = chooseListenAddress(addresses, isOwn);
+      if (!server.observer && isIP(host) === 0) voters.set(used, [...voters.get(used) ?? [], host]);
+      if (server.id !== config.serverId) {
+        await checkPortsOf(server, { ...address, host: used }, timeoutMs, add);
+      } else if (!config.ensemble!.listenOnAllAddresses) checkOwnName(name, host, used, add);
     }
   }
   checkOwnId(config, here, add);
@@ -80,20 +81,16 @@ function checkOwnId({ serverId, storage }: ServerConfig, here: readonly number[]
   );
 }
 
-function isAddressOfThisMachine(address: string): boolean {
-  const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-  return address.startsWith("127.") || own.some((each) => each.address === address);
-}
-
-/** Reports a host name that resolves to loopback here: the server would listen where no other can connect. */
-function checkOwnName(name: string, host: string, addresses: readonly string[], add: AddFinding): void {
-  if (host === "localhost" || isIP(host) !== 0 || !addresses.every((address) => address.startsWith("127."))) {
-    return;
-  }
+/**
+ * Reports a host name that leaves only loopback to listen on, where no other server can connect.
+ * @param address The one that the server listens on.
+ */
+function checkOwnName(name: string, host: string, address: string, add: AddFinding): void {
+  if (host === "localhost" || isIP(host) !== 0 || !isLoopback(address)) return;
   add(
     "error",
-    `${name} is this server, and its name ${host} means ${addresses[0]} here: others cannot connect`,
-    "remove the name from the 127.0.x.1 line of /etc/hosts, or quorumListenOnAllIPs=true",
+    `${name} is this server, and its name ${host} means ${address} here: others cannot connect`,
+    `remove the name from the ${address} line of /etc/hosts, or quorumListenOnAllIPs=true`,
   );
 }
 

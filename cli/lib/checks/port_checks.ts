@@ -1,7 +1,10 @@
 import { createServer } from "node:net";
 import { hostAndPort } from "../../../src/base/host.ts";
+import { noAddress } from "../../../src/base/host_names.ts";
 import { namedPorts, settingsOfPort } from "../../../src/config/named_ports.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
+import { addressToBind } from "../../../src/io/network/bun_network.ts";
+import { useIpVersions } from "../../../src/io/network/system_names.ts";
 import type { ClientAddress } from "../../../src/quorum/membership.ts";
 import { findPortOwner, portOwnerText } from "../kit/process/port_owner.ts";
 import type { AddFinding } from "../servers/finding.ts";
@@ -30,6 +33,7 @@ export async function checkPorts(
   add: AddFinding,
 ): Promise<void> {
   if (pid !== undefined) return;
+  useIpVersions(config.ipVersions);
   const { client, tls, ensemble, serverId, http } = config;
   const own = ensemble?.membership.servers.find(({ id }) => id === serverId)?.addresses ?? [];
   const addresses: (readonly [key: string, address: ClientAddress | undefined])[] = [
@@ -72,10 +76,12 @@ export async function checkPorts(
 }
 
 /** @returns The system's error code; undefined if it can listen there. */
-function listenProblem({ host, port }: ClientAddress): Promise<string | undefined> {
+async function listenProblem({ host, port }: ClientAddress): Promise<string | undefined> {
+  const address = host === "" ? undefined : await addressToBind(host, port).catch(() => null);
+  if (address === null) return noAddress;
   const server = createServer();
-  return new Promise((resolve) => {
+  return await new Promise((resolve) => {
     server.once("error", ({ code }: NodeJS.ErrnoException) => resolve(code));
-    server.listen({ host: host || undefined, port }, () => server.close(() => resolve(undefined)));
+    server.listen({ host: address, port }, () => server.close(() => resolve(undefined)));
   });
 }

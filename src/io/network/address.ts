@@ -1,4 +1,43 @@
-import { ipv6Groups } from "../../base/host.ts";
+import { networkInterfaces } from "node:os";
+import { ipv6Groups, isLoopback } from "../../base/host.ts";
+import type { IpVersions } from "../../config/server_config.ts";
+
+/** @returns The addresses of a name that a server uses, in the order in which it tries them. */
+export function sortAddresses(addresses: readonly string[], versions: IpVersions): string[] {
+  const [ipv4, ipv6] = [addresses.filter(isIpv4), addresses.filter((address) => !isIpv4(address))];
+  return {
+    "IPv4 first": [...ipv4, ...ipv6],
+    "IPv6 first": [...ipv6, ...ipv4],
+    "system's order": [...addresses],
+    "IPv4 only": ipv4,
+  }[versions];
+}
+
+/**
+ * Chooses the address of a name to listen on: the first one of this machine that others can reach, else the
+ * first one of this machine. Debian's /etc/hosts gives the machine's name the address 127.0.1.1, often beside
+ * its real one.
+ */
+export function chooseListenAddress(
+  addresses: readonly string[],
+  isOwn: (address: string) => boolean = isOwnAddress,
+): string {
+  const own = addresses.length > 1 ? addresses.filter(isOwn) : [];
+  // A link-local IPv6 address works only together with the name of its interface.
+  const usable = own.filter((address) => !/^fe80:/i.test(address));
+  return usable.find((address) => !isLoopback(address)) ?? usable[0] ?? addresses[0];
+}
+
+/** True for an address of this machine. */
+export function isOwnAddress(address: string): boolean {
+  if (address.startsWith("127.")) return true;
+  try {
+    return Object.values(networkInterfaces()).flat().some((each) => each?.address === address);
+  } catch {
+    // A sandbox may forbid the list. Then the attempt to listen decides.
+    return true;
+  }
+}
 
 /**
  * Writes a numeric address as ZooKeeper shows clients' addresses (Java's InetAddress): IPv4 in dots, IPv6 as

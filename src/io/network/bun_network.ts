@@ -11,9 +11,9 @@ import {
 } from "../../base/network.ts";
 import { hostAndPort } from "../../base/host.ts";
 import { type HostNames, noAddress } from "../../base/host_names.ts";
-import { normalAddress } from "./address.ts";
+import { chooseListenAddress, normalAddress } from "./address.ts";
 import { BunSocket, type RawEvents, type RawSocket, socketHandlers } from "./bun_socket.ts";
-import { systemNames } from "./system_names.ts";
+import { listensOnIpv6, systemNames } from "./system_names.ts";
 import type { DialTls } from "../tls/tls_dial.ts";
 import { certificateOf, TlsGate, type TlsPorts } from "../tls/tls_gate.ts";
 
@@ -70,7 +70,7 @@ export class BunNetwork implements Network {
     if (sharing === "first" && port !== 0) await mustBeFree(host, port);
     if (host !== "") return listenOn(await addressToBind(host, port), port, options, accept);
     try {
-      return listenOn("::", port, options, accept);
+      return listenOn(listensOnIpv6() ? "::" : "0.0.0.0", port, options, accept);
     } catch (error) {
       // "::" takes IPv4 connections too, but does not exist on a machine without IPv6.
       if (!(error instanceof ListenError) || !noIpv6.has(error.code)) throw error;
@@ -183,7 +183,7 @@ const reasons = new Map([
 /** @throws {ListenError} If the name has never had an address. */
 export async function addressToBind(host: string, port: number): Promise<string> {
   try {
-    return (await systemNames.resolve(host))[0];
+    return chooseListenAddress(await systemNames.resolve(host));
   } catch {
     throw new ListenError(
       noAddress,

@@ -2,6 +2,7 @@ import { setTimeout } from "node:timers/promises";
 import { ListenError } from "../../base/network.ts";
 import type { AdminReply, AdminRequest } from "../../admin/http/admin_service.ts";
 import type { ByteStream } from "../../admin/http/snapshot_command.ts";
+import { listensOnIpv6 } from "./system_names.ts";
 
 /** Answers requests. `done` is called once, before `answer` returns or later. */
 export interface HttpService {
@@ -29,7 +30,7 @@ export function listenHttp(host: string, port: number, service: HttpService): Ht
   if (host !== "") return listenAt(host, port, service);
   try {
     // "::" takes IPv4 connections, too.
-    return listenAt("::", port, service);
+    return listenAt(listensOnIpv6() ? "::" : "0.0.0.0", port, service);
   } catch {
     // A machine without IPv6 does not have it.
     return listenAt("0.0.0.0", port, service);

@@ -243,3 +243,18 @@ describe("the flags in a script", () => {
     for (const { message } of notices) expect(message).toContain("set metricsProvider.className=org.apache");
   });
 });
+
+test.each([
+  ["-Djava.net.preferIPv6Addresses=true", "IPv6 first"],
+  ["-Djava.net.preferIPv6Addresses=system", "system's order"],
+  ["-Djava.net.preferIPv6Addresses=false -Djava.net.preferIPv4Stack", "IPv4 first"],
+  ["-Djava.net.preferIPv6Addresses=true -Djava.net.preferIPv4Stack=TRUE", "IPv4 only"],
+])("%s means %s", (flags, versions) => {
+  const { config, notices } = load({ cfg, files: { "java.env": `JVMFLAGS="${flags}"` } });
+  expect<unknown>([config.ipVersions, notices]).toEqual([versions, []]);
+});
+
+test("Java's own file of host names is not dropped in silence", () => {
+  const { notices } = load({ cfg, files: { "java.env": "JVMFLAGS=-Djdk.net.hosts.file=/hosts" } });
+  expect(notices.map(({ fields }) => fields)).toEqual([{ keys: "jdk.net.hosts.file" }]);
+});

@@ -42,6 +42,7 @@ describe("a zoo.cfg with nothing but a data directory and a port", () => {
       tls: undefined,
       listenBacklog: -1,
       clientTcpKeepAlive: false,
+      ipVersions: "IPv4 first",
       tickMs: 3000,
       minSessionTimeoutMs: 6000,
       maxSessionTimeoutMs: 60000,

@@ -1,7 +1,12 @@
 import { isIPv4 } from "node:net";
 import { expect, test } from "bun:test";
 import { hostAndPort } from "../../../src/base/host.ts";
-import { isIpv4, normalAddress } from "../../../src/io/network/address.ts";
+import {
+  chooseListenAddress,
+  isIpv4,
+  normalAddress,
+  sortAddresses,
+} from "../../../src/io/network/address.ts";
 
 test("addresses are shown as Java shows them", () => {
   const shown = {
@@ -51,4 +56,27 @@ test("an IPv4 address is recognized as by node:net", () => {
   ];
   expect(hosts.filter(isIpv4)).toEqual(hosts.slice(0, 3));
   expect(hosts.filter((host) => isIPv4(host))).toEqual(hosts.slice(0, 3));
+});
+
+test.each([
+  ["127.0.1.1 10.0.0.5", "10.0.0.5"],
+  ["127.0.1.1 fe80::5 fd00::5", "fd00::5"],
+  ["::1 fd00::5 10.0.0.5", "fd00::5"],
+  ["203.0.113.9 10.0.0.5", "10.0.0.5"],
+  ["203.0.113.9 127.0.1.1", "127.0.1.1"],
+  ["127.0.0.1 ::1", "127.0.0.1"],
+  ["203.0.113.9 203.0.113.8", "203.0.113.9"],
+])("a name with the addresses %s listens on %s", (addresses, chosen) => {
+  expect(chooseListenAddress(addresses.split(" "), (address) => !address.startsWith("203."))).toBe(chosen);
+});
+
+test.each(
+  [
+    ["IPv4 first", "10.0.0.5 fd00::5 fd00::6"],
+    ["IPv6 first", "fd00::5 fd00::6 10.0.0.5"],
+    ["system's order", "fd00::5 10.0.0.5 fd00::6"],
+    ["IPv4 only", "10.0.0.5"],
+  ] as const,
+)("with %s a server tries %s", (versions, expected) => {
+  expect(sortAddresses(["fd00::5", "10.0.0.5", "fd00::6"], versions).join(" ")).toBe(expected);
 });
