@@ -1,7 +1,8 @@
 import { readdirSync } from "node:fs";
-import { arch, freemem, homedir, hostname, release, tmpdir, totalmem, type, userInfo } from "node:os";
+import { arch, freemem, homedir, hostname, release, tmpdir, type, userInfo } from "node:os";
 import type { ProcessStatus } from "../admin/status_view.ts";
 import { fullVersion } from "../admin/version.ts";
+import { memoryLimit } from "./process/memory_limit.ts";
 import { systemFile } from "./process/system_file.ts";
 
 /** Commit that the binary was built from; "" when it runs from source. */
@@ -54,7 +55,7 @@ function readEnvironment(): ReadonlyArray<readonly [string, string]> {
     ["user.home", homeDirectory()],
     ["user.dir", process.cwd()],
     ["os.memory.free", `${Math.floor(freemem() / megabyte)}MB`],
-    ["os.memory.max", `${Math.floor(totalmem() / megabyte)}MB`],
+    ["os.memory.max", `${Math.floor(memoryLimit() / megabyte)}MB`],
     ["os.memory.total", `${Math.floor(memory.rss / megabyte)}MB`],
   ];
 }

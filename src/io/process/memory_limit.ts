@@ -1,12 +1,34 @@
 import { totalmem } from "node:os";
 import { systemFile } from "./system_file.ts";
 
+/** The memory for this process. */
+export interface Memory {
+  readonly bytes: number;
+  /** Where that number comes from, for the log. */
+  readonly source: string;
+}
+
 /**
  * @param configured `maxMemoryBytes`; undefined or 0 for none.
- * @returns Bytes of memory for this process: the machine's, or less if a container or a service has a limit.
+ * @returns The machine's memory, or less if a container, a service or the configuration has a limit.
  */
+export function findMemory(configured?: number, read = systemFile): Memory {
+  const limits: Memory[] = [
+    { bytes: configured || Infinity, source: "maxMemoryBytes" },
+    { bytes: totalmem(), source: "the machine" },
+    { bytes: cgroupMemoryLimit(read), source: "the cgroup of this service or container" },
+    // In an LXC container only this file shows the limit. The runtime does not read it.
+    {
+      bytes: Number(/^MemTotal:\s*(\d+) kB$/m.exec(read("/proc/meminfo"))?.[1]) * 1024 || Infinity,
+      source: "/proc/meminfo",
+    },
+  ];
+  return limits.reduce((lowest, limit) => limit.bytes < lowest.bytes ? limit : lowest);
+}
+
+/** @returns The bytes of {@link findMemory}. */
 export function memoryLimit(configured?: number): number {
-  return Math.min(configured || Infinity, totalmem(), cgroupMemoryLimit(systemFile));
+  return findMemory(configured).bytes;
 }
 
 /**
