@@ -50,7 +50,7 @@ let flock: LibcCall | undefined;
 /** Needs no file, so it works on a full disk, too. */
 function flockDirectory(directory: string): SystemLock {
   flock ??= loadCall("flock");
-  if (flock === undefined) return "unsupported";
+  if (flock === undefined) return "no ffi";
   let descriptor: number;
   try {
     descriptor = openSync(directory, "r");

@@ -31,7 +31,7 @@ export async function startServer(
     dataLogDir: storage.dataLogDir,
     create: storage.createDirectories,
   });
-  const lock = lockDataDirs(disk, [storage.dataDir, storage.dataLogDir], world.lockHolder);
+  const lock = lockDataDirs(disk, [storage.dataDir, storage.dataLogDir], world.lockHolder, logger);
   try {
     const server = ensemble === undefined
       ? new StandaloneServer(config, world, dirs)

@@ -1,4 +1,5 @@
 import { type Disk, diskErrorOf, isDiskFull } from "../base/disk.ts";
+import { type Logger, silentLogger } from "../base/log.ts";
 import { DataDirectoryError } from "./errors.ts";
 import { joinPath } from "./file_names.ts";
 import { overwriting, readText } from "./small_files.ts";
@@ -16,8 +17,23 @@ export interface LockHolder {
   takeSystemLock?(directory: string): SystemLock;
 }
 
-/** The lock; "taken" if another process has it; "unsupported" if the file system has no locks. */
-export type SystemLock = DataLock | "taken" | "unsupported";
+/** The lock; "taken" if another process has it; or why there is none. */
+export type SystemLock = DataLock | "taken" | keyof typeof missingLocks;
+
+export const missingLockWarning =
+  "The system does not lock the data directory, so a server in another container could use it at the same time";
+
+/** Why a server has only the lock file. */
+export const missingLocks = {
+  "no ffi": {
+    reason: "bun:ffi is not available, as under MemoryDenyWriteExecute=yes or without the JIT",
+    remedy: "remove that restriction from the unit or container, and restart",
+  },
+  unsupported: {
+    reason: "its file system has no locks",
+    remedy: "use a local file system, or make sure that no other server gets this directory",
+  },
+} as const;
 
 /** A lock that this process holds. */
 export interface DataLock {
@@ -25,9 +41,9 @@ export interface DataLock {
   release(): void;
 }
 
-const lockName = ".zoon.lock";
+export const lockName = ".zoon.lock";
 /** Third line of the file, if its process has the system's lock, too. */
-const systemLine = "locked by the system";
+export const systemLine = "locked by the system";
 
 /**
  * Prevents that two servers write to one data directory. The operating system's lock decides. In addition
@@ -43,14 +59,20 @@ const systemLine = "locked by the system";
  *
  * Neither protects from a server on another machine.
  *
+ * @param logger Gets a warning if the system's lock is missing.
  * @throws {DataDirectoryError} If a running server holds the directory.
  * @throws {DiskError} If the file can be neither written nor read. A full disk is no error, since reads can
  *   be served.
  */
-export function lockDataDir(disk: Disk, dataDir: string, holder: LockHolder): DataLock {
+export function lockDataDir(
+  disk: Disk,
+  dataDir: string,
+  holder: LockHolder,
+  logger: Logger = silentLogger,
+): DataLock {
   const path = joinPath(dataDir, lockName);
   const place = holder.placeOf(dataDir);
-  const system = holder.takeSystemLock?.(dataDir) ?? "unsupported";
+  const system = holder.takeSystemLock?.(dataDir);
   const lock = typeof system === "string" ? undefined : system;
   const text = [holder.identity, place, ...(lock === undefined ? [] : [systemLine])].join("\n");
   try {
@@ -75,6 +97,7 @@ export function lockDataDir(disk: Disk, dataDir: string, holder: LockHolder): Da
     lock?.release();
     throw error;
   }
+  if (typeof system === "string") logger.warn(missingLockWarning, { path: dataDir, ...missingLocks[system] });
   return {
     release() {
       // If that fails, the next server finds that the lock's process has ended.
@@ -89,9 +112,16 @@ export function lockDataDir(disk: Disk, dataDir: string, holder: LockHolder): Da
  *
  * @throws {DataDirectoryError | DiskError} As {@link lockDataDir} does.
  */
-export function lockDataDirs(disk: Disk, directories: readonly string[], holder: LockHolder): DataLock {
+export function lockDataDirs(
+  disk: Disk,
+  directories: readonly string[],
+  holder: LockHolder,
+  logger?: Logger,
+): DataLock {
   using locks = new DisposableStack();
-  for (const directory of new Set(directories)) locks.defer(lockDataDir(disk, directory, holder).release);
+  for (const directory of new Set(directories)) {
+    locks.defer(lockDataDir(disk, directory, holder, logger).release);
+  }
   const kept = locks.move();
   return { release: () => kept.dispose() };
 }

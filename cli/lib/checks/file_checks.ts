@@ -10,7 +10,7 @@ import { checkData } from "./data_checks.ts";
 import { checkCertificates } from "./certificate_checks.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { AddFinding, Finding } from "../servers/finding.ts";
-import { checkDiskSpeed, checkMemory } from "./machine_checks.ts";
+import { checkDiskSpeed, checkLock, checkMemory } from "./machine_checks.ts";
 import { emptiedDirectories, existingPart } from "../server_files/emptied_directory.ts";
 import { checkPorts, checkSharedPorts } from "./port_checks.ts";
 import { checkStart } from "./start_checks.ts";
@@ -57,6 +57,7 @@ export async function checkFiles(zooCfg: string, timeoutMs: number): Promise<Fin
   const nearby = dataNearConfig(config);
   if (nearby !== undefined) add("warning", nearby.seen, nearby.advice);
   await checkCertificates(config, add);
+  checkLock(config, pid, add);
   checkDiskSpeed(config, add);
   checkMemory(pid, checkData(config, add)?.store.totalBytes ?? 0, add);
   await checkPorts(config, pid, add);

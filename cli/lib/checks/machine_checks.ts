@@ -5,6 +5,8 @@ import { DiskError } from "../../../src/base/disk.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { nodeDisk } from "../../../src/io/node_disk.ts";
 import { memoryLimit } from "../../../src/io/process/memory_limit.ts";
+import { loadCall } from "../../../src/io/libc.ts";
+import { lockName, missingLocks, missingLockWarning, systemLine } from "../../../src/storage/data_lock.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { AddFinding } from "../servers/finding.ts";
 import { textOf } from "../kit/process/port_owner.ts";
@@ -65,6 +67,29 @@ function fsyncTimes(directory: string): number[] {
     if (!(error instanceof DiskError)) throw error;
   }
   return times;
+}
+
+/**
+ * Reports a server that lacks the system's lock of its directories. If none runs, it judges by this process.
+ *
+ * @param pid The server's process, if it runs.
+ */
+export function checkLock({ storage }: ServerConfig, pid: number | undefined, add: AddFinding): void {
+  const { "no ffi": noFfi, unsupported } = missingLocks;
+  for (const directory of new Set([storage.dataDir, storage.dataLogDir])) {
+    const report = (reason: string, advice: string) =>
+      add("warning", `${missingLockWarning}: ${reason}`, advice, directory);
+    // Apache's servers write no such file.
+    const lines = textOf(join(directory, lockName)).split("\n");
+    if (pid === undefined) {
+      if (process.platform !== "win32" && !loadCall("flock")) report(noFfi.reason, noFfi.remedy);
+    } else if (Number.parseInt(lines[0]) === pid && !lines.includes(systemLine)) {
+      report(
+        `either ${noFfi.reason}, or ${unsupported.reason}`,
+        `the start of the log of process ${pid} has the reason and the remedy`,
+      );
+    }
+  }
 }
 
 /** Part of the machine's memory that the data may take. */
