@@ -1,4 +1,5 @@
 #!/usr/bin/env bun
+import { addPriority } from "../src/io/process/journal.ts";
 import { changingCommands, isUnknown, loadCommands } from "./command_table.ts";
 import { ExitCode } from "./lib/kit/errors.ts";
 import { hasOutputFailed, outputIsOnlyReport, printedWarnings, writeErr } from "./lib/kit/output.ts";
@@ -37,7 +38,7 @@ async function main(): Promise<void> {
   const exitCode = await runProgram(
     buildProgram(groups, hidden),
     words,
-    (message) => writeErr(`zoon: ${message}\n`),
+    (message) => writeErr(addPriority("error", `zoon: ${message}\n`)),
   );
   // Not process.exit: what was written to a pipe must still go out.
   if (exitCode !== undefined) process.exitCode = exitCode;

@@ -2,6 +2,7 @@ import { fstatSync, write, writeSync } from "node:fs";
 import { concatBytes } from "../base/bytes.ts";
 import type { LogFields, Logger, LogLevel } from "../base/log.ts";
 import { sessionIdToHex } from "../protocol/session_id.ts";
+import { addPriority, isStderrJournal, journalPriorities } from "./process/journal.ts";
 import { enlargeThreadPool } from "./thread_pool.ts";
 
 /** How log lines look. */
@@ -14,6 +15,8 @@ export interface LogOptions {
   readonly format: LogFormat;
   /** Colours around the level and the keys; only text has them. */
   readonly color: boolean;
+  /** For systemd's journal: lines begin with their priority. Text has no time, as the journal adds one. */
+  readonly isJournal?: boolean;
 }
 
 const levels: readonly LogLevel[] = ["debug", "info", "warn", "error"];
@@ -28,36 +31,38 @@ export function createLogger(
   wallMs: () => number,
   writeLine: (line: string) => void,
 ): Logger {
-  const format = options.format === "json" ? jsonLine : textLine.bind(null, options.color);
-  const lowest = levels.indexOf(options.level);
-  const log = (level: LogLevel) =>
-    levels.indexOf(level) < lowest
+  const { format, color, isJournal } = options;
+  const write = (level: LogLevel, line: string) =>
+    writeLine(isJournal ? journalPriorities[level] + line : line);
+  const writeJson = (level: LogLevel, message: string, fields: LogFields = {}) =>
+    write(level, jsonLine(wallMs(), level, message, fields));
+  const writeText = (level: LogLevel, text: string, hasColor: boolean) => {
+    const time = isJournal ? "" : `${paint(hasColor, dim, new Date(wallMs()).toISOString())} `;
+    write(level, `${time}${paint(hasColor, levelColors[level], level.toUpperCase().padEnd(5))} ${text}\n`);
+  };
+  const log = (level: LogLevel): Logger["info"] =>
+    levels.indexOf(level) < levels.indexOf(options.level)
       ? () => {}
-      : (message: string, fields?: LogFields) => writeLine(format(wallMs(), level, message, fields ?? {}));
+      : format === "json"
+      ? (message, fields) => writeJson(level, message, fields)
+      : (message, fields) => writeText(level, eventText(color, message, fields ?? {}), color);
   return {
     debug: log("debug"),
     info: log("info"),
     warn: log("warn"),
     error: log("error"),
-    audit: (isDone, fields) => writeLine(auditLine(options.format, wallMs(), isDone, fields)),
+    audit(isDone, fields) {
+      const level = isDone ? "info" : "error";
+      const all = { ...fields, result: isDone ? "success" : "failure" };
+      if (format === "json") writeJson(level, "audit", all);
+      else writeText(level, auditText(all), false);
+    },
   };
 }
 
-/**
- * A line in the format of Apache's Slf4jAuditLogger, with tabs between the fields, for tools that read its
- * audit log.
- */
-function auditLine(
-  format: LogFormat,
-  wallMs: number,
-  isDone: boolean,
-  fields: Readonly<Record<string, string>>,
-): string {
-  const level = isDone ? "info" : "error";
-  const all = { ...fields, result: isDone ? "success" : "failure" };
-  if (format === "json") return jsonLine(wallMs, level, "audit", all);
-  const text = Object.entries(all).map(([key, value]) => `${key}=${oneLine(value)}`).join("\t");
-  return `${new Date(wallMs).toISOString()} ${level.toUpperCase().padEnd(5)} audit: ${text}\n`;
+/** Tabs between the fields, for tools that read the log of Apache's Slf4jAuditLogger. */
+function auditText(fields: Readonly<Record<string, string>>): string {
+  return `audit: ${Object.entries(fields).map(([key, value]) => `${key}=${oneLine(value)}`).join("\t")}`;
 }
 
 const levelColors: Readonly<Record<LogLevel, string>> = {
@@ -68,20 +73,16 @@ const levelColors: Readonly<Record<LogLevel, string>> = {
 };
 const dim = "\x1b[2m";
 
-function textLine(
-  hasColor: boolean,
-  wallMs: number,
-  level: LogLevel,
-  message: string,
-  fields: LogFields,
-): string {
-  const paint = (color: string, text: string) => hasColor ? `${color}${text}\x1b[0m` : text;
-  const time = paint(dim, new Date(wallMs).toISOString());
-  let line = `${time} ${paint(levelColors[level], level.toUpperCase().padEnd(5))} ${oneLine(message)}`;
+function paint(hasColor: boolean, color: string, text: string): string {
+  return hasColor ? `${color}${text}\x1b[0m` : text;
+}
+
+function eventText(hasColor: boolean, message: string, fields: LogFields): string {
+  let text = oneLine(message);
   for (const [key, value] of Object.entries(fields)) {
-    if (value !== undefined) line += ` ${paint(dim, `${key}=`)}${fieldText(value)}`;
+    if (value !== undefined) text += ` ${paint(hasColor, dim, `${key}=`)}${fieldText(value)}`;
   }
-  return `${line}\n`;
+  return text;
 }
 
 function jsonLine(wallMs: number, level: LogLevel, message: string, fields: LogFields): string {
@@ -190,7 +191,7 @@ export class LineWriter {
 
   #writeWaiting(): void {
     if (this.#dropped > 0) {
-      this.#push(`${this.#dropped} log lines were dropped, as stderr was not read\n`);
+      this.#push(addPriority("warn", `${this.#dropped} log lines were dropped, as stderr was not read\n`));
       this.#dropped = 0;
     }
     if (this.#waitingBytes === 0) return this.#onDrained();
@@ -243,7 +244,8 @@ export function openStderrLog(level: LogLevel, format: LogFormat): StderrLog {
   const lines = new LineWriter(fileWriter(2));
   process.on("exit", () => lines.writeWaitingNow());
   const color = isTerminal(2) && !process.env.NO_COLOR;
-  const logger = createLogger({ level, format, color }, () => Date.now(), (line) => lines.writeLine(line));
+  const options = { level, format, color, isJournal: isStderrJournal() };
+  const logger = createLogger(options, () => Date.now(), (line) => lines.writeLine(line));
   return { logger, drain: () => lines.drain() };
 }
 

@@ -9,22 +9,23 @@ export type { RunningServer } from "../server/server.ts";
 
 const expiryCheckMs = 3_600_000;
 
+export interface ServeOptions extends Pick<ServerEnvironment, "stopAsked" | "onRole"> {
+  /** Default: this process only. */
+  readonly workers?: WorkersOptions;
+  /** True in a local ensemble: orders on stdin then cut the server off, or slow its disk. */
+  readonly takesFaults?: boolean;
+}
+
 /**
  * Starts a server with this machine's disk, network and clock.
  *
- * @param workers Default: this process only.
- * @param stopAsked Ends a start that still waits, for example for a name in DNS. Then `serve` throws the
- *   signal's reason.
- * @param takesFaults True in a local ensemble: orders on stdin then cut the server off, or slow its disk.
  * @throws {ConfigError} If a file for TLS cannot be used.
  * @throws What {@link startServer} throws.
  */
 export async function serve(
   config: ServerConfig,
   logger: Logger,
-  workers?: WorkersOptions,
-  stopAsked?: AbortSignal,
-  takesFaults = false,
+  { workers, takesFaults, stopAsked, onRole }: ServeOptions = {},
 ): Promise<RunningServer> {
   const certificates = expiryOf(config, logger);
   const { tls, ensemble, http: ports } = config;
@@ -35,7 +36,7 @@ export async function serve(
     (await import("./network/peer_network.ts")).securePeers(ensemble, config.serverId!, logger, certificates);
   const http = (ports.admin ?? ports.metrics ?? ports.secureMetrics) &&
     new (await import("./network/http_ports.ts")).HttpPorts(ports, logger, certificates);
-  const healthy: ServerEnvironment = { ...here, peerNetwork: peers, certificates, stopAsked };
+  const healthy: ServerEnvironment = { ...here, peerNetwork: peers, certificates, stopAsked, onRole };
   const world = takesFaults ? (await import("./fault_orders.ts")).withFaultOrders(healthy) : healthy;
   const server = workers === undefined
     ? await startServer(config, world)

@@ -1,8 +1,13 @@
-import { hostAndPort } from "../../../src/base/host.ts";
+import type { ServerMode } from "../../../src/admin/status_view.ts";
+import { hostAndPort, isLoopback, isNumeric } from "../../../src/base/host.ts";
 import type { Logger } from "../../../src/base/log.ts";
 import { ConfigError, type LoadedConfig, loadServerConfig, noClients } from "../../../src/config/zoo_cfg.ts";
 import type { ServerConfig } from "../../../src/config/server_config.ts";
 import { openStderrLog } from "../../../src/io/log_sink.ts";
+import { chooseListenAddress } from "../../../src/io/network/address.ts";
+import { systemNames } from "../../../src/io/network/system_names.ts";
+import { findMemory } from "../../../src/io/process/memory_limit.ts";
+import type { Notify } from "../../../src/io/process/service_manager.ts";
 import { processStatus } from "../../../src/io/process_info.ts";
 import { type RunningServer, serve } from "../../../src/io/serve.ts";
 import { configSources } from "../server_files/config_sources.ts";
@@ -10,7 +15,7 @@ import { readWorkers, warnOfManyWorkers } from "./workers.ts";
 import { emptiedDirectories } from "../server_files/emptied_directory.ts";
 import { ExitCode, wrongUsage } from "../kit/errors.ts";
 import { writeAll } from "../kit/output.ts";
-import { onStopAsked } from "../kit/process/stop_signals.ts";
+import { nothingToReload, onStopAsked } from "../kit/process/stop_signals.ts";
 import type { ServerFlags } from "../server_files/server_flags.ts";
 import { startFailure } from "./start_failure.ts";
 import { dataNearConfig } from "../server_files/data_near_config.ts";
@@ -25,12 +30,14 @@ const halfStartedMs = 500;
  * @throws {CliError} If it cannot start.
  */
 export async function runServer(file: string | undefined, flags: ServerFlags): Promise<void> {
-  const stopAsked = stopRequest(flags.exitWithParent === true);
+  const { logger, drain } = openStderrLog(flags.logLevel, flags.logFormat);
+  const stopAsked = stopRequest(flags.exitWithParent === true, logger);
   const { config, notices } = load(file, flags);
   requireFiles(config);
   const workers = readWorkers(flags, config);
-  const { logger, drain } = openStderrLog(flags.logLevel, flags.logFormat);
   logger.info("Starting", { version: processStatus.version, pid: process.pid, config: file ?? "none" });
+  const memory = findMemory(config.memoryBytesMax);
+  logger.info("Memory for this server", { MiB: Math.floor(memory.bytes / 2 ** 20), source: memory.source });
   for (const { level, message, fields } of notices) logger[level](message, fields);
   warnOfManyWorkers(workers, logger);
   // Who starts a server without a file tries something out.
@@ -45,9 +52,15 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
 
   const stopStart = new AbortController();
   void stopAsked.then((reason) => stopStart.abort(reason));
+  const service = new ServiceStatus();
   let server: RunningServer;
   try {
-    server = await serve(config, logger, workers, stopStart.signal, flags.faultsByStdin);
+    server = await serve(config, logger, {
+      workers,
+      takesFaults: flags.faultsByStdin,
+      stopAsked: stopStart.signal,
+      onRole: (mode) => service.onRole(mode),
+    });
   } catch (error) {
     if (stopStart.signal.aborted) {
       logger.info("Stopped before it served", { reason: stopStart.signal.reason });
@@ -59,15 +72,10 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     setTimeout(() => process.exit(), halfStartedMs).unref();
     throw startFailure(error, config);
   }
+  void warnOfLoopbackName(config, logger);
   const consolePort = await openConsole(server, config, flags, logger);
-  // Report readiness even without a leader. Otherwise the first of three servers would block the start of the
-  // others.
-  const tellSystemd = process.env.NOTIFY_SOCKET === undefined
-    ? undefined
-    : (await import("../../../src/io/process/service_manager.ts")).serviceManager(process.env.NOTIFY_SOCKET);
-  tellSystemd?.("READY=1", "STATUS=Waiting for a leader");
+  await service.onStarted(server, logger);
   void server.serving.then((mode) => {
-    tellSystemd?.(`STATUS=Serving as ${mode} on ${addressOf(server) ?? "no port"}`);
     logger.info("Serving", { mode, address: addressOf(server), dataDir: config.storage.dataDir });
     // If the reader has closed stdout, the server keeps running.
     writeAll(1, readyLine(server, mode, config, flags.json === true));
@@ -78,13 +86,63 @@ export async function runServer(file: string | undefined, flags: ServerFlags): P
     logger.error("The server stops because of an error", { error: failure.message });
   } else {
     logger.info("Stopping", { reason: failure });
-    tellSystemd?.("STOPPING=1");
+    service.onStopping();
     consolePort?.close();
     await server.stop();
     logger.info("Stopped");
   }
   await drain();
   process.exit(failure instanceof Error ? ExitCode.failed : ExitCode.done);
+}
+
+/** Warns if this member's name leaves only loopback to listen on, and other members are elsewhere. */
+async function warnOfLoopbackName({ ensemble, serverId }: ServerConfig, logger: Logger): Promise<void> {
+  if (ensemble === undefined || ensemble.listenOnAllAddresses) return;
+  const listHosts = (isOwn: boolean) =>
+    ensemble.membership.servers.filter(({ id }) => (id === serverId) === isOwn)
+      .flatMap(({ addresses }) => addresses.map(({ host }) => host));
+  for (const host of listHosts(true).filter((host) => !isNumeric(host))) {
+    const address = chooseListenAddress(systemNames.lastKnown(host));
+    if (address === undefined || !isLoopback(address)) continue;
+    const others = await Promise.all(listHosts(false).map((other) => systemNames.current(other)));
+    if (others.every((addresses) => addresses.length === 0 || addresses.some(isLoopback))) return;
+    logger.warn("Other servers cannot connect: this server's name means a loopback address here", {
+      host,
+      address,
+      remedy: "remove the name from that line of /etc/hosts, or set quorumListenOnAllIPs=true; then restart",
+    });
+  }
+}
+
+const waitingStatus = "STATUS=Waiting for a leader";
+
+/** Keeps what `systemctl status` shows up to date. Without `NOTIFY_SOCKET` it does nothing. */
+class ServiceStatus {
+  #mode: ServerMode | null = null;
+  /** Null before the start has ended, and after the stop has begun. */
+  #running: { readonly server: RunningServer; readonly notify: Notify } | null = null;
+
+  /** Reports readiness even without a leader, or the first of three servers would block the others. */
+  async onStarted(server: RunningServer, logger: Logger): Promise<void> {
+    const socketPath = process.env.NOTIFY_SOCKET;
+    if (socketPath === undefined) return;
+    const { openServiceManager } = await import("../../../src/io/process/service_manager.ts");
+    this.#running = { server, notify: openServiceManager(socketPath, logger) };
+    this.#running.notify("READY=1", waitingStatus);
+    if (this.#mode !== null) this.onRole(this.#mode);
+  }
+
+  onRole(mode: ServerMode | null): void {
+    this.#mode = mode;
+    if (this.#running === null) return;
+    const { server, notify } = this.#running;
+    notify(mode === null ? waitingStatus : `STATUS=Serving as ${mode} on ${addressOf(server) ?? "no port"}`);
+  }
+
+  onStopping(): void {
+    this.#running?.notify("STOPPING=1", "STATUS=Stopping");
+    this.#running = null;
+  }
 }
 
 /**
@@ -125,14 +183,14 @@ function load(file: string | undefined, flags: ServerFlags): LoadedConfig {
 }
 
 /** Resolves with the reason once the process is asked to stop. When it is asked again, it ends at once. */
-function stopRequest(exitWithParent: boolean): Promise<string> {
+function stopRequest(exitWithParent: boolean, logger: Logger): Promise<string> {
   return new Promise((resolve) => {
     let isAsked = false;
     onStopAsked(exitWithParent, (reason) => {
       if (isAsked) process.exit(ExitCode.failed);
       isAsked = true;
       resolve(reason);
-    });
+    }, () => logger.warn(nothingToReload));
   });
 }
 

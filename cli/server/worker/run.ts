@@ -19,7 +19,9 @@ export async function runServerWorker(): Promise<void> {
   let isOver = false;
   let end!: () => void;
   const ended = new Promise<"ended">((resolve) => end = () => resolve("ended"));
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(signal, end);
+  for (const signal of ["SIGINT", "SIGTERM"] as const) process.on(signal, end);
+  // `systemctl kill` sends it to all processes. The main process decides what it means.
+  process.on("SIGHUP", () => {});
   const orders = await take(() => {
     isOver = true;
     end();

@@ -206,3 +206,21 @@ describe("LineWriter", () => {
     rmSync(directory, { recursive: true });
   });
 });
+
+test("the journal gets each line's priority, and no time in text", () => {
+  const text = logged({ level: "debug", isJournal: true }, (logger) => {
+    for (const level of ["debug", "info", "warn", "error"] as const) logger[level]("a\n<0>b");
+    logger.audit!(false, { user: "ann" });
+  });
+  expect(text.split("\n")).toEqual([
+    "<7>DEBUG a\\n<0>b",
+    "<6>INFO  a\\n<0>b",
+    "<4>WARN  a\\n<0>b",
+    "<3>ERROR a\\n<0>b",
+    "<3>ERROR audit: user=ann\tresult=failure",
+    "",
+  ]);
+  expect(logged({ format: "json", isJournal: true }, (logger) => logger.warn("a"))).toStartWith(
+    '<4>{"time":',
+  );
+});

@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { serviceManager } from "../../../src/io/process/service_manager.ts";
+import { silentLogger } from "../../../src/base/log.ts";
+import { openServiceManager } from "../../../src/io/process/service_manager.ts";
 
 /** Python's standard library has the datagram sockets that Bun lacks; it plays systemd's part. */
 const receiver = `
@@ -26,7 +27,7 @@ test.skipIf(!hasPython).each(["path", "abstract"])(
     try {
       let output = "";
       for await (const chunk of python.stdout) {
-        if (output === "") serviceManager(path)("READY=1", "STATUS=standalone");
+        if (output === "") openServiceManager(path, silentLogger)("READY=1", "STATUS=standalone");
         output += chunk;
       }
       expect(output).toBe("bound\nb'READY=1\\nSTATUS=standalone'\n");
@@ -36,7 +37,3 @@ test.skipIf(!hasPython).each(["path", "abstract"])(
     }
   },
 );
-
-test("without a service manager nothing happens", () => {
-  serviceManager(undefined)("READY=1");
-});

@@ -1,12 +1,25 @@
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync } from "node:fs";
 import { onParentEnd } from "../../../../src/io/process/parent_process.ts";
+import { writeErr } from "../output.ts";
+
+/** What a service logs at SIGHUP. */
+export const nothingToReload = "SIGHUP is ignored: there is nothing to reload. New settings need a restart";
 
 /**
  * Calls `stop` with the reason each time this process is asked to stop: by a signal or, with
  * `exitWithParent`, by the end of its parent process.
+ *
+ * @param onReloadAsked Called instead of `stop` if a service gets SIGHUP. There that signal asks for a
+ *   reload, and a service that stopped with exit code 0 would stay down.
  */
-export function onStopAsked(exitWithParent: boolean, stop: (reason: string) => void): void {
-  for (const signal of stopSignals()) process.on(signal, () => stop(signal));
+export function onStopAsked(
+  exitWithParent: boolean,
+  stop: (reason: string) => void,
+  onReloadAsked = () => writeErr(`zoon: ${nothingToReload}\n`),
+): void {
+  for (const signal of stopSignals()) {
+    process.on(signal, signal === "SIGHUP" && isService() ? onReloadAsked : () => stop(signal));
+  }
   if (exitWithParent) onParentEnd(() => stop("the parent process has ended"));
 }
 
@@ -17,6 +30,25 @@ export function onStopAsked(exitWithParent: boolean, stop: (reason: string) => v
  */
 export function stopSignals(): readonly NodeJS.Signals[] {
   return isHangupIgnored() ? ["SIGINT", "SIGTERM"] : ["SIGINT", "SIGTERM", "SIGHUP"];
+}
+
+/** True under systemd, supervisord, launchd or another first process, and as the first one of a container. */
+function isService(): boolean {
+  const { NOTIFY_SOCKET, INVOCATION_ID, JOURNAL_STREAM, SUPERVISOR_ENABLED } = process.env;
+  if (NOTIFY_SOCKET) return true;
+  // A desktop's terminal may be a service itself, and passes these variables on.
+  const hasManager = INVOCATION_ID || JOURNAL_STREAM || SUPERVISOR_ENABLED || process.pid === 1 ||
+    process.ppid === 1;
+  return Boolean(hasManager) && !hasTerminal();
+}
+
+function hasTerminal(): boolean {
+  try {
+    closeSync(openSync("/dev/tty", "r"));
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function isHangupIgnored(): boolean {
