@@ -105,6 +105,14 @@ const suites: Groups = {
       ),
       // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
       scriptSuite("simulation", "test/simulation/main.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "400"]),
+      scriptSuite("standalone", "test/simulation/main.ts", [
+        "--servers",
+        "1",
+        "--seed",
+        "1",
+        "--seeds",
+        isQuick ? "2" : "20",
+      ]),
       scriptSuite("liveness", "test/simulation/main.ts", [
         "--liveness",
         "--seed",

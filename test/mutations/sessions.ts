@@ -165,6 +165,20 @@ export const sessions: readonly Mutation[] = [
     file: "src/replication/leader/leader_role.ts",
     from: "hasTxnInFlight || this.#pauses > 0",
     to: "this.#pauses > 0",
-    noticedBy: ["test/unit/replication/leader_role_test.ts", "seeds"],
+    noticedBy: ["test/unit/replication/leader_role_test.ts", "read-after-a-lost-reply"],
+  },
+  {
+    bug: "a reconnect to a standalone server ignores its session's txn in flight",
+    file: "src/replication/leader/leader_role.ts",
+    from: "Math.min(session.lastZxid, this.lastProposed)",
+    to: "-1",
+    noticedBy: ["read-after-a-lost-reply"],
+  },
+  {
+    bug: "replies skip the requests that were dropped while a full disk kept a session from expiring",
+    file: "src/replication/leader/refused_writes.ts",
+    from: "session.owner.close();",
+    to: "return;",
+    noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },
 ];

@@ -64,6 +64,11 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     ({ claimant, request }) => claimant.onSyncDone(request),
   );
   readonly #moves = new PendingMoves();
+  /**
+   * Clients of a standalone server that reconnect while a txn of their session is in flight. They wait for
+   * it, or a read could miss an earlier write of its session. An ensemble waits for the mark of the move.
+   */
+  readonly #reconnects = new Deque<{ readonly zxid: Zxid; answer(): void }>();
   #isApplying = false;
   readonly #applySlices: ApplySlices;
   /** The disk refused the last txn. The log says so for the first one only. */
@@ -247,8 +252,12 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       const session = host.clients.global.get(id);
       if (session === undefined) host.clients.refuseSession(claimant, id, "expired or unknown");
       else if (session.closing) host.clients.refuseSession(claimant, id, "closing");
-      else if (learners === null) host.clients.reattach(claimant, id, timeoutMs);
-      else {
+      else if (learners === null) {
+        const zxid = Math.min(session.lastZxid, this.lastProposed);
+        if (zxid <= host.tree.lastProcessedZxid) return host.clients.reattach(claimant, id, timeoutMs);
+        host.clients.move(session, timeoutMs, claimant.sessionOwner);
+        this.#reconnects.push({ zxid, answer: () => claimant.isClosed || answer() });
+      } else {
         const move = this.moveSession(session, timeoutMs, claimant.sessionOwner);
         if (move === null) claimant.close();
         else this.#moves.add(move, () => claimant.onSessionReady(session, move.zxid));
@@ -497,6 +506,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     }
     this.#isApplying = false;
     this.#answerSyncs();
+    this.#answerReconnects(this.#parts.tree.lastProcessedZxid);
     if (this.#proposals.length === 0) this.#onAllApplied();
   }
 
@@ -534,5 +544,13 @@ export class LeaderRole implements Role, CommitTrackerEffects {
     this.#isRollingBack = false;
     this.#parts.preparation.forgetAfter(this.lastCommitted);
     this.#refused.answer();
+    this.#answerReconnects(Infinity);
+  }
+
+  /** Those that have to wait again go to the end of the queue. */
+  #answerReconnects(upTo: Zxid): void {
+    for (let left = this.#reconnects.length; left > 0 && this.#reconnects.peek()!.zxid <= upTo; left--) {
+      this.#reconnects.shift()!.answer();
+    }
   }
 }

@@ -2,6 +2,7 @@ import { int32At, int64At } from "../../jute/int_at.ts";
 import { JuteWriter } from "../../jute/writer.ts";
 import { ErrorCode } from "../../protocol/error_code.ts";
 import type { ClientHub } from "../../serving/client_hub.ts";
+import { Connection } from "../../serving/connection.ts";
 import type { ForwardedRequest } from "./forwarded_request.ts";
 import { Proposal } from "../proposal.ts";
 
@@ -40,7 +41,11 @@ export class RefusedWrites {
     }
     if (session !== null && op === null) return clients.onSessionRefused(session, client);
     if (session !== null) clients.onSessionCloseRefused(session);
-    if (request === null) return;
+    if (request === null) {
+      // While the session was expiring, its requests were dropped. A later reply would skip them.
+      if (session?.owner instanceof Connection) session.owner.close();
+      return;
+    }
     connection.requests.onWriteDone(request, tree.lastProcessedZxid, ErrorCode.systemError, this.#noBody);
   }
 

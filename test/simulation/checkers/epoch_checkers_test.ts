@@ -68,6 +68,15 @@ describe("EpochHasQuorum", () => {
     expect(judged(1).failures).toEqual([]);
   });
 
+  test("asks for less during a change of the membership, until the leader has put it in force", () => {
+    const voters = { ...twoOfThree, sufficeDuringChange: (_: unknown, version: number) => version < 7 };
+    const beginAlone = (version: number) =>
+      new Written().judge((_history, fail) => new EpochHasQuorum(voters, fail))
+        .trace(1, { kind: "config", version, text: "" }).lead(1, 2).failures;
+    expect(beginAlone(6)).toEqual([]);
+    expect(beginAlone(7)).toEqual(["server 1 begins epoch 2, acked only by []"]);
+  });
+
   test("finds an epoch that begins before a quorum has acked it", () => {
     const acked = (epoch: number) =>
       judged(1).trace(1, { kind: "ackEpoch", peer: 2, zxid: z(1, 1), epoch }).trace(1, {

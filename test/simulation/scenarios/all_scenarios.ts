@@ -44,6 +44,7 @@ import { zookeeper790 } from "./zookeeper_790.ts";
 import { epochOfAnEmptiedDisk, forgottenEpoch } from "./forgotten_epoch.ts";
 import { fullDiskHeals } from "./full_disk_heals.ts";
 import { lateWriteOfAClosedSession } from "./late_write_of_a_closed_session.ts";
+import { readAfterALostReply } from "./read_after_a_lost_reply.ts";
 import { reconnectKeepsNothingAside, slowCatchUp } from "./slow_catch_up.ts";
 import { newMajority } from "./new_majority.ts";
 import { handOvers } from "./hand_overs.ts";
@@ -126,6 +127,7 @@ export const scenarios: readonly Scenario[] = [
   mostDisksEmpty,
   newMajority,
   lateWriteOfAClosedSession,
+  readAfterALostReply,
   slowCatchUp,
   ...bulkWrites,
   reconnectKeepsNothingAside,

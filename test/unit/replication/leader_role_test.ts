@@ -1,9 +1,10 @@
-/** A leader of three servers. The test decides when its followers ack and confirm. */
+/** The role of a leader. The test decides when its disk fsyncs, and when its followers ack. */
 import { describe, expect, test } from "bun:test";
 import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
 import type { WriteOp } from "../../../src/pipeline/op.ts";
 import { opOf } from "../../../src/pipeline/op_table.ts";
+import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { noZnode } from "../../../src/tree/znode_store.ts";
@@ -11,7 +12,7 @@ import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_
 
 const members = ["initLimit=5", "syncLimit=2", "server.1=h:1:2", "server.2=h:3:4", "server.3=h:5:6"];
 
-/** A leader with one client, whose session has a timeout of 10 s. */
+/** A leader of three servers, with one client, whose session has a timeout of 10 s. */
 function lead() {
   const bench = new HubBench(members, 1, [1, 2, 3]);
   const commit = () => {
@@ -67,6 +68,38 @@ describe("a client that reconnects", () => {
       expect(bench.tree.sessions.get(session.id)).toBe(15_000);
     }
   });
+});
+
+test("a reconnect to a standalone server waits for its session's write, and goes on if the disk refuses that", () => {
+  for (const end of ["sync", "refuse"] as const) {
+    const bench = new HubBench();
+    bench.session().request(1, OpCode.create, createBody("/a"));
+    bench.endTurn();
+    const [{ id }] = bench.sessions.sessions();
+    const [first, second] = [bench.open(), bench.open()];
+    for (const next of [first, second]) next.connect({ sessionId: id, password: sessionPassword(id) });
+    bench.endTurn();
+    expect([first.ended, second.takeFrames()]).toEqual([true, []]);
+    bench[end]();
+    bench.endTurn();
+    expect(second.takeFrames()).toHaveLength(1);
+    second.request(1, OpCode.exists, readBody("/a"));
+    bench.endTurn();
+    expect(takeAnswers(second)).toEqual([[1, end === "sync" ? ErrorCode.ok : ErrorCode.noNode]]);
+  }
+});
+
+test("a client whose requests were dropped is disconnected if the disk refuses the end of its session", () => {
+  const bench = new HubBench();
+  const client = bench.session();
+  bench.clock.nowMs += 12_000;
+  bench.hub.turn.begin();
+  bench.role.tick();
+  bench.endTurn();
+  client.request(1, OpCode.exists, readBody("/"));
+  bench.refuse();
+  bench.endTurn();
+  expect([client.take(), client.ended]).toEqual([[], true]);
 });
 
 test("a late write from a session's previous server is refused, also after its client has disconnected", () => {
