@@ -134,7 +134,7 @@ export class Quotas {
   #activate(path: string): void {
     if (path === "") {
       this.#logger.warn(
-        "A quota on / is ignored. Delete its znode: Apache ZooKeeper before 3.9.7 cannot start on data that has it",
+        "A quota on / is ignored. Delete its znode. Apache ZooKeeper before 3.9.7 cannot start on this data until a snapshot without it is written",
         { path: quotaRoot + limitsName },
       );
       return;

@@ -67,6 +67,7 @@ async function lookAtServer(error: ZkError, client: ZooKeeper): Promise<string |
 /** The limits of a znode's quota are in the znode `limitsOf(path)` (Quotas). */
 export const quotaRoot = "/zookeeper/quota";
 export const limitsName = "zookeeper_limits";
+export const noRootQuota = "/ cannot have a quota; set one on each znode below it";
 const quotaZnodePattern = /^\/zookeeper\/quota\/(.*\/)?zookeeper_(limits|stats)$/;
 
 export function limitsOf(path: string): string {
@@ -112,7 +113,9 @@ function sentenceFor(error: ZkError): string | null {
         return `${path} belongs to the server and cannot be deleted`;
       }
       if ((op === "create" || op === "setData") && path !== null && quotaZnodePattern.test(path)) {
-        return `${path} takes only a text such as count=10,bytes=-1, and / cannot have a quota; setquota writes it for you`;
+        return parentPath(path) === quotaRoot
+          ? noRootQuota
+          : `${path} takes only a text such as count=10,bytes=-1; setquota writes it for you`;
       }
       return `${path === null ? "" : `${path}: `}${reason}`;
     case ErrorCode.invalidACL:

@@ -2,7 +2,7 @@ import { NoNodeError, NotEmptyError, type ZooKeeper } from "../../../mod.ts";
 import { type Answer, defineCommand, type FlagTable, type FlagValues, type Shell } from "../shell_command.ts";
 import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { checkPath } from "../../lib/kit/path_check.ts";
-import { limitsName, limitsOf, quotaRoot } from "../../lib/kit/explain_refusal.ts";
+import { limitsName, limitsOf, noRootQuota, quotaRoot } from "../../lib/kit/explain_refusal.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
 import { StatsTrack } from "../../../src/tree/stats_track.ts";
 
@@ -54,7 +54,7 @@ export const setQuotaCommand = defineCommand({
     if (await client.exists(path) === null) {
       throw failure(`${path} does not exist.`, { code: "NONODE", path });
     }
-    checkPath(`${quotaRoot}${path}`);
+    if (path === "/") throw wrongUsage(noRootQuota, "Path must not end with / character");
     await checkBelow(client, path, shell);
     await checkAbove(client, path);
     const { limits, stats } = await writeLimit(client, path, limit);

@@ -68,6 +68,13 @@ describe("explainRefusal()", () => {
     expect((await explained(full, client)).message).toStartWith("/a/b/c would exceed the quota of /a;");
   });
 
+  test("says why the server refuses a quota's znode", async () => {
+    const refused = async (path: string) =>
+      (await explained(new BadArgumentsError(ErrorCode.badArguments, { op: "create", path }))).message;
+    expect(await refused("/zookeeper/quota/a/zookeeper_stats")).toContain("takes only a text such as");
+    expect(await refused("/zookeeper/quota/zookeeper_limits")).toStartWith("/ cannot have a quota");
+  });
+
   test("says what is not permitted, and where", async () => {
     const refused = async (op: string) =>
       (await explained(new NoAuthError(ErrorCode.noAuth, { op, path: "/a/b" }))).message.split(";")[0];
