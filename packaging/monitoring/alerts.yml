@@ -103,6 +103,21 @@ groups:
           summary: "{{ $labels.instance }} refuses writes: the tree has reached maxTreeBytes"
           description: "`zoon status -s HOSTS` names the largest subtree. Writes go on as soon as znodes are deleted."
 
+      - alert: ZooKeeperLimitNearlyReached
+        expr: zoon_limit_used >= zoon_limit_warning
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is near its limit of {{ $labels.limit }}"
+          description: "`zoon status -s HOSTS` says what happens at that limit, and what to do."
+
+      - alert: ZooKeeperLimitReached
+        expr: increase(zoon_limit_refusals[5m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} refuses or disconnects clients at its limit of {{ $labels.limit }}"
+          description: "Its log names these clients, and what to do."
+
       - alert: ZooKeeperSlowDisk
         expr: rate(fsynctime_sum[5m]) / rate(fsynctime_count[5m]) > 100
         for: 10m

@@ -5,6 +5,7 @@ import type { Zxid } from "../protocol/zxid.ts";
 import type { ServerMetrics } from "../metrics/server_metrics.ts";
 import type { Membership } from "../quorum/membership.ts";
 import type { ServerId } from "../quorum/quorum.ts";
+import type { LimitUse } from "./limit_table.ts";
 import type { FailedLookup } from "./lookup_text.ts";
 
 import type { HighCounter } from "../protocol/sequence_counter.ts";
@@ -239,6 +240,8 @@ export interface StatusView {
   readonly ephemeralCount: number;
   readonly approximateDataBytes: number;
   readonly treeSize: TreeSizeStatus;
+  /** In the order of `limitTable`. */
+  readonly limits: readonly LimitUse[];
   /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
   readonly highestCounter?: HighCounter;
   /** Watches of every kind. */

@@ -24,6 +24,10 @@ export const limits = {
   outboundBytesPause: 4 * 1024 * 1024,
   /** Bytes that wait for a slow client. With more, it is disconnected. The longest reply must fit. */
   outboundBytesMax: 64 * 1024 * 1024,
+  /** Unsent bytes that the kernel takes for a client. They count as memory of the server's container. */
+  socketUnsentBytesMax: 128 * 1024,
+  /** Connections without a session at a server that is full. With more, the oldest is closed. */
+  sessionlessConnectionsMax: 1024,
   /** Requests of a connection that wait for an earlier write. With more, the server does not read from it. */
   connectionRequestsPendingMax: 4096,
   /** Reads of a connection that wait for an earlier write. With more, the server does not read from it. */

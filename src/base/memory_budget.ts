@@ -15,6 +15,10 @@ const reserveFraction = 1 / 32;
 const wasteFraction = 1 / 2;
 
 const connectionBytes = 2048;
+/** With its session and garbage, and 4 KiB that the kernel takes for its socket. */
+const borrowingConnectionBytes = 8192;
+/** Sessions that reconnect may have this many times the connections of new ones. */
+export const reconnectFactor = 4 / 3;
 const sessionBytes = 256;
 /** A server also knows the sessions of the other servers, and those that wait to expire. */
 const sessionsPerConnection = 8;
@@ -79,16 +83,24 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
       requests: { share: queue(shares.requests), bytesMax: 1024 * mebibyte },
       replies: { share: queue(shares.replies), bytesMax: 256 * mebibyte },
       longReads: { share: shares.longReads, bytesMax: 1024 * mebibyte },
-      watches: { share: shares.watches, bytesMax: Infinity },
     },
-    /** @returns Bytes for these uses together, while the tree has this size. */
-    clientBytesMax: (treeBytes: number) =>
-      shares.requests + shares.replies + shares.longReads + shares.watches +
-      Math.max(shares.tree - treeBytes, 0),
+    watchShare: shares.watches,
+    /** Watches may exceed their bound by this many bytes: see `WatchLimit`. */
+    watchReserveBytes: shares.watches / 8,
+    /** The shares of those uses and of watches together. */
+    clientBytes: shares.requests + shares.replies + shares.longReads + shares.watches,
+    /** @returns Bytes that clients may borrow while the tree has this size. */
+    unusedByTree: (treeBytes: number) =>
+      Math.floor(Math.max(shares.tree - treeBytes, 0) * (1 + wasteFraction)),
     /** One reply to a read. A longer one is replaced by MARSHALLINGERROR. Most clients accept far less. */
     replyBytesMax: Math.min(queue(shares.replies), 64 * mebibyte),
-    /** Connections to this process. Further ones are refused. */
-    connectionsMax: clientsMax,
+    /**
+     * @returns Connections to this process, if they may borrow these bytes. Further ones get no new session.
+     */
+    connectionsMax: (loanBytes: number) =>
+      clientsMax + Math.floor(loanBytes / borrowingConnectionBytes / reconnectFactor),
+    /** @returns Bytes that this many connections have borrowed. */
+    connectionLoan: (count: number) => Math.max(count - clientsMax, 0) * borrowingConnectionBytes,
     /** Sessions of the whole ensemble. Further ones are refused. */
     sessionsMax: sessionsPerConnection * clientsMax,
     /** With less free memory than this, the process collects its garbage. */

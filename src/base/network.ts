@@ -13,6 +13,12 @@ export interface Socket {
    * @returns Bytes that wait in memory until the network takes them; 0 if there are none.
    */
   write(bytes: Uint8Array): number;
+  /** Those bytes now. Absent on a socket that no server accepts clients on. */
+  readonly unsentBytes?: number;
+  /** Limits the unsent bytes that the kernel takes, if the system can. */
+  limitSendQueue?(bytes: number): void;
+  /** Limits the bytes that the kernel receives ahead, and so those of one `onData`, if the system can. */
+  limitReceiveQueue?(bytes: number): void;
   /** Ends the connection after all waiting bytes are sent (FIN). */
   end(): void;
   /** Ends the connection at once. Waiting bytes are lost. */

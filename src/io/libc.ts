@@ -12,6 +12,7 @@ const argumentsOf = {
   sem_init: ["ptr", "i32", "i32"],
   sem_post: ["ptr"],
   sem_wait: ["ptr"],
+  setsockopt: ["i32", "i32", "i32", "ptr", "i32"],
   setenv: ["ptr", "ptr", "i32"],
 } as const;
 

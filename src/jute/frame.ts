@@ -1,4 +1,5 @@
 import { HeldBytes } from "./held_bytes.ts";
+import { int32At } from "./int_at.ts";
 
 /** Receives the frames of a connection. */
 export interface FrameHandler {
@@ -67,6 +68,7 @@ export class FrameSplitter {
   #stopped = false;
   #splitting = false;
   #broken = false;
+  #isPutBack = false;
   /** The long frame that is arriving, and the number of its bytes that have not come yet. */
   #long: { readonly frame: LongFrame; left: number } | null = null;
   readonly #intake: ChunkIntake | null;
@@ -88,6 +90,22 @@ export class FrameSplitter {
   /** Size of the buffer that holds them. */
   get bufferBytes(): number {
     return this.#held.bytes.length;
+  }
+
+  /** Size of the frame that has begun to arrive, with its length; 0 if there is none, or during a pause. */
+  get arrivingBytes(): number {
+    const held = this.#held;
+    return held.length < 4 || this.#stopped || this.#splitting ? 0 : 4 + int32At(held.bytes, held.start);
+  }
+
+  /** Gives the buffer the size that it needs: for the frame that is arriving, or only for the held bytes. */
+  fitBuffer(): void {
+    if (!this.#splitting) this.#held.fit(Math.max(this.arrivingBytes, this.#held.length));
+  }
+
+  /** Called by a handler that pauses: it gets the present frame again after {@link resume}. */
+  putBack(): void {
+    this.#isPutBack = true;
   }
 
   /**
@@ -162,6 +180,8 @@ export class FrameSplitter {
       const frameStart = at + 4;
       at = frameEnd;
       if (!handler.onFrame(bytes, frameStart, frameEnd)) {
+        if (this.#isPutBack) at = frameStart - 4;
+        this.#isPutBack = false;
         this.#stopped = true;
         break;
       }

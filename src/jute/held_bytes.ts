@@ -1,4 +1,4 @@
-import { chunks, newChunk } from "./chunk_pool.ts";
+import { chunkBytesMin, chunks, newChunk } from "./chunk_pool.ts";
 
 const empty = newChunk(0);
 
@@ -19,18 +19,25 @@ export class HeldBytes {
 
   add(input: Uint8Array, from: number): void {
     const more = input.length - from;
-    if (this.end + more > this.bytes.length) {
-      const held = this.length;
-      // With room to spare, so that many small inputs do not move the bytes each time.
-      const next = chunks.take(held + Math.max(more, held >>> 1));
-      next.bytes.set(this.bytes.subarray(this.start, this.end));
-      chunks.give(this.#chunk);
-      this.#chunk = next;
-      this.start = 0;
-      this.end = held;
-    }
+    // With room to spare, so that many small inputs do not move the bytes each time.
+    if (this.end + more > this.bytes.length) this.#move(this.length + Math.max(more, this.length >>> 1));
     this.bytes.set(from === 0 ? input : input.subarray(from), this.end);
     this.end += more;
+  }
+
+  /** Makes the buffer large enough for this many waiting bytes, and less than twice as large. */
+  fit(length: number): void {
+    const isTooLarge = this.bytes.length >= 2 * Math.max(length, chunkBytesMin);
+    if (isTooLarge || this.start + length > this.bytes.length) this.#move(length);
+  }
+
+  #move(capacity: number): void {
+    const next = chunks.take(capacity);
+    next.bytes.set(this.bytes.subarray(this.start, this.end));
+    chunks.give(this.#chunk);
+    this.#chunk = next;
+    this.end = this.length;
+    this.start = 0;
   }
 
   /** Drops all bytes before `start`. */

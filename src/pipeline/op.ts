@@ -1,10 +1,11 @@
 import type { JuteReader } from "../jute/reader.ts";
 import type { JuteWriter } from "../jute/writer.ts";
 import type { AuthId } from "../protocol/acl.ts";
+import type { ErrorCode } from "../protocol/error_code.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 import type { EventType } from "../protocol/watch_event.ts";
 import type { DataTree } from "../tree/data_tree.ts";
-import type { Watcher, WatchManager } from "../watch/watch_manager.ts";
+import type { AskedWatch, Watcher, WatchManager } from "../watch/watch_manager.ts";
 import type { Access } from "../auth/access.ts";
 import type { KeeperZnodes } from "./keeper_znodes.ts";
 import type { WriteOp } from "./preparation.ts";
@@ -40,6 +41,8 @@ export interface ReadContext {
   addWork(bytes: number): void;
   /** A request is refused because it, or its reply, is too large. */
   onTooLarge(reason: string): void;
+  /** Sets a watch. @returns 0, or the error of the read if watches have no memory left. */
+  watch(kind: AskedWatch, path: string): ErrorCode;
   /**
    * Sends a watch event before the reply: one that the client missed while it was disconnected.
    *

@@ -1,4 +1,5 @@
 /** Reads the status of this process, for four-letter words and HTTP commands. */
+import { type LimitName, limitNames, type LimitUse } from "../admin/limit_table.ts";
 import type {
   ConnectionStatus,
   EnsembleStatus,
@@ -68,6 +69,7 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     ephemeralCount: tree.ephemerals.count,
     approximateDataBytes: tree.store.approximateBytes,
     treeSize: parts.treeSize.status,
+    limits: readLimits(hub, config),
     highestCounter: tree.highestCounter,
     watchCount: watches.watchCount,
     globalSessionCount: tree.sessions.size,
@@ -102,6 +104,28 @@ export function readStatus(parts: StatusParts, ensemble: EnsembleStatus | undefi
     firstLoggedZxid: () => database.survey.firstLoggedZxid,
     keeperFeatures: () => hub.keeperZnodes.features(),
   };
+}
+
+function readLimits(hub: ClientHub, config: ServerConfig): LimitUse[] {
+  const { memory, budget } = hub;
+  const levels: Record<LimitName, [used: number, max: number]> = {
+    connections: [
+      hub.connections.sessionCount,
+      Math.min(
+        memory.connectionsMax,
+        config.limits.connectionsMax > 0 ? config.limits.connectionsMax : Infinity,
+      ),
+    ],
+    sessions: [hub.clients.count, budget.sessionsMax],
+    watches: [hub.watches.bytes, memory.watchBytesMax],
+    requests: [memory.requests, memory.bytesMaxOf("requests")],
+    replies: [memory.replies + memory.otherReplies, memory.largeRepliesMax],
+    long_reads: [memory.longReads, memory.bytesMaxOf("longReads")],
+  };
+  return limitNames.map((name) => {
+    const [used, max] = levels[name];
+    return { name, used, max, refusals: memory.refusals[name] };
+  });
 }
 
 function connectionExpirySets({ hub, config, world }: StatusParts): ExpirySet<ConnectionStatus>[] {

@@ -1,8 +1,11 @@
+import type { LimitName } from "../admin/limit_table.ts";
 import { LimitedLog } from "../base/limited_log.ts";
+import { limits } from "../base/limits.ts";
+import { reconnectFactor } from "../base/memory_budget.ts";
 import type { Socket } from "../base/network.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { type SessionId, sessionIdToHex } from "../protocol/session_id.ts";
-import type { ClosingUse } from "./client_memory.ts";
+import type { ClientMemory, ClosingUse } from "./client_memory.ts";
 import { foreignProtocol } from "./foreign_protocol.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
 import type { ConnectionTable } from "./connection_table.ts";
@@ -16,12 +19,19 @@ export interface RefusedClient {
   drop(): void;
 }
 
+const pathLengthLogged = 200;
+
 const outOfMemoryTexts: Readonly<Record<ClosingUse, string>> = {
   requests:
     "Client disconnected: waiting requests use all their memory, and it has the most. Send fewer large requests at once, or give the server more memory",
-  replies: "Client disconnected: it does not read its replies",
-  watches:
-    "Client disconnected: watches use all their memory, and it has the most. Make it watch fewer paths, or give the server more memory",
+  replies:
+    "Client disconnected: unread replies and watch events use all their memory, and it has the most. Make it read faster or watch less, or give the server more memory",
+};
+
+const stalledTexts: Readonly<Record<ClosingUse, string>> = {
+  requests:
+    "Client disconnected: it does not send the rest of a large request, and others wait for that memory",
+  replies: "Client disconnected: it does not read its replies, and others need that memory",
 };
 
 /** Refuses connections and requests that are over a limit or malformed, and logs why. */
@@ -29,6 +39,7 @@ export class Admission {
   isStopping = false;
   readonly #parts: ClientHubParts;
   readonly #connections: ConnectionTable<RefusedClient>;
+  readonly #memory: ClientMemory;
   /** For what clients can cause at will. */
   readonly #log: LimitedLog;
   #wasFull = false;
@@ -38,9 +49,10 @@ export class Admission {
   /** Larger requests count as large (`largeRequestThreshold`). */
   readonly #largeFrom: number;
 
-  constructor(parts: ClientHubParts, connections: ConnectionTable<RefusedClient>) {
+  constructor(parts: ClientHubParts, connections: ConnectionTable<RefusedClient>, memory: ClientMemory) {
     this.#parts = parts;
     this.#connections = connections;
+    this.#memory = memory;
     this.#log = new LimitedLog(parts.logger, parts.clock);
     this.#enforcedSchemes = parts.config.auth.enforcedSchemes;
     this.#largeFrom = parts.config.limits.largeRequestBytes ?? Infinity;
@@ -59,6 +71,7 @@ export class Admission {
       ? "the server is stopping"
       : this.#connections.refusal(socket.remoteAddress);
     if (reason === null) {
+      this.#makeRoom();
       if (socket.certificate === undefined) {
         const { localWithoutCertificate, remoteWithoutCertificate } = metrics;
         (isLoopback(socket.remoteAddress) ? localWithoutCertificate : remoteWithoutCertificate).add(1);
@@ -66,9 +79,20 @@ export class Admission {
       return false;
     }
     metrics.connectionsRejected.add(1);
+    if (!this.isStopping) this.#memory.refusals.connections++;
     this.#log.warn("Connection refused", { address: socket.remoteAddress, reason });
     socket.end();
     return true;
+  }
+
+  /** A full server still accepts connections, as they may bring a four-letter word or an existing session. */
+  #makeRoom(): void {
+    const { sessionless, size } = this.#connections;
+    if (sessionless.size < limits.sessionlessConnectionsMax || size < this.#memory.connectionsMax) return;
+    const [oldest] = sessionless;
+    const text = "Client disconnected: connections use all their memory, and it has not asked for a session";
+    this.#refuse("connections", text, oldest);
+    oldest.drop();
   }
 
   #isOutOfDescriptors(): boolean {
@@ -161,22 +185,65 @@ export class Admission {
 
   /** Disconnects the client that holds the most memory of a use that is over its bound. */
   onOutOfMemory(client: RefusedClient, use: ClosingUse, bytes: number, bytesMax: number): void {
-    this.#warn(outOfMemoryTexts[use], client, {
+    this.#refuse(use, outOfMemoryTexts[use], client, {
       [use === "replies" ? "unsentBytes" : "bytes"]: bytes,
       bytesMax,
     });
     client.drop();
   }
 
-  /** @param sessions The number of open sessions. @returns False if there is no memory for another. */
-  admitsSession(client: RefusedClient, sessions: number): boolean {
-    if (sessions < this.#parts.budget.sessionsMax) return true;
-    this.#parts.metrics.connectionsRejected.add(1);
-    this.#warn(
-      "New session refused: sessions use all their memory. Stop the client that leaks sessions, or give the servers more memory",
+  /** Disconnects a client that holds memory and makes no progress. */
+  onStalled(client: RefusedClient, use: ClosingUse, bytes: number): void {
+    this.#refuse(use, stalledTexts[use], client, { [use === "replies" ? "unsentBytes" : "bytes"]: bytes });
+    client.drop();
+  }
+
+  onWatchRefused(client: RefusedClient, path: string): void {
+    this.#refuse(
+      "watches",
+      "Read refused: watches use all their memory, and this client keeps adding more. Make it watch fewer paths, or give the server more memory",
       client,
-      { sessions },
+      { path: path.slice(0, pathLengthLogged), bytesMax: this.#memory.watchBytesMax },
     );
+  }
+
+  /** Disconnects a client, so that it does not believe in a watch that it lacks. */
+  onRestoredWatchesRefused(client: RefusedClient, bytes: number): void {
+    this.#refuse(
+      "watches",
+      "Client disconnected: the watches that it sets again do not fit into the memory. Make clients watch fewer paths, or give the server more memory",
+      client,
+      { bytes, bytesMax: this.#memory.watchBytesMax },
+    );
+    client.drop();
+  }
+
+  /**
+   * @param isNew False for a session that reconnects. It may use connections that new sessions may not.
+   * @param sessions The number of open sessions.
+   * @returns False if there is no memory for it.
+   */
+  admitsSession(client: RefusedClient, isNew: boolean, sessions: number): boolean {
+    const connections = this.#connections.sessionCount;
+    if (connections >= this.#memory.connectionsMax * (isNew ? 1 : reconnectFactor)) {
+      this.#refuse(
+        "connections",
+        "Session refused: connections use all their memory. Stop the client that leaks connections, or give the server more memory",
+        client,
+        { connections },
+      );
+    } else if (isNew && sessions >= this.#parts.budget.sessionsMax) {
+      this.#refuse(
+        "sessions",
+        "New session refused: sessions use all their memory. Stop the client that leaks sessions, or give the servers more memory",
+        client,
+        { sessions },
+      );
+    } else {
+      this.#connections.onSessionAdmitted(client);
+      return true;
+    }
+    this.#parts.metrics.connectionsRejected.add(1);
     return false;
   }
 
@@ -185,6 +252,16 @@ export class Admission {
       "Client disconnected at a reply over 1 MB. If it asks again, it gets an error. To accept such replies, it needs a larger jute.maxbuffer",
       client,
     );
+  }
+
+  #refuse(
+    limit: LimitName,
+    text: string,
+    client: RefusedClient,
+    more?: Record<string, string | number>,
+  ): void {
+    this.#memory.refusals[limit]++;
+    this.#warn(text, client, more);
   }
 
   #warn(

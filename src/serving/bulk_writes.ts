@@ -41,7 +41,7 @@ export class BulkWrites {
 
   /**
    * @returns False if the client has to ask again later. It keeps its place in the queue until then, or until
-   *   {@link leave}.
+   *   {@link leaveQueue}.
    */
   admits(client: unknown, bytes: number): boolean {
     const { inFlight, limit } = this.window;
@@ -57,8 +57,13 @@ export class BulkWrites {
     return true;
   }
 
-  leave(client: unknown): void {
+  /** The client cannot ask again soon, and must not block the others. */
+  leaveQueue(client: unknown): void {
     this.#waiting.delete(client);
+  }
+
+  onDisconnected(client: unknown): void {
+    this.leaveQueue(client);
     this.#shares.delete(client);
   }
 

@@ -1,5 +1,6 @@
 import type { Access } from "../auth/access.ts";
 import type { DiskError } from "../base/disk.ts";
+import { limits } from "../base/limits.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
 import { ignoringEvents, type Socket, type SocketEvents } from "../base/network.ts";
 import { timeouts } from "../base/timeouts.ts";
@@ -14,6 +15,7 @@ import { ErrorCode } from "../protocol/error_code.ts";
 import { type Zxid, zxidToHex } from "../protocol/zxid.ts";
 import type { DatabaseUser } from "../storage/database.ts";
 import type { DataTree } from "../tree/data_tree.ts";
+import { WatchLimit } from "../watch/watch_limit.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
 import { Admission } from "./admission.ts";
 import { Alarm } from "./alarm.ts";
@@ -79,7 +81,8 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   readonly audit: AuditLog | null;
   readonly outBuffers: OutBuffers;
   readonly eventFrames: EventFrames = new EventFrames();
-  readonly memory: ClientMemory = new ClientMemory<Connection>(this);
+  readonly memory: ClientMemory;
+  readonly watchLimit: WatchLimit;
   readonly frameReader: JuteReader = new JuteReader();
   readonly chunkIntake: ChunkIntake = new ChunkIntake();
   /** The other processes of this server (`--workers`). */
@@ -119,8 +122,14 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       membership: () => this.tree.configData(),
     });
     this.turn = new EventLoopTurn(clock, () => this.#onTurnEnd());
-    this.connections = new ConnectionTable(config.limits, budget.connectionsMax);
-    this.admission = new Admission(parts, this.connections);
+    this.connections = new ConnectionTable(config.limits);
+    this.memory = new ClientMemory<Connection>(this);
+    this.watchLimit = new WatchLimit({
+      bytesMin: budget.watchShare,
+      reserveBytes: budget.watchReserveBytes,
+      bytesMax: () => this.memory.watchBytesMax,
+    });
+    this.admission = new Admission(parts, this.connections, this.memory);
     this.clients = new ClientSessions(parts, this.turn);
     this.held = new HeldConnections(parts, this.clients);
     this.leases = new SessionLeases(parts, this);
@@ -193,6 +202,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
   accept(socket: Socket): SocketEvents {
     this.turn.begin();
     if (this.admission.refuses(socket)) return ignoringEvents;
+    socket.limitSendQueue?.(limits.socketUnsentBytesMax);
     const connection = new Connection(this, socket);
     this.connections.add(connection);
     return connection;
@@ -207,18 +217,21 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     });
     this.turn.readClock();
     this.clients.touchAll();
+    this.memory.onPause(this.turn.nowMs);
   }
 
-  /** Ends expired sessions, and connections without a session. To be called about once a tick. */
+  /** Ends expired sessions, stalled clients, and connections without a session. To be called each tick. */
   tick(): void {
     this.turn.begin();
-    const { sessionlessConnectionMs } = this.#parts.config.limits;
+    const { nowMs } = this.turn;
+    for (const connection of this.connections.all()) connection.checkProgress(nowMs);
+    this.memory.closeStalled(nowMs);
     this.#role?.tick?.();
     this.workers?.tick();
     if (this.#role !== null) this.clients.expireLocalSessions();
-    for (const connection of this.connections.all()) {
-      if (!connection.isSessionless) continue;
-      if (this.turn.nowMs - connection.openedMs < sessionlessConnectionMs) continue;
+    const { sessionlessConnectionMs } = this.#parts.config.limits;
+    for (const connection of this.connections.sessionless) {
+      if (!connection.isSessionless || nowMs - connection.openedMs < sessionlessConnectionMs) continue;
       this.metrics.sessionlessConnectionsExpired.add(1);
       connection.close();
     }
@@ -273,8 +286,7 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
       });
       return connection.close();
     }
-    const sessions = this.tree.sessions.size + this.clients.local.size;
-    if (request.sessionId === 0n && !this.admission.admitsSession(connection, sessions)) {
+    if (!this.admission.admitsSession(connection, request.sessionId === 0n, this.clients.count)) {
       return connection.close();
     }
     this.clients.open(connection, request, role);
@@ -303,7 +315,8 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.#sweepSoon();
     this.connections.remove(connection);
     this.flow.leaveQueue(connection);
-    this.flow.bulk.leave(connection);
+    this.flow.bulk.onDisconnected(connection);
+    this.memory.onDisconnected(connection);
     this.leases.onDisconnected(connection);
     this.clients.onDisconnected(connection);
   }
@@ -334,14 +347,14 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.turn.readClock();
     this.#role?.onDurable(lastZxid);
     this.turn.send();
-    this.#serveQueue();
+    this.#serveQueues();
   }
 
   onRefused(firstZxid: Zxid, error: DiskError): void {
     this.turn.readClock();
     this.#role?.onRefused(firstZxid, error);
     this.turn.send();
-    this.#serveQueue();
+    this.#serveQueues();
   }
 
   onFatal(error: DiskError): void {
@@ -354,12 +367,12 @@ export class ClientHub implements ConnectionHost<Connection>, DatabaseUser {
     this.turn.send();
     this.#parts.flushLog();
     this.turn.send();
-    this.#serveQueue();
+    this.#serveQueues();
     this.flow.endTurn();
     this.memory.enforce();
   }
 
-  #serveQueue(): void {
-    if (this.flow.serveQueue()) this.turn.begin();
+  #serveQueues(): void {
+    if (this.flow.serveQueues()) this.turn.begin();
   }
 }

@@ -31,6 +31,8 @@ export class ClientRequest {
   isAwaited = false;
   /** Size of the request. */
   bytes = 0;
+  /** Memory that is set aside for the reply to a read. */
+  replyBytes = 0;
 
   constructor(
     xid: number,

@@ -58,6 +58,11 @@ export class ClientSessions {
     });
   }
 
+  /** Number of sessions that this server keeps in memory: those of the ensemble, and its local ones. */
+  get count(): number {
+    return this.#parts.tree.sessions.size + this.local.size;
+  }
+
   /** Before a server leads: loads the sessions from the tree. They count as heard now. */
   load(): void {
     this.#turn.readClock();

@@ -16,25 +16,29 @@ import {
   invalidSessionResponse,
   otherFramesSetting,
 } from "../protocol/connect.ts";
+import { ErrorCode } from "../protocol/error_code.ts";
 import { noSession, type SessionId, sessionPassword } from "../protocol/session_id.ts";
 import type { EventType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { Session } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
-import type { Watcher, WatcherPaths, WatchManager } from "../watch/watch_manager.ts";
+import type { AskedWatch, Watcher, WatcherPaths, WatchManager } from "../watch/watch_manager.ts";
 import type { ClientRequest } from "./client_request.ts";
 import type { ConnectionHost } from "./connection_host.ts";
+import { ConnectionMemory } from "./connection_memory.ts";
 import { ConnectionOutput } from "./connection_output.ts";
 import { ConnectionRequests } from "./connection_requests.ts";
 import { ConnectionStats } from "./connection_stats.ts";
-import type { FlowControlled } from "./flow_control.ts";
 import type { SessionClaimant, SessionOwner, SyncClaimant } from "./session_claimant.ts";
 import type { Leaseholder } from "./session_leases.ts";
 import { TimeSlice } from "./time_slice.ts";
 import { LongRequest } from "./long_read.ts";
+import type { FlowControlled } from "./wait_queue.ts";
 
 /** A larger request may be much work: setWatches takes 1 µs for each path. */
 const smallRequestBytesMax = 1024;
+/** A larger request may have to wait for memory. A socket often delivers this much unasked. */
+const unaskedBytesMax = 64 * 1024;
 
 /** Phases of a connection. */
 type Phase =
@@ -81,8 +85,7 @@ export class Connection
   authIds: readonly AuthId[];
   /** Monotonic ms of the TCP connection. */
   readonly openedMs: number;
-  requestBytes = 0;
-  unsentBytes = 0;
+  readonly memory: ConnectionMemory;
   isClickHouse = false;
   /** True while nothing is read or sent, because the server has no leader: see `HeldConnections`. */
   isHeld = false;
@@ -101,14 +104,13 @@ export class Connection
   #inConnectFrame = false;
   /** The request that is arriving, if it is larger than a frame may be. */
   #longRequest: LongRequest | null = null;
-  /** A large write that waits until the ensemble has room for it; see `BulkWrites`. */
-  #bulkWrite: Uint8Array | null = null;
 
   constructor(host: ConnectionHost<Connection>, socket: Socket) {
     this.host = host;
     this.socket = socket;
     this.tree = host.tree;
     this.openedMs = host.turn.nowMs;
+    this.memory = new ConnectionMemory(host.memory);
     this.stats = new ConnectionStats(host.turn.wallMs);
     this.authIds = this.access.firstIds(socket.remoteAddress, socket.certificate);
     this.#splitter = new FrameSplitter(host.frameBytesMax, host.chunkIntake);
@@ -167,6 +169,11 @@ export class Connection
       this.#phase !== "closed";
   }
 
+  /** True if the client is not read, although it has taken all its replies. */
+  get waitsForServer(): boolean {
+    return this.#paused && this.memory.unsent === 0;
+  }
+
   /** True before the connect request. */
   get isSessionless(): boolean {
     return this.#phase === "fresh" || this.#phase === "sessionless";
@@ -214,13 +221,35 @@ export class Connection
       }
       // The client cannot ping in the middle of a request.
       if (this.#longRequest !== null) this.session!.heardMs = this.host.turn.nowMs;
+      this.requests.onInput();
       this.#splitter.push(bytes, this);
     }
+    this.#afterInput();
+  }
+
+  /** Finds memory for a large request that has begun to arrive, or leaves its rest in the socket. */
+  #afterInput(): void {
+    const { memory } = this;
+    if (
+      memory.admitted === 0 && this.#splitter.bufferBytes + this.#splitter.arrivingBytes > unaskedBytesMax
+    ) {
+      const bytes = this.#splitter.arrivingBytes;
+      if (bytes > unaskedBytesMax && this.#phase === "connected") {
+        if (this.host.memory.requestQueue.admits(this)) memory.setAdmitted(bytes);
+        else this.#pauseForMemory();
+      }
+      if (memory.admitted > 0 || this.#paused) this.#splitter.fitBuffer();
+      // The kernel would widen the socket of a fast sender, until whole requests arrive without their turn.
+      if (this.#paused && this.host.memory.areRequestsCrowded) {
+        this.socket.limitReceiveQueue?.(unaskedBytesMax);
+      }
+    }
+    if (memory.admitted > 0) memory.progressMs = this.host.turn.nowMs;
     this.#countRequestBytes();
   }
 
   onDrain(): void {
-    this.#setUnsent(0);
+    this.memory.setReplies(0, this.memory.replies - this.memory.unsent);
     this.host.turn.begin();
     this.continueReading();
     if (this.#paused) this.host.flow.queueForTime(this);
@@ -263,6 +292,12 @@ export class Connection
 
   onFrame(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#phase === "ending" || this.#phase === "closed") return false;
+    if (this.#phase === "connected" && end - start >= 8 && !this.#admits(bytes, start, end)) {
+      this.session!.heardMs = this.host.turn.nowMs;
+      this.#splitter.putBack();
+      return false;
+    }
+    if (this.memory.admitted > 0) this.memory.setAdmitted(0);
     this.host.metrics.packetsReceived.add(1);
     this.stats.received++;
     if (this.#phase === "sessionless") {
@@ -282,11 +317,6 @@ export class Connection
       return false;
     }
     session.heardMs = this.host.turn.nowMs;
-    if (isWriteAt(bytes, start) && !this.host.flow.bulk.admits(this, length)) {
-      this.#bulkWrite = bytes.slice(start, end);
-      this.#pause();
-      return false;
-    }
     this.requests.take(bytes, start, end);
     if (this.#output.isLarge) this.flush();
     if (this.#slice.isOver(this.host.flow, length)) {
@@ -294,6 +324,19 @@ export class Connection
       return false;
     }
     return !this.#mustPause();
+  }
+
+  /** @returns False if the request has to wait for its turn. The connection is paused then. */
+  #admits(bytes: Uint8Array, start: number, end: number): boolean {
+    const code = int32At(bytes, start + 4);
+    if (opOf(code)?.kind === "write") {
+      if (this.host.flow.bulk.admits(this, end - start)) return true;
+      this.#pause();
+    } else {
+      if (this.requests.admitsRead(code, bytes, start, end)) return true;
+      this.#pauseForMemory();
+    }
+    return false;
   }
 
   /** Tells a four-letter word from the first frame. */
@@ -366,6 +409,7 @@ export class Connection
     if (this.#inConnectFrame) return;
     this.socket.resume();
     this.#splitter.resume(this);
+    this.#afterInput();
   }
 
   /** The client cannot continue its session: says so and ends the connection. */
@@ -393,6 +437,18 @@ export class Connection
     this.requests.onSyncDone(request);
   }
 
+  watch(kind: AskedWatch, path: string): ErrorCode {
+    if (this.host.watches.addWithin(this.host.watchLimit, this, kind, path)) return ErrorCode.ok;
+    this.host.admission.onWatchRefused(this, path);
+    return ErrorCode.systemError;
+  }
+
+  onWatchesRestored(): void {
+    const { watchLimit, watches, admission } = this.host;
+    if (watchLimit.keepsRestored(this.watches!, watches.bytes)) return;
+    admission.onRestoredWatchesRefused(this, this.watches!.bytes);
+  }
+
   /**
    * A watched znode has changed. The event comes before the reply of the write that changed it, as in Apache.
    */
@@ -418,7 +474,7 @@ export class Connection
 
   #sendEvent(type: EventType, path: string, zxid: Zxid): void {
     this.#output.watchEvent(this.host.eventFrames.of(type, path, zxid));
-    const bytes = this.#output.length + this.unsentBytes;
+    const bytes = this.#output.length + this.memory.unsent;
     if (bytes > limits.outboundBytesMax) {
       this.host.admission.onOutOfMemory(this, "replies", bytes, limits.outboundBytesMax);
     }
@@ -436,17 +492,39 @@ export class Connection
       if (!this.#paused) this.#stopReading();
       this.#output.isQueued = false;
       if (this.#output.length > limits.outboundBytesMax) this.close();
+      else this.memory.setReplies(this.memory.unsent, this.#output.length);
       return;
     }
     if (this.#phase !== "closed" && this.#output.length > 0) {
-      const unsentBytes = this.socket.write(this.#output.view());
-      if (unsentBytes !== this.unsentBytes) this.#setUnsent(unsentBytes);
+      const bytes = this.#output.view();
+      const unsentBytes = this.socket.write(bytes);
+      if (unsentBytes > 0 || this.memory.replies > 0) this.#onUnsent(unsentBytes, bytes.length);
     }
     this.#output.clear();
-    if (this.requestBytes > 0) this.#countRequestBytes();
+    if (this.memory.requests > 0) this.#countRequestBytes();
     if (this.#phase === "closed") return;
     if (this.#phase === "ending") this.socket.end();
-    else if (this.unsentBytes > 0 && this.host.flow.isSlow(this.unsentBytes)) this.#pause();
+    else if (this.#isSlow) this.#pause();
+  }
+
+  /** @param written Bytes that the socket has got since `memory.unsent` was set. */
+  #onUnsent(unsent: number, written: number, withheld = 0): void {
+    const { memory } = this;
+    if (memory.unsent === 0 || unsent < memory.unsent + written) memory.progressMs = this.host.turn.nowMs;
+    memory.setReplies(unsent, withheld);
+  }
+
+  /**
+   * To be called each tick. The pings of a paused client wait in its socket. So its session counts as heard
+   * while the server is the reason for the pause, or the client goes on reading its replies.
+   */
+  checkProgress(nowMs: number): void {
+    const { memory, session } = this;
+    if (memory.unsent > 0) {
+      this.#onUnsent(this.socket.unsentBytes ?? memory.unsent, 0, memory.replies - memory.unsent);
+    }
+    if (!this.#paused || session === null) return;
+    if (this.waitsForServer || memory.progressMs > session.heardMs) session.heardMs = nowMs;
   }
 
   /** The last output before a disconnect needs no lease: a disconnected client does not trust its session. */
@@ -460,22 +538,10 @@ export class Connection
     this.host.flow.queueForTime(this);
   }
 
-  #setUnsent(bytes: number): void {
-    const growth = bytes - this.unsentBytes;
-    this.unsentBytes = bytes;
-    this.host.memory.replies += growth;
-    if (growth > 0) this.host.memory.enforce();
-  }
-
   #countRequestBytes(): void {
-    const bytes = this.#phase === "closed"
-      ? 0
-      : this.#splitter.bufferBytes + (this.#bulkWrite?.length ?? 0) + this.requests.heldBytes;
-    const growth = bytes - this.requestBytes;
-    if (growth === 0) return;
-    this.requestBytes = bytes;
-    this.host.memory.requests += growth;
-    if (growth > 0) this.host.memory.enforce();
+    if (this.#phase !== "closed") {
+      this.memory.setRequests(this.#splitter.bufferBytes + this.requests.heldBytes);
+    }
   }
 
   /** Sends the remaining output and ends the connection. */
@@ -505,10 +571,10 @@ export class Connection
     this.isHeld = false;
     this.requests.clear();
     this.#splitter.close();
-    this.#bulkWrite = null;
     this.#dropLongRequest();
-    this.#countRequestBytes();
-    if (this.unsentBytes > 0) this.#setUnsent(0);
+    // Others may wait for this memory.
+    if (this.memory.replies + this.memory.admitted > 0) this.host.turn.continue();
+    this.memory.release();
     // A caller may still be writing, so the buffer is returned at the end of the event-loop turn.
     if (this.#output.hasBuffer) this.#output.queue();
     this.host.onDisconnected(this);
@@ -533,38 +599,42 @@ export class Connection
   }
 
   continueReading(): void {
-    if (this.isHeld || this.host.leases.isWaiting(this)) return this.host.flow.leaveQueue(this);
-    if (!this.#paused || this.#phase !== "connected") return;
     const { flow } = this.host;
-    if (this.#bulkWrite !== null && !this.#takeBulkWrite(this.#bulkWrite)) return;
-    // Continues when the client has read its replies (onDrain), without a place in the queue.
-    if (flow.isSlow(this.unsentBytes)) return flow.leaveQueue(this);
-    if (this.requests.isLongReadDue) {
-      // Its pings wait behind the read.
-      this.session!.heardMs = this.host.turn.nowMs;
-      this.requests.continueLongRead();
-      if (this.#phase !== "connected") return;
-      if (this.requests.isLongReadDue || flow.isSlow(this.unsentBytes)) return flow.queueForTime(this);
-    }
-    if (!this.requests.hasRoom || flow.isOverLimit(this.pendingCount)) return;
+    if (!this.#paused || this.#phase !== "connected") return flow.leaveQueue(this);
+    if (!this.#mayContinue()) return flow.bulk.leaveQueue(this);
     this.#paused = false;
     this.#slice.begin(flow.nowMs());
     this.#splitter.resume(this);
+    this.#afterInput();
     // The held requests may have reached a limit again.
     if (this.#paused || this.#phase === ("closed" as Phase)) return;
     flow.leaveQueue(this);
     this.socket.resume();
   }
 
-  /** @returns True if the client may be read further. */
-  #takeBulkWrite(write: Uint8Array): boolean {
-    const session = this.session!;
-    // Its pings wait behind the write.
-    session.heardMs = this.host.turn.nowMs;
-    if (!this.host.flow.bulk.admits(this, write.length)) return false;
-    this.#bulkWrite = null;
-    if (!session.closing) this.requests.take(write, 0, write.length);
-    return this.#phase === "connected";
+  /** @returns False if the client has to wait. It is then in the queue, unless an event will end its wait. */
+  #mayContinue(): boolean {
+    const { flow, leases } = this.host;
+    if (this.isHeld || leases.isWaiting(this) || this.#isSlow) {
+      flow.leaveQueue(this);
+      return false;
+    }
+    if (this.requests.isLongReadDue) {
+      this.requests.continueLongRead();
+      if (this.#phase !== "connected") return false;
+      if (this.requests.isLongReadDue || this.#isSlow) {
+        flow.queueForTime(this);
+        return false;
+      }
+    }
+    if (this.requests.hasRoom && !flow.isOverLimit(this.pendingCount)) return true;
+    flow.queue(this);
+    return false;
+  }
+
+  /** True if the client has to read its replies first. */
+  get #isSlow(): boolean {
+    return this.memory.unsent > 0 && this.host.flow.isSlow(this.memory.unsent);
   }
 
   /** Each client may always have one pending request, even over the server's limit. */
@@ -574,10 +644,10 @@ export class Connection
 
   #mustPause(): boolean {
     if (this.#phase !== "connected" || this.#paused) return true;
-    if (this.pendingCount === 0 && this.unsentBytes === 0) return false;
-    const { flow } = this.host;
-    const isSlow = this.unsentBytes > 0 && flow.isSlow(this.unsentBytes);
-    if (!isSlow && !this.requests.isFull && !flow.isOverLimit(this.pendingCount)) return false;
+    if (this.pendingCount === 0 && this.memory.unsent === 0) return false;
+    if (!this.#isSlow && !this.requests.isFull && !this.host.flow.isOverLimit(this.pendingCount)) {
+      return false;
+    }
     this.#pause();
     return true;
   }
@@ -586,6 +656,13 @@ export class Connection
   #pauseForOthers(): void {
     this.#pause();
     this.host.flow.queueForTime(this);
+  }
+
+  /** Pauses until a `WaitQueue` gives the connection its turn. */
+  #pauseForMemory(): void {
+    this.#stopReading();
+    this.host.flow.leaveQueue(this);
+    this.host.metrics.throttleWaits.add(1);
   }
 
   /** Reads no more requests until {@link continueReading}. */
@@ -604,10 +681,5 @@ export class Connection
 
 /** May be wrong for a chunk that begins within a frame. */
 function beginsWithSmallRead(chunk: Uint8Array): boolean {
-  return int32At(chunk, 0) <= smallRequestBytesMax && !isWriteAt(chunk, 4);
-}
-
-/** @returns True if the request at `start` is a write. */
-function isWriteAt(bytes: Uint8Array, start: number): boolean {
-  return opOf(int32At(bytes, start + 4))?.kind === "write";
+  return int32At(chunk, 0) <= smallRequestBytesMax && opOf(int32At(chunk, 8))?.kind !== "write";
 }

@@ -8,6 +8,7 @@ import type { MultiReadLimits, WriteOp } from "../pipeline/op.ts";
 import type { ConnectRequest } from "../protocol/connect.ts";
 import type { SessionTracker } from "../session/session_tracker.ts";
 import type { DataTree } from "../tree/data_tree.ts";
+import type { WatchLimit } from "../watch/watch_limit.ts";
 import type { WatchManager } from "../watch/watch_manager.ts";
 import type { Admission } from "./admission.ts";
 import type { AuditLog } from "./audit_log.ts";
@@ -39,6 +40,7 @@ export interface ConnectionHost<Connection> {
   readonly eventFrames: EventFrames;
   readonly budget: MemoryBudget;
   readonly memory: ClientMemory;
+  readonly watchLimit: WatchLimit;
   /** Largest frame from a client, in bytes (`jute.maxbuffer`). */
   readonly frameBytesMax: number;
   /** Reads the present frame. */

@@ -8,6 +8,7 @@ import type { ReadContext, ReadOp, WriteOp } from "../pipeline/op.ts";
 import { opOf } from "../pipeline/op_table.ts";
 import { refusedMulti } from "../pipeline/ops/multi.ts";
 import { multiRead } from "../pipeline/ops/multi_read.ts";
+import { estimateReplyBytes } from "../pipeline/reply_size.ts";
 import type { AuthId } from "../protocol/acl.ts";
 import { ErrorCode } from "../protocol/error_code.ts";
 import { OpCode, Xid } from "../protocol/op_code.ts";
@@ -18,12 +19,17 @@ import { ClientRequest } from "./client_request.ts";
 import type { ConnectionHost } from "./connection_host.ts";
 import type { ConnectionOutput } from "./connection_output.ts";
 import { LongRead, longReadFromBytes, type LongRequest } from "./long_read.ts";
+import type { FlowControlled } from "./wait_queue.ts";
 
 /** Memory of an id, without its text. */
 const authIdBytes = 128;
+/** A read with a smaller reply never waits for memory. */
+const smallReplyBytesMax = 1024;
+/** Neither do other reads that arrive together, up to this many bytes of replies. */
+const freeReplyBytesMax = 16 * 1024;
 
 /** What {@link ConnectionRequests} uses of its connection. */
-export interface RequestingConnection extends ReadContext, LoginConnection {
+export interface RequestingConnection extends ReadContext, LoginConnection, FlowControlled {
   authIds: readonly AuthId[];
   isClickHouse: boolean;
   readonly session: Session | null;
@@ -31,6 +37,8 @@ export interface RequestingConnection extends ReadContext, LoginConnection {
   /** False before the client has a session, and once the connection ends. */
   readonly isConnected: boolean;
   readonly isHeld: boolean;
+  /** setWatches has added watches. If they do not fit, the connection is closed. */
+  onWatchesRestored(): void;
   /** Sends the watch events that waited for one of these ids. */
   sendWithheldEvents(ids: readonly AuthId[]): void;
   /** No request is pending any more. */
@@ -62,6 +70,12 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   #pendingReads = 0;
   /** Size of the present request. */
   #requestBytes = 0;
+  /** Estimated size of the reply to the present read; 0 if it is small. */
+  #replyBytes = 0;
+  /** The same for all of {@link #pending}. */
+  #pendingReplyBytes = 0;
+  /** Used part of {@link freeReplyBytesMax}. */
+  #freeReplyBytes = 0;
   #login: ClientLogin | null = null;
   /** Time of the last reply that was over the default size limit of Apache's clients. */
   #largeReplyMs = -Infinity;
@@ -106,13 +120,39 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
   /** True if the client has to wait for replies before more requests are read. */
   get isFull(): boolean {
     return this.#long !== null || this.pendingCount >= limits.connectionRequestsPendingMax ||
-      this.#pendingReads >= limits.connectionReadsPendingMax;
+      this.#pendingReads >= limits.connectionReadsPendingMax ||
+      this.#pendingReplyBytes > limits.outboundBytesPause;
   }
 
   /** True if few enough requests are pending to resume reading from a paused client. */
   get hasRoom(): boolean {
     return this.#long === null && this.pendingCount <= limits.connectionRequestsPendingMax / 2 &&
-      this.#pendingReads <= limits.connectionReadsPendingMax / 2;
+      this.#pendingReads <= limits.connectionReadsPendingMax / 2 &&
+      this.#pendingReplyBytes <= limits.outboundBytesPause;
+  }
+
+  /** Bytes have come from the socket. */
+  onInput(): void {
+    this.#freeReplyBytes = 0;
+  }
+
+  /**
+   * To be asked before a read is taken. A read behind a pending write cannot wait later, since the client's
+   * next write must not be applied before it. So the memory for its reply is set aside now.
+   *
+   * @returns False if the read `bytes[start, end)` has to wait for memory; `continueReading` follows then.
+   */
+  admitsRead(code: number, bytes: Uint8Array, start: number, end: number): boolean {
+    const { memory, tree, budget } = this.#host;
+    this.#replyBytes = 0;
+    if (this.pendingCount === 0 && !memory.mayRepliesBeFull) return true;
+    this.#reader.reset(bytes, start + 8, end);
+    const replyBytes = estimateReplyBytes(tree.store, code, this.#reader);
+    if (replyBytes <= smallReplyBytesMax) return true;
+    if (this.#freeReplyBytes + replyBytes <= freeReplyBytesMax) this.#freeReplyBytes += replyBytes;
+    else if (!memory.replyQueue.admits(this.#connection)) return false;
+    this.#replyBytes = Math.min(replyBytes, budget.replyBytesMax);
+    return true;
   }
 
   /** Takes the request `bytes[start, end)`. */
@@ -142,8 +182,19 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     if (code === OpCode.multiRead && connection.isClickHouse && end - start >= longReadFromBytes) {
       return this.#onLongRead(xid, bytes.slice(start + 8, end));
     }
-    if (this.pendingCount > 0) return this.#wait(this.#requestOf(op, xid, bytes.slice(start + 8, end)));
+    if (this.pendingCount > 0) return this.#onLaterRead(op, xid, bytes.slice(start + 8, end));
     this.#read(op, xid, host.turn.nowMs);
+  }
+
+  #onLaterRead(op: ReadOp, xid: number, body: Uint8Array): void {
+    const request = this.#requestOf(op, xid, body);
+    this.#setAside(request.replyBytes = this.#replyBytes);
+    this.#wait(request);
+  }
+
+  #setAside(replyBytes: number): void {
+    this.#pendingReplyBytes += replyBytes;
+    this.#host.memory.otherReplies += replyBytes;
   }
 
   /** Takes a request of ClickHouse that is larger than a frame may be. Only a multiRead is answered. */
@@ -391,6 +442,7 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
       this.#long = null;
     }
     if (request.op?.kind === "read") this.#pendingReads--;
+    if (request.replyBytes > 0) this.#setAside(-request.replyBytes);
     this.heldBytes -= request.body?.length ?? 0;
     this.#host.flow.onPending(-1);
     this.#host.admission.onPendingBytes(request.bytes, -1);
@@ -428,7 +480,10 @@ export class ConnectionRequests<Connection extends RequestingConnection> {
     let latencyMs: number;
     if (op.code === OpCode.setWatches || op.code === OpCode.setWatches2) {
       // The missed events come before the reply, which has no body.
+      const bytesBefore = this.#host.watches.bytes;
       const error = this.#execute(op, out);
+      if (this.#host.watches.bytes > bytesBefore) this.#connection.onWatchesRestored();
+      if (!this.#connection.isConnected) return;
       latencyMs = output.endReply(output.beginReply(xid, zxid, error), op.code, xid, zxid, receivedMs);
     } else {
       const at = output.beginReply(xid, zxid, ErrorCode.ok);

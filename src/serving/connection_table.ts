@@ -1,21 +1,29 @@
 import type { ClientLimitsConfig } from "../config/server_config.ts";
 import type { Socket } from "../base/network.ts";
 
-/** The open client connections and their limits (`maxClientCnxns`, `maxCnxns`). */
+/** The open client connections and their configured limits (`maxClientCnxns`, `maxCnxns`). */
 export class ConnectionTable<Connection extends { readonly socket: Socket }> {
   readonly #limits: ClientLimitsConfig;
-  readonly #countMax: number;
   readonly #connections = new Set<Connection>();
+  /** Those that have not been admitted to a session, oldest first. They may ask a four-letter word. */
+  readonly #sessionless = new Set<Connection>();
   readonly #byAddress = new Map<string, number>();
 
-  /** @param countMax Connections that fit into the memory. */
-  constructor(limits: ClientLimitsConfig, countMax: number) {
-    this.#countMax = countMax;
+  constructor(limits: ClientLimitsConfig) {
     this.#limits = limits;
   }
 
   get size(): number {
     return this.#connections.size;
+  }
+
+  get sessionless(): ReadonlySet<Connection> {
+    return this.#sessionless;
+  }
+
+  /** Number of connections that have a session, or are getting one. */
+  get sessionCount(): number {
+    return this.#connections.size - this.#sessionless.size;
   }
 
   all(): Iterable<Connection> {
@@ -31,20 +39,23 @@ export class ConnectionTable<Connection extends { readonly socket: Socket }> {
     if (connectionsPerAddressMax > 0 && (this.#byAddress.get(address) ?? 0) >= connectionsPerAddressMax) {
       return `its address has ${connectionsPerAddressMax} connections already (maxClientCnxns)`;
     }
-    if (this.#connections.size >= this.#countMax) {
-      return `there are ${this.#countMax} connections already; for more, give the server more memory`;
-    }
     return null;
   }
 
   add(connection: Connection): void {
     const address = connection.socket.remoteAddress;
     this.#connections.add(connection);
+    this.#sessionless.add(connection);
     this.#byAddress.set(address, (this.#byAddress.get(address) ?? 0) + 1);
+  }
+
+  onSessionAdmitted(connection: Connection): void {
+    this.#sessionless.delete(connection);
   }
 
   remove(connection: Connection): void {
     if (!this.#connections.delete(connection)) return;
+    this.#sessionless.delete(connection);
     const address = connection.socket.remoteAddress;
     const left = (this.#byAddress.get(address) ?? 1) - 1;
     if (left === 0) this.#byAddress.delete(address);

@@ -2,15 +2,10 @@ import { limits } from "../base/limits.ts";
 import { BulkWrites } from "./bulk_writes.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
 import type { ClientMemory } from "./client_memory.ts";
+import type { FlowControlled, WaitQueue } from "./wait_queue.ts";
 
 /** Longest time for which one client is served before the next has its turn, ms. */
 const sliceMs = 10;
-
-/** What flow control needs of a connection. */
-export interface FlowControlled {
-  /** Reads and answers requests again, unless the connection itself has a reason not to. */
-  continueReading(): void;
-}
 
 /**
  * Decides which client's requests are read next, so that no client makes the others wait and none fills the
@@ -19,7 +14,7 @@ export interface FlowControlled {
  * - the time that one client is served at a stretch: 10 ms;
  * - requests without a reply, of all clients together (`globalOutstandingLimit`);
  * - bytes of writes, to what the ensemble can replicate ({@link BulkWrites});
- * - replies that clients have not read, of all clients together.
+ * - the memory of requests and replies ({@link ClientMemory}).
  *
  * A connection that reaches a bound is no longer read, and joins a queue. The queue is served at the end of
  * each event-loop turn, again for 10 ms, so that new requests of other clients come first.
@@ -110,18 +105,36 @@ export class FlowControl {
     this.#isTimeNeeded = true;
   }
 
-  /** The connection is read again, or only waits for its client to read replies. */
+  /** The connection is read again, or waits for its client or in another queue. */
   leaveQueue(connection: FlowControlled): void {
     this.#queue.delete(connection);
   }
 
   /**
-   * Resumes queued connections, longest waiting first. Each gets an equal share of the room below the request
-   * limit. Without shares the first few would use up that room, and be first again the next time.
+   * Resumes the connections that wait, as far as the limits allow.
    *
    * @returns True if some have to go on in the next event-loop turn.
    */
-  serveQueue(): boolean {
+  serveQueues(): boolean {
+    const areRepliesLeft = this.#serveMemory(this.#memory.replyQueue);
+    const areRequestsLeft = this.#serveMemory(this.#memory.requestQueue);
+    return this.#serveQueue() || areRepliesLeft || areRequestsLeft;
+  }
+
+  #serveMemory(queue: WaitQueue): boolean {
+    if (queue.size === 0) return false;
+    const beganMs = this.nowMs();
+    for (let left = queue.size; left > 0 && !this.isSliceOver(this.nowMs() - beganMs); left--) {
+      if (!queue.serveNext()) return false;
+    }
+    return queue.size > 0;
+  }
+
+  /**
+   * Resumes queued connections, longest waiting first. Each gets an equal share of the room below the request
+   * limit. Without shares the first few would use up that room, and be first again the next time.
+   */
+  #serveQueue(): boolean {
     if (this.#queue.size === 0 || this.#isFull) return false;
     const { clock } = this.#parts;
     const beganMs = clock.monotonicMs();

@@ -35,9 +35,10 @@ const headerBytes = 8;
 
 /** @returns False if long reads have no room for these bytes. Nothing is taken then. */
 function take(memory: ClientMemory, bytes: number): boolean {
-  if (memory.longReads + bytes > memory.bytesMaxOf("longReads")) return false;
-  memory.longReads += bytes;
-  return true;
+  const fits = memory.longReads + bytes <= memory.bytesMaxOf("longReads");
+  if (fits) memory.longReads += bytes;
+  else memory.refusals.long_reads++;
+  return fits;
 }
 
 /**

@@ -7,6 +7,7 @@ import { lastSlash } from "../protocol/txn_fields.ts";
 import { EventType, WatcherType } from "../protocol/watch_event.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import { PathMap } from "./path_map.ts";
+import type { WatchLimit } from "./watch_limit.ts";
 import { type Watcher, WatcherPaths } from "./watcher_paths.ts";
 import { type WithheldEvent, WithheldEvents } from "./withheld_events.ts";
 
@@ -30,6 +31,15 @@ const childPersistent = 16;
 const inData = dataStandard | dataPersistent | dataRecursive;
 const inChild = childStandard | childPersistent;
 const everyMode = inData | inChild;
+
+/** What a request can ask for, and its modes. */
+const askedModes = {
+  data: dataStandard,
+  child: childStandard,
+  persistent: dataPersistent | childPersistent,
+  recursive: dataRecursive,
+};
+export type AskedWatch = keyof typeof askedModes;
 
 /** The watchers of one path. Most paths have one. */
 type Watchers = WatcherPaths | Set<WatcherPaths>;
@@ -108,19 +118,24 @@ export class WatchManager {
     return this.#dataWatchers;
   }
 
+  /** Sets a watch, unless the limit refuses it. @returns False in that case. */
+  addWithin(limit: WatchLimit, watcher: Watcher, kind: AskedWatch, path: string): boolean {
+    return this.#addModes(watcher, path, askedModes[kind], limit);
+  }
+
   /** Sets a standard watch. */
   add(watcher: Watcher, kind: WatchKind, path: string): void {
-    this.#addModes(watcher, path, kind === "data" ? dataStandard : childStandard);
+    this.#addModes(watcher, path, askedModes[kind]);
   }
 
   /** Sets a persistent watch, on the znode and on its list of children. */
   addPersistent(watcher: Watcher, path: string): void {
-    this.#addModes(watcher, path, dataPersistent | childPersistent);
+    this.#addModes(watcher, path, askedModes.persistent);
   }
 
   /** Sets a recursive watch, on the znode and everything below. It gets no events for lists of children. */
   addRecursive(watcher: Watcher, path: string): void {
-    this.#addModes(watcher, path, dataRecursive);
+    this.#addModes(watcher, path, askedModes.recursive);
   }
 
   /** The watcher's client has sent setWatches: from now on {@link withhold} keeps its events. */
@@ -344,11 +359,14 @@ export class WatchManager {
     paths.watcher.onWatch(type, path, aclKey, zxid, paths.lastUsedUp === this.#change);
   }
 
-  #addModes(watcher: Watcher, path: string, modes: number): void {
+  #addModes(watcher: Watcher, path: string, modes: number, limit?: WatchLimit): boolean {
     const paths = watcher.watches ??= new WatcherPaths(watcher);
     const before = paths.at(path);
     const after = before | modes;
-    if (after === before) return;
+    if (after === before) return true;
+    if (limit?.admits(paths, bytesOf(path, after) - bytesOf(path, before), this.bytes) === false) {
+      return false;
+    }
     // So a client that reconnects cannot add watches faster than its old ones are removed.
     if (this.needsSweep) this.sweep(2);
     if (paths.size === 0) this.#watchers.add(paths);
@@ -367,6 +385,7 @@ export class WatchManager {
       if (this.#recursive.get(path) === undefined) count(this.#recursiveLengths, lengthAbove(path), 1);
       link(this.#recursive, path, paths);
     }
+    return true;
   }
 
   #put(paths: WatcherPaths, path: string, before: number, after: number): void {

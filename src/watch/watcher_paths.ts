@@ -30,6 +30,8 @@ export class WatcherPaths {
   childPaths = 0;
   /** About the memory that its watches and withheld events take. */
   bytes = 0;
+  /** {@link bytes} after its last watch that was within the limit: see `WatchLimit`. */
+  bytesWithinLimit = 0;
   /** Number of the last change that was reported to it: one change sends it one event at most. */
   lastChange = 0;
   /** Number of the last change that used up one of its standard watches. */

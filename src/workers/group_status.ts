@@ -1,5 +1,6 @@
 import { type MetricsShare, ServerMetrics } from "../metrics/server_metrics.ts";
 import type { FourLetterWord } from "../admin/four_letter_words.ts";
+import type { LimitUse } from "../admin/limit_table.ts";
 import type { ConnectionStatus, ExpirySet, StatusView } from "../admin/status_view.ts";
 import type { SessionId } from "../protocol/session_id.ts";
 
@@ -14,6 +15,7 @@ export interface StatusShare {
   readonly dataWatchers: number;
   readonly dataWatches: number;
   readonly metrics: MetricsShare;
+  readonly limits: readonly LimitUse[];
   readonly connections: readonly ConnectionStatus[];
   readonly connectionExpirySets: readonly ExpirySet<ConnectionStatus>[];
   readonly dataWatchesBySession: readonly (readonly [SessionId, readonly string[]])[];
@@ -38,6 +40,7 @@ export function statusShare(view: StatusView, word: FourLetterWord): StatusShare
     dataWatchers: connections,
     dataWatches: watches,
     metrics: view.metrics.share(),
+    limits: view.limits,
     connections: listsConnections.has(word) ? [...view.connections()] : [],
     connectionExpirySets: word === "dump" ? view.connectionExpirySets() : [],
     dataWatchesBySession: listsWatches.has(word)
@@ -81,6 +84,7 @@ export function groupStatus(main: StatusView, shares: readonly StatusShare[]): S
   return {
     ...main,
     metrics,
+    limits: main.limits.map((own, row) => shares.map(({ limits }) => limits[row]).reduce(joinLimits, own)),
     outstandingRequests: main.outstandingRequests + sum("outstandingRequests"),
     watchCount: main.watchCount + sum("watchCount"),
     connectionCount: main.connectionCount + sum("connectionCount"),
@@ -97,6 +101,12 @@ export function groupStatus(main: StatusView, shares: readonly StatusShare[]): S
     dataWatchesBySession,
     watchesByPath: (kind) => watchesByPath(main, shares, kind),
   };
+}
+
+/** Each process has its own limits. The status shows the fullest, and the refusals of all. */
+function joinLimits(one: LimitUse, other: LimitUse): LimitUse {
+  const fuller = other.used / other.max > one.used / one.max ? other : one;
+  return { ...fuller, refusals: one.refusals + other.refusals };
 }
 
 type Count = "outstandingRequests" | "watchCount" | "connectionCount" | "dataWatchers" | "dataWatches";

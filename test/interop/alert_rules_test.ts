@@ -105,6 +105,14 @@ const cases: Readonly<Record<string, Case>> = {
     },
     ["TreeNearlyFull a", "TreeFull b"],
   ],
+  "a limit on clients is near, is reached, or is far": [
+    {
+      a: [{ ...leader, 'zoon_limit_used limit="watches"': 80, 'zoon_limit_warning limit="watches"': 80 }],
+      b: [{ ...leader, 'zoon_limit_refusals limit="connections"': "0+1x15" }],
+      c: [{ ...leader, 'zoon_limit_used limit="watches"': 79, 'zoon_limit_warning limit="watches"': 80 }],
+    },
+    ["LimitNearlyReached a", "LimitReached b"],
+  ],
   "sequence numbers run out, or have": [
     {
       a: [{ ...leader, 'zoon_sequence_numbers_left path="/l"': 1e9 }],

@@ -3,6 +3,7 @@
  * same format as Apache's.
  */
 import { afterEach, expect, test } from "bun:test";
+import { limitNames } from "../../src/admin/limit_table.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
 import { createEnsemble, type Ensemble, isLooking, type Member, startLedByLast } from "../kit/ensemble.ts";
@@ -132,6 +133,7 @@ const ownKeys = [
   "zk_tree_bytes",
   "zk_max_tree_bytes",
   "zk_tree_full_refused_writes",
+  ...limitNames.flatMap((name) => ["used", "max", "refusals"].map((field) => `zk_limit_${field}_${name}`)),
 ];
 
 const valueOf = (mntr: string, key: string) => new RegExp(`^${key}\t(.*)$`, "m").exec(mntr)?.[1];

@@ -19,7 +19,7 @@ export abstract class FrameClient {
 
   /** Keeps bytes that the server has sent until they are taken. */
   protected keep(bytes: Uint8Array): void {
-    this.#bytes = Uint8Array.from(Buffer.concat([this.#bytes, bytes]));
+    this.#bytes = new Uint8Array(Buffer.concat([this.#bytes, bytes]));
   }
 
   /** Sends a frame. */

@@ -337,6 +337,10 @@ export class Endpoint implements Socket {
     return this.outgoing.keptBytes;
   }
 
+  get unsentBytes(): number {
+    return this.outgoing.keptBytes;
+  }
+
   end(): void {
     if (this.#isEnding || this.#isClosed) return;
     this.#isEnding = true;

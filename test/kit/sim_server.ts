@@ -226,7 +226,7 @@ export class SimServer {
         onSilent: (index) => this.workers[index - 1].kill(),
       }),
     };
-    startServer(config, world).then((running) => {
+    startServer(config, { ...world, memoryBytes: config.memoryBytesMax }).then((running) => {
       if (this.process !== process) return;
       this.running = running;
       for (const worker of this.workers) worker.keepRunning(config);

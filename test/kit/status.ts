@@ -79,6 +79,7 @@ export function statusOf(more: Partial<StatusView> = {}): StatusView {
     znodeCount: 8,
     ephemeralCount: 2,
     approximateDataBytes: 64,
+    limits: [{ name: "watches", used: 1000, max: 1_000_000, refusals: 0 }],
     treeSize: { bytes: 1000, bytesMax: 1_000_000, refusedWrites: 0 },
     watchCount: 5,
     globalSessionCount: 2,

@@ -4,6 +4,7 @@ import { damage } from "./damage.ts";
 import { elections } from "./elections.ts";
 import { health } from "./health.ts";
 import { knownBugs } from "./known_bugs.ts";
+import { limits } from "./limits.ts";
 import type { Mutation } from "./mutation.ts";
 import { permissions } from "./permissions.ts";
 import { recipes } from "./recipes.ts";
@@ -17,6 +18,7 @@ export const mutations: Readonly<Record<string, readonly Mutation[]>> = {
   storage,
   damage,
   sessions,
+  limits,
   elections,
   health,
   recipes,

@@ -12,7 +12,7 @@ import {
   lookupFinding,
   slowDiskFinding,
 } from "../servers/present_faults.ts";
-import { highestCounterOf, treeSizeOf } from "../servers/server_report.ts";
+import { highestCounterOf, limitsOf, treeSizeOf } from "../servers/server_report.ts";
 import { checkBalance } from "./balance_check.ts";
 import { checkElections } from "./election_check.ts";
 
@@ -27,7 +27,12 @@ type EnsembleCheck = (servers: readonly ServerEvidence[]) => Finding[];
 /** @returns All that is wrong with running servers. */
 export function checkServers(servers: readonly ServerEvidence[]): Finding[] {
   const limits = servers.map(({ server, figures = new Map() }) => (
-    { server, highestCounter: highestCounterOf(figures), treeSize: treeSizeOf(figures) }
+    {
+      server,
+      highestCounter: highestCounterOf(figures),
+      treeSize: treeSizeOf(figures),
+      limits: limitsOf(figures),
+    }
   ));
   return [...checkHealth(servers), ...limitFindings(limits), ...checkBalance(servers)];
 }

@@ -1,4 +1,5 @@
-/** What `status` and `doctor` say about data that is near a limit. */
+/** What `status` and `doctor` say about data and clients that are near a limit. */
+import { limitTable, type LimitUse, warningLevelOf } from "../../../src/admin/limit_table.ts";
 import { type TreeSizeStatus, treeWarningPart } from "../../../src/admin/status_view.ts";
 import { type HighCounter, sequenceRemedy } from "../../../src/protocol/sequence_counter.ts";
 import { bytesText } from "../kit/text/quantities.ts";
@@ -43,17 +44,30 @@ function treeSizeFinding(size: TreeSizeStatus): Omit<Finding, "where"> | undefin
   };
 }
 
+function clientLimitFinding({ name, used, max, refusals }: LimitUse): Omit<Finding, "where"> {
+  const { unit, effect, advice } = limitTable[name];
+  const show = unit === "bytes" ? bytesText : String;
+  const percent = Math.round(100 * used / max);
+  return {
+    severity: used / max < fullPart ? "warning" : "error",
+    seen: `${name.replace("_", " ")} are at ${percent} % of their limit (${show(used)} of ${show(max)}). ` +
+      `At the limit, ${effect}${refusals > 0 ? ` (${refusals} so far)` : ""}`,
+    advice,
+  };
+}
+
 /**
  * All servers have the same data, so they mostly have the same findings.
  *
- * @returns One finding about sequence numbers, and one for each value of `maxTreeBytes` that the tree is
- *   near.
+ * @returns One finding about sequence numbers, one for each value of `maxTreeBytes` that the tree is near,
+ *   and one for each limit on clients that a server is near.
  */
 export function limitFindings(
   servers: readonly {
     readonly server: string;
     readonly highestCounter?: HighCounter;
     readonly treeSize?: TreeSizeStatus;
+    readonly limits?: readonly LimitUse[];
   }[],
 ): Finding[] {
   const findings: Finding[] = [];
@@ -71,6 +85,10 @@ export function limitFindings(
         where: group.map(({ server }) => server).join(", "),
       });
     }
+  }
+  for (const { server, limits = [] } of servers) {
+    const near = limits.filter((limit) => limit.used >= warningLevelOf(limit));
+    findings.push(...near.map((limit) => ({ ...clientLimitFinding(limit), where: server })));
   }
   return findings;
 }

@@ -1,4 +1,5 @@
 /** Reads the replies to `srvr` and `mntr`. */
+import { limitNames, type LimitUse } from "../../../src/admin/limit_table.ts";
 import { type FailedLookup, readLookupLines } from "../../../src/admin/lookup_text.ts";
 import { readSicknessLine } from "../../../src/admin/sickness_text.ts";
 import type { ServerMode, SicknessStatus, TreeSizeStatus } from "../../../src/admin/status_view.ts";
@@ -169,6 +170,7 @@ export interface MonitorReport {
   /** The znode with the fewest sequence numbers left; undefined if all have more than half. */
   readonly highestCounter?: HighCounter;
   readonly treeSize?: TreeSizeStatus;
+  readonly limits?: readonly LimitUse[];
   /** The median of the last few fsyncs. */
   readonly recentFsyncMs?: number;
   readonly followerFaults?: readonly FollowerFault[];
@@ -200,6 +202,7 @@ export function readMntr(text: string): MonitorReport | null {
     certificateDaysLeft: number("tls_certificate_days_left"),
     highestCounter: highestCounterOf(values),
     treeSize: treeSizeOf(values),
+    limits: limitsOf(values),
     recentFsyncMs: number("recent_fsync_ms"),
     followerFaults: followerFaultsOf(values),
   };
@@ -216,6 +219,14 @@ export function treeSizeOf(figures: ReadonlyMap<string, string>): TreeSizeStatus
     refusedWrites: number("tree_full_refused_writes"),
     largestSubtree: path === undefined ? undefined : { path, bytes: number("largest_subtree_bytes") },
   };
+}
+
+/** @param figures The `mntr` of a server. @returns The limits on clients that it tells of. */
+export function limitsOf(figures: ReadonlyMap<string, string>): LimitUse[] {
+  return limitNames.filter((name) => figures.has(`limit_max_${name}`)).map((name) => {
+    const number = (field: string) => Number(figures.get(`limit_${field}_${name}`));
+    return { name, used: number("used"), max: number("max"), refusals: number("refusals") };
+  });
 }
 
 /** @param figures The `mntr` of a server. */

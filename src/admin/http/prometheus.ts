@@ -1,6 +1,7 @@
 import type { Histogram, Summary } from "../../metrics/histogram.ts";
 import { gaugesOf, namespaceFigures } from "../gauges.ts";
 import { javaDouble } from "../java_text.ts";
+import { type LimitUse, warningLevelOf } from "../limit_table.ts";
 import { sicknessCauses } from "../sickness_text.ts";
 import type { ServerMode, StatusView } from "../status_view.ts";
 
@@ -38,6 +39,12 @@ export function prometheusText(view: StatusView): string {
   out.single("zoon_tree_bytes", "gauge", view.treeSize.bytes);
   out.single("zoon_max_tree_bytes", "gauge", view.treeSize.bytesMax);
   out.single("zoon_tree_full_refused_writes", "counter", view.treeSize.refusedWrites);
+  const byLimit = (read: (limit: LimitUse) => number) =>
+    new Map(view.limits.map((limit) => [limit.name, read(limit)]));
+  out.labelled("zoon_limit_used", "gauge", "limit", byLimit(({ used }) => used));
+  out.labelled("zoon_limit_warning", "gauge", "limit", byLimit(warningLevelOf));
+  out.labelled("zoon_limit_max", "gauge", "limit", byLimit(({ max }) => max));
+  out.labelled("zoon_limit_refusals", "counter", "limit", byLimit(({ refusals }) => refusals));
   if (view.highestCounter !== undefined) {
     const { path, numbersLeft } = view.highestCounter;
     out.labelled("zoon_sequence_numbers_left", "gauge", "path", new Map([[path, numbersLeft]]));

@@ -55,6 +55,11 @@ export function mntr(view: StatusView): string {
     show("largest_subtree", largestSubtree.path);
     show("largest_subtree_bytes", largestSubtree.bytes);
   }
+  for (const { name, used, max, refusals } of view.limits) {
+    show(`limit_used_${name}`, used);
+    show(`limit_max_${name}`, max);
+    show(`limit_refusals_${name}`, refusals);
+  }
   if (view.highestCounter !== undefined) {
     show("sequence_numbers_left", view.highestCounter.numbersLeft);
     show("sequence_path", view.highestCounter.path);

@@ -3,6 +3,7 @@ import type { Socket, SocketEvents } from "../../base/network.ts";
 import { ByteQueue } from "../../jute/byte_queue.ts";
 import { countTraffic } from "../process/garbage.ts";
 import { normalAddress } from "./address.ts";
+import { setTcpOption } from "./tcp_options.ts";
 
 /** Receives the events of one of Bun's sockets. */
 export interface RawEvents {
@@ -59,6 +60,7 @@ export class BunSocket implements Socket, RawEvents {
   /** Bytes that the kernel has not taken yet; null if there are none. */
   #waiting: ByteQueue | null = null;
   #paused = false;
+  #isReceiveQueueLimited = false;
   /** {@link end} was called: input is discarded. */
   #ending = false;
   #peerEnded = false;
@@ -109,7 +111,20 @@ export class BunSocket implements Socket, RawEvents {
     if (written >= 0 && written < bytes.length) {
       (this.#waiting ??= new ByteQueue()).push(bytes.subarray(written));
     }
+    return this.unsentBytes;
+  }
+
+  get unsentBytes(): number {
     return this.#waiting?.length ?? 0;
+  }
+
+  limitSendQueue(bytes: number): void {
+    setTcpOption(this.#raw, "TCP_NOTSENT_LOWAT", bytes);
+  }
+
+  limitReceiveQueue(bytes: number): void {
+    if (!this.#isReceiveQueueLimited) setTcpOption(this.#raw, "SO_RCVBUF", bytes);
+    this.#isReceiveQueueLimited = true;
   }
 
   end(): void {

@@ -53,21 +53,25 @@ export function openForRead(
   const ref = context.tree.store.find(body.bytes, start, length);
   if (ref === noZnode) return ErrorCode.noNode;
   if (!mayRead(context, ref, Perms.read)) return ErrorCode.noAuth;
-  if (watching && watch !== null) {
-    context.watchManager.add(context.watcher, watch, textAt(body, start, length));
-  }
-  return ref;
+  if (!watching || watch === null) return ref;
+  return context.watch(watch, textAt(body, start, length)) || ref;
 }
 
 /**
  * Sets a watch if the request asks for one. For requests that may still fail after {@link openForRead}.
  *
  * @param at Where the path begins in the request. The watch flag comes after it.
+ * @returns 0 or an error.
  */
-export function setAskedWatch(context: ReadContext, body: JuteReader, at: number, watch: WatchKind): void {
+export function setAskedWatch(
+  context: ReadContext,
+  body: JuteReader,
+  at: number,
+  watch: WatchKind,
+): ErrorCode {
   const length = body.dataView.getInt32(at);
-  if (body.bytes[at + 4 + length] === 0) return;
-  context.watchManager.add(context.watcher, watch, textAt(body, at + 4, length));
+  if (body.bytes[at + 4 + length] === 0) return ErrorCode.ok;
+  return context.watch(watch, textAt(body, at + 4, length));
 }
 
 /**

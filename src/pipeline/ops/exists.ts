@@ -20,7 +20,8 @@ export const exists: ReadOp = {
     const ref = store.find(body.bytes, start, length);
     if (ref === noZnode && textAt(body, start, length).includes("\0")) return ErrorCode.badArguments;
     if (ref !== noZnode && !mayRead(context, ref, Perms.read)) return ErrorCode.noAuth;
-    if (watch) context.watchManager.add(context.watcher, "data", textAt(body, start, length));
+    const error = watch ? context.watch("data", textAt(body, start, length)) : ErrorCode.ok;
+    if (error !== ErrorCode.ok) return error;
     if (ref === noZnode) {
       if (context.keeperZnodes.dataAt(body.bytes, start, length, false) === null) {
         return ErrorCode.noNode;

@@ -55,8 +55,7 @@ function list(context: ReadContext, body: JuteReader, reply: JuteWriter, hasFiel
     if (hasFields) writeFields(context, children, fields, reply);
     countRead(context, ref, reply.length - before);
   }
-  setAskedWatch(context, body, at, "child");
-  return ErrorCode.ok;
+  return setAskedWatch(context, body, at, "child");
 }
 
 /** @returns The children of one kind; null if the client may not read all children, of whatever kind. */

@@ -11,12 +11,10 @@ export const addWatch: ReadOp = {
     const path = body.string();
     const mode = body.int();
     if (path === null) return ErrorCode.marshallingError;
-    if (mode === AddWatchMode.persistent) context.watchManager.addPersistent(context.watcher, path);
-    else if (mode === AddWatchMode.persistentRecursive) {
-      context.watchManager.addRecursive(context.watcher, path);
-    } else return ErrorCode.marshallingError;
     reply.int(0);
-    return ErrorCode.ok;
+    if (mode === AddWatchMode.persistent) return context.watch("persistent", path);
+    if (mode === AddWatchMode.persistentRecursive) return context.watch("recursive", path);
+    return ErrorCode.marshallingError;
   },
 };
 

@@ -1,5 +1,6 @@
 import { blockedFiles } from "./blocked_files.ts";
 import { bulkWrites } from "./bulk_writes.ts";
+import { crowds } from "./crowds.ts";
 import { acksBeforeACut } from "./acks_before_a_cut.ts";
 import { allDisksDamaged } from "./all_disks_damaged.ts";
 import { damagedInALaterEpoch } from "./damaged_in_a_later_epoch.ts";
@@ -130,6 +131,7 @@ export const scenarios: readonly Scenario[] = [
   readAfterALostReply,
   slowCatchUp,
   ...bulkWrites,
+  ...crowds,
   reconnectKeepsNothingAside,
   forgottenEpoch,
   epochOfAnEmptiedDisk,

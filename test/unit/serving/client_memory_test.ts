@@ -1,62 +1,375 @@
-import { expect, test } from "bun:test";
-import { OpCode } from "../../../src/protocol/op_code.ts";
+import { describe, expect, test } from "bun:test";
+import { limits } from "../../../src/base/limits.ts";
+import type { JuteWriter } from "../../../src/jute/writer.ts";
+import { ErrorCode } from "../../../src/protocol/error_code.ts";
+import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
+import { sessionPassword } from "../../../src/protocol/session_id.ts";
+import { frame } from "../../kit/frame.ts";
 import { type BenchClient, createBody, HubBench, readBody } from "../../kit/hub_bench.ts";
 
-const smallBench = () => new HubBench(["maxMemoryBytes=256m", "maxClientCnxns=0"]);
+const mebibyte = 2 ** 20;
+const times = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
+const xidsOf = (client: BenchClient) => client.take().map(({ xid }) => xid);
 
-function watchLongPath(bench: HubBench, client: BenchClient, index: number): void {
-  client.request(1, OpCode.exists, readBody(`/${index}`.padEnd(500_000, "x"), true));
-  bench.settle();
+function setBody(path: string, bytes: number) {
+  return (body: JuteWriter) => {
+    body.string(path);
+    body.buffer(new Uint8Array(bytes));
+    body.int(-1);
+  };
 }
 
-test("watches borrow from the tree; when it needs the memory, the connection with the most is closed", () => {
-  const bench = smallBench();
-  const [modest, leaking] = [bench.session(), bench.session()];
-  const { budget, memory } = bench.hub;
-  watchLongPath(bench, modest, 0);
-  const modestBytes = memory.watches;
-  for (let index = 0; memory.watches <= budget.clientBytesMax(Infinity); index++) {
-    watchLongPath(bench, leaking, index);
-    expect(leaking.destroyed).toBe(false);
+/** A server with 256 MiB. Its tree counts as full, and has 100 kB in /large. */
+class SmallServer extends HubBench {
+  constructor() {
+    super(["maxMemoryBytes=256m", "maxClientCnxns=0"]);
+    const client = this.session();
+    client.request(1, OpCode.create, createBody("/large"));
+    client.request(2, OpCode.setData, setBody("/large", 100_000));
+    this.settle();
+    client.end();
+    this.setTreeBytes(this.hub.budget.treeBytesMax);
   }
-  Object.defineProperty(bench.tree, "bytes", { value: budget.treeBytesMax });
-  watchLongPath(bench, modest, 0);
-  expect([modest.destroyed, leaking.destroyed, memory.watches]).toEqual([false, true, modestBytes]);
-}, 30_000);
 
-test("a watch that has fired, and a read that has waited, hold no memory", () => {
-  const bench = smallBench();
-  const client = bench.session();
-  const { memory } = bench.hub;
-  client.request(1, OpCode.exists, readBody("/a", true));
-  client.request(2, OpCode.create, createBody("/a"));
-  client.request(3, OpCode.exists, readBody("/a"));
-  expect(Math.min(memory.watches, memory.requests)).toBeGreaterThan(0);
-  bench.settle();
-  expect([memory.watches, memory.requests]).toEqual([0, 0]);
+  setTreeBytes(value: number): void {
+    Object.defineProperty(this.tree, "bytes", { value, configurable: true });
+  }
+
+  pass(ms: number, eachTick = () => {}): void {
+    for (let left = ms; left > 0; left -= 500) {
+      this.clock.nowMs += 500;
+      eachTick();
+      this.hub.tick();
+      this.endTurn();
+      this.endTurn();
+    }
+  }
+
+  /** @returns A client whose socket holds this many bytes of replies. */
+  withUnsent(bytes: number): BenchClient {
+    const client = this.session(20_000);
+    client.unsentBytes = bytes;
+    client.request(1, OpCode.exists, readBody("/"));
+    this.settle();
+    return client;
+  }
+
+  /** @returns Clients that hold so many replies that large reads wait. */
+  fillReplies(): BenchClient[] {
+    const clients: BenchClient[] = [];
+    while (this.hub.memory.replyQueue.isOpen) clients.push(this.withUnsent(mebibyte));
+    return clients;
+  }
+
+  drain(client: BenchClient): void {
+    client.unsentBytes = 0;
+    client.events.onDrain();
+    this.settle();
+  }
+
+  /** @returns The error of a read that sets a watch. */
+  watch(client: BenchClient, path: string): number {
+    client.request(1, OpCode.exists, readBody(path, true));
+    this.settle();
+    return client.take().at(-1)!.error;
+  }
+
+  /** @returns The paths that were watched before a read was refused. */
+  leakWatches(client: BenchClient): string[] {
+    const paths: string[] = [];
+    for (;;) {
+      const path = `/${paths.length}`.padEnd(20_000, "x");
+      if (this.watch(client, path) === ErrorCode.systemError) return paths;
+      paths.push(path);
+    }
+  }
+}
+
+describe("while replies fill their memory", () => {
+  test("large reads wait in their order, and pings, small reads and events of others go on", () => {
+    const server = new SmallServer();
+    const [first, second, other] = times(3, () => server.session());
+    server.watch(other, "/new");
+    const holders = server.fillReplies();
+    for (const client of [first, second]) {
+      client.unsentBytes = 2 * mebibyte;
+      client.request(1, OpCode.getData, readBody("/large", true));
+    }
+    other.request(Xid.ping, OpCode.ping);
+    other.request(1, OpCode.getChildren, readBody("/"));
+    other.request(2, OpCode.create, createBody("/new"));
+    server.settle();
+    expect([first, second, other].map(xidsOf)).toEqual([[], [], [Xid.ping, 1, -1, 2]]);
+    expect(server.watches.watchCount).toBe(0);
+    server.drain(holders[0]);
+    server.drain(holders[1]);
+    expect(xidsOf(first)).toEqual([1]);
+    server.drain(first);
+    expect(xidsOf(second)).toEqual([1]);
+    expect(holders.filter(({ destroyed }) => destroyed)).toEqual([]);
+  });
+
+  test("a large read behind a write waits before it is taken, and so does the next write", () => {
+    const server = new SmallServer();
+    const client = server.session();
+    const [holder] = server.fillReplies();
+    client.request(1, OpCode.create, createBody("/a"));
+    client.request(2, OpCode.getData, readBody("/large"));
+    client.request(3, OpCode.setData, setBody("/large", 1));
+    server.settle();
+    expect(xidsOf(client)).toEqual([1]);
+    holder.end();
+    server.settle();
+    expect(client.take().map(({ xid, body }) => [xid, body.remaining > 100_000])).toEqual([[2, true], [
+      3,
+      false,
+    ]]);
+  });
+
+  test("a client that reads slowly stays, and so does the session of one that waits", () => {
+    const server = new SmallServer();
+    const waiting = server.session(4000);
+    const holders = server.fillReplies();
+    waiting.request(1, OpCode.getData, readBody("/large"));
+    server.pass(30_000, () => holders.forEach((holder) => holder.unsentBytes--));
+    expect([...holders, waiting].filter(({ destroyed, ended }) => destroyed || ended)).toEqual([]);
+    const paused = [...server.hub.connections.all()].filter(({ reading }) => !reading);
+    expect(paused.length).toBeGreaterThan(holders.length / 2);
+    expect(paused.filter(({ session }) => session!.closing).length).toBe(0);
+    server.drain(holders[0]);
+    expect(xidsOf(waiting)).toEqual([1]);
+  });
+
+  test("clients that read nothing are closed, but only while another waits", () => {
+    const server = new SmallServer();
+    const waiting = server.session(20_000);
+    const [slow, ...stalled] = server.fillReplies();
+    server.pass(8000, () => slow.unsentBytes--);
+    expect(stalled.filter(({ destroyed }) => destroyed)).toEqual([]);
+    waiting.request(1, OpCode.getData, readBody("/large"));
+    server.pass(500, () => slow.unsentBytes--);
+    expect([slow.destroyed, stalled.every(({ destroyed }) => destroyed)]).toEqual([false, true]);
+    expect(xidsOf(waiting)).toEqual([1]);
+    expect(server.ask("mntr")).toContain(`zk_limit_refusals_replies\t${stalled.length}\n`);
+  });
+
+  test("neither a short pause of the clients nor a long one of the server closes them", () => {
+    const server = new SmallServer();
+    const waiting = server.session(20_000);
+    const holders = server.fillReplies();
+    waiting.request(1, OpCode.getData, readBody("/large"));
+    server.pass(3000);
+    server.clock.nowMs += 10_000;
+    server.hub.onPause(10_000);
+    server.pass(500);
+    expect(holders.filter(({ destroyed }) => destroyed)).toEqual([]);
+  });
 });
 
-test("incomplete requests are bounded, and the small ones stay", () => {
-  const bench = smallBench();
-  const begun = new Uint8Array(900_000);
-  new DataView(begun.buffer).setInt32(0, 1_000_000);
-  const [small, ...large] = Array.from({ length: 150 }, () => bench.session());
-  small.sendRaw(begun.subarray(0, 100));
-  for (const client of large) client.sendRaw(begun);
-  const { budget, memory } = bench.hub;
-  expect([small.destroyed, large[0].destroyed]).toEqual([false, true]);
-  expect(memory.requests).toBeLessThanOrEqual(budget.clientBytesMax(0));
-  for (const client of [small, ...large]) client.end();
-  expect(memory.requests).toBe(0);
+test("reads that wait for a write set memory aside for their replies", () => {
+  const server = new SmallServer();
+  const client = server.session();
+  const { memory } = server.hub;
+  client.request(1, OpCode.create, createBody("/a"));
+  for (let xid = 2; xid < 60; xid++) client.request(xid, OpCode.getData, readBody("/large"));
+  expect(memory.otherReplies).toBeWithin(limits.outboundBytesPause, limits.outboundBytesPause + 100_001);
+  server.settle();
+  expect([client.take().length, memory.otherReplies, memory.requests]).toEqual([59, 0, 0]);
 });
 
-test("sessions and connections are refused above their share", () => {
-  const bench = smallBench();
-  const { sessionsMax, connectionsMax } = bench.hub.budget;
-  for (let id = 1n; id <= sessionsMax; id++) bench.tree.sessions.set(id, 10_000);
-  const refused = bench.open();
-  refused.connect();
-  expect(refused.ended).toBe(true);
-  const clients = Array.from({ length: connectionsMax + 1 }, () => bench.open());
-  expect(clients.findIndex((client) => client.ended)).toBe(connectionsMax);
+test("a use borrows only what the others leave free", () => {
+  const server = new SmallServer();
+  const { memory } = server.hub;
+  const before = memory.bytesMaxOf("requests");
+  server.withUnsent(3 * mebibyte);
+  expect(before - memory.bytesMaxOf("requests")).toBe(3 * mebibyte + memory.otherReplies);
+  server.setTreeBytes(0);
+  expect(memory.bytesMaxOf("requests")).toBeGreaterThan(before);
+});
+
+test("the limit of one reply does not apply to the events that follow it", () => {
+  const server = new SmallServer();
+  const client = server.session();
+  client.request(1, OpCode.exists, readBody("/"));
+  const path = "/".padEnd(1_000_000, "x");
+  const [connection] = server.hub.connections.all();
+  const count = Math.ceil(server.hub.budget.replyBytesMax / path.length) + 1;
+  for (let left = count; left > 0; left--) {
+    connection.sendMissedEvent(2, path, server.tree.store.aclKeyOf(server.tree.store.root));
+  }
+  server.settle();
+  expect(client.take().length).toBe(1 + count);
+});
+
+test("a session does not expire while its client is not read, and a dead one does soon after", () => {
+  const server = new SmallServer();
+  const client = server.session(4000);
+  const session = [...server.hub.connections.all()][0].session!;
+  client.request(1, OpCode.create, createBody("/a"));
+  for (let xid = 2; xid < 72; xid++) client.request(xid, OpCode.exists, readBody("/"));
+  server.pass(8000);
+  expect([client.isPaused, session.closing]).toEqual([true, false]);
+  server.settle();
+  expect(client.take().length).toBe(71);
+  server.pass(5000);
+  expect(session.closing).toBe(true);
+});
+
+describe("large requests", () => {
+  const request = frame((payload) => {
+    payload.int(1);
+    payload.int(OpCode.setData);
+    setBody("/large", 500_000)(payload);
+  });
+  const [head, rest] = [request.subarray(0, 50_000), request.subarray(50_000)];
+
+  function beginWrites(server: SmallServer, count: number): BenchClient[] {
+    const clients = times(count, () => server.session(20_000));
+    for (const client of clients) client.sendRaw(head);
+    return clients;
+  }
+
+  test("arrive in turns, and all are answered", () => {
+    const server = new SmallServer();
+    const { memory } = server.hub;
+    let left = beginWrites(server, 200);
+    while (left.length > 0) {
+      const read = left.filter(({ isPaused }) => !isPaused);
+      expect(read).toEqual(left.slice(0, Math.max(read.length, 1)));
+      expect(memory.requests).toBeLessThan(memory.bytesMaxOf("requests"));
+      for (const client of read) client.sendRaw(rest);
+      server.settle();
+      expect(read.map(xidsOf)).toEqual(read.map(() => [1]));
+      left = left.slice(read.length);
+    }
+    expect([memory.requests, memory.admitted]).toEqual([0, 0]);
+  });
+
+  test("that never end lose their turn; those that wait, and small ones, stay", () => {
+    const server = new SmallServer();
+    const small = server.session(20_000);
+    small.sendRaw(head.subarray(0, 3));
+    const clients = beginWrites(server, 30);
+    const wereRead = clients.map(({ isPaused }) => !isPaused);
+    server.pass(5000);
+    expect(clients.map(({ destroyed }) => destroyed)).toEqual(wereRead);
+    expect([small.destroyed, clients.at(-1)!.isPaused]).toEqual([false, false]);
+  });
+
+  test("are bounded even if the sockets deliver them unasked", () => {
+    const server = new SmallServer();
+    const clients = times(150, () => server.session());
+    for (const client of clients) client.sendRaw(request.subarray(0, -1));
+    const { memory } = server.hub;
+    expect(memory.requests).toBeLessThanOrEqual(memory.bytesMaxOf("requests"));
+    for (const client of clients) client.end();
+    expect([memory.requests, memory.admitted]).toEqual([0, 0]);
+  });
+});
+
+describe("at the limit of watches", () => {
+  test("the client that keeps adding is refused; others add a few, and set fired ones again", () => {
+    const server = new SmallServer();
+    const [cache, leaking, lock] = times(3, () => server.session());
+    const cached = `/cached`.padEnd(100_000, "x");
+    server.watch(cache, cached);
+    lock.request(1, OpCode.create, createBody(cached));
+    server.settle();
+    const paths = server.leakWatches(leaking);
+    expect(server.watches.watchCount).toBe(paths.length);
+    expect(server.watch(leaking, paths[0])).toBe(ErrorCode.noNode);
+    expect(server.watch(lock, "/lock")).toBe(ErrorCode.noNode);
+    expect(server.watch(cache, cached)).toBe(ErrorCode.ok);
+    expect([cache, leaking, lock].filter(({ destroyed }) => destroyed)).toEqual([]);
+    expect(server.ask("mntr")).toContain("zk_limit_refusals_watches\t1\n");
+  });
+
+  test("every kind of read is refused, and sets no watch", () => {
+    const server = new SmallServer();
+    const client = server.session();
+    const path = "/".padEnd(40_000, "y");
+    client.request(1, OpCode.create, createBody(path));
+    const { length } = server.leakWatches(client);
+    client.request(1, OpCode.getData, readBody(path, true));
+    client.request(2, OpCode.getChildren2, readBody(path, true));
+    client.request(3, OpCode.addWatch, (body) => (body.string(path), body.int(1)));
+    client.request(4, OpCode.getData, readBody(path));
+    server.settle();
+    expect(client.take().map(({ error }) => error)).toEqual([-1, -1, -1, 0]);
+    expect(server.watches.watchCount).toBe(length);
+  });
+
+  test("a tree that takes its memory back closes nobody, and locks go on", () => {
+    const server = new SmallServer();
+    const [idle, lock] = times(2, () => server.session());
+    server.setTreeBytes(server.hub.budget.treeBytesMax - 4 * mebibyte);
+    const { length } = server.leakWatches(idle);
+    server.setTreeBytes(server.hub.budget.treeBytesMax);
+    server.pass(1000);
+    expect(server.watch(lock, "/lock")).toBe(ErrorCode.noNode);
+    expect([idle.destroyed, server.watches.watchCount]).toEqual([false, length + 1]);
+  });
+
+  test("a client sets all its watches again; one whose watches do not fit is closed without a reply", () => {
+    const server = new SmallServer();
+    const first = server.session();
+    const paths = server.leakWatches(first);
+    first.end();
+    const restore = () => {
+      const client = server.session();
+      for (let at = 0; at < paths.length && !client.destroyed; at += 40) {
+        client.take();
+        client.request(Xid.setWatches, OpCode.setWatches, (body) => {
+          body.longNumber(0);
+          for (const list of [[], paths.slice(at, at + 40), []]) {
+            body.vector(list, (to, path) => to.string(path));
+          }
+        });
+        server.settle();
+      }
+      return [client.destroyed, xidsOf(client), server.watches.watchCount];
+    };
+    expect(restore()).toEqual([false, [Xid.setWatches], paths.length]);
+    expect(restore()).toEqual([true, [], paths.length]);
+  });
+});
+
+describe("a full server", () => {
+  function fillConnections(server: SmallServer): void {
+    const clients = times(server.hub.memory.connectionsMax, () => server.open());
+    for (const client of clients) client.connect();
+    server.settle();
+    expect(clients.filter(({ ended, destroyed }) => ended || destroyed)).toEqual([]);
+  }
+
+  test("refuses a new session, and takes one that reconnects", () => {
+    const server = new SmallServer();
+    const [{ id }] = server.sessions.sessions();
+    fillConnections(server);
+    const [fresh, moving] = times(2, () => server.open());
+    fresh.connect();
+    moving.connect({ sessionId: id, password: sessionPassword(id) });
+    server.settle();
+    expect([fresh.ended, moving.ended, moving.takeFrames().length]).toEqual([true, false, 1]);
+    server.setTreeBytes(0);
+    expect(server.session().ended).toBe(false);
+  });
+
+  test("answers words, even among connections that never speak", () => {
+    const server = new SmallServer();
+    fillConnections(server);
+    const silent = times(limits.sessionlessConnectionsMax, () => server.open());
+    const probe = server.open();
+    probe.sendRaw(new TextEncoder().encode("ruok"));
+    server.settle();
+    expect(new TextDecoder().decode(probe.takeBytes())).toBe("imok");
+    expect(silent.filter(({ destroyed }) => destroyed)).toEqual([silent[0]]);
+  });
+
+  test("refuses a session above the limit of the ensemble", () => {
+    const server = new SmallServer();
+    for (let id = 1n; id <= server.hub.budget.sessionsMax; id++) server.tree.sessions.set(id, 10_000);
+    expect(server.session().ended).toBe(true);
+    expect(server.ask("mntr")).toContain("zk_limit_refusals_sessions\t1\n");
+  });
 });

@@ -92,6 +92,19 @@ test("servers with the same maxTreeBytes share one finding about it", () => {
   expect(found(0, 101_000, 0)).toEqual([]);
 });
 
+test("a limit on clients is named at 80 %, and that of connections at two thirds", () => {
+  const found = (name: string, used: number) => {
+    const fields = Object.entries({ used, max: 300, refusals: 2 });
+    const figures = new Map(fields.map(([field, value]) => [`limit_${field}_${name}`, `${value}`]));
+    return checkServers([well(1, { figures })]).map(({ severity, seen }) => `${severity}: ${seen}`);
+  };
+  expect([...found("connections", 199), ...found("watches", 239)]).toEqual([]);
+  expect(found("connections", 200)).toEqual([
+    "warning: connections are at 67 % of their limit (200 of 300). At the limit, new sessions are refused (2 so far)",
+  ]);
+  expect(found("watches", 300)).toEqual([expect.stringMatching(/^error: watches are at 100 %/)]);
+});
+
 describe("one server", () => {
   const figures = (name: string, value: string) => ({ figures: new Map([[name, value]]) });
   const many = (count: number, timeout = 30000) => ({

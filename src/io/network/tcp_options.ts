@@ -1,0 +1,18 @@
+/** Options of TCP that the runtime does not offer. They are set on Linux, and only if it can call C. */
+import { type LibcCall, loadCall } from "../libc.ts";
+
+/** The level and number of each option. */
+const options = { TCP_NOTSENT_LOWAT: [6, 25], SO_RCVBUF: [1, 8] } as const;
+
+const value = new Int32Array(1);
+const valueBytes = new Uint8Array(value.buffer);
+let setsockopt: LibcCall | undefined;
+
+export function setTcpOption(socket: Bun.Socket<unknown>, option: keyof typeof options, bytes: number): void {
+  if (process.platform !== "linux") return;
+  setsockopt ??= loadCall("setsockopt") ?? (() => 0);
+  value[0] = bytes;
+  // Bun's types leave the descriptor out.
+  const { fd } = socket as unknown as { fd: number };
+  setsockopt(fd, ...options[option], valueBytes, valueBytes.length);
+}

@@ -1,0 +1,64 @@
+/** Estimates the size of a read's reply before it is made. It sets no watch and counts no read. */
+import { JuteError, type JuteReader } from "../jute/reader.ts";
+import { readMultiHeader } from "../protocol/multi_header.ts";
+import { OpCode } from "../protocol/op_code.ts";
+import { statBytes } from "../protocol/stat.ts";
+import { noZnode, type ZnodeRef, type ZnodeStore } from "../tree/znode_store.ts";
+
+/**
+ * @param body At the body of the request. @returns Bytes; 0 for a reply that is always small, or an error.
+ */
+export function estimateReplyBytes(store: ZnodeStore, code: number, body: JuteReader): number {
+  try {
+    if (code !== OpCode.multiRead) return estimateRead(store, code, body);
+    let bytes = 0;
+    for (let type; (type = readMultiHeader(body)) !== null;) {
+      bytes += statBytes + estimateRead(store, type, body);
+    }
+    return bytes;
+  } catch (thrown) {
+    if (!(thrown instanceof JuteError)) throw thrown;
+    return 0;
+  }
+}
+
+/** Reads the whole request, if it can be a part of a multiRead. */
+function estimateRead(store: ZnodeStore, code: number, body: JuteReader): number {
+  switch (code) {
+    case OpCode.getData: {
+      const ref = findZnode(store, body, 1);
+      return ref === noZnode ? 0 : Math.max(store.dataLengthOf(ref), 0);
+    }
+    case OpCode.getChildren:
+    case OpCode.getChildren2:
+    case OpCode.getChildrenPart:
+      return estimateList(store, findZnode(store, body, 1), false);
+    case OpCode.filteredList:
+      return estimateList(store, findZnode(store, body, 2), false);
+    case OpCode.getChildrenRecursive:
+    case OpCode.listWithStatAndData:
+      return estimateList(store, findZnode(store, body, 4), true);
+    case OpCode.exists:
+      findZnode(store, body, 1);
+      return 0;
+    default:
+      return 0;
+  }
+}
+
+/** @param restBytes Of the request, after its path. */
+function findZnode(store: ZnodeStore, body: JuteReader, restBytes: number): ZnodeRef {
+  const length = Math.max(body.fieldLength(), 0);
+  const ref = store.find(body.bytes, body.position, length);
+  body.skip(length + restBytes);
+  return ref;
+}
+
+/** Takes the first child for a typical one. @param hasDetails The reply has more than names. */
+function estimateList(store: ZnodeStore, parent: ZnodeRef, hasDetails: boolean): number {
+  const child = parent === noZnode ? noZnode : store.firstChildOf(parent);
+  if (child === noZnode) return 0;
+  const nameBytes = 4 + store.pathLengthOf(child) - store.pathLengthOf(parent);
+  const detailBytes = hasDetails ? statBytes + store.dataLengthOf(child) : 0;
+  return store.numChildrenOf(parent) * (nameBytes + detailBytes);
+}

@@ -1,0 +1,51 @@
+import type { Mutation } from "./mutation.ts";
+
+const memory = "src/serving/client_memory.ts";
+const requests = "src/serving/connection_requests.ts";
+const unitTest = "test/unit/serving/client_memory_test.ts";
+
+/** The memory of clients, and who waits for it. */
+export const limits: readonly Mutation[] = [
+  {
+    bug: "a use borrows without counting the others",
+    file: memory,
+    from: "this.#unusedByTree - others",
+    to: "this.#unusedByTree",
+    noticedBy: [`${unitTest}#borrows only`],
+  },
+  {
+    bug: "one reply's limit stays on the shared buffer",
+    file: requests,
+    from: "      out.bytesMax = Infinity;\n",
+    to: "",
+    noticedBy: [`${unitTest}#limit of one reply`],
+  },
+  {
+    bug: "large reads never wait",
+    file: requests,
+    from: "    else if (!memory.replyQueue.admits(this.#connection)) return false;\n",
+    to: "",
+    noticedBy: [`${unitTest}#large reads wait`],
+  },
+  {
+    bug: "a client that waits for the server counts as silent",
+    file: "src/serving/connection.ts",
+    from: "this.waitsForServer || memory.progressMs",
+    to: "memory.progressMs",
+    noticedBy: ["lock-through-a-stall-of-a-follower"],
+  },
+  {
+    bug: "clients that hang keep their memory for ever",
+    file: "src/serving/client_hub.ts",
+    from: "    this.memory.closeStalled(nowMs);\n",
+    to: "",
+    noticedBy: ["crowd-at-two-limits"],
+  },
+  {
+    bug: "restored watches have no limit",
+    file: requests,
+    from: "this.#host.watches.bytes > bytesBefore",
+    to: "this.#host.watches.bytes < bytesBefore",
+    noticedBy: [`${unitTest}#sets all its watches again`],
+  },
+];

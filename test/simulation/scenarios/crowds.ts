@@ -1,0 +1,88 @@
+/** At a limit clients wait. These scenarios show that the wait ends, and that it costs no session. */
+import type { SimServer } from "../../kit/sim_server.ts";
+import type { Operation } from "../clients/operation.ts";
+import type { Scenario } from "./scenario.ts";
+import { Stage } from "./stage.ts";
+
+const times = <T>(count: number, make: () => T) => Array.from({ length: count }, make);
+
+function stallAllDisks(name: string, choose: (stage: Stage) => SimServer): Scenario {
+  return {
+    name: `lock-through-a-stall-${name}`,
+    summary: `All fsyncs stall for 8 s. A client ${
+      name.replaceAll("-", " ")
+    } that is not read keeps its session`,
+    run(trace) {
+      const stage = new Stage({ trace, tickMs: 2000, syncLimit: 5 }).start();
+      const [holder, dead] = times(2, () => stage.client(choose(stage), { ticks: 2, hasReadTimeout: false }));
+      const watcher = stage.client(stage.leader);
+      holder.create("/lock", "", true);
+      dead.create("/dead", "", true);
+      const untilMs = stage.ensemble.nowMs + 8000;
+      for (const { diskTimes } of stage.ensemble.servers) diskTimes.slowed = { byMs: Infinity, untilMs };
+      const [requests] = [holder, dead].map((client) => [
+        client.send({ kind: "setData", path: "/lock", data: "1", version: -1 }),
+        ...times(70, () => client.send({ kind: "exists", path: "/lock", watch: false })),
+      ]);
+      stage.pass(100);
+      dead.session.abandon();
+      // The stall, the timeout, a tick to report the session, and a tick to expire it.
+      stage.pass(8000 + 4000 + 2 * 2000);
+      stage.expect(requests.every(({ outcome }) => outcome === "replied"), "the holder lost its connection");
+      stage.expect(watcher.read("/lock") !== null, "the holder's session has expired");
+      stage.expect(watcher.read("/dead") === null, "the dead client's session lives").settle();
+    },
+  };
+}
+
+function crowdAtTwoLimits(name: string, about: string, disturb: (stage: Stage) => void): Scenario {
+  return {
+    name,
+    summary: `Large reads and writes wait behind clients that hang${about}. All are answered`,
+    run(trace) {
+      const stage = new Stage({
+        trace,
+        tickMs: 1000,
+        latencyMs: 1,
+        // A tree this small lends nothing to the clients.
+        tune: (_id, config) => ({ ...config, memoryBytesMax: 1, tree: { ...config.tree, bytesMax: 0 } }),
+      }).start();
+      const [server] = stage.others;
+      const open = () => stage.client(server, { hasReadTimeout: false });
+      const [bystander, hung, readers, writers] = [open(), times(50, open), times(40, open), times(20, open)];
+      const data = "x".repeat(900_000);
+      bystander.create("/large", data);
+      bystander.create("/written");
+      const read = { kind: "getData", path: "/large", watch: false } as const;
+      const hungEnds = hung.map(({ session }) => session.serverEnd);
+      for (const end of hungEnds) end.peer.pause();
+      for (const client of hung) client.send(read);
+      stage.pass(10);
+      const writes = writers.map((client) =>
+        client.send({ kind: "setData", path: "/written", data, version: -1 })
+      );
+      const requests: Operation[] = [...readers.map((client) => client.send(read)), ...writes];
+      const waiting = [readers, writers].map((clients) => clients.at(-1)!.session.serverEnd);
+      stage.until("both limits", () => waiting.every(({ isReadPaused }) => isReadPaused), 100);
+      const sentMs = stage.ensemble.nowMs;
+      bystander.read("/none");
+      stage.expect(stage.ensemble.nowMs - sentMs < 100, "a small read has waited");
+      disturb(stage);
+      stage.until("all replies", () => requests.every(({ outcome }) => outcome !== "pending"), 15_000);
+      stage.expect(
+        requests.every(({ outcome, error }) => outcome === "replied" && error === 0),
+        "a request failed",
+      );
+      stage.expect(hungEnds.some(({ isClosed }) => isClosed), "no hung client was closed");
+      for (const { session } of hung) session.abandon();
+      stage.settle();
+    },
+  };
+}
+
+export const crowds: readonly Scenario[] = [
+  stallAllDisks("of-the-leader", (stage) => stage.leader),
+  stallAllDisks("of-a-follower", (stage) => stage.others[0]),
+  crowdAtTwoLimits("crowd-at-two-limits", "", () => {}),
+  crowdAtTwoLimits("crowd-across-an-election", ", and the leader is killed", (stage) => stage.leader.kill()),
+];
