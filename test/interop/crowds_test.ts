@@ -1,0 +1,17 @@
+/** Zoon serves every client of a crowd that does nothing wrong. The long form shows that Apache does, too. */
+import { join } from "node:path";
+import { expect, test } from "bun:test";
+import { crowds } from "./crowds/crowds.ts";
+import { isLong } from "./long.ts";
+import { flavors, target } from "./target.ts";
+
+const main = join(import.meta.dir, "crowds", "main.ts");
+
+for (const flavor of new Set([target, ...isLong ? flavors.slice(-1) : []])) {
+  for (const [name, { about }] of Object.entries(crowds)) {
+    test(`${flavor}: ${about}`, async () => {
+      const child = Bun.spawn([process.execPath, main, flavor, name], { stderr: "inherit" });
+      expect(await child.stdout.text()).toBe(`${about}: served\n`);
+    });
+  }
+}
