@@ -11,6 +11,7 @@ import { type Load, loads } from "./memory/loads.ts";
 import type { Rig } from "./rig.ts";
 
 const sampleMs = 5;
+const samplesPerQueueSample = 20;
 
 /** @returns The memory of a server that the kernel cannot reclaim, in MiB; 0 if it does not run. */
 function anonymousMib({ pid }: LocalServer): number {
@@ -19,6 +20,19 @@ function anonymousMib({ pid }: LocalServer): number {
   } catch {
     return 0;
   }
+}
+
+/**
+ * @returns Bytes in the kernel's queues of TCP connections, by local port. A container is charged for them.
+ */
+function readSocketQueues(): Map<number, number> {
+  const queues = new Map<number, number>();
+  const text = ["tcp", "tcp6"].map((name) => readFileSync(`/proc/net/${name}`, "utf8")).join("");
+  for (const [, ...fields] of text.matchAll(/^ *\d+: \w+:(\w+) \w+:\w+ 01 (\w+):(\w+)/gm)) {
+    const [port, unsent, unread] = fields.map((hex) => parseInt(hex, 16));
+    queues.set(port, (queues.get(port) ?? 0) + unsent + unread);
+  }
+  return queues;
 }
 
 /** @returns The highest memory of any server, in MiB. @throws {Error} Not all servers serve afterwards. */
@@ -31,8 +45,13 @@ async function peakOf(rig: Rig, load: Load, memoryMib: number): Promise<number> 
   const ensemble = await LocalEnsemble.create([plan, plan, plan], { dir, cfg });
   const { members } = ensemble;
   let peaks = [0, 0, 0];
-  const sample = () => peaks = peaks.map((peak, at) => Math.max(peak, Math.round(anonymousMib(members[at]))));
-  const sampler = setInterval(sample, sampleMs);
+  let queues = new Map<number, number>();
+  let samples = 0;
+  const memoryOf = (member: LocalServer) => anonymousMib(member) + (queues.get(member.port) ?? 0) / 2 ** 20;
+  const sampler = setInterval(() => {
+    if (samples++ % samplesPerQueueSample === 0) queues = readSocketQueues();
+    peaks = peaks.map((peak, at) => Math.max(peak, Math.round(memoryOf(members[at]))));
+  }, sampleMs);
   try {
     const leader = await ensemble.start();
     const follower = members.find((member) => member !== leader)!;
@@ -68,7 +87,10 @@ await runBench(name, options, async (rig) => {
     figures.push({ about: load.about, peaksMib });
   }
   const table = tableText(
-    ["peak of `RssAnon` in MiB, with a memory of", ...sizes.map((size) => `${size} MiB`)],
+    [
+      "peak of `RssAnon` and the clients' socket queues in MiB, with a memory of",
+      ...sizes.map((size) => `${size} MiB`),
+    ],
     figures.map(({ about, peaksMib }) => [about, ...peaksMib.map(String)]),
   );
   return { pages: { "measurements.md": `${table}\n\n${rig.surroundings()}` }, figures };

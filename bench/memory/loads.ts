@@ -140,7 +140,7 @@ export const loads: Readonly<Record<string, Load>> = {
       }),
   },
   watches: {
-    about: "watches on new paths until the client is closed: empty and full tree, recursive, long paths",
+    about: "watches on new paths until reads are refused: empty and full tree, recursive, long paths",
     async run({ clients }) {
       const leak = async (requests: Requests) => send(await clients.open(), times(10_000_000, requests));
       await leak((index) => watch(`/missing/${index}`));
@@ -168,7 +168,7 @@ export const loads: Readonly<Record<string, Load>> = {
         client.pause();
         client.send(Buffer.concat(Array(20).fill(read)));
       }
-      await Bun.sleep(5000);
+      await Bun.sleep(12_000);
     },
   },
   sessions: {
