@@ -146,14 +146,9 @@ export async function writeDirectory(
   let state = "Nothing was written";
   try {
     const exists = statSync(directory, { throwIfNoEntry: false }) !== undefined;
-    const others = exists ? listOthers(directory, "", files) : [];
-    const other = others.find((path) => !path.endsWith(`/${dataFile}`) && !files.has(path));
-    if (other !== undefined && !options.deleteOthers) {
-      throw failure(
-        `${showText(join(directory, other))} is not in ${root}, and an import would create it. ${state}; ` +
-          "export --delete deletes such files",
-      );
-    }
+    const others = exists
+      ? listOthers({ directory, root, files, deleteOthers: options.deleteOthers }, "")
+      : [];
     // Data may be secret.
     created = mkdirSync(directory, { recursive: true, mode: 0o700 });
     staging = mkdtempSync(join(directory, ".zoon-export-"));
@@ -175,16 +170,20 @@ export async function writeDirectory(
   }
 }
 
+interface Export {
+  readonly directory: string;
+  readonly root: string;
+  readonly files: ReadonlyMap<string, Uint8Array | null>;
+  readonly deleteOthers: boolean;
+}
+
 /**
  * @returns What has to go, children before their parents: links, files that the export lacks, and files
  *   where it has a directory or the other way round.
- * @throws {CliError} A directory that has to go holds a hidden file.
+ * @throws {CliError} One of them may not be deleted.
  */
-function listOthers(
-  directory: string,
-  parent: string,
-  files: ReadonlyMap<string, Uint8Array | null>,
-): string[] {
+function listOthers(planned: Export, parent: string): string[] {
+  const { directory, root, files, deleteOthers } = planned;
   return readdirSync(join(directory, parent), { withFileTypes: true }).flatMap((entry) => {
     const path = `${parent}/${entry.name}`;
     if (entry.name.startsWith(".")) {
@@ -197,7 +196,15 @@ function listOthers(
       );
     }
     const wanted = files.get(path);
-    const below = entry.isDirectory() ? listOthers(directory, path, files) : [];
+    if (wanted === undefined && entry.name !== dataFile && !deleteOthers) {
+      throw failure(
+        `${
+          showText(join(directory, path))
+        } is not in ${root}, and an import would create it. Nothing was written; ` +
+          "name an empty directory, or let export --delete delete all such files",
+      );
+    }
+    const below = entry.isDirectory() ? listOthers(planned, path) : [];
     const stays = wanted === null ? entry.isDirectory() : wanted !== undefined && entry.isFile();
     return stays ? below : [...below, path];
   });

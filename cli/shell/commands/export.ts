@@ -96,16 +96,25 @@ async function exportDirectory(
   const progress = shell.progress();
   const onProgress = (count: number) => progress.update(() => `${counted(count, "file")} written`);
   await writeDirectory(directory, root, visible, { deleteOthers, signal: shell.signal, onProgress });
+  const listPaths = (some: readonly ZnodeContent[]) =>
+    listSome(some.map(({ relativePath }) => placeIn(root, relativePath)));
   const note = (what: string, lost: readonly ZnodeContent[]) => {
-    const paths = lost.map(({ relativePath }) => placeIn(root, relativePath));
-    if (paths.length > 0) shell.warn(`A directory does not keep ${what}, as JSON does: ${listSome(paths)}`);
+    if (lost.length > 0) {
+      shell.warn(`Only JSON keeps ${what}. The directory lacks those of ${listPaths(lost)}`);
+    }
   };
   const children = countChildren(visible);
   const numbered = countChildren(visible.filter(({ relativePath }) => /\d{10}$/.test(relativePath)));
   const mayBeQueue = ({ relativePath: path }: ZnodeContent) => numbered.has(path) || !children.has(path);
-  note("hidden znodes", nodes.filter(({ relativePath }) => isHidden(relativePath)));
+  const hidden = nodes.filter(({ relativePath }) => isHidden(relativePath));
+  if (hidden.length > 0) {
+    shell.warn(`Only JSON keeps names that begin with a dot. Left out: ${listPaths(hidden)}`);
+  }
   note("ACLs", visible.filter(({ acl }) => !isOpenAcl(acl)));
   note("containers and TTLs", visible.filter(({ kind = "persistent" }) => kind !== "persistent"));
   note("sequence counters", visible.filter((node) => node.sequence !== undefined && mayBeQueue(node)));
+  const folded = Map.groupBy(visible, ({ relativePath }) => relativePath.normalize().toLowerCase());
+  const alike = [...folded.values()].filter(({ length }) => length > 1).flat();
+  if (alike.length > 0) shell.warn(`On macOS or Windows these names would collide: ${listPaths(alike)}`);
   return visible.length;
 }
