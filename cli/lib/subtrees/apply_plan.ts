@@ -71,17 +71,11 @@ export async function* applyPlan(
   let done = 0;
   try {
     await checkLargest(client, plan.changes);
-    let next = await prepareBatch(client, plan, batches[0], batches.length === 1);
-    for (const [at, batch] of batches.entries()) {
+    for (const batch of batches) {
       if (options.signal.aborted) throw interrupted();
-      const written = next(options.signal);
-      // The next batch is encoded while the server works.
-      const prepared = at + 1 < batches.length ? prepareBatch(client, plan, batches[at + 1], false) : next;
-      await Promise.allSettled([written, prepared]);
-      await written;
+      await writeBatch(client, plan, batch, batches.length === 1, options.signal);
       done += batch.length;
       yield batch;
-      next = await prepared;
     }
   } catch (error) {
     throw error instanceof ZkError ? new ApplyError(done, error) : error;
@@ -91,7 +85,7 @@ export async function* applyPlan(
 
 /** Adds a plan without changes of ACLs to a transaction. Call {@link finishPlan} after its commit. */
 export async function joinTransaction(client: ZooKeeper, plan: Plan, multi: PendingWrites): Promise<void> {
-  await addChanges(multi, plan, plan.changes, hasRoomForChecks(client, plan.changes, multi.bytes));
+  await addChanges(multi, plan, plan.changes, needsChecks(client, plan.changes, multi.bytes));
 }
 
 /** Advances the sequence counters, and gives the parents their final ACLs. @throws {ApplyError} */
@@ -118,17 +112,14 @@ async function checkLargest(client: ZooKeeper, changes: readonly Change[]): Prom
   await checkDataSize(client, path, bytes);
 }
 
-/**
- * ZooKeeper has no setACL in transactions, so those requests surround the multi.
- *
- * @returns A function that writes the batch.
- */
-async function prepareBatch(
+/** ZooKeeper has no setACL in transactions, so those requests surround the multi. */
+async function writeBatch(
   client: ZooKeeper,
   plan: Plan,
   batch: readonly Change[],
   isAtomic: boolean,
-): Promise<(signal: AbortSignal) => Promise<void>> {
+  signal: AbortSignal,
+): Promise<void> {
   const before: Parameters<ZooKeeper["setAcl"]>[] = [];
   const after: typeof before = [];
   for (const change of batch) {
@@ -141,15 +132,14 @@ async function prepareBatch(
     // A parent needs its new ACL before the multi creates its children.
     (isParent && oldAcl === undefined ? before : after).push([path, acl, version]);
   }
-  const multi = client.multi();
-  const hasWrites = batch.some((change) => measureChange(client, change) > 0);
-  if (hasWrites) await addChanges(multi, plan, batch, isAtomic && hasRoomForChecks(client, batch, 0));
   const setAcl = async (request: (typeof before)[number]) => void await client.setAcl(...request);
-  return async (signal) => {
-    if (before.length > 0) await forEachPipelined(before, walkRequestsMax, signal, setAcl);
-    if (hasWrites) await multi.commit();
-    await forEachPipelined(after, walkRequestsMax, signal, setAcl);
-  };
+  await forEachPipelined(before, walkRequestsMax, signal, setAcl);
+  if (batch.some((change) => measureChange(client, change) > 0)) {
+    const multi = client.multi();
+    await addChanges(multi, plan, batch, isAtomic && needsChecks(client, batch, 0));
+    await multi.commit();
+  }
+  await forEachPipelined(after, walkRequestsMax, signal, setAcl);
 }
 
 async function addChanges(
@@ -163,7 +153,7 @@ async function addChanges(
     if (action === "create") {
       const { znode, isParent } = change;
       const acl = isParent ? await parents.open(path, znode) : znode.acl;
-      multi.create(path, znode.data, { ...makeCreateOptions(znode), acl });
+      multi.create(path, znode.data, makeCreateOptions(znode, acl));
     } else if (action === "setData" || action === "rewrite") {
       multi.setData(path, change.znode.data, change.version);
     } else if (action === "delete") {
@@ -174,8 +164,12 @@ async function addChanges(
   }
 }
 
-/** Checks are left out rather than let a small change of a large subtree take several transactions. */
-function hasRoomForChecks(client: ZooKeeper, changes: readonly Change[], usedBytes: number): boolean {
+/**
+ * True if there are unchanged znodes, and room to check their versions. Without room the checks are left out:
+ * a small change of a large subtree should still be one transaction.
+ */
+function needsChecks(client: ZooKeeper, changes: readonly Change[], usedBytes: number): boolean {
+  if (!changes.some(({ action }) => action === "same")) return false;
   const measure = (change: Change) =>
     change.action === "same" ? measureOperation(client, change.path) : measureChange(client, change);
   return changes.reduce((sum, change) => sum + measure(change), usedBytes) <= multiBytesMax;
@@ -197,6 +191,6 @@ function measureChange(client: ZooKeeper, change: Change): number {
   }
 }
 
-function makeCreateOptions({ acl, kind = "persistent" }: ZnodeContent): CreateOptions {
+function makeCreateOptions({ acl: own, kind = "persistent" }: ZnodeContent, acl = own): CreateOptions {
   return typeof kind === "string" ? { acl, mode: kind } : { acl, ttlMs: kind.ttlMs };
 }

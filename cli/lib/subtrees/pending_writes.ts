@@ -33,13 +33,18 @@ export function measureOperation(
   { acl, ttlMs }: CreateOptions = {},
 ): number {
   // The header, the length of the path, and a version or flags.
-  let bytes = 17 + Buffer.byteLength(chroot) + Buffer.byteLength(path);
-  if (data !== undefined) bytes += 4 + Buffer.byteLength(data ?? "");
-  if (acl === undefined) return bytes;
-  for (const { scheme, id } of acl) {
-    bytes += 12 + Buffer.byteLength(scheme ?? "") + Buffer.byteLength(id ?? "");
+  let bytes = 17 + Buffer.byteLength(chroot + path);
+  if (data !== undefined) {
+    bytes += 4 + (typeof data === "string" ? Buffer.byteLength(data) : data?.length ?? 0);
   }
-  return bytes + 4 + (ttlMs === undefined ? 0 : 8);
+  if (acl !== undefined) bytes += aclSizes.getOrInsertComputed(acl, measureAcl);
+  return bytes + (ttlMs === undefined ? 0 : 8);
+}
+
+const aclSizes = new WeakMap<readonly Acl[], number>();
+
+function measureAcl(acl: readonly Acl[]): number {
+  return acl.reduce((sum, { scheme, id }) => sum + 12 + Buffer.byteLength(`${scheme}${id}`), 4);
 }
 
 type Write =

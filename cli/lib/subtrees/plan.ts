@@ -92,7 +92,7 @@ export interface Plan {
  */
 export function planCreation(client: ZooKeeper, target: string, znodes: readonly ZnodeContent[]): Plan {
   const sources = placeAll(target, znodes);
-  const changes = sources.map((source): Change => ({ action: "create", ...source }));
+  const changes = sources.map(planCreate);
   return { changes, counters: listCounters(sources, changes), parents: new LimitedParents(client) };
 }
 
@@ -142,6 +142,10 @@ function listCounters(sources: readonly SourceZnode[], changes: readonly Change[
     .map(({ path, znode }) => ({ path, sequence: znode.sequence!, isContainer: znode.kind === "container" }));
 }
 
+function planCreate({ path, znode, isParent }: SourceZnode): Change {
+  return { action: "create", path, znode, isParent };
+}
+
 function isCreate(change: Change): change is Extract<Change, { action: "create" }> {
   return change.action === "create";
 }
@@ -176,7 +180,7 @@ class Planner {
     let changes: Change[];
     if (await this.#read(target, false) === null) {
       const all = [...await this.#listMissingParents(), ...sources];
-      changes = all.map((source) => ({ action: "create", ...source }));
+      changes = all.map(planCreate);
     } else if (existing === "refuse") {
       throw errorOf(ErrorCode.nodeExists, { op: "create", path: target });
     } else {
@@ -216,7 +220,7 @@ class Planner {
     if (isParent && this.#options.pending === undefined && (found === null || found.children === 0)) {
       this.#childless.add(path);
     }
-    if (found === null) return [{ action: "create", ...source }];
+    if (found === null) return [planCreate(source)];
     if (isParent && existing !== "replace" && !isDirectory) await this.#parents.resume(path, znode.acl);
     // A directory without a file for its data says nothing about that data.
     if (existing === "keep" || (isDirectory && znode.data === null && !deleteOthers)) {

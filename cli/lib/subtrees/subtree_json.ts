@@ -37,6 +37,8 @@ import { countChildren, type ZnodeContent } from "./subtree.ts";
 const format = "zoon subtree";
 const version = 1;
 
+const encoder = new TextEncoder();
+
 const znodeSchema = z.strictObject({
   data: z.optional(z.union(
     [z.string(), z.strictObject({ base64: z.string() })],
@@ -164,6 +166,10 @@ function readZnodes(root: unknown): ZnodeContent[] {
   // Grows while it is walked.
   const waiting: [string, unknown, Keys][] = [["", root, ["znode"]]];
   for (const [relativePath, value, keys] of waiting) {
+    if (isTextLeaf(value)) {
+      nodes.push({ relativePath, data: readData(value, keys), acl: openAcl, kind: "persistent" });
+      continue;
+    }
     const znode = checked(znodeSchema, value, keys);
     nodes.push({
       relativePath,
@@ -183,6 +189,11 @@ function readZnodes(root: unknown): ZnodeContent[] {
   return nodes;
 }
 
+/** Most znodes are `{ "data": "text" }`. The schema would take a tenth of the time of their import. */
+function isTextLeaf(value: unknown): value is { data: string } {
+  return typeof (value as JsonZnode | null)?.data === "string" && Object.keys(value as object).length === 1;
+}
+
 function readSequence({ sequence, children = {} }: JsonZnode): Pick<ZnodeContent, "sequence"> {
   const names = Object.keys(children);
   if (sequence === undefined) return guessSequence(names);
@@ -192,9 +203,7 @@ function readSequence({ sequence, children = {} }: JsonZnode): Pick<ZnodeContent
 function readData({ data }: JsonZnode, keys: Keys): Uint8Array | null {
   if (data === undefined) return null;
   if (typeof data !== "string") return fromBase64(data.base64) ?? wrong(keys, "data", "it is not base64");
-  return data.isWellFormed()
-    ? new TextEncoder().encode(data)
-    : wrong(keys, "data", "it has half a character");
+  return data.isWellFormed() ? encoder.encode(data) : wrong(keys, "data", "it has half a character");
 }
 
 function readAcl({ acl: entries }: JsonZnode, keys: Keys): readonly Acl[] {
