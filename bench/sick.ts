@@ -1,6 +1,6 @@
 #!/usr/bin/env bun
 /**
- * `npm run bench:sick`: what clients notice of a sick server, compared with Apache. For the guide.
+ * `npm run bench:sick`: what clients notice of a sick server, compared with Apache.
  */
 import { Option } from "@commander-js/extra-typings";
 import { markdownTable } from "../cli/bench/report/formats.ts";
@@ -18,7 +18,7 @@ import type { Failure } from "./sick/scene.ts";
 async function cellOf(rig: Rig, side: Side, failure: Failure, showsLogs: boolean): Promise<string> {
   if (side === "apache" && failure.isZoonOnly) return "–";
   using cleanup = new DisposableStack();
-  await using ensemble = await createEnsemble(alike(side === "zoon" ? side : "apache-3.8"), {
+  await using ensemble = await createEnsemble(alike(side === "zoon" ? side : "apache-3.9"), {
     ...{ dir: rig.directory(side), binary: rig.binary, heapMb: 1000, base: sampleCfg(), cfg: failure.cfg },
     onDeath: (what) => rig.say(`${side}: ${what}`),
   });
@@ -63,6 +63,6 @@ await runBench("bench:sick", options, async (rig) => {
   }
   const titles = ["failure", ...sides.map((side) => `clients of ${side === "zoon" ? "Zoon" : "Apache"}`)];
   const table = markdownTable(titles.map((title) => ({ title })), rows).join("\n");
-  const surroundings = rig.surroundings(options.side === "zoon" ? undefined : "3.8");
-  return { pages: { "guide/failover.md": `${table}\n\n${surroundings}` }, figures: rows };
+  const surroundings = rig.surroundings(options.side === "zoon" ? undefined : "3.9");
+  return { pages: { "measurements.md": `${table}\n\n${surroundings}` }, figures: rows };
 });

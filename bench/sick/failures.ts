@@ -93,7 +93,7 @@ export const failures: Record<string, Failure> = {
     text: "the same if one follower is an Apache server",
     leader: "server 3",
     prepare(ensemble) {
-      ensemble.member(1).flavor = "apache-3.8";
+      ensemble.member(1).flavor = "apache-3.9";
     },
     async play(scene) {
       using _rule = blockQuorumPort(scene.leader);
@@ -104,7 +104,7 @@ export const failures: Record<string, Failure> = {
     text: "the leader restarts, and a server with such a port wins; the other two are Apache servers",
     leader: "not server 3",
     prepare(ensemble) {
-      for (const id of [1, 2]) ensemble.member(id).flavor = "apache-3.8";
+      for (const id of [1, 2]) ensemble.member(id).flavor = "apache-3.9";
     },
     async play(scene) {
       const winner = scene.ensemble.member(3);
