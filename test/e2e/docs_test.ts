@@ -39,8 +39,9 @@ symlinkSync(zoonBinary, join(bin, "zoon"));
 const environment = { ...process.env, PATH: `${bin}:${process.env.PATH}`, NO_COLOR: "1", NODE_ENV: "" };
 
 /** Starts an ensemble as `zoon ensemble` does. @returns Its connection string. */
-async function startServers(directory: string): Promise<string> {
-  const child = spawn(join(bin, "zoon"), ["ensemble", "--json", "--base-port", "0", "--exit-with-parent"], {
+async function startServers(directory: string, flags: readonly string[]): Promise<string> {
+  const words = ["ensemble", "--json", "--base-port", "0", "--exit-with-parent", ...flags];
+  const child = spawn(join(bin, "zoon"), words, {
     cwd: directory,
     stdio: ["ignore", "pipe", "inherit"],
   });
@@ -70,10 +71,11 @@ for (const path of [join(root, "README.md"), ...pages]) {
   describe(page, () => {
     const directory = join(scratch, page);
     mkdirSync(directory);
+    const flags = page === "tutorial.md" ? ["--observers", "1"] : [];
     let servers: Promise<string> | undefined;
 
     test.each(examples)("line $line", async ({ language, line, code, output }) => {
-      const address = await (servers ??= startServers(directory));
+      const address = await (servers ??= startServers(directory, flags));
       let command = [
         "sh",
         "-eu",
