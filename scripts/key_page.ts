@@ -49,10 +49,9 @@ export function keyPage(): string {
     section(
       "Keys without effect",
       "Zoon accepts these keys. If a value asks for something that Zoon does not do, the server logs a warning at its start.",
-      ["key", "value", "in Apache"],
-      rest.filter((key) => rows[key].refusal === undefined).map((
-        key,
-      ) => [nameOf(key), valueOf(key), apacheMeaning(key)]),
+      ["in Apache", "keys"],
+      [...Map.groupBy(rest.filter((key) => rows[key].refusal === undefined), apacheMeaning)]
+        .map(([meaning, keys]) => [meaning, keys.map(nameOf).join(", ")]),
     ),
     section(
       "Keys that prevent the start",
