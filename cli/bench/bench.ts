@@ -10,7 +10,7 @@ import { Written } from "./load/written.ts";
 import { localProcessesOf } from "./machine.ts";
 import { type Interval, type Outcome, Seconds } from "./outcome.ts";
 import { LiveLine } from "./report/live_line.ts";
-import { type Result, resultOf } from "./result.ts";
+import { buildResult, type Result } from "./result.ts";
 import { runRound } from "./round.ts";
 import { factsOf, type ServerFacts, type Target } from "./target.ts";
 
@@ -107,7 +107,7 @@ export class Bench {
     this.#nextNumber = Math.max(this.#nextNumber, outcome.most(({ nextNumber }) => nextNumber));
     this.#written.txns += outcome.sum(({ written }) => written.txns);
     this.#written.bytes += outcome.sum(({ written }) => written.bytes);
-    return { outcome, result: resultOf(outcome, this.facts) };
+    return { outcome, result: buildResult(outcome, this.facts) };
   }
 
   /** Creates the znodes of a load, unless those of an earlier one fit. @throws {CliError} */

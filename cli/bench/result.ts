@@ -34,10 +34,10 @@ const edges = Array.from({ length: 101 }, (_, step) => Math.round(16 * 2 ** (ste
 
 export const notComplete = "The run is not complete";
 
-export type Result = ReturnType<typeof resultOf>;
+export type Result = ReturnType<typeof buildResult>;
 
 /** @param facts Of the servers, in the order of the plan. */
-export function resultOf(outcome: Outcome, facts: readonly ServerFacts[]) {
+export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const all = outcome.tally();
   const generatorCpu = outcome.most(({ cpuShare }) => cpuShare);
   const writeSilence = outcome.longestWriteSilence();
@@ -203,7 +203,7 @@ function limitRemarks(outcome: Outcome, cpu: ReturnType<typeof cpuOf>): string[]
 }
 
 /** @returns The parameters of a load, as `--json` prints them. */
-export function parametersOf(load: LoadPlan) {
+export function buildParameters(load: LoadPlan) {
   return {
     mix: Object.fromEntries(load.mix.map(({ operation, weight }) => [operation, Number(weight.toFixed(6))])),
     valueBytes: [load.valueBytesMin, load.valueBytesMax],
@@ -223,4 +223,4 @@ export function parametersOf(load: LoadPlan) {
   };
 }
 
-export type LoadParameters = ReturnType<typeof parametersOf>;
+export type LoadParameters = ReturnType<typeof buildParameters>;

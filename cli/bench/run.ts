@@ -28,7 +28,7 @@ import { checkPage, output, type OutputFlags } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import type { Presentation } from "./report/presentation.ts";
 import { buildReport, buildSides, type Measured, type Report } from "./report/report.ts";
-import { parametersOf } from "./result.ts";
+import { buildParameters } from "./result.ts";
 import { inTurn } from "./statistics.ts";
 import { targetOf } from "./target.ts";
 
@@ -61,14 +61,12 @@ export async function runBench(flags: Flags, preset?: Preset): Promise<number> {
   let decision: Decision | undefined;
   try {
     // An error must not cost the figures that were measured before it.
-    if (errors.length === 0 ? entries.length > 0 : entries.some(({ rounds }) => rounds.length > 0)) {
+    const hasRounds = entries.some(({ rounds }) => rounds.length > 0);
+    if (hasRounds || (errors.length === 0 && entries.length === question.variants.length)) {
       const { report, sides } = buildReport(entries, question, { stopped, hasFailover: flags.killLeader });
       const presentation = present(sides, question, report);
-      output(
-        flags,
-        presentation,
-        preset?.formats(report, presentation) ?? { json: report, csv: formatCsv(report) },
-      );
+      const formats = preset?.formats(report, presentation) ?? { json: report, csv: formatCsv(report) };
+      output(flags, presentation, formats);
       decision = presentation.decision;
     }
   } catch (error) {
@@ -107,7 +105,7 @@ class Run {
     const { variants, list, rounds } = this.#question;
     const { signal } = this.#interruption;
     await using ownServers = new AsyncDisposableStack();
-    const names = list ? nameListValues(list, variants.map(({ load }) => parametersOf(load))) : ["A", "B"];
+    const names = list ? nameListValues(list, variants.map(({ load }) => buildParameters(load))) : ["A", "B"];
     const hasOneEnsemble = /^(connections|in-flight|value-size|keys|rate)$/.test(list ?? "");
     for (const [at, variant] of variants.entries()) {
       const servers = hasOneEnsemble && at > 0
@@ -127,7 +125,7 @@ class Run {
       }
       const next = chooseNextStep(buildSides(this.entries, this.#question), this.#question, rounds.count);
       if (next === "end" || signal.aborted) return;
-      if (next === "warm up") { for (const entry of this.entries) entry.warmUpRounds++; }
+      if (next === "warm up") this.entries.forEach((entry) => entry.warmUpRounds++);
     }
   }
 
@@ -225,11 +223,8 @@ class Run {
     });
     const best = steps.findLast(({ outcome }) => outcome.load.rate === found.rate) ?? steps.at(-1);
     const result = best && { ...best.result, highestRate: found.rate ?? 0, stopped: bench.stopped };
-    if (!flags.json && label.length > 0 && !bench.stopped) {
-      writeErr(
-        `${label.join(", ")}: ${found.rate ? `${countText(found.rate)}/s` : "no rate meets the goal"}\n`,
-      );
-    }
+    const ending = found.rate ? `${countText(found.rate)}/s` : "no rate meets the goal";
+    if (!flags.json && label.length > 0 && !bench.stopped) writeErr(`${label.join(", ")}: ${ending}\n`);
     return result && { outcome: best.outcome, result, search: { found, steps } };
   }
 }

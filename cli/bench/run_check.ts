@@ -2,7 +2,7 @@ import { wrongUsage } from "../lib/kit/errors.ts";
 import { checkRates, goal } from "./flags.ts";
 import { type BenchFlags, readQuestion } from "./question.ts";
 import type { OutputFlags } from "./report/output.ts";
-import { lengthText } from "./report/presentation.ts";
+import { describeLength } from "./report/presentation.ts";
 import { runBench } from "./run.ts";
 
 /** The load of `zoon bench check` apart from its rate, and the limits that servers must keep under it. */
@@ -38,7 +38,9 @@ export function runCheck(
     formats(report, presentation) {
       const [{ hosts }] = report.clusters;
       const result = report.results.at(0);
-      const head = `${hosts}: get=10,set=1; ${rate}/s over ${connections} connections; ${lengthText(report)}`;
+      const head = `${hosts}: get=10,set=1; ${rate}/s over ${connections} connections; ${
+        describeLength(report)
+      }`;
       return {
         json: {
           cluster: hosts,

@@ -4,7 +4,7 @@ import { exitCodes } from "./decision.ts";
 import { namePair } from "./report/names.ts";
 import { checkPage, output, type OutputFlags } from "./report/output.ts";
 import { present } from "./report/present.ts";
-import { averageRounds, differencesOf, readSavedRun } from "./saved_run.ts";
+import { averageRounds, findDifferences, readSavedRun } from "./saved_run.ts";
 
 /** Compares two saved runs. @throws {CliError} A file is not such a run, or their loads differ. */
 export function runCompare(
@@ -13,7 +13,7 @@ export function runCompare(
 ): number {
   checkPage(flags);
   const runs = files.map(readSavedRun);
-  const differences = differencesOf(runs[0], runs[1]).join("; ");
+  const differences = findDifferences(runs[0], runs[1]).join("; ");
   if (differences !== "") {
     throw wrongUsage(`${files.join(" and ")} ran different loads: ${differences}. Measure both alike`);
   }

@@ -201,7 +201,7 @@ function loadFlagsOf({ parameters, faults, failover }: SavedRun): Record<string,
 }
 
 /** @returns For each flag of the load that differs: `--connections 50 and 10`. */
-export function differencesOf(one: SavedRun, other: SavedRun): string[] {
+export function findDifferences(one: SavedRun, other: SavedRun): string[] {
   const [first, second] = [one, other].map(loadFlagsOf);
   return Object.keys(first).filter((flag) => first[flag] !== second[flag])
     .map((flag) => showText(`--${flag} ${first[flag]} and ${second[flag]}`));

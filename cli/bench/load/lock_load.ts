@@ -26,7 +26,7 @@ import type { WorkerEnd } from "./tick.ts";
 /** A connection, and how far it is on its way to the lock. */
 interface Contender {
   readonly connection: BenchConnection;
-  /** The request in flight, or "wait" for a watch event, or "rest". */
+  /** Its last request, or "wait" for a watch event. "new" is the first sync, and "rest" follows that. */
   step: "new" | "rest" | "sync" | "create" | "list" | "watch" | "wait" | "hold" | "release";
   /** When it asked for the lock; Infinity if it does not wait for it. */
   askedMs: number;
@@ -129,7 +129,7 @@ export class LockLoad extends Load implements ConnectionHost {
   /** Ends the contender's turn, and begins its next one if the run goes on. */
   #ask(contender: Contender, nowMs: number): void {
     if (contender.askedMs !== Infinity) this.inFlight--;
-    Object.assign(contender, { step: "rest", askedMs: Infinity });
+    contender.askedMs = Infinity;
     if (!this.maySend) return this.settle();
     this.left--;
     this.inFlight++;
@@ -200,9 +200,9 @@ export class LockLoad extends Load implements ConnectionHost {
     writeRest?: (writer: JuteWriter) => void,
   ): void {
     const { connection } = contender;
-    contender.step = step;
-    // It goes on when it has a connection again.
+    // It goes on when it has a connection again, and the reply to its sync.
     if (!connection.isOpen || connection.inFlight > 0) return;
+    contender.step = step;
     const writer = new JuteWriter(128);
     for (const field of [0, 0, opCode]) writer.int(field);
     writer.string(path);

@@ -17,7 +17,7 @@ import { sumOf } from "../statistics.ts";
 import { describeFaults } from "./fault_lines.ts";
 import { withVerb } from "./names.ts";
 import { countText, errorsText, milliseconds, percentText } from "./numbers.ts";
-import { lengthText, type Line, type Presentation } from "./presentation.ts";
+import { describeLength, type Line, type Presentation } from "./presentation.ts";
 import type { Report } from "./report.ts";
 
 const styles = { "pass": "green", "fail": "red", "cannot tell": "yellow", "stopped": "yellow" } as const;
@@ -81,16 +81,19 @@ function describeSides(sides: readonly Side[], { figure }: Method, report?: Repo
     const [min, max] = [Math.min(...values), Math.max(...values)].map(countText);
     const range = values.length < 2 ? "" : ` (${min} to ${max} in ${values.length} rounds)`;
     const value = countText(readFigure(total, shown));
-    const the = sides.length > 1 ? `With ${name}, the` : "The";
-    if (figure === "pauseMs") return pauseMs ? `${the} longest pause was ${value} ms${range}.` : [];
+    const [prefix, isAlone] = [`With ${name}, `, sides.length === 1];
+    if (figure === "pauseMs") {
+      return pauseMs ? `${isAlone ? "The" : `${prefix}the`} longest pause was ${value} ms${range}.` : [];
+    }
     if (figure === "highestRate") {
-      const misses = sides.length === 1 && results.length === 1 ? describeMisses(report!) : "";
-      return highestRate
-        ? `${the} servers meet ${report!.goal!.text} up to ${value} requests a second${range}.${misses}`
-        : [];
+      const met = isAlone
+        ? `The servers meet ${report!.goal!.text}`
+        : `${prefix}${report!.goal!.text} is met`;
+      const misses = isAlone && results.length === 1 ? describeMisses(report!) : "";
+      return highestRate ? `${met} up to ${value} requests a second${range}.${misses}` : [];
     }
     const events = watchEventsPerHandOver?.toFixed(1);
-    if (sides.length > 1) return events ? `With ${name}, a hand-over caused ${events} watch events.` : [];
+    if (!isAlone) return events ? `${prefix}a hand-over caused ${events} watch events.` : [];
     const rate = `${value} ${nameRequests(Object.keys(parameters.mix))} a second${range}`;
     const latency = `the 99th percentile is ${milliseconds(all.p99Ms)} ms`;
     return `${rate}${events ? `, with ${events} watch events each` : ""}; ${latency}; ${
@@ -151,7 +154,7 @@ function ruleOnRun(sides: readonly Side[], { figure, source }: Method, report?: 
     // The short rounds of a list count as one.
     const rounds = source === "list" && sides.length > 1 ? [] : results;
     const problem = stopped
-      ? `it was ${lengthText(side)}`
+      ? `it was ${describeLength(side)}`
       : [total, ...rounds].find(({ problem }) => problem)?.problem;
     return problem ? `${notComplete}${of}: ${problem}` : [];
   });

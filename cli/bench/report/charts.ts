@@ -81,7 +81,7 @@ export function chartRuns(
     title: "Distribution of latencies",
     x: latencyAxis,
     y: { text: (share) => `${countAxis.text(share)} %` },
-    lines: lines(distributionOf),
+    lines: lines(findDistribution),
   }, {
     title: "Latency by percentile",
     x: { ticks: [0, 1, 2, 3, 4], text: (at) => Object.keys(percentiles)[at] },
@@ -94,7 +94,7 @@ export function chartRuns(
 }
 
 /** @returns The share of the requests, in percent, for each quarter of a doubling of the latency. */
-function distributionOf({ histogram: all = [] }: SavedResult): Point[] {
+function findDistribution({ histogram: all = [] }: SavedResult): Point[] {
   if (all.length === 0) return [];
   const ranges = Map.groupBy(all, ({ upToMs }) => Math.round(4 * Math.log2(upToMs / 0.016)));
   const [first, last] = [Math.min(...ranges.keys()) - 1, Math.max(...ranges.keys()) + 1];

@@ -38,9 +38,10 @@ function tableHtml({ columns, rows: body, bars }: Table): string {
     );
     return `<${tag} class="${classes.join(" ")}">${text(cellText(content))}</${tag}>`;
   };
-  const barCells = bars?.values.map((value) =>
-    `<td><i class="s0 bar" style="width: ${
-      Math.round(140 * value / Math.max(1, ...bars.values))
+  const most = Math.max(1, ...bars?.values.map(({ value }) => value) ?? []);
+  const barCells = bars?.values.map(({ value, isMissed }) =>
+    `<td><i class="${isMissed ? "red" : "s0"} bar" style="width: ${
+      Math.round(140 * value / most)
     }px"></i></td>`
   );
   const rows = [

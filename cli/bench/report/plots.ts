@@ -48,21 +48,22 @@ export function rateLine(rates: readonly number[], width: number): string {
   return `rate  ${drawn}  ${countText(least)} to ${countText(maxOf(rates))}/s`;
 }
 
-/** @returns For each row of a table its bar, and one of its 99th percentile. */
-export function seriesLines(
+/** @returns For each row of a table its bar, and one of its 99th percentile. Misses are shaded. */
+export function plotRows(
   rows: readonly { readonly label: string; readonly result: SavedResult }[],
   { title, values }: NonNullable<Table["bars"]>,
   width: number,
 ): string[] {
   const nameRoom = maxOf(rows.map(({ label }) => label.length));
   const room = Math.max(8, Math.floor((Math.min(width, 80) - nameRoom - 4) / 2));
-  const columns = [values, rows.map(({ result }) => result.all.p99Ms ?? 0)];
+  const columns = [values.map(({ value }) => value), rows.map(({ result }) => result.all.p99Ms ?? 0)];
   const line = (name: string, cells: readonly string[]) =>
     [name.padStart(nameRoom), ...cells].join("  ").trimEnd();
   return [
     line("", [title.padEnd(room), "p99"]),
     ...rows.map(({ label }, at) =>
-      line(showText(label), columns.map((values) => bar(values[at] / (maxOf(values) || 1), room)))
+      line(showText(label), columns.map((all) => bar(all[at] / (maxOf(all) || 1), room)))
+        .replace(/[█-▏]/g, (block) => values[at].isMissed ? "░" : block)
     ),
   ];
 }

@@ -8,15 +8,15 @@ import { findAnswer } from "./answer.ts";
 import { chartRounds, chartRows, chartRuns } from "./charts.ts";
 import { nameProduct, readListValue } from "./names.ts";
 import { countText, errorsText, milliseconds, ratioText, secondsText } from "./numbers.ts";
-import { histogramLines, rateLine, seriesLines } from "./plots.ts";
+import { histogramLines, plotRows, rateLine } from "./plots.ts";
 import {
+  collectRemarks,
   cpuFacts,
+  describeLength,
+  describeLoad,
   diskRemarks,
-  lengthText,
-  loadText,
   machineFacts,
   type Presentation,
-  remarksOf,
   serverFacts,
   type Table,
   writtenFacts,
@@ -58,14 +58,14 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
     ...list === "fsync-delay" || fsyncDelayMs === 0 ? [] : [`each fsync delayed by ${fsyncDelayMs} ms`],
     ...set.filter((setting) => !setting.startsWith(`${list}=`)),
   ];
-  const length = lengthText(first, figure) + (others.length > 0 ? " each, in turns" : "");
+  const length = describeLength(first, figure) + (others.length > 0 ? " each, in turns" : "");
   return {
     head: [
-      `${servers === 0 ? hosts : ensemble.join(", ")}: ${loadText(parameters, figure, list)}; ${length}`,
+      `${servers === 0 ? hosts : ensemble.join(", ")}: ${describeLoad(parameters, figure, list)}; ${length}`,
     ],
     facts: [
       ...report.clusters.length === 1 ? serverFacts(report, "server") : [],
-      ...writtenFacts(report, "wrote"),
+      ...writtenFacts(report),
       ...cpuFacts(report.results),
       ...machineFacts(report),
     ],
@@ -73,22 +73,28 @@ function describeList([first, ...others]: readonly Side[], { list, figure }: Sou
 }
 
 function describePair(sides: readonly Side[], { files, figure }: Sources) {
+  const heads = sides.map((side, at) => {
+    const [source, product] = [
+      files?.[at] ?? side.clusters[0].hosts,
+      nameProduct(side) || "version not known",
+    ];
+    return `${"AB"[at]}  ${source}: ${product}; ${describeLength(side, figure)}`;
+  });
   return {
-    head: [
-      ...sides.map((side, at) =>
-        `${"AB"[at]}  ${files?.[at] ?? side.clusters[0].hosts}: ${
-          nameProduct(side) || "version not known"
-        }; ${lengthText(side, figure)}`
-      ),
-      loadText(sides[0].parameters, figure) + (files ? "" : "; A and B in turns"),
-    ],
+    head: [...heads, describeLoad(sides[0].parameters, figure) + (files ? "" : "; A and B in turns")],
     facts: [
       ...sides.flatMap((side, at) => serverFacts(side, `server ${"AB"[at]}`)),
-      ...sides.flatMap((side, at) => writtenFacts(side, `wrote to ${"AB"[at]}`)),
+      ...sides.flatMap((side, at) => writtenFacts(side, ` ${"AB"[at]}`)),
       ...files ? sides.flatMap((side, at) => machineFacts(side, ` ${"AB"[at]}`)) : machineFacts(sides[0]),
     ],
   };
 }
+
+const pairFigures = [
+  ["ops/s", "opsPerSecond", countText],
+  ["p50 ms", "p50Ms", milliseconds],
+  ["p99 ms", "p99Ms", milliseconds],
+] as const;
 
 /** A and B, with each figure of each operation. */
 function presentPair(
@@ -97,32 +103,18 @@ function presentPair(
   method: Method,
   report?: Report,
 ): Body {
-  const remarks = remarksOf(
-    sides.flatMap(({ results }, at) =>
-      results.map((result, round) => ({
-        name: "AB"[at] + (results.length > 1 ? `, round ${round + 1}` : ""),
-        result,
-      }))
-    ),
-  );
+  const remarks = collectRemarks(sides.flatMap(({ results }, at) => {
+    const nameRound = (round: number) => "AB"[at] + (results.length > 1 ? `, round ${round + 1}` : "");
+    return results.map((result, round) => ({ name: nameRound(round), result }));
+  }));
   const [machine, otherMachine] = sides.map((side) => machineFacts(side)[0][1]);
   if (machine !== otherMachine && sides.every((side) => side.machine)) {
     remarks.push("A and B were measured on different machines.");
   }
-  const warmUps = report?.results.filter(({ isWarmUp, clusterIndex }) => isWarmUp && clusterIndex === 0)
-    .length;
-  if (warmUps) {
-    remarks.push(
-      `The figures leave out ${counted(warmUps, "round")} of warm-up, in which a side still got faster.`,
-    );
-  }
-  const shown = [["ops/s", "opsPerSecond", countText], ["p50 ms", "p50Ms", milliseconds], [
-    "p99 ms",
-    "p99Ms",
-    milliseconds,
-  ]] as const;
+  const warmUps = (report?.results.filter(({ isWarmUp }) => isWarmUp).length ?? 0) / 2;
+  if (warmUps > 0) remarks.push(`The figures leave out ${counted(warmUps, "round")} of warm-up.`);
   const rows = found?.comparison.flatMap((each) =>
-    shown.map(([title, name, format], at) => {
+    pairFigures.map(([title, name, format], at) => {
       const figure = each[name];
       const cells = figure
         ? [format(figure.a), format(figure.b), ratioText(figure.bToA)]
@@ -158,7 +150,7 @@ function presentRound({ results: [result], faults, goal }: Report): Body {
     ],
     plot: (width) => [...histogramLines(result.histogram, width), "", rateLine(result.ratesPerSecond, width)],
     charts: chartRuns([{ name: "all", result }], marks, goal?.conditions),
-    remarks: remarksOf([{ name: "all", result }]),
+    remarks: collectRemarks([{ name: "all", result }]),
   };
 }
 
@@ -178,57 +170,59 @@ function presentRows(sides: readonly Side[], { list, figure }: Sources, { result
     const text = title === "round" ? String(result.round) : readListValue(title, result.parameters!);
     const label = (/^\d{1,15}$/.test(text) ? countText(Number(text)) : text) +
       (title === "fsync-delay" ? " ms" : "");
-    const name = list === undefined ? `${title} ${label}` : sides[result.variant!].name;
-    return { name, label, result, x: isSteps ? Number(text) : at, isMissed: goal && !result.goal!.passed };
+    const name = list ? sides[result.variant!].name : isSteps ? `${label}/s` : `round ${label}`;
+    const isMissed = goal && !result.stopped && !result.goal!.passed;
+    return { name, label, result, x: isSteps ? Number(text) : at, isMissed };
   }).sort((one, other) => one.x - other.x);
   // Of a search, only the two steps at its end are worth a closer look.
   const shown = isSteps
     ? [goal!.rate, goal!.missedRate].flatMap((rate) => rows.findLast(({ x }) => x === rate) ?? [])
     : rows;
-  const own = isSearch && !isSteps ? "highest rate" : figure === "pauseMs" ? "pause ms" : undefined;
-  const hasGoal = goal !== undefined && own !== "highest rate";
-  const hasEvents = results[0].watchEventsPerHandOver !== undefined;
+  // The highest rate and the pause need a column of their own.
+  const ownTitle = isSearch && !isSteps ? "highest rate" : figure === "pauseMs" ? "pause ms" : undefined;
+  const hasGoal = goal !== undefined && ownTitle !== "highest rate";
+  const firstColumns = new Map<string, (row: typeof rows[number]) => Cell>([
+    [title, ({ label, result }) => result.stopped ? `${label} (stopped)` : label],
+  ]);
+  if (ownTitle) firstColumns.set(ownTitle, ({ result }) => countText(readFigure(result, figure)));
+  if (hasGoal) {
+    firstColumns.set("goal", ({ result, isMissed }) => result.stopped ? "-" : isMissed ? missed : met);
+  }
+  if (results[0].watchEventsPerHandOver !== undefined) {
+    firstColumns.set("watch events", ({ result }) => result.watchEventsPerHandOver!.toFixed(1));
+  }
+  const barFigure = ownTitle ? figure : "opsPerSecond";
   const table = {
-    columns: [title, ...own ? [own] : [], ...hasGoal ? ["goal"] : [], ...hasEvents ? ["watch events"] : []]
-      .map((title): Column => ({ title, right: true })).concat(figureColumns),
-    rows: rows.map(({ label, result, isMissed }): Cell[] => [
-      result.stopped ? `${label} (stopped)` : label,
-      ...own ? [countText(readFigure(result, figure))] : [],
-      ...!hasGoal ? [] : [
-        result.stopped
-          ? "-"
-          : isMissed
-          ? { text: "missed", style: "red" } as const
-          : { text: "met", style: "green" } as const,
-      ],
-      ...hasEvents ? [result.watchEventsPerHandOver!.toFixed(1)] : [],
-      ...formatFigures(result.all, result.operations),
+    columns: [...[...firstColumns.keys()].map((title): Column => ({ title, right: true })), ...figureColumns],
+    rows: rows.map((row) => [
+      ...[...firstColumns.values()].map((format) => format(row)),
+      ...formatFigures(row.result.all, row.result.operations),
     ]),
     bars: {
-      title: own ?? "ops/s",
-      values: rows.map(({ result }) => readFigure(result, own ? figure : "opsPerSecond")),
+      title: ownTitle ?? "ops/s",
+      values: rows.map(({ result, isMissed }) => ({ value: readFigure(result, barFigure), isMissed })),
     },
   };
   const marks = isSteps && goal!.rate
     ? [{ name: `highest rate with ${goal!.text}`, from: goal!.rate, to: null }]
     : [];
-  // The reason why the step above the highest rate missed the goal.
-  const reasons = (isSteps ? shown : hasGoal ? rows : []).flatMap(({ name, result }) =>
-    result.stopped
-      ? []
-      : result.goal!.lines.flatMap(({ passed, text }) => passed ? [] : `${name} missed the goal: ${text}.`)
+  const reasons = shown.filter(({ isMissed }) => isMissed).flatMap(({ name, result }) =>
+    result.goal!.lines.flatMap(({ passed, text }) => passed ? [] : `${name} missed the goal: ${text}.`)
   );
   return {
     tables: [table],
-    plot: (width) => seriesLines(rows, table.bars, width),
+    plot: (width) => plotRows(rows, table.bars, width),
     charts: [
       ...chartRounds(sides, figure),
       ...chartRows(title, rows, { isNumeric: isSteps, marks, conditions: goal?.conditions }),
       ...chartRuns(shown, [], goal?.conditions),
     ],
-    remarks: [...remarksOf(shown), ...reasons],
+    remarks: [...collectRemarks(shown), ...reasons],
   };
 }
+
+const met: Cell = { text: "met", style: "green" };
+const missed: Cell = { text: "missed", style: "red" };
 
 const figureColumns: readonly Column[] = [
   { title: "ops/s", right: true },

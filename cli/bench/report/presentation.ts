@@ -23,7 +23,10 @@ export interface Table {
   readonly columns: readonly Column[];
   readonly rows: readonly (readonly Cell[])[];
   /** A figure of each row, which a page draws as a bar. */
-  readonly bars?: { readonly title: string; readonly values: readonly number[] };
+  readonly bars?: {
+    readonly title: string;
+    readonly values: readonly { value: number; isMissed?: boolean }[];
+  };
 }
 
 export interface Presentation {
@@ -46,7 +49,7 @@ export interface Presentation {
 }
 
 /** @returns The load without its length, its seed, and what a list or a search varies. */
-export function loadText(load: SavedRun["parameters"], figure: Method["figure"], list?: string): string {
+export function describeLoad(load: SavedRun["parameters"], figure: Method["figure"], list?: string): string {
   const { mix, connections, inFlight, rate, valueBytes, keys, distribution } = load;
   const [operation] = Object.keys(mix);
   const isSearch = figure === "highestRate";
@@ -73,7 +76,7 @@ export function loadText(load: SavedRun["parameters"], figure: Method["figure"],
  * @returns How long a variant was measured, such as `10 s`, `3 rounds of 500 requests` or
  *   `stopped after 2.0 s of 60 s`.
  */
-export function lengthText(
+export function describeLength(
   { parameters: { ops, durationMs }, results, stopped }: SavedRun,
   figure?: Method["figure"],
 ): string {
@@ -98,11 +101,14 @@ export function serverFacts({ clusters: [{ servers }], results }: SavedRun, labe
   });
 }
 
-export function writtenFacts({ clusters: [{ written, temporary }] }: SavedRun, label: string): Fact[] {
-  if (temporary) return [["data", `temporary, below ${temporary.directory}`]];
+export function writtenFacts({ clusters: [{ written, temporary }] }: SavedRun, side = ""): Fact[] {
+  if (temporary) return [[`data${side}`, `temporary, below ${temporary.directory}`]];
   if (written === undefined) return [];
   const log = `about ${bytesText(written.bytes)} of log on each server`;
-  return [[label, `${counted(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`]];
+  return [[
+    side ? `wrote to${side}` : "wrote",
+    `${counted(written.txns, "txn")}, ${log}; the clean-up adds a txn for each znode`,
+  ]];
 }
 
 export function diskRemarks({ clusters: [{ temporary }] }: SavedRun): string[] {
@@ -134,7 +140,7 @@ export function machineFacts({ machine, date, parameters: { seed } }: SavedRun, 
 }
 
 /** @returns The remarks of several runs. If some differ only in their numbers, the first stands for all. */
-export function remarksOf(runs: readonly { name: string; result: SavedResult }[]): string[] {
+export function collectRemarks(runs: readonly { name: string; result: SavedResult }[]): string[] {
   // The answer tells of a run that is not complete, and of the connections that a fault broke.
   const isTold = (text: string, { pauseMs }: SavedResult) =>
     text.startsWith(notComplete) || (pauseMs !== undefined && text.endsWith(" lost."));

@@ -8,7 +8,7 @@ import type { LoadPlan } from "../load/plan.ts";
 import { thisMachine } from "../machine.ts";
 import { Outcome } from "../outcome.ts";
 import { planRound, type Question } from "../question.ts";
-import { type LoadParameters, parametersOf, type Result, resultOf } from "../result.ts";
+import { buildParameters, buildResult, type LoadParameters, type Result } from "../result.ts";
 import { inTurn } from "../statistics.ts";
 import { namePair } from "./names.ts";
 
@@ -89,7 +89,7 @@ export function buildSides(variants: readonly Measured[], question: Question): (
   const sides = variants.map(({ name, load, bench: { cluster }, rounds, warmUpRounds, hasFailed }) => {
     const measured = rounds.slice(warmUpRounds);
     const round = joinRounds(load, measured, cluster, question.figure);
-    const parameters = parametersOf(planRound(load, question.rounds, 1));
+    const parameters = buildParameters(planRound(load, question.rounds, 1));
     const results = measured.map(({ result }) => result);
     return { name, parameters, clusters: [cluster], results, hasFailed, round, total: round.result };
   });
@@ -114,7 +114,7 @@ function joinRounds(
   const faults = findWorst(rounds.map(({ result }) => result));
   return {
     outcome,
-    result: { ...resultOf(outcome, servers), ...faults && { pauseMs: median!.result.pauseMs, faults } },
+    result: { ...buildResult(outcome, servers), ...faults && { pauseMs: median!.result.pauseMs, faults } },
   };
 }
 
@@ -145,7 +145,7 @@ export function buildReport(
       round: rows.slice(0, at + 1).filter(({ variant }) => variant.bench === bench).length,
       ...list && { variant: variants.indexOf(variant) },
       ...rounds.slice(0, warmUpRounds).includes(round) && { isWarmUp: true },
-      ...series && { parameters: parametersOf(round.outcome.load) },
+      ...series && { parameters: buildParameters(round.outcome.load) },
       ...round.result,
       ...goal && { goal: judge(round.outcome, goal, faults) },
     };
@@ -165,7 +165,7 @@ export function buildReport(
   const report: Report = {
     event: "report",
     ...common,
-    parameters: parametersOf(rows[0]?.round.outcome.load ?? variants[0].load),
+    parameters: buildParameters(rows[0]?.round.outcome.load ?? variants[0].load),
     clusters: benches.map(({ cluster }) => cluster),
     results,
     ...series && { series: { flag: series } },

@@ -6,7 +6,7 @@ import { Outcome } from "../../../../cli/bench/outcome.ts";
 import { type Question, readQuestion } from "../../../../cli/bench/question.ts";
 import { present } from "../../../../cli/bench/report/present.ts";
 import { buildReport, type Round } from "../../../../cli/bench/report/report.ts";
-import { resultOf } from "../../../../cli/bench/result.ts";
+import { buildResult } from "../../../../cli/bench/result.ts";
 import type { ServerFacts } from "../../../../cli/bench/target.ts";
 
 export const [{ load }] = readQuestion({ duration: 1000, seed: 1 }).variants;
@@ -49,7 +49,7 @@ export function outcomeOf(
 }
 
 export function roundOf(outcome: Outcome, more: Partial<Round["result"]> = {}): Round {
-  return { outcome, result: { ...resultOf(outcome, []), ...more } };
+  return { outcome, result: { ...buildResult(outcome, []), ...more } };
 }
 
 /** Builds the report and the presentation of a run whose variants had these rounds. */
@@ -66,6 +66,6 @@ export function runOf(question: Question, rounds: Round[][], servers: ServerFact
 
 /** A run of one round. */
 export function plainRunOf(outcome: Outcome, servers?: ServerFacts[]) {
-  const round = { outcome, result: resultOf(outcome, servers ?? []) };
+  const round = { outcome, result: buildResult(outcome, servers ?? []) };
   return runOf({ ...readQuestion({}), variants: [{ load: outcome.load }] }, [[round]], servers);
 }

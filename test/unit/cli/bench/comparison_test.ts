@@ -13,10 +13,10 @@ import {
 } from "../../../../cli/bench/comparison.ts";
 import { nameListValues, namePair } from "../../../../cli/bench/report/names.ts";
 import { present } from "../../../../cli/bench/report/present.ts";
-import { parametersOf, resultOf } from "../../../../cli/bench/result.ts";
+import { buildParameters, buildResult } from "../../../../cli/bench/result.ts";
 import {
   averageRounds,
-  differencesOf,
+  findDifferences,
   readSavedRun,
   type SavedResult,
 } from "../../../../cli/bench/saved_run.ts";
@@ -27,9 +27,9 @@ import { load, outcomeOf, plainRunOf } from "./_outcome.ts";
 
 type Load = Pick<Side["parameters"], "mix" | "rate">;
 const sets: Load = { mix: { set: 1 }, rate: null };
-const roundOf = (...given: Parameters<typeof outcomeOf>) => resultOf(outcomeOf(...given), []);
+const roundOf = (...given: Parameters<typeof outcomeOf>) => buildResult(outcomeOf(...given), []);
 const clusters = [{ hosts: "a:1", servers: [{ server: "a:1" }] }];
-const parameters = parametersOf(load);
+const parameters = buildParameters(load);
 const sidesOf = (rounds: SavedResult[][], load = sets) =>
   rounds.map((results, at): Side => (
     {
@@ -383,7 +383,7 @@ describe("saved runs", () => {
     for (const file of [released, ...forms.map(fileOf)]) {
       expect(readSavedRun(file).results[0].all.count).toBe(81_712);
     }
-    expect(differencesOf(readSavedRun(released), readSavedRun(fileOf(today)))).toEqual([]);
+    expect(findDifferences(readSavedRun(released), readSavedRun(fileOf(today)))).toEqual([]);
   });
 
   test("of an earlier zoon bench check are read, too", () => {
@@ -391,7 +391,7 @@ describe("saved runs", () => {
     const check = readSavedRun(
       fileOf({ cluster: "a:1", profile, result: readSavedRun(released).results[0] }),
     );
-    expect(differencesOf(check, readSavedRun(released))).toEqual([
+    expect(findDifferences(check, readSavedRun(released))).toEqual([
       "--value-size 256 and 100",
       "--in-flight 1000 and 1",
       "--rate 1100 and none",

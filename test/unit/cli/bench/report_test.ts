@@ -8,7 +8,7 @@ import { Outcome, Seconds } from "../../../../cli/bench/outcome.ts";
 import { formatCsv, formatMarkdown, formatText } from "../../../../cli/bench/report/formats.ts";
 import { formatHtml } from "../../../../cli/bench/report/html.ts";
 import { bar, histogramLines, sparkline } from "../../../../cli/bench/report/plots.ts";
-import { resultOf } from "../../../../cli/bench/result.ts";
+import { buildResult } from "../../../../cli/bench/result.ts";
 import { end, load, outcomeOf, plainRunOf, roundOf, runOf } from "./_outcome.ts";
 
 const some = { gets: 100, sets: 10, failed: 4 };
@@ -22,7 +22,7 @@ const harmless: FaultReport = {
   lostSessions: 0,
   writes: { acknowledged: 0, unknown: 0, missing: 0, servers: [] },
 };
-const remarksOf = (outcome: Outcome) => resultOf(outcome, []).remarks;
+const remarksOf = (outcome: Outcome) => buildResult(outcome, []).remarks;
 
 describe("a result", () => {
   test("sums the ticks of all workers, and its rates go on through a silence", () => {
@@ -36,7 +36,7 @@ describe("a result", () => {
       outcome.add([tick(200 * at + 200, done), tick(200 * at + 200, done)]);
     }
     outcome.ends = [end, { ...end, cpuShare: 0.95, lostConnections: 1 }];
-    expect(resultOf(outcome, [])).toMatchObject({
+    expect(buildResult(outcome, [])).toMatchObject({
       all: { count: 60, opsPerSecond: 60, maxMs: 2 },
       ratesPerSecond: [100, 200, 0, 0, 0],
       timeline: { p99Ms: [2, 2, null, null, null], maxMs: [2, 2, 200, 400, 600] },
@@ -49,7 +49,7 @@ describe("a result", () => {
     const ends = [{ silences: [1000, 1030], writeSilences: [1000, 1040] }, {
       silences: [990, 1010, 1025, 1200],
     }];
-    expect(resultOf(outcomeOf(some, { ends }), [])).toMatchObject({
+    expect(buildResult(outcomeOf(some, { ends }), [])).toMatchObject({
       longestSilenceMs: 10,
       longestWriteSilenceMs: 40,
     });
@@ -69,7 +69,7 @@ describe("a result", () => {
   });
 
   test("is not complete if nothing succeeded, or if it ended in silence", () => {
-    const problemOf = (outcome: Outcome) => resultOf(outcome, []).problem;
+    const problemOf = (outcome: Outcome) => buildResult(outcome, []).problem;
     expect(problemOf(outcomeOf(some))).toBeNull();
     expect(problemOf(outcomeOf({ failed: 1 }))).toBe("no request succeeded");
     const ends = [{ lastSilenceMs: 700 }];
