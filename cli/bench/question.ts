@@ -6,6 +6,7 @@ import { type Condition, type Fault, fault, type SizeRange } from "./flags.ts";
 import { covers, type Goal, inFlightFor } from "./goal.ts";
 import { defaultMix, isLock, isLone, mixOfReadRatio, type MixPart } from "./load/operations.ts";
 import type { Distribution, LoadPlan } from "./load/plan.ts";
+import { tickMs } from "./load/tick.ts";
 import { maxOf } from "./statistics.ts";
 
 export interface BenchFlags {
@@ -145,9 +146,12 @@ export function planRound(load: LoadPlan, { count, isDivided }: Rounds, round: n
   if (!isDivided) return load;
   // The shares of `count` rounds add up to the whole.
   const share = (whole: number) => Math.floor((whole + (round - 1) % count) / count);
+  // Whole ticks keep the time axis of the charts true.
+  const unitMs = load.durationMs % tickMs === 0 && load.durationMs >= 2 * tickMs * count ? tickMs : 1;
+  const durationMs = unitMs * share(load.durationMs / unitMs);
   // Later rounds find the servers warm, and only let their new sessions settle.
   const warmUpMs = round === 1 ? load.warmUpMs : Math.round(load.warmUpMs / count);
-  return { ...load, warmUpMs, durationMs: share(load.durationMs), ops: load.ops && share(load.ops) };
+  return { ...load, warmUpMs, durationMs, ops: load.ops && share(load.ops) };
 }
 
 /** The variants of a run come from one flag, and its rounds measure one thing. */

@@ -7,7 +7,7 @@ import { type Found, judge, type Judgement } from "../goal.ts";
 import type { LoadPlan } from "../load/plan.ts";
 import { thisMachine } from "../machine.ts";
 import { Outcome } from "../outcome.ts";
-import { planRound, type Question } from "../question.ts";
+import type { Question } from "../question.ts";
 import { buildParameters, buildResult, type LoadParameters, type Result } from "../result.ts";
 import { inTurn } from "../statistics.ts";
 import { namePair } from "./names.ts";
@@ -84,12 +84,14 @@ export interface Report extends Partial<Comparison> {
   };
 }
 
-/** Sums up the rounds of each variant. */
+/** Sums up the rounds of each variant. Its `parameters` are those of an average round. */
 export function buildSides(variants: readonly Measured[], question: Question): (Side & { round: Round })[] {
+  const parts = question.rounds.isDivided ? question.rounds.count : 1;
   const sides = variants.map(({ name, load, bench: { cluster }, rounds, warmUpRounds, hasFailed }) => {
     const measured = rounds.slice(warmUpRounds);
     const round = joinRounds(load, measured, cluster, question.figure);
-    const parameters = buildParameters(planRound(load, question.rounds, 1));
+    const ops = load.ops && Math.round(load.ops / parts);
+    const parameters = buildParameters({ ...load, durationMs: load.durationMs / parts, ops });
     const results = measured.map(({ result }) => result);
     return { name, parameters, clusters: [cluster], results, hasFailed, round, total: round.result };
   });

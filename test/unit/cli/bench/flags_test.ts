@@ -112,6 +112,7 @@ describe("the rounds of a list", () => {
     expect(plan({}).map(({ durationMs }) => durationMs)).toEqual(new Array(10).fill(1000));
     expect(plan({ duration: 1000 }).map(({ warmUpMs, durationMs }) => [warmUpMs, durationMs]))
       .toEqual([[1000, 333], [333, 333], [333, 334]]);
+    expect(plan({ duration: 3000 }).map(({ durationMs }) => durationMs / 200)).toEqual([2, 2, 2, 2, 2, 2, 3]);
     expect(plan({ ops: 101 }).map(({ ops }) => ops)).toEqual([20, 20, 20, 20, 21]);
   });
 
