@@ -199,6 +199,11 @@ class Planner {
     return this.#sparesForeign && isServersOwn(withChroot(this.#client.chroot, path));
   }
 
+  #isHidden(path: string): boolean {
+    return this.#options.isDirectory === true &&
+      isHidden(path.slice(this.#target === "/" ? 0 : this.#target.length));
+  }
+
   /** @returns The topmost first. @throws {NoNodeError} The plan may not create a missing parent. */
   async #listMissingParents(): Promise<SourceZnode[]> {
     const missing: SourceZnode[] = [];
@@ -261,13 +266,12 @@ class Planner {
   }
 
   async #planDeletes(sources: readonly SourceZnode[]): Promise<Change[]> {
-    const { isDirectory, keepsOldData = false, signal } = this.#options;
+    const { keepsOldData = false, signal } = this.#options;
     const wanted = new Set(sources.map(({ path }) => path));
     const others = (await this.#listTarget()).filter((path) => !wanted.has(path) && !this.#isSpared(path));
-    const prefix = this.#target === "/" ? 0 : this.#target.length;
     const changes = new Map<string, Change>();
     await forEachPipelined(others, walkRequestsMax, signal, async (path) => {
-      if (isDirectory && isHidden(path.slice(prefix))) {
+      if (this.#isHidden(path)) {
         return void changes.set(path, { action: "keep", path });
       }
       const found = await this.#read(path, keepsOldData);
@@ -299,7 +303,9 @@ class Planner {
     const onForbidden = (path: string) => void closed.push(path);
     const listed = await listSubtree(this.#client, this.#target, { signal, onForbidden }).catch(ifMissing);
     for (const path of closed) {
-      if (this.#isSpared(path) || await this.#parents.isBelowUnfinished(path)) continue;
+      if (this.#isSpared(path) || this.#isHidden(path) || await this.#parents.isBelowUnfinished(path)) {
+        continue;
+      }
       // Its error is the reason for the user.
       await this.#client.getChildren(path);
     }

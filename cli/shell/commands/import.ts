@@ -143,7 +143,7 @@ async function makePlan(
     const isLoss = source.znodes[0].data?.length ? ({ action }: Change) => action === "delete" : differs;
     if (plan.changes.some(isLoss)) {
       throw wrongUsage(
-        `The source is empty: it has no znode below its root, so --delete refuses it. Nothing was written; ` +
+        "The source is empty: it has no znode below its root, so --delete refuses it. Nothing was written; " +
           `deleteall deletes all of ${path}`,
       );
     }
@@ -184,6 +184,7 @@ function alreadyExists(path: string): CliError {
 /** @returns The changes that were written. @throws {CliError} Says what was written. */
 async function writePlan(call: ImportCall, source: Source, shell: Shell): Promise<readonly Change[]> {
   const { client, signal } = shell;
+  const options = { signal, onLoss: (loss: string) => shell.warn(loss) };
   let plan = await makePlan(call, source, shell);
   let batches = splitPlan(client, plan);
   warnIfNotAtomic(batches.length, shell);
@@ -192,12 +193,7 @@ async function writePlan(call: ImportCall, source: Source, shell: Shell): Promis
     const progress = shell.progress();
     let done = 0;
     try {
-      for await (
-        const batch of applyPlan(client, plan, {
-          signal,
-          onLoss: (loss) => shell.warn(loss),
-        }, batches)
-      ) {
+      for await (const batch of applyPlan(client, plan, options, batches)) {
         done += batch.length;
         progress.update(() => `${grouped(done)} of ${grouped(plan.changes.length)} znodes written`);
       }
