@@ -4,7 +4,7 @@ import type { NodeChildren, NodeContent, WatcherType, WatchEvent, WatchListener 
 import type { Stat } from "../protocol/stat.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import type { Deadline } from "./_deadline.ts";
-import { checkMs, type RecipeSession } from "./_session.ts";
+import type { RecipeSession } from "./_session.ts";
 
 /** The result of a read. */
 interface WithStat {
@@ -25,7 +25,7 @@ export interface WatchedRead<T> {
 export interface Watched<T> extends Disposable {
   readonly value: T;
   /**
-   * Waits for the watch's event, and checks the znode every {@linkcode checkMs}. A change without an event
+   * Waits for the watch's event, and checks the znode every few seconds. A change without an event
    * gives one of type `None`.
    *
    * @throws The reason of the deadline.
@@ -82,7 +82,7 @@ export async function readWatched<T extends WithStat>(
   };
   const checkLater = (seen: Stat | null) => {
     if (isOver) return;
-    timer = session.setTimer(checkMs, async () => {
+    timer = session.scheduleCheck(async () => {
       if (await hasChanged(seen)) deliver({ type: "None", path, state: zk.state, zxid: -1 });
       else checkLater(seen);
     });

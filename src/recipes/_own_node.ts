@@ -15,7 +15,7 @@ import { childPath, nodeName } from "../protocol/path.ts";
 import { sequenceNumbersLeft, sequenceRemedy } from "../protocol/sequence_counter.ts";
 import type { Zxid } from "../protocol/zxid.ts";
 import "./_dispose.ts";
-import { checkMs, type EndingNode, type ParentMode, type RecipeSession } from "./_session.ts";
+import type { EndingNode, ParentMode, RecipeSession } from "./_session.ts";
 import { isLostReply } from "./_session_lease.ts";
 
 /** Name of a sequential znode, without its number. */
@@ -242,7 +242,7 @@ export class OwnNode implements EndingNode, Disposable {
 
   #checkLater(): void {
     this.#watchTimer?.cancel();
-    if (this.#onGone !== null) this.#watchTimer = this.#session.setTimer(checkMs, () => void this.#watch());
+    if (this.#onGone !== null) this.#watchTimer = this.#session.scheduleCheck(() => void this.#watch());
   }
 
   readonly #onEvent = ({ type }: WatchEvent): void => {

@@ -53,8 +53,10 @@ export class RecipeSession {
   readonly ownNodes = new Map<string, EndingNode>();
   /** Prints a warning for the operator of the program. */
   readonly warn: (message: string) => void;
-  /** The callbacks of the timers that are set. */
-  readonly #timers = new Set<() => void>();
+  /** Functions that end the pauses in progress. */
+  readonly #pauses = new Set<() => void>();
+  /** Callbacks for the next check; null if none is scheduled. */
+  #checks: Set<() => void> | null = null;
   readonly #uuidStart: string;
   #uuidCount = 0;
 
@@ -75,7 +77,7 @@ export class RecipeSession {
     this.random = random;
     this.warn = warn ?? (() => {});
     zk.onState(() => {
-      if (this.isOver) [...this.#timers].forEach((fire) => fire());
+      if (this.isOver) this.#pauses.forEach((end) => end());
     });
     this.lease = new SessionLease(zk, clock);
     const digits = [0, 0, 0].map(() => random.uint32().toString(16).padStart(8, "0")).join("");
@@ -99,24 +101,33 @@ export class RecipeSession {
     return error instanceof ZkError && !this.isOver;
   }
 
-  /** Sets a timer that fires early if the session ends, so that it cannot keep the program alive. */
-  setTimer(delayMs: number, callback: () => void): Timer {
-    const cancel = () => {
-      timer.cancel();
-      this.#timers.delete(fire);
-    };
-    const fire = () => {
-      cancel();
-      callback();
-    };
-    const timer = this.clock.setTimer(this.isOver ? 0 : delayMs, fire);
-    this.#timers.add(fire);
-    return { cancel };
+  /** Resolves after `delayMs`; earlier if the session ends, so that it cannot keep the program alive. */
+  pause(delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        timer.cancel();
+        this.#pauses.delete(end);
+        resolve();
+      };
+      const timer = this.clock.setTimer(this.isOver ? 0 : delayMs, end);
+      this.#pauses.add(end);
+    });
   }
 
-  /** Resolves after `delayMs`, or when the session ends. */
-  pause(delayMs: number): Promise<void> {
-    return new Promise((resolve) => this.setTimer(delayMs, resolve));
+  /** Calls `callback` once within {@linkcode checkMs}. All share one timer, since most are cancelled soon. */
+  scheduleCheck(callback: () => void): Timer {
+    const checks = this.#checks ??= this.#startCheckTimer();
+    checks.add(callback);
+    return { cancel: () => checks.delete(callback) };
+  }
+
+  #startCheckTimer(): Set<() => void> {
+    const checks = new Set<() => void>();
+    void this.pause(checkMs).then(() => {
+      this.#checks = null;
+      for (const check of checks) check();
+    });
+    return checks;
   }
 
   /**
