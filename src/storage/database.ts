@@ -1,24 +1,22 @@
 import { assert } from "../base/assert.ts";
 import type { ServerConfig } from "../config/server_config.ts";
 import { CommittedLog, type LoggedEntry } from "../consensus/committed_log.ts";
-import { allCommitted, answerOf, givenUp, type HistoryUpTo, upTo } from "../consensus/history.ts";
+import { type HistoryUpTo, upTo } from "../consensus/history.ts";
 import type { HistoryReader } from "../consensus/sync_plan.ts";
 import { untrustedZxid } from "../consensus/vote.ts";
-import type { DataSummary } from "../protocol/data_summary.ts";
+import type { DataSummary, History } from "../protocol/data_summary.ts";
 import { txnHeaderBytes } from "../protocol/txn.ts";
-import { counterOf, epochOf, makeZxid, type Zxid, zxidToHex } from "../protocol/zxid.ts";
+import { counterOf, epochOf, makeZxid, type Zxid } from "../protocol/zxid.ts";
 import type { DataTree } from "../tree/data_tree.ts";
 import { DiskQueue, type DiskWork, runLater, runNow, type WorkDone } from "./disk_work.ts";
-import { truncatingData } from "./log/truncation.ts";
-import { DataRecord } from "./recovery/data_record.ts";
-import { removingSyncMarker, writingSyncMarker } from "./recovery/sync_marker.ts";
+import { EpochRecord } from "./recovery/epoch_record.ts";
+import { HistoryRecord } from "./recovery/history_record.ts";
 import { type EpochName, raisingEpochs } from "./recovery/epoch_files.ts";
-import { CorruptLogError, isDamage, NoDatabaseError, RecoveryError } from "./errors.ts";
+import { NoDatabaseError, RecoveryError } from "./errors.ts";
 import { fingerprintOf } from "./recovery/history_file.ts";
 import { inspect, readSmallFiles, summaryOf } from "./recovery/inspect.ts";
-import { type Compression, listingDated } from "./file_names.ts";
+import type { Compression } from "./file_names.ts";
 import { openHistory } from "./log/log_history.ts";
-import { MovedFiles, movedName, movingAllBut, redundantEnding } from "./recovery/moved_files.ts";
 import { checkNearbyData } from "./recovery/nearby_data.ts";
 import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
 import { fsyncingDataDirectory, prepareDataDirectory, removingInitializeFiles } from "./recovery/prepare.ts";
@@ -30,7 +28,8 @@ import type { DataVerdict } from "./recovery/verdict.ts";
 import { FileSurvey } from "./file_survey.ts";
 import { type Disk, DiskError } from "../base/disk.ts";
 import type { MemoryBudget } from "../base/memory_budget.ts";
-import { settlingPendingLogs, writingPendingLog } from "./recovery/pending_log.ts";
+import { settlingPendingLogs } from "./recovery/pending_log.ts";
+import { type LeaderData, type OldData, TruncAndSnap } from "./trunc_and_snap.ts";
 
 /** The server of a {@link Database}, which is told what becomes of its txns. */
 export type DatabaseUser =
@@ -48,14 +47,6 @@ export interface Recovered {
   readonly replayMs: number;
 }
 
-/** The data of a leader, as it has told it. */
-export interface LeaderData {
-  /** Undefined from Apache's servers and earlier releases. */
-  readonly data: HistoryUpTo | undefined;
-  /** By a decision it replaces all data here. */
-  readonly replaces: boolean;
-}
-
 /** What a {@link Database} is made of. */
 export interface DatabaseParts extends ServerLogParts {
   readonly budget: MemoryBudget;
@@ -70,6 +61,17 @@ const compressions: Readonly<Record<ServerConfig["storage"]["snapshotCompression
   gzip: "gz",
   snappy: "snappy",
 };
+
+/** Who may use the data. */
+type Use =
+  /** The files have not been read yet. */
+  | { readonly name: "unread" }
+  /** Between two roles. The tree may have txns that are not committed. */
+  | { readonly name: "idle" }
+  /** The tree has only committed txns. */
+  | { readonly name: "serving" }
+  /** A TRUNC or SNAP changes the files. Until it ends, other servers are told of the old data. */
+  | { readonly name: "changing"; readonly old: OldData };
 
 /**
  * The state of a server in memory and on disk: the tree, txn log, snapshots and epochs, and the newest
@@ -88,17 +90,15 @@ export class Database {
   readonly committedLog: CommittedLog;
   readonly #parts: DatabaseParts;
   readonly #user: DatabaseUser;
-  readonly #record: DataRecord;
+  readonly #epochs: EpochRecord;
+  readonly #history: HistoryRecord;
+  readonly #truncAndSnap: TruncAndSnap;
+  #use: Use = { name: "unread" };
+  /** Null while the data is served. */
   #damage: DataVerdict | null = null;
-  #isLoaded = false;
-  #isServing = false;
   /** Why an epoch or a leader's data could not be written; null once clients are served. */
   #syncError: DiskError | null = null;
   #isDeclaredNew = false;
-  /** The tree of a leader that is arriving. */
-  #received: ReceivedSnapshot | null = null;
-  /** Set while a leader's order changes the files: in between they add up to no state worth telling. */
-  #summaryBeforeChange: DataSummary | null = null;
   /** For files that have no order with the txns. */
   readonly #otherFiles: DiskQueue;
 
@@ -126,14 +126,16 @@ export class Database {
     // A standalone server has no learners.
     const countMax = config.ensemble === undefined ? 0 : storage.committedTxnsKept;
     this.committedLog = new CommittedLog(countMax, parts.budget.committedLogBytesMax);
-    const record = this.#record = new DataRecord(
-      parts,
-      () => this.#isServing ? Math.min(tree.lastProcessedZxid, this.log.durableZxid) : 0,
-    );
+    this.#epochs = new EpochRecord(parts);
+    const history = this.#history = new HistoryRecord(parts, {
+      findCommitted: () =>
+        this.#use.name === "serving" ? Math.min(tree.lastProcessedZxid, this.log.durableZxid) : 0,
+      isEpochPlanned: () => this.#epochs.hasPlans,
+    });
     this.log = new ServerLog(parts, {
       onDurable: (zxid) => {
         user.onDurable(zxid);
-        record.onProgress();
+        history.onProgress();
         steps.onDurable();
       },
       onRefused: (zxid, error) => {
@@ -144,19 +146,28 @@ export class Database {
       onStepEnd: () => user.onStepEnd?.(),
       onFatal: (error) => user.onFatal(error),
       onFirstTxn: (zxid, bytes, start) =>
-        record.onEpoch(epochOf(zxid), this.#lastZxid, fingerprintOfTxn(bytes, start)),
+        history.onEpoch(epochOf(zxid), this.#lastZxid, fingerprintTxn(bytes, start)),
       onSnapshotWanted: () => this.snapshots.take(),
+    });
+    this.#truncAndSnap = new TruncAndSnap({
+      ...parts,
+      log: this.log,
+      snapshots: this.snapshots,
+      committedLog: this.committedLog,
+      forgetTxnsAfter: (zxid, history) => this.#forgetTxnsAfter(zxid, history),
+      load: () => this.#loadAgain(),
+      onReplaced: () => this.#damage = null,
     });
   }
 
   /** The epoch of the last leader that this server followed, or was. */
   get currentEpoch(): number {
-    return this.#record.plannedEpochs.currentEpoch;
+    return this.#epochs.planned.currentEpoch;
   }
 
   /** The newest epoch that this server has accepted from a leader. */
   get acceptedEpoch(): number {
-    return this.#record.plannedEpochs.acceptedEpoch;
+    return this.#epochs.planned.acceptedEpoch;
   }
 
   /** The verdict on damaged data, until a leader's snapshot has replaced it; else null. */
@@ -166,21 +177,25 @@ export class Database {
 
   /** What this server tells others of its data. */
   get summary(): DataSummary {
-    if (this.#summaryBeforeChange !== null) return this.#summaryBeforeChange;
-    const { plannedEpochs: epochs, isAcceptedKnown, stored } = this.#record;
+    if (this.#use.name === "changing") return this.#use.old.summary;
+    const epochs = this.#epochs.planned;
     const zxid = this.#lastZxid;
     const state = zxid === 0 && epochs.currentEpoch === 0 ? "empty" : "whole";
     return summaryOf(
-      { state, zxid, had: zxid, ...this.#damage, ...epochs, isAcceptedKnown },
-      stored,
+      { state, zxid, had: zxid, ...this.#damage, ...epochs, isAcceptedKnown: this.#isAcceptedKnown },
+      this.#history.stored,
       this.#isDeclaredNew,
     );
   }
 
   /** @returns What this server tells its learners as the leader of an epoch. */
   summaryIn(epoch: number): DataSummary {
-    const history = this.#record.historyWith(epoch, this.#lastZxid, null);
+    const history = this.#history.previewEpoch(epoch, this.#lastZxid, null);
     return { ...this.summary, ...upTo(history, Math.max(this.#lastZxid, makeZxid(epoch, 0))) };
+  }
+
+  get #isAcceptedKnown(): boolean {
+    return this.#epochs.acceptedState !== "lost";
   }
 
   get #lastZxid(): Zxid {
@@ -189,7 +204,7 @@ export class Database {
 
   /** True during {@link truncate} and {@link replaceByTree}. Nothing else may use the data or its files. */
   get isChanging(): boolean {
-    return this.#summaryBeforeChange !== null;
+    return this.#use.name === "changing";
   }
 
   /** True if the tree has txns that wait for this server's disk. */
@@ -223,25 +238,25 @@ export class Database {
     const { config: { ensemble }, dirs, logger, trace } = this.#parts;
     this.#isDeclaredNew = prepareDataDirectory({ disk, dirs, logger, isMember: ensemble !== undefined });
     const recovered = this.#read();
-    runNow(disk, this.#makingDurable(recovered, beforeFirstSnapshot));
+    runNow(disk, this.#makeDurable(recovered, beforeFirstSnapshot));
     if (ensemble === undefined) return recovered;
-    const { epochs, isAcceptedKnown } = this.#record;
+    const [epochs, isAcceptedKnown] = [this.#epochs.planned, this.#isAcceptedKnown];
     if (this.#damage === null && isAcceptedKnown) runNow(disk, raisingEpochs(dirs.snapshots, epochs));
     if (isAcceptedKnown) trace?.({ kind: "acceptedEpoch", epoch: epochs.acceptedEpoch });
     trace?.({ kind: "currentEpoch", epoch: epochs.currentEpoch });
     // The files may name no txn: Apache wrote them, or they were damaged.
-    runNow(disk, this.#notingEnd());
+    runNow(disk, this.#noteLogEnd());
     return recovered;
   }
 
-  /** Reads the state from the disk. {@link #makingDurable} must follow before any of it is acknowledged. */
+  /** Reads the state from the disk. {@link #makeDurable} must follow before any of it is acknowledged. */
   #read(): Recovered {
     const { config: { ensemble, storage }, disk, dirs, tree, logger, trace } = this.#parts;
     const isMember = ensemble !== undefined;
     const isNew = this.#isDeclaredNew;
     let recovered = this.#damage === null ? this.#inspect(isMember) : noData;
     if (recovered.lastZxid === 0 && recovered.snapshotZxid === null && !storage.createDatabase && !isNew) {
-      if (!isMember) throw new NoDatabaseError(noDatabase(dirs.snapshots));
+      if (!isMember) throw new NoDatabaseError(explainMissingDatabase(dirs.snapshots));
       recovered = noData;
     }
     if (recovered === noData) {
@@ -256,9 +271,9 @@ export class Database {
     return recovered;
   }
 
-  *#makingDurable(recovered: Recovered, beforeFirstSnapshot?: () => void): DiskWork {
+  *#makeDurable(recovered: Recovered, beforeFirstSnapshot?: () => void): DiskWork {
     const { config, disk, dirs, trace } = this.#parts;
-    yield* this.#record.repairing();
+    yield* this.#history.repair();
     if (recovered === noData) return;
     yield* settlingPendingLogs(dirs);
     if (config.storage.forceSync) {
@@ -290,14 +305,17 @@ export class Database {
         this.committedLog.clear(lastZxid);
       },
       onTxn: (zxid, bytes, start, end) => {
-        if (counterOf(zxid) === 1) firstTxns.push([epochOf(zxid), lastZxid, fingerprintOfTxn(bytes, start)]);
+        if (counterOf(zxid) === 1) firstTxns.push([epochOf(zxid), lastZxid, fingerprintTxn(bytes, start)]);
         this.committedLog.append(zxid, bytes, start, end);
         lastZxid = zxid;
         txnsReplayed++;
       },
     }, small);
-    if (!this.#isLoaded) this.#record.open(verdict, history, small);
-    this.#isLoaded = true;
+    if (this.#use.name === "unread") {
+      this.#epochs.open(verdict, small.current.loggedZxid);
+      this.#history.open(verdict.state, history, small);
+      this.#use = { name: "idle" };
+    }
     if (verdict.state === "damaged") {
       const [reason] = verdict.problems;
       if (!isMember) throw damages[0] ?? new RecoveryError(reason);
@@ -308,12 +326,12 @@ export class Database {
       );
       return noData;
     }
-    if (!this.#record.isAcceptedKnown) {
+    if (!this.#isAcceptedKnown) {
       logger.warn("This server may have forgotten an epoch, so it votes only when all voters are there", {
         reason: verdict.epochsText,
       });
     }
-    for (const first of firstTxns) this.#record.onEpoch(...first);
+    for (const first of firstTxns) this.#history.onEpoch(...first);
     const times = { snapshotMs: loadedMs - startMs, replayMs: clock.monotonicMs() - loadedMs };
     return { snapshotZxid: snapshot?.zxid ?? null, lastZxid: verdict.zxid, txnsReplayed, ...times };
   }
@@ -329,39 +347,36 @@ export class Database {
    */
   saveEpochLater(name: EpochName, epoch: number, done: (error: DiskError | null) => void): void {
     assert(name === "acceptedEpoch" || this.#damage === null, "an epoch begins with whole data");
-    if (name === "currentEpoch" && !this.#record.isAcceptedSaved) {
+    const isCurrent = name === "currentEpoch";
+    if (isCurrent && this.#epochs.acceptedState !== "saved") {
       this.saveEpochLater("acceptedEpoch", this.acceptedEpoch, () => {});
     }
-    this.expectEpoch(epoch);
-    const endsNew = name === "currentEpoch" && this.#isDeclaredNew;
-    this.log.add(
-      this.#record.planEpoch(name, epoch, () => this.#loggedZxidFor(name), endsNew ? () => {} : done),
-    );
-    if (endsNew) this.#addStep(this.#endingNew(), (error) => done(error as DiskError | null));
+    this.#stageEpoch(epoch);
+    const endsNew = isCurrent && this.#isDeclaredNew;
+    this.log.add(this.#epochs.plan(name, epoch, () => isCurrent ? this.#fsyncedZxid : 0, (error) => {
+      if (isCurrent && error === null) this.#history.forgetZxidSeen();
+      if (!endsNew) done(error);
+    }));
+    if (endsNew) this.#addStep(this.#removeInitializeFiles(), (error) => done(error as DiskError | null));
   }
 
   /** Tests that the disk takes this accepted epoch. An error goes to the {@link saveEpochLater} behind it. */
   stageAcceptedEpoch(epoch: number, onStaged: () => void): void {
-    this.#addStep(this.#record.stagingAcceptedEpoch(epoch), (error) => error === null && onStaged());
+    this.#addStep(this.#epochs.stageAccepted(epoch), (error) => error === null && onStaged());
   }
 
-  /** See {@link DataRecord.expectEpoch}. */
-  expectEpoch(epoch: number): void {
-    this.#record.expectEpoch(epoch, this.#parts.config.storage.forceSync ? this.#lastZxid : 0);
+  #stageEpoch(epoch: number): void {
+    this.#epochs.stage(epoch, this.#parts.config.storage.forceSync ? this.#lastZxid : 0);
   }
 
   /** Expects the next epoch. The log is busy until the disk has taken or refused the files for that. */
   prepareEpoch(): void {
-    this.expectEpoch(this.acceptedEpoch + 1);
-    this.#addStep(this.#record.awaitingExpectedEpoch(), () => {});
-  }
-
-  #loggedZxidFor(name: EpochName): Zxid {
-    return name === "currentEpoch" ? this.#fsyncedZxid : 0;
+    this.#stageEpoch(this.acceptedEpoch + 1);
+    this.#addStep(this.#epochs.awaitStaged(), () => {});
   }
 
   /** @throws {DiskError} */
-  *#endingNew(): DiskWork {
+  *#removeInitializeFiles(): DiskWork {
     yield* removingInitializeFiles(this.#parts.dirs);
     this.#isDeclaredNew = false;
   }
@@ -371,19 +386,16 @@ export class Database {
    * leader reports its epoch as accepted from the moment that it asks others to accept it.
    */
   recallAcceptedEpoch(epoch: number): void {
-    const { epochs } = this.#record;
-    if (epoch <= epochs.acceptedEpoch) return;
-    this.#record.epochs = { ...epochs, acceptedEpoch: epoch };
-    this.#record.isAcceptedSaved = false;
+    this.#epochs.recallAccepted(epoch);
   }
 
-  /** See {@link DataRecord.highestZxidSeen}. */
+  /** See {@link HistoryRecord.highestZxidSeen}. */
   get highestZxidSeen(): Zxid {
-    return this.#record.highestZxidSeen;
+    return this.#history.highestZxidSeen;
   }
 
   noteZxidSeen(zxid: Zxid): void {
-    this.#record.noteZxidSeen(zxid);
+    this.#history.noteZxidSeen(zxid);
   }
 
   /**
@@ -402,7 +414,7 @@ export class Database {
 
   /** The data here is that of a leader. */
   adoptHistory({ history }: HistoryUpTo): void {
-    this.#record.adopt(history, this.#lastZxid);
+    this.#history.adopt(history, this.#lastZxid);
   }
 
   /** The disk did not take an epoch or the data of a leader. */
@@ -413,17 +425,19 @@ export class Database {
   /** From now on, and until {@link endServing}, the tree has only committed txns. */
   beginServing(): void {
     assert(this.#damage === null, "damaged data is not served");
+    assert(this.#use.name === "idle", "serving begins with loaded data that nothing else uses");
     const zxid = this.tree.lastProcessedZxid;
-    if (counterOf(zxid) === 0) this.#record.onEpoch(epochOf(zxid), this.#lastZxid, null);
+    if (counterOf(zxid) === 0) this.#history.onEpoch(epochOf(zxid), this.#lastZxid, null);
     assert(this.log.durableZxid <= zxid, "the tree has all of the log when serving begins");
-    this.#isServing = true;
+    this.#use = { name: "serving" };
     this.#syncError = null;
-    this.#record.onServing();
+    this.#epochs.unstage();
+    this.#history.onServing();
   }
 
   endServing(): void {
-    this.#record.noteCommitted();
-    this.#isServing = false;
+    this.#history.noteCommitted();
+    if (this.#use.name === "serving") this.#use = { name: "idle" };
   }
 
   /** Keeps a committed txn in memory for learners that lag. Its bytes must not change. */
@@ -433,7 +447,9 @@ export class Database {
 
   /** Loads the tree from disk again, as {@link loadLater} does. */
   reload(): void {
-    this.#releaseFiles();
+    assert(this.#use.name === "idle", "the tree is loaded again only between two roles");
+    this.#truncAndSnap.stopSnapshots();
+    this.log.releaseFiles();
     this.hasLostTxns = false;
     this.loadLater();
   }
@@ -445,7 +461,7 @@ export class Database {
    */
   loadLater(): Recovered {
     const recovered = this.#read();
-    this.#addStep(this.#makingDurable(recovered), (error) => {
+    this.#addStep(this.#makeDurable(recovered), (error) => {
       if (error instanceof DiskError) this.#user.onFatal(error);
     });
     return recovered;
@@ -464,14 +480,15 @@ export class Database {
     });
   }
 
-  /** Sets {@link isChanging}. @returns What ends that, and then calls `done`. */
-  #beginChange<Result>(done: WorkDone<Result>): WorkDone<Result> {
-    assert(!this.#isServing && !this.isChanging, "a leader changes data only before clients are served");
-    this.#summaryBeforeChange = this.summary;
-    return (error, result) => {
-      this.#summaryBeforeChange = null;
+  /** Runs a TRUNC or SNAP as a step of the log, and sets {@link isChanging} until it ends. */
+  #change<Result>(makeWork: (old: OldData) => DiskWork<Result>, done: WorkDone<Result>): void {
+    assert(this.#use.name === "idle", "a leader changes data only before clients are served");
+    const old = { summary: this.summary, damage: this.#damage };
+    this.#use = { name: "changing", old };
+    this.#addStep(makeWork(old), (error, result) => {
+      this.#use = { name: "idle" };
       done(error, result);
-    };
+    });
   }
 
   /**
@@ -483,38 +500,28 @@ export class Database {
    *   needs a leader's snapshot.
    */
   truncate(zxid: Zxid, leader: HistoryUpTo | undefined, done: WorkDone<boolean>): void {
-    this.#addStep(this.#truncating(zxid, leader), this.#beginChange(done));
+    this.#change(
+      (old) => this.#truncAndSnap.truncate(zxid, old, leader),
+      (error, isCut) => done(error, isCut && this.#damage === null),
+    );
   }
 
-  *#truncating(zxid: Zxid, leader: HistoryUpTo | undefined): DiskWork<boolean> {
-    const { config: { limits: { fieldBytesMax: entryBytesMax } }, logger, trace } = this.#parts;
-    const isSentAgain = this.#isContainedIn(leader);
-    this.#releaseFiles();
-    yield* this.snapshots.draining();
-    yield* this.#record.forgettingTxnsAfter(zxid);
-    const moved = isSentAgain ? undefined : this.#moveReplaced();
-    try {
-      if (!(yield* truncatingData(this.#parts, zxid, { entryBytesMax, moved }))) return false;
-      trace?.({ kind: "truncate", zxid });
-      for (;;) {
-        const loaded = this.#read();
-        yield* this.#makingDurable(loaded);
-        if (loaded.lastZxid <= zxid) return this.#damage === null;
-        // Where logs overlap, as after a restored backup, others may have the same txns.
-        yield* this.log.truncating(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
-      }
-    } catch (error) {
-      if (!(error instanceof CorruptLogError)) throw error;
-      logger.error("The txn log cannot be truncated, as it is damaged", { error: error.message });
-      return false;
-    } finally {
-      if (moved !== undefined) this.#tellOfOldTxns(moved);
-    }
+  *#forgetTxnsAfter(zxid: Zxid, history?: History): DiskWork {
+    this.#epochs.beginRemoval();
+    yield* this.#history.forgetTxnsAfter(zxid, history);
+    yield* this.#epochs.forgetTxnsAfter(zxid, history !== undefined && history.length > 0);
+  }
+
+  *#loadAgain(): DiskWork<Recovered> {
+    const loaded = this.#read();
+    yield* this.#makeDurable(loaded);
+    return loaded;
   }
 
   /** Must be called before the tree is loaded from a leader: a snapshot that is being written stops. */
   beginReceiving(): void {
-    this.#stopSnapshots();
+    assert(this.#use.name === "idle", "a leader's tree arrives only before clients are served");
+    this.#truncAndSnap.stopSnapshots();
   }
 
   /**
@@ -524,110 +531,13 @@ export class Database {
    * @returns Takes the bytes of that tree, and then the txns that follow it.
    */
   receiveTree(zxid: Zxid): ReceivedSnapshot | null {
-    return this.#received = this.snapshots.receive(zxid);
+    return this.#truncAndSnap.receive(zxid);
   }
 
-  /**
-   * Replaces everything on disk by the tree, which came from a leader, durably. The old files are moved, not
-   * deleted: if the ensemble has lost data, they may be the last copy. A crash leaves the new state or the
-   * old one, perhaps without txns that the leader lacks. It leaves an incomplete-sync marker (sync_marker.ts)
-   * instead if the old state does not lead to the new one: it is damaged, or a decision replaces it.
-   */
+  /** Replaces everything on disk by the tree, which came from a leader, durably. See `trunc_and_snap.ts`. */
   replaceByTree(leader: LeaderData, done: WorkDone): void {
     assert(this.tree.lastProcessedZxid >= 0, "the tree has come from a leader");
-    this.#addStep(this.#replacing(leader), this.#beginChange(done));
-  }
-
-  *#replacing(leader: LeaderData): DiskWork {
-    const { dirs, tree: { lastProcessedZxid: zxid } } = this.#parts;
-    const { data, replaces } = leader;
-    const lost = data !== undefined && (replaces || this.#isDeclaredNew) ? givenUp(this.summary, data) : null;
-    const moved = this.#moveReplaced(this.#isRedundant(leader));
-    const damage = this.#damage;
-    const needsMarker = damage !== null || replaces;
-    // If this fails, nothing has changed.
-    const received = yield* this.#completingReceived(needsMarker);
-    if (received === null) this.#stopSnapshots();
-    this.snapshots.stop();
-    this.log.releaseFiles();
-    yield* this.snapshots.draining();
-    if (needsMarker) yield* writingSyncMarker(dirs, !replaces && damage!.isExact ? damage!.had : null);
-    yield* settlingPendingLogs(dirs);
-    const history = data === undefined ? [] : replaces ? data.history : undefined;
-    yield* this.#record.forgettingTxnsAfter(zxid, history);
-    const { zxid: snapshotZxid, txns } = received ?? { zxid, txns: [] };
-    if (!needsMarker && (yield* this.#truncatingForTree(snapshotZxid, moved))) {
-      yield* this.#publishing(received);
-      yield* movingAllBut(snapshotZxid, dirs, moved);
-    } else {
-      if (!needsMarker) yield* writingSyncMarker(dirs, this.#lastZxid);
-      yield* movingAllBut(null, dirs, moved);
-      yield* this.#publishing(received);
-    }
-    this.committedLog.clear(snapshotZxid);
-    this.log.continueAfter(snapshotZxid);
-    for (const entry of txns) {
-      this.log.adopt(entry);
-      this.remember(entry);
-    }
-    yield* this.#endingReplacement(moved, lost);
-  }
-
-  /**
-   * @param movesOldFirst The old files will be out of the way when the snapshot gets its name.
-   * @returns The snapshot that was written while the tree arrived; null if the tree must be written again.
-   */
-  *#completingReceived(movesOldFirst: boolean): DiskWork<ReceivedSnapshot | null> {
-    const received = this.#received;
-    if (received === null || received.isDiscarded) return null;
-    if (received.txns.length > 0 && !movesOldFirst) {
-      // A pending log needs a snapshot that is newer than all old data.
-      const snapshots = yield* listingDated(this.#parts.dirs.snapshots, "snapshot");
-      if (Math.max(this.#lastZxid, snapshots.at(-1)?.zxid ?? 0) >= received.zxid) return null;
-    }
-    yield* received.completing();
-    return received;
-  }
-
-  /** Makes the leader's tree the data that a start loads. */
-  *#publishing(received: ReceivedSnapshot | null): DiskWork {
-    const { dirs } = this.#parts;
-    if (received === null) return yield* this.snapshots.takingAtOnce();
-    if (received.txns.length > 0) yield* writingPendingLog(dirs, received.zxid, received.txns);
-    yield* this.snapshots.publishing(received);
-    this.#received = null;
-    yield* settlingPendingLogs(dirs);
-  }
-
-  *#endingReplacement(moved: MovedFiles, lost: ReturnType<typeof givenUp>): DiskWork {
-    const { dirs, tree: { lastProcessedZxid: zxid }, logger, trace } = this.#parts;
-    yield* removingSyncMarker(dirs);
-    this.#damage = null;
-    trace?.({ kind: "durable", zxid });
-    this.log.continueAfter(zxid);
-    const oldFiles = moved.directories.join(" and ") || "none";
-    logger.info("The leader's snapshot is on the disk", { zxid: `0x${zxidToHex(zxid)}`, oldFiles });
-    if (lost === null) return;
-    logger.error("Txns that this server had are given up, as an operator has decided", {
-      after: `0x${zxidToHex(lost.after)}`,
-      upTo: `0x${zxidToHex(lost.upTo)}`,
-      oldFiles,
-    });
-  }
-
-  /**
-   * Removes txns that the leader's tree lacks, as replay would apply them to it.
-   * @returns False if the log is damaged.
-   */
-  *#truncatingForTree(zxid: Zxid, moved: MovedFiles): DiskWork<boolean> {
-    try {
-      yield* this.log.truncating(zxid, { moved });
-      this.#tellOfOldTxns(moved);
-      return true;
-    } catch (error) {
-      if (!isDamage(error)) throw error;
-      return false;
-    }
+    this.#change((old) => this.#truncAndSnap.replace(old, leader), done);
   }
 
   /** See {@link openHistory}. @param isPreferred The log is used even if a snapshot would be smaller. */
@@ -653,68 +563,32 @@ export class Database {
 
   /** Fsyncs what was appended, and closes the files. Later txns are ignored. */
   close(done: () => void): void {
-    runLater(this.#parts.disk, this.#closing(), () => done());
+    runLater(this.#parts.disk, this.#closeAndNoteEnd(), () => done());
   }
 
   /** Like {@link close}, but it does not note the end of the log: other data will replace it. */
   abandon(done: () => void): void {
-    this.whenAtRest(() => runLater(this.#parts.disk, this.#abandoning(), () => done()));
+    this.whenAtRest(() => runLater(this.#parts.disk, this.#closeFiles(), () => done()));
   }
 
-  *#abandoning(): DiskWork {
-    this.#stopSnapshots();
+  *#closeFiles(): DiskWork {
+    this.#truncAndSnap.stopSnapshots();
     yield* this.log.closing();
-    yield* this.#record.abandoning();
+    this.#history.close();
+    yield* this.#epochs.close();
+    yield* this.#history.drain();
     yield* this.snapshots.draining();
   }
 
-  *#closing(): DiskWork {
-    yield* this.#abandoning();
+  *#closeAndNoteEnd(): DiskWork {
+    yield* this.#closeFiles();
     this.endServing();
-    if (!this.log.hasFailed) yield* this.#notingEnd();
-    yield* this.#record.notingStop();
+    if (!this.log.hasFailed) yield* this.#noteLogEnd();
+    if (!this.#epochs.hasPlans) yield* this.#history.noteStop(this.#epochs.loggedZxid);
   }
 
-  *#notingEnd(): DiskWork {
-    if (this.#damage === null) yield* this.#record.notingEnd(this.#fsyncedZxid);
-  }
-
-  /** True if the leader's history proves that the files here are not the last copy of any txn. */
-  #isRedundant({ data, replaces }: LeaderData): boolean {
-    const lastEpoch = epochOf(this.summary.zxid);
-    const isProof = data?.history.some(({ epoch }) => epoch === lastEpoch) === true;
-    return isProof && this.#damage === null && !replaces && this.#isContainedIn(data);
-  }
-
-  #isContainedIn(leader: HistoryUpTo | undefined): boolean {
-    return leader !== undefined && answerOf(allCommitted(this.summary), leader) === "contains";
-  }
-
-  #moveReplaced(isRedundant = false): MovedFiles {
-    const name = movedName("replaced", this.#parts.clock.wallMs());
-    return new MovedFiles(isRedundant ? name + redundantEnding : name);
-  }
-
-  /**
-   * Usually these txns were never committed. But if the ensemble has lost data, this may be the last copy.
-   */
-  #tellOfOldTxns({ directories }: MovedFiles): void {
-    if (directories.length === 0) return;
-    this.#parts.logger.warn("The leader lacks txns that this server had. They are kept for a week", {
-      oldFiles: directories.join(" and "),
-    });
-  }
-
-  /** Before other code changes the files. */
-  #releaseFiles(): void {
-    this.#stopSnapshots();
-    this.log.releaseFiles();
-  }
-
-  #stopSnapshots(): void {
-    this.snapshots.stop();
-    this.#received?.discard();
-    this.#received = null;
+  *#noteLogEnd(): DiskWork {
+    if (this.#damage === null) yield* this.#epochs.noteLogEnd(this.#fsyncedZxid);
   }
 }
 
@@ -726,7 +600,7 @@ const noData: Recovered = {
   replayMs: 0,
 };
 
-function noDatabase(directory: string): string {
+function explainMissingDatabase(directory: string): string {
   return `There is no database in ${directory}, and db.autocreate=false keeps this server from making an empty one. ` +
     "Put the data back; or, if the database is to be new, make an empty file named initialize beside version-2";
 }
@@ -735,6 +609,6 @@ function noDatabase(directory: string): string {
  * An epoch has one leader, so its first txn is the same on all members. The header has its time and its
  * session.
  */
-function fingerprintOfTxn(bytes: Uint8Array, start: number): number {
+function fingerprintTxn(bytes: Uint8Array, start: number): number {
   return fingerprintOf(bytes.subarray(start, start + txnHeaderBytes));
 }

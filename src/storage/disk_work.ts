@@ -5,8 +5,8 @@
  * offline commands may. So such work is written once, as a generator that yields each call, and there are two
  * ways to run it. {@link runNow} needs a {@link Disk}, which a serving process does not have.
  *
- * The names of these generators end in -ing, such as `writingWhole`. A call alone does nothing: it needs
- * `yield*`, {@link runNow} or {@link runLater}.
+ * A call of a function that returns {@link DiskWork} does nothing by itself: it needs `yield*`,
+ * {@link runNow} or {@link runLater}.
  */
 import { assert } from "../base/assert.ts";
 import { CorruptLogError, RecoveryError } from "./errors.ts";

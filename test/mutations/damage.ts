@@ -2,6 +2,7 @@ import type { Mutation } from "./mutation.ts";
 
 const eligibility = "src/consensus/eligibility.ts";
 const database = "src/storage/database.ts";
+const truncAndSnap = "src/storage/trunc_and_snap.ts";
 const mirror = "src/server/member/mirror.ts";
 const eligibilityTest = "test/unit/consensus/eligibility_test.ts";
 const damagedTest = "test/unit/storage/damaged_data_test.ts";
@@ -78,9 +79,9 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a crash while a leader's data arrives leaves files that look whole",
-    file: database,
-    from: "if (needsMarker) yield* writingSyncMarker(",
-    to: "if (replaces) yield* writingSyncMarker(",
+    file: truncAndSnap,
+    from: "yield* writingSyncMarker(dirs, !leader.replaces",
+    to: "if (leader.replaces) yield* writingSyncMarker(dirs, !leader.replaces",
     noticedBy: [databaseTest],
   },
   {
@@ -92,7 +93,7 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a healed server heals again at each start",
-    file: database,
+    file: truncAndSnap,
     from: "    yield* removingSyncMarker(dirs);\n",
     to: "",
     noticedBy: [databaseTest],
@@ -121,7 +122,7 @@ export const damage: readonly Mutation[] = [
   },
   {
     bug: "a server that cut off txns for its leader misses them later",
-    file: "src/storage/recovery/data_record.ts",
+    file: "src/storage/recovery/epoch_record.ts",
     from: '    yield* writingEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);\n',
     to: "",
     noticedBy: [damagedTest, "zookeeper-5094"],

@@ -1,0 +1,215 @@
+/**
+ * The two epoch files of a running server (`epoch_files.ts` has their format).
+ *
+ * An epoch file must not be ahead of the log. So its write is a step of the log, and may wait for a slow disk.
+ * Until then the epoch is _planned_: the server already acts on it, and falls back if the write fails.
+ *
+ * | state of `acceptedEpoch` | means                                           | ends with                |
+ * | ------------------------ | ----------------------------------------------- | ------------------------ |
+ * | saved                    | the file has it                                 | a recall                 |
+ * | recalled                 | an empty server took it from the other voters   | a write: then "saved"    |
+ * | lost                     | the file is missing or damaged, so it's a guess | a write: then "saved"    |
+ *
+ * | state of the log's end   | means                                           | ends with                |
+ * | ------------------------ | ----------------------------------------------- | ------------------------ |
+ * | known                    | a start or stop notes it in `currentEpoch`      | a TRUNC or SNAP          |
+ * | moving                   | txns may have been removed, so nothing is noted | a write of currentEpoch  |
+ */
+import { assert } from "../../base/assert.ts";
+import type { DiskError } from "../../base/disk.ts";
+import { epochOf, type Zxid } from "../../protocol/zxid.ts";
+import { type DiskWork, namesIn, runLater, trying } from "../disk_work.ts";
+import { joinPath, partialName } from "../file_names.ts";
+import type { LogStep, ServerLogParts } from "../log/server_log.ts";
+import { creating } from "../small_files.ts";
+import { StagedFile } from "../staged_file.ts";
+import {
+  type EpochName,
+  type Epochs,
+  epochText,
+  raisingEpochs,
+  readingEpoch,
+  writingEpoch,
+} from "./epoch_files.ts";
+import type { DataVerdict } from "./verdict.ts";
+
+export type EpochRecordParts = Pick<ServerLogParts, "disk" | "dirs" | "logger" | "trace">;
+
+export class EpochRecord {
+  readonly #parts: EpochRecordParts;
+  readonly #files: Record<EpochName, StagedFile<string>>;
+  /** The epochs without the planned ones. `currentEpoch <= acceptedEpoch` */
+  #epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
+  /** Writes that wait for the disk, oldest first. */
+  readonly #plans: Partial<Epochs>[] = [];
+  #accepted: "saved" | "recalled" | "lost" = "saved";
+  #logEnd: "known" | "moving" = "known";
+  #loggedZxid: Zxid = 0;
+
+  constructor(parts: EpochRecordParts) {
+    this.#parts = parts;
+    const stage = (name: EpochName) =>
+      new StagedFile<string>(parts.disk, joinPath(parts.dirs.snapshots, partialName(name)), creating);
+    this.#files = { acceptedEpoch: stage("acceptedEpoch"), currentEpoch: stage("currentEpoch") };
+  }
+
+  /** Begins with what the files have. */
+  open(verdict: Pick<DataVerdict, EpochName | "isAcceptedKnown">, loggedZxid: Zxid): void {
+    const { currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
+    this.#setEpochs({ currentEpoch, acceptedEpoch });
+    this.#accepted = isAcceptedKnown ? "saved" : "lost";
+    this.#loggedZxid = loggedZxid;
+  }
+
+  /** The epochs as they are once all steps of {@link plan} have succeeded. */
+  get planned(): Epochs {
+    return Object.assign({}, this.#epochs, ...this.#plans);
+  }
+
+  get hasPlans(): boolean {
+    return this.#plans.length > 0;
+  }
+
+  /** See the table above. */
+  get acceptedState(): "saved" | "recalled" | "lost" {
+    return this.#accepted;
+  }
+
+  /** `currentEpoch` says that this server has all txns up to this one. */
+  get loggedZxid(): Zxid {
+    return this.#loggedZxid;
+  }
+
+  #setEpochs(epochs: Epochs): void {
+    assert(epochs.currentEpoch <= epochs.acceptedEpoch, "a server has accepted its current epoch");
+    this.#epochs = epochs;
+  }
+
+  /** Another server has accepted this epoch, and this one may have done so before it lost its file. */
+  recallAccepted(epoch: number): void {
+    if (epoch <= this.#epochs.acceptedEpoch) return;
+    this.#setEpochs({ ...this.#epochs, acceptedEpoch: epoch });
+    if (this.#accepted === "saved") this.#accepted = "recalled";
+  }
+
+  /**
+   * Prepares the files for an epoch that will probably begin soon. That halves the fsyncs that a change of
+   * leader waits for.
+   *
+   * @param loggedZxid The newest txn that the log will have by then.
+   */
+  stage(epoch: number, loggedZxid: Zxid): void {
+    if (epoch > this.planned.acceptedEpoch) this.#files.acceptedEpoch.stage(epochText(epoch, 0));
+    this.#files.currentEpoch.stage(epochText(epoch, loggedZxid));
+  }
+
+  /** Waits until the disk has taken or refused the files of {@link stage}. */
+  *awaitStaged(): DiskWork {
+    for (const file of Object.values(this.#files)) yield* file.draining();
+  }
+
+  /** Prepares the file for this accepted epoch, unless that is done. @throws {DiskError} */
+  *stageAccepted(epoch: number): DiskWork {
+    yield* this.#files.acceptedEpoch.staging(epochText(epoch, 0));
+  }
+
+  /** Removes the files of {@link stage}, unless a planned write needs them. */
+  unstage(): void {
+    if (this.hasPlans) return;
+    for (const file of Object.values(this.#files)) file.stage(null);
+  }
+
+  /**
+   * @param loggedZxid For the current epoch: this server has all txns up to this one, and they are durable; 0
+   *   if that is not sure.
+   * @returns A step for the log that writes an epoch, durably. After an error the epoch is unchanged.
+   */
+  plan(name: EpochName, epoch: number, loggedZxid: () => Zxid, onEnd: LogStep["onEnd"]): LogStep {
+    assertOrder(name, epoch, this.planned);
+    const plan = { [name]: epoch };
+    this.#plans.push(plan);
+    let logged = 0;
+    return {
+      run: (done) => {
+        assertOrder(name, epoch, this.#epochs);
+        const work = this.#replaceFile(name, epochText(epoch, logged = loggedZxid()));
+        runLater(this.#parts.disk, work, (error) => done(error as DiskError | null));
+      },
+      onEnd: (error) => {
+        assert(this.#plans.shift() === plan, "the log ends its steps in order");
+        if (error === null) this.#onSaved(name, epoch, logged);
+        onEnd(error);
+      },
+    };
+  }
+
+  *#replaceFile(name: EpochName, text: string): DiskWork {
+    const directory = this.#parts.dirs.snapshots;
+    yield* this.#files[name].renaming(joinPath(directory, name), text);
+    yield namesIn(directory);
+  }
+
+  #onSaved(name: EpochName, epoch: number, loggedZxid: Zxid): void {
+    this.#setEpochs({ ...this.#epochs, [name]: epoch });
+    this.#accepted = "saved";
+    if (name === "currentEpoch") {
+      this.#loggedZxid = loggedZxid;
+      this.#logEnd = "known";
+    }
+    this.#parts.trace?.({ kind: name, epoch });
+  }
+
+  /** A TRUNC or SNAP begins. {@link forgetTxnsAfter} must follow before a txn is removed. */
+  beginRemoval(): void {
+    this.#logEnd = "moving";
+  }
+
+  /**
+   * Makes `currentEpoch` name no txn after `zxid`.
+   *
+   * @param isOtherHistory The new data does not follow from the old, so the old epoch says nothing about it.
+   * @throws {DiskError}
+   */
+  *forgetTxnsAfter(zxid: Zxid, isOtherHistory: boolean): DiskWork {
+    assert(this.#logEnd === "moving", "a stop does not note the end of a log that is being cut");
+    const currentEpoch = Math.min(this.#epochs.currentEpoch, isOtherHistory ? epochOf(zxid) : Infinity);
+    if (this.#loggedZxid <= zxid && currentEpoch === this.#epochs.currentEpoch) return;
+    yield* writingEpoch(this.#parts.dirs.snapshots, "currentEpoch", currentEpoch);
+    this.#loggedZxid = 0;
+    this.#setEpochs({ ...this.#epochs, currentEpoch });
+  }
+
+  /**
+   * The server starts or stops, and has all txns up to `lastZxid`, durably. With that in its files the next
+   * start notices if the end of the log is missing. A standalone server needs the epochs only if it joins an
+   * ensemble later.
+   */
+  *noteLogEnd(lastZxid: Zxid): DiskWork {
+    if (lastZxid <= this.#loggedZxid || this.#logEnd === "moving" || this.#accepted === "lost") return;
+    const error = yield* trying(this.#writeLogEnd(lastZxid));
+    if (error === null) return;
+    this.#parts.logger.warn("The end of the txn log could not be noted", { error: error.message });
+  }
+
+  *#writeLogEnd(lastZxid: Zxid): DiskWork {
+    const directory = this.#parts.dirs.snapshots;
+    const currentEpoch = Math.max(this.#epochs.currentEpoch, epochOf(lastZxid));
+    const acceptedEpoch = Math.max(this.#epochs.acceptedEpoch, currentEpoch);
+    yield* raisingEpochs(directory, { currentEpoch, acceptedEpoch });
+    const { epoch } = yield* readingEpoch(directory, "currentEpoch");
+    yield* writingEpoch(directory, "currentEpoch", epoch ?? currentEpoch, lastZxid);
+    this.#loggedZxid = lastZxid;
+  }
+
+  /** Removes the staged files, and waits for the calls in flight. */
+  *close(): DiskWork {
+    for (const file of Object.values(this.#files)) yield* file.closing();
+  }
+}
+
+function assertOrder(name: EpochName, epoch: number, { acceptedEpoch }: Epochs): void {
+  assert(
+    name === "currentEpoch" ? epoch <= acceptedEpoch : epoch >= acceptedEpoch,
+    "the accepted epoch only grows, and is written before the current one",
+  );
+}

@@ -1,0 +1,326 @@
+/**
+ * The history of a running server, and the newest txn that it knows was committed (`history_file.ts` has the
+ * format).
+ *
+ * Both change in memory first. The files follow in the background and without an fsync, as a lower bound of
+ * what was committed is enough. Only a TRUNC or SNAP waits for them: no file may name a txn that is removed.
+ */
+import { assert } from "../../base/assert.ts";
+import type { Timer } from "../../base/clock.ts";
+import { DiskError } from "../../base/disk.ts";
+import { upTo, withEntries } from "../../consensus/history.ts";
+import type { History } from "../../protocol/data_summary.ts";
+import { counterOf, makeZxid, type Zxid } from "../../protocol/zxid.ts";
+import { DiskQueue, type DiskWork, trying } from "../disk_work.ts";
+import type { ServerLogParts } from "../log/server_log.ts";
+import {
+  noHistory,
+  overwritingHistory,
+  type StoredHistory,
+  writingHistory,
+  writingHistoryCopy,
+} from "./history_file.ts";
+import type { SmallFiles } from "./inspect.ts";
+import { removingLeftovers } from "./prepare.ts";
+import type { DataVerdict, HistoryVerdict } from "./verdict.ts";
+import { readZxidSeen, removingZxidSeen, writingZxidSeen } from "./zxid_seen.ts";
+
+/**
+ * The history is written at most once in this time, ms. After `kill -9` the file lacks the commits of that
+ * time.
+ */
+const writeEveryMs = 50;
+
+/** The state of the two files. A background write begins only in "ready" and "failed". */
+type Files =
+  /** They are of data that an operator has removed. {@link HistoryRecord.repair} removes them, too. */
+  | "left over"
+  /** One is missing, damaged or too old. {@link HistoryRecord.repair} writes both. */
+  | "outdated"
+  | "ready"
+  /** The last background write failed. The next txn tries again, and the timer does not. */
+  | "failed"
+  /** They are being replaced or removed. */
+  | "rewriting";
+
+/** When the next background write may begin. */
+type Pace =
+  /** At the next fsync of the log. */
+  | { readonly name: "idle" }
+  /** The same, or at the timer: the commit of the last txn may come after its fsync. */
+  | { readonly name: "watching"; readonly timer: Timer }
+  /** Only at the timer. */
+  | { readonly name: "paused"; readonly timer: Timer }
+  /** Never. */
+  | { readonly name: "closed" };
+
+export type HistoryRecordParts = Pick<ServerLogParts, "disk" | "dirs" | "logger" | "clock" | "config">;
+
+/** What a {@link HistoryRecord} asks of its database. */
+export interface HistorySource {
+  /** @returns A txn that is committed and durable now; 0 for none. */
+  findCommitted(): Zxid;
+  /** @returns True while an epoch file waits for the disk. The history must not be ahead of it. */
+  isEpochPlanned(): boolean;
+}
+
+export class HistoryRecord {
+  readonly #parts: HistoryRecordParts;
+  readonly #source: HistorySource;
+  /** For the files of the history, and `.zoon.heard`. */
+  readonly #queue: DiskQueue;
+  #files: Files = "ready";
+  #pace: Pace = { name: "idle" };
+  #stored: StoredHistory = noHistory;
+  /** What `.zoon.epochs` has. `written.committed <= stored.committed`, except during a rewrite. */
+  #written: StoredHistory = noHistory;
+  /** The length of `.zoon.epochs`, if that is known. */
+  #writtenBytes: number | undefined;
+  /** The entries that the copy has; null if it has to be written. */
+  #copied: History | null = noHistory.history;
+  #highestZxidSeen: Zxid = 0;
+
+  constructor(parts: HistoryRecordParts, source: HistorySource) {
+    this.#parts = parts;
+    this.#source = source;
+    this.#queue = new DiskQueue(parts.disk);
+  }
+
+  /** What the files have, or will have soon. */
+  get stored(): StoredHistory {
+    return this.#stored;
+  }
+
+  /** For an empty server: the highest zxid seen from clients and members; 0 for none. */
+  get highestZxidSeen(): Zxid {
+    return this.#highestZxidSeen;
+  }
+
+  get state(): { readonly files: Files; readonly pace: Pace["name"] } {
+    return { files: this.#files, pace: this.#pace.name };
+  }
+
+  /** Begins with what the files have. {@link repair} must follow. */
+  open(state: DataVerdict["state"], verdict: HistoryVerdict, small: SmallFiles): void {
+    const { disk, dirs, logger } = this.#parts;
+    const { stored, problem, isLost, isCopied } = verdict;
+    this.#stored = this.#written = stored;
+    this.#copied = isCopied ? stored.history : null;
+    if (!small.hasFiles) this.#files = "left over";
+    else if (state === "empty") this.#highestZxidSeen = readZxidSeen(disk, dirs);
+    if (isLost) {
+      logger.warn(
+        "This server has lost the history of its data, so servers in an earlier epoch will not take that data",
+        { reason: problem, next: "it takes the history of its next leader, or says why it cannot join" },
+      );
+    } else if (small.histories[1].content === "damaged") {
+      // Only the copy counts. `.zoon.epochs` has no fsync, so a power cut may tear it.
+      logger.warn("A file of the history is written again", { reason: problem });
+    }
+    // Without a copy, the next start could not tell Apache's data from data that has lost its history.
+    if (state === "whole" && (!isCopied || problem !== null)) this.#files = "outdated";
+  }
+
+  /**
+   * Rewrites or removes the files that {@link open} could not use, unless the data is damaged.
+   * @throws {DiskError}
+   */
+  *repair(): DiskWork {
+    if (this.#files === "left over") yield* this.#rewrite(removingLeftovers(this.#parts.dirs));
+    if (this.#files !== "outdated") return;
+    const error = yield* trying(this.#rewrite(this.#writeDurably(this.#written)));
+    this.#warn(error, "The history of the data could not be written");
+  }
+
+  /** A client or a member has told this empty server of a txn. */
+  noteZxidSeen(zxid: Zxid): void {
+    this.#highestZxidSeen = zxid;
+    this.#queue.add(
+      writingZxidSeen(this.#parts.dirs, zxid),
+      (error) => this.#warn(error, "That the ensemble has data could not be noted"),
+    );
+  }
+
+  /** The server has the data of a leader, so it is not empty any more. */
+  forgetZxidSeen(): void {
+    if (this.#highestZxidSeen === 0) return;
+    this.#highestZxidSeen = 0;
+    this.#queue.add(removingZxidSeen(this.#parts.dirs));
+  }
+
+  #warn(error: Error | null, message: string): void {
+    if (error !== null) this.#parts.logger.warn(message, { error: error.message });
+  }
+
+  // Changes in memory.
+
+  /**
+   * The data, which ends at `lastZxid`, goes on in a new epoch.
+   *
+   * @param fingerprint Of its first txn; null if there is none yet.
+   */
+  onEpoch(epoch: number, lastZxid: Zxid, fingerprint: number | null): void {
+    this.#stored = { ...this.#stored, history: this.previewEpoch(epoch, lastZxid, fingerprint) };
+  }
+
+  /** @returns The history after {@link onEpoch}. */
+  previewEpoch(epoch: number, lastZxid: Zxid, fingerprint: number | null): History {
+    const known = this.#stored.history.find((entry) => entry.epoch === epoch);
+    // Epoch 0 is from before the server was in an ensemble.
+    if (
+      epoch === 0 || known?.decision || known?.isGap ||
+      (known !== undefined && (fingerprint === null || fingerprint === known.fingerprint))
+    ) {
+      return this.#stored.history;
+    }
+    const { history, zxid } = upTo(this.#stored.history, lastZxid);
+    return withEntries(history, [{ epoch, fingerprint, follows: Math.min(zxid, makeZxid(epoch, 0)) }]);
+  }
+
+  /** The data, which ends at `lastZxid`, is that of a leader with this history. */
+  adopt(history: History, lastZxid: Zxid): void {
+    const own = upTo(this.#stored.history, lastZxid).history.filter(({ isGap }) => !isGap);
+    this.#stored = { ...this.#stored, history: withEntries(own, history) };
+  }
+
+  /** Learns what is committed now. */
+  noteCommitted(): void {
+    const committed = this.#source.findCommitted();
+    if (committed <= this.#stored.committed) return;
+    const { history, zxid } = upTo(this.#stored.history, committed);
+    // The beginning of an epoch is no txn, and other servers do not count it.
+    if (counterOf(zxid) === 0 && history.at(-1)?.decision?.begins !== zxid) return;
+    if (zxid > this.#stored.committed) this.#stored = { ...this.#stored, committed: zxid };
+  }
+
+  // Writes in the background.
+
+  /** Clients are served from now on. The first of them does not wait for the file. */
+  onServing(): void {
+    this.#waitForTimer("paused");
+  }
+
+  /** Notes what is committed, now or soon. Call it after each fsync of the log. */
+  onProgress(): void {
+    if (this.#pace.name === "paused" || this.#pace.name === "closed") return;
+    this.noteCommitted();
+    const hasNews = this.#stored !== this.#written;
+    if (hasNews && this.#mayWrite) this.#queue.add(this.#update());
+    this.#waitForTimer(hasNews ? "paused" : "watching");
+  }
+
+  get #mayWrite(): boolean {
+    const isFree = this.#files === "ready" || this.#files === "failed";
+    return isFree && !this.#queue.isBusy && !this.#source.isEpochPlanned();
+  }
+
+  /** A timer that runs is not restarted. */
+  #waitForTimer(name: "watching" | "paused"): void {
+    const pace = this.#pace;
+    if (pace.name === "closed" || pace.name === name) return;
+    const timer = "timer" in pace
+      ? pace.timer
+      : this.#parts.clock.setTimer(writeEveryMs, () => this.#onTimer());
+    this.#pace = { name, timer };
+  }
+
+  #onTimer(): void {
+    this.#pace = { name: "idle" };
+    this.noteCommitted();
+    if (this.#stored !== this.#written && this.#files !== "failed") this.onProgress();
+  }
+
+  *#update(): DiskWork {
+    yield* this.#overwrite(false);
+    if (this.#copied !== this.#written.history) yield* this.#copy(this.#written);
+  }
+
+  *#overwrite(isStopped: boolean): DiskWork {
+    assert(this.#written.committed <= this.#stored.committed, "only a rewrite takes back a commit");
+    const stored = this.#stored = { ...this.#stored, isStopped };
+    const directory = this.#parts.dirs.snapshots;
+    try {
+      this.#writtenBytes = yield* overwritingHistory(directory, this.#limitClaim(stored), this.#writtenBytes);
+      this.#written = stored;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      this.#writtenBytes = undefined;
+    }
+    // A rewrite may be waiting for this write.
+    if (this.#files !== "rewriting") this.#files = this.#written === stored ? "ready" : "failed";
+  }
+
+  /** @throws {DiskError} */
+  *#copy(stored = this.#stored): DiskWork {
+    yield* writingHistoryCopy(this.#parts.dirs.snapshots, this.#limitClaim(stored));
+    this.#copied = stored.history;
+  }
+
+  /** Without fsyncs a power cut may take committed txns, and that is no damage. */
+  #limitClaim(stored: StoredHistory): StoredHistory {
+    return this.#parts.config.storage.forceSync ? stored : { ...stored, committed: 0 };
+  }
+
+  // Writes that the caller waits for.
+
+  /**
+   * Makes the files name no txn after `zxid`.
+   *
+   * @param history That of the new data, if the old history does not lead to it.
+   * @throws {DiskError}
+   */
+  *forgetTxnsAfter(zxid: Zxid, history?: History): DiskWork {
+    yield* this.#rewrite(this.#lowerCommitted(zxid, history));
+    assert(this.#stored.committed <= Math.max(0, zxid), "nothing is committed during a TRUNC or SNAP");
+  }
+
+  *#lowerCommitted(zxid: Zxid, history?: History): DiskWork {
+    if (history !== undefined || this.#stored.committed > zxid) {
+      yield* this.#writeDurably({ ...noHistory, history: history ?? this.#stored.history });
+      this.#stored = this.#written;
+    } else if (this.#copied === null) {
+      // After a crash, a leader's snapshot without any file of the history would look like a lost history.
+      yield* this.#copy();
+    }
+  }
+
+  /** Does work on the files, while nothing else writes them. */
+  *#rewrite(work: DiskWork): DiskWork {
+    assert(this.#files !== "rewriting", "the files of the history have one writer at a time");
+    this.#files = "rewriting";
+    try {
+      yield* this.#queue.draining();
+      yield* work;
+    } finally {
+      this.#files = "ready";
+    }
+  }
+
+  /** @throws {DiskError} */
+  *#writeDurably(stored: StoredHistory): DiskWork {
+    this.#copied = null;
+    this.#writtenBytes = undefined;
+    yield* writingHistory(this.#parts.dirs.snapshots, stored);
+    this.#written = stored;
+    this.#copied = stored.history;
+  }
+
+  /** Begins no more background writes. */
+  close(): void {
+    if ("timer" in this.#pace) this.#pace.timer.cancel();
+    this.#pace = { name: "closed" };
+  }
+
+  /** Waits for the calls in flight. */
+  drain(): DiskWork {
+    return this.#queue.draining();
+  }
+
+  /** The server stops. @param loggedZxid The txn that `currentEpoch` names. */
+  *noteStop(loggedZxid: Zxid): DiskWork {
+    assert(this.#pace.name === "closed", "the last write of the history follows all others");
+    if (this.#stored.isStopped && this.#stored === this.#written) return;
+    yield* this.#overwrite(this.#stored.committed <= loggedZxid);
+    yield* trying(this.#copy());
+  }
+}

@@ -1,0 +1,284 @@
+/**
+ * The two orders with which a leader changes the files of a learner. Each takes many file calls, and a crash
+ * between two of them must leave data that a start can judge. Removed files are moved, not deleted: if the
+ * ensemble has lost data, they may be the last copy.
+ *
+ * | step                                                  | after a crash here, a start finds              |
+ * | ----------------------------------------------------- | ---------------------------------------------- |
+ * | TRUNC                                                 |                                                |
+ * | 1. the history and `currentEpoch` forget later txns   | the old data                                   |
+ * | 2. later snapshots are moved                          | the old data, from an older snapshot           |
+ * | 3. later txns leave the log, the newest first         | the old data, without some of those txns       |
+ * | 4. the tree is loaded again                           | the new data                                   |
+ * | ----------------------------------------------------- | ---------------------------------------------- |
+ * | SNAP, if the old data is valid                        |                                                |
+ * | 1. the snapshot is completed under a temporary name   | the old data                                   |
+ * | 2. the history and `currentEpoch` forget later txns   | the old data                                   |
+ * | 3. txns after the snapshot's zxid leave the log       | the old data, without some of those txns       |
+ * | 4. the leader's next txns go to a pending log         | the same                                       |
+ * | 5. the snapshot gets its name, and then that log      | the new data; the old if its snapshot is newer |
+ * | 6. old files are moved, newer snapshots first         | the new data, once those snapshots are moved   |
+ * | ----------------------------------------------------- | ---------------------------------------------- |
+ * | SNAP, if the old data is damaged or given up          |                                                |
+ * | 1. the snapshot is completed under a temporary name   | the old data                                   |
+ * | 2. the marker `.zoon.doubt` is written                | damaged data                                   |
+ * | 3. the history and `currentEpoch` forget later txns   | damaged data                                   |
+ * | 4. all old files are moved                            | damaged data                                   |
+ * | 5. the snapshot and its log get their names           | damaged data                                   |
+ * | 6. the marker is removed                              | the new data                                   |
+ *
+ * If step 3 for valid data finds damage, the marker is written then, and step 4 for damaged data follows. If
+ * the snapshot could not be written while it arrived, step 5 writes it from the tree.
+ */
+import { assert } from "../base/assert.ts";
+import type { CommittedLog } from "../consensus/committed_log.ts";
+import { allCommitted, answerOf, givenUp, type HistoryUpTo } from "../consensus/history.ts";
+import type { DataSummary, History } from "../protocol/data_summary.ts";
+import { epochOf, type Zxid, zxidToHex } from "../protocol/zxid.ts";
+import type { DataTree } from "../tree/data_tree.ts";
+import type { DiskWork } from "./disk_work.ts";
+import { CorruptLogError, isDamage } from "./errors.ts";
+import { listingDated } from "./file_names.ts";
+import type { ServerLog, ServerLogParts } from "./log/server_log.ts";
+import { truncatingData } from "./log/truncation.ts";
+import { MovedFiles, movedName, movingAllBut, redundantEnding } from "./recovery/moved_files.ts";
+import { settlingPendingLogs, writingPendingLog } from "./recovery/pending_log.ts";
+import { removingSyncMarker, writingSyncMarker } from "./recovery/sync_marker.ts";
+import type { DataVerdict } from "./recovery/verdict.ts";
+import type { ReceivedSnapshot } from "./snapshots/received_snapshot.ts";
+import type { SnapshotKeeper } from "./snapshots/snapshot_keeper.ts";
+
+/** The data of a leader, as it has told it. */
+export interface LeaderData {
+  /** Undefined from Apache's servers and earlier releases. */
+  readonly data: HistoryUpTo | undefined;
+  /** By a decision it replaces all data here. */
+  readonly replaces: boolean;
+}
+
+/** The parts of a database that the orders change. */
+export interface TruncAndSnapParts extends ServerLogParts {
+  readonly tree: DataTree;
+  readonly log: ServerLog;
+  readonly snapshots: SnapshotKeeper;
+  readonly committedLog: CommittedLog;
+  /**
+   * Makes the history and `currentEpoch` name no txn after `zxid`.
+   * @param history That of the new data, if the old history does not lead to it.
+   */
+  forgetTxnsAfter(zxid: Zxid, history?: History): DiskWork;
+  /** Loads the tree from the disk, and makes durable what it has read. */
+  load(): DiskWork<{ readonly lastZxid: Zxid; readonly snapshotZxid: Zxid | null }>;
+  /** The files have the leader's data, so earlier damage is gone. */
+  onReplaced(): void;
+}
+
+/** The data of this server before an order. */
+export interface OldData {
+  readonly summary: DataSummary;
+  readonly damage: DataVerdict | null;
+}
+
+export class TruncAndSnap {
+  readonly #parts: TruncAndSnapParts;
+  /** The file for the tree of a leader, until it has its name. */
+  #received: ReceivedSnapshot | null = null;
+
+  constructor(parts: TruncAndSnapParts) {
+    this.#parts = parts;
+  }
+
+  /** Stops a snapshot of this server's tree, and removes an unfinished one of a leader's. */
+  stopSnapshots(): void {
+    this.#parts.snapshots.stop();
+    this.#received?.discard();
+    this.#received = null;
+  }
+
+  // TRUNC.
+
+  /** @returns False if the disk does not have the state at `zxid`, or is damaged. */
+  *truncate(zxid: Zxid, old: OldData, leader: HistoryUpTo | undefined): DiskWork<boolean> {
+    const { config, log, snapshots, logger, trace } = this.#parts;
+    const entryBytesMax = config.limits.fieldBytesMax;
+    this.stopSnapshots();
+    log.releaseFiles();
+    yield* snapshots.draining();
+    yield* this.#parts.forgetTxnsAfter(zxid);
+    // A leader that has these txns sends them again.
+    const moved = isContained(old, leader) ? undefined : this.#makeMovedFiles(false);
+    try {
+      if (!(yield* truncatingData(this.#parts, zxid, { entryBytesMax, moved }))) return false;
+      trace?.({ kind: "truncate", zxid });
+      for (;;) {
+        const loaded = yield* this.#parts.load();
+        if (loaded.lastZxid <= zxid) return true;
+        // Where logs overlap, as after a restored backup, others may have the same txns.
+        yield* log.truncating(zxid, { searchFrom: loaded.snapshotZxid ?? 0, moved });
+      }
+    } catch (error) {
+      if (!(error instanceof CorruptLogError)) throw error;
+      logger.error("The txn log cannot be truncated, as it is damaged", { error: error.message });
+      return false;
+    } finally {
+      if (moved !== undefined) this.#warnOfRemovedTxns(moved);
+    }
+  }
+
+  // SNAP.
+
+  /** Begins the file for a leader's tree, which has all txns up to `zxid`. */
+  receive(zxid: Zxid): ReceivedSnapshot {
+    assert(this.#received === null, "one tree arrives at a time");
+    return this.#received = this.#parts.snapshots.receive(zxid);
+  }
+
+  /** Replaces the files by the tree, which came from a leader. */
+  *replace(old: OldData, leader: LeaderData): DiskWork {
+    const { dirs, tree: { lastProcessedZxid: zxid }, log, committedLog, trace } = this.#parts;
+    const moved = this.#makeMovedFiles(isRedundant(old, leader));
+    const received = old.damage === null && !leader.replaces
+      ? yield* this.#replaceValidData(leader, moved)
+      : yield* this.#replaceInvalidData(old, leader, moved);
+    assert(this.#received === null, "the file of the leader's tree has its name, or is removed");
+    committedLog.clear(received?.zxid ?? zxid);
+    log.continueAfter(received?.zxid ?? zxid);
+    for (const entry of received?.txns ?? []) {
+      log.adopt(entry);
+      committedLog.appendKept(entry);
+    }
+    yield* removingSyncMarker(dirs);
+    this.#parts.onReplaced();
+    trace?.({ kind: "durable", zxid });
+    log.continueAfter(zxid);
+    this.#logReplacement(old, leader, moved);
+  }
+
+  /** @returns See {@link #completeSnapshot}. */
+  *#replaceValidData(leader: LeaderData, moved: MovedFiles): DiskWork<ReceivedSnapshot | null> {
+    const { dirs, tree, log } = this.#parts;
+    if (yield* this.#wouldPendingLogBeIgnored()) this.stopSnapshots();
+    const received = yield* this.#completeSnapshot();
+    const snapshotZxid = received?.zxid ?? tree.lastProcessedZxid;
+    yield* this.#forgetLaterTxns(leader);
+    if (yield* this.#cutLog(snapshotZxid, moved)) {
+      yield* this.#publish(received);
+      yield* movingAllBut(snapshotZxid, dirs, moved);
+    } else {
+      yield* writingSyncMarker(dirs, Math.max(0, log.lastZxid));
+      yield* movingAllBut(null, dirs, moved);
+      yield* this.#publish(received);
+    }
+    return received;
+  }
+
+  /** @returns See {@link #completeSnapshot}. */
+  *#replaceInvalidData(
+    { damage }: OldData,
+    leader: LeaderData,
+    moved: MovedFiles,
+  ): DiskWork<ReceivedSnapshot | null> {
+    const { dirs } = this.#parts;
+    const received = yield* this.#completeSnapshot();
+    yield* writingSyncMarker(dirs, !leader.replaces && damage?.isExact ? damage.had : null);
+    yield* this.#forgetLaterTxns(leader);
+    yield* movingAllBut(null, dirs, moved);
+    yield* this.#publish(received);
+    return received;
+  }
+
+  /** A pending log counts only if its snapshot is newer than all old data. */
+  *#wouldPendingLogBeIgnored(): DiskWork<boolean> {
+    const received = this.#received;
+    if (received === null || received.isDiscarded || received.txns.length === 0) return false;
+    const snapshots = yield* listingDated(this.#parts.dirs.snapshots, "snapshot");
+    return Math.max(0, this.#parts.log.lastZxid, snapshots.at(-1)?.zxid ?? 0) >= received.zxid;
+  }
+
+  /**
+   * Step 1. It also ends all other work on the files. If it fails, nothing has changed.
+   * @returns The snapshot that was written while the tree arrived; null if the tree must be written again.
+   */
+  *#completeSnapshot(): DiskWork<ReceivedSnapshot | null> {
+    const { snapshots, log } = this.#parts;
+    if (this.#received?.isDiscarded) this.#received = null;
+    const received = this.#received;
+    if (received !== null) yield* received.completing();
+    snapshots.stop();
+    log.releaseFiles();
+    yield* snapshots.draining();
+    return received;
+  }
+
+  *#forgetLaterTxns({ data, replaces }: LeaderData): DiskWork {
+    const { dirs, tree } = this.#parts;
+    yield* settlingPendingLogs(dirs);
+    const history = data === undefined ? [] : replaces ? data.history : undefined;
+    yield* this.#parts.forgetTxnsAfter(tree.lastProcessedZxid, history);
+  }
+
+  /**
+   * Removes txns that the leader's tree lacks, as replay would apply them to it.
+   * @returns False if the log is damaged.
+   */
+  *#cutLog(zxid: Zxid, moved: MovedFiles): DiskWork<boolean> {
+    try {
+      yield* this.#parts.log.truncating(zxid, { moved });
+      this.#warnOfRemovedTxns(moved);
+      return true;
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      return false;
+    }
+  }
+
+  /** Makes the leader's tree the data that a start loads. */
+  *#publish(received: ReceivedSnapshot | null): DiskWork {
+    const { dirs, snapshots } = this.#parts;
+    if (received === null) return yield* snapshots.takingAtOnce();
+    if (received.txns.length > 0) yield* writingPendingLog(dirs, received.zxid, received.txns);
+    yield* snapshots.publishing(received);
+    this.#received = null;
+    yield* settlingPendingLogs(dirs);
+  }
+
+  #logReplacement({ summary }: OldData, { data, replaces }: LeaderData, moved: MovedFiles): void {
+    const { tree, logger } = this.#parts;
+    const oldFiles = moved.directories.join(" and ") || "none";
+    const zxid = `0x${zxidToHex(tree.lastProcessedZxid)}`;
+    logger.info("The leader's snapshot is on the disk", { zxid, oldFiles });
+    const lost = data !== undefined && (replaces || summary.isDeclaredNew) ? givenUp(summary, data) : null;
+    if (lost === null) return;
+    logger.error("Txns that this server had are given up, as an operator has decided", {
+      after: `0x${zxidToHex(lost.after)}`,
+      upTo: `0x${zxidToHex(lost.upTo)}`,
+      oldFiles,
+    });
+  }
+
+  // The old files.
+
+  #makeMovedFiles(isRedundant: boolean): MovedFiles {
+    const name = movedName("replaced", this.#parts.clock.wallMs());
+    return new MovedFiles(isRedundant ? name + redundantEnding : name);
+  }
+
+  /** Usually these txns were never committed. But if the ensemble has lost data, this may be the last copy. */
+  #warnOfRemovedTxns({ directories }: MovedFiles): void {
+    if (directories.length === 0) return;
+    this.#parts.logger.warn("The leader lacks txns that this server had. They are kept for a week", {
+      oldFiles: directories.join(" and "),
+    });
+  }
+}
+
+/** True if the leader's history proves that the files here are not the last copy of any txn. */
+function isRedundant(old: OldData, { data, replaces }: LeaderData): boolean {
+  const lastEpoch = epochOf(old.summary.zxid);
+  const isProof = data?.history.some(({ epoch }) => epoch === lastEpoch) === true;
+  return isProof && old.damage === null && !replaces && isContained(old, data);
+}
+
+function isContained({ summary }: OldData, leader: HistoryUpTo | undefined): boolean {
+  return leader !== undefined && answerOf(allCommitted(summary), leader) === "contains";
+}
