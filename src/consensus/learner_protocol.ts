@@ -46,15 +46,20 @@ export type LeaveCause =
   /** The leader lacks a txn that this server knows was committed. */
   | "other history";
 
+/** What a leader has told of its data, and whether that replaces all data here by a decision. */
+export interface ToldData {
+  readonly data: DataSummary | undefined;
+  readonly replaces: boolean;
+}
+
 /**
- * What a learner asks of its host. Calls never call the protocol back, except through `then`.
+ * What a learner asks of its disk and its tree, until it serves. Calls never call the protocol back, except
+ * through `then`.
  *
  * The host writes epochs and txns in the order of the calls, and need not wait for the disk. It sends an ack
  * that can count only when all before it is durable.
  */
-export interface LearnerProtocolEffects {
-  /** Sends FOLLOWERINFO or OBSERVERINFO. */
-  sendInfo(acceptedEpoch: number): void;
+export interface LearnerSyncEffects {
   /** Writes the accepted epoch. @throws {DiskError} */
   acceptEpoch(epoch: number): void;
   sendAckEpoch(zxid: Zxid, currentEpoch: number): void;
@@ -62,7 +67,7 @@ export interface LearnerProtocolEffects {
    * Cuts off the log after `zxid` and loads the tree again. The host passes on no packet until it has called
    * `then`, with false if the disk does not have that state.
    */
-  truncate(zxid: Zxid, then: (isCut: boolean) => void): void;
+  truncate(zxid: Zxid, leader: ToldData, then: (isCut: boolean) => void): void;
   /** Empties the tree: the leader sends all txns from the first one on. */
   startEmpty(): void;
   /**
@@ -74,16 +79,22 @@ export interface LearnerProtocolEffects {
    * Replaces the data on disk by the received tree and the txns after it, durably. The host passes on no
    * packet until it has called `then`.
    */
-  persistSnapshot(then: () => void): void;
+  persistSnapshot(leader: ToldData, then: () => void): void;
   /** Applies a txn without logging it: {@link persistSnapshot} makes it durable. */
   applyUnlogged(entry: LoggedEntry): void;
   /** Logs and applies txns of the leader's history. */
   logAndApply(entries: readonly LoggedEntry[]): void;
+  /** Writes the current epoch. */
+  beginEpoch(epoch: number, leader: ToldData): void;
+  sendAck(zxid: Zxid): void;
+}
+
+/** All else that a learner asks of its host. Calls never call the protocol back. */
+export interface LearnerProtocolEffects {
+  /** Sends FOLLOWERINFO or OBSERVERINFO. */
+  sendInfo(acceptedEpoch: number): void;
   /** The configuration that came with NEWLEADER. */
   onLeaderConfig(text: string): void;
-  /** Writes the current epoch. */
-  beginEpoch(epoch: number): void;
-  sendAck(zxid: Zxid): void;
   /** The leader has its quorum: clients may be served. */
   serve(epoch: number): void;
   /** A proposal. The host logs it, and acks it once it is durable. */
@@ -130,11 +141,11 @@ const leaderIdBytes = 8;
 export class LearnerProtocol {
   readonly #options: LearnerProtocolOptions;
   readonly #effects: LearnerProtocolEffects;
+  readonly #sync: LearnerSyncEffects;
   #phase: "info" | "sync" | "snapshot" | "catchUp" | "upToDate" | "broadcast" | "over" = "info";
   #epoch = 0;
   #acceptedEpoch: number;
-  #leaderData: DataSummary | undefined;
-  #replaces = false;
+  #leader: ToldData = { data: undefined, replaces: false };
   /** Txns are applied at once and not logged, as the log goes on only from the received tree. */
   #isUnlogged = false;
   /** Proposals up to here may repeat: the received tree already contains some of the txns that follow it. */
@@ -148,9 +159,10 @@ export class LearnerProtocol {
   /** In broadcast: zxids of uncommitted proposals, oldest first. */
   readonly #outstanding = new Deque<Zxid>(1024);
 
-  constructor(options: LearnerProtocolOptions, effects: LearnerProtocolEffects) {
+  constructor(options: LearnerProtocolOptions, effects: LearnerProtocolEffects, sync: LearnerSyncEffects) {
     this.#options = options;
     this.#effects = effects;
+    this.#sync = sync;
     this.#acceptedEpoch = options.acceptedEpoch;
     this.#lastProposed = options.lastZxid;
   }
@@ -160,13 +172,8 @@ export class LearnerProtocol {
     return this.#epoch;
   }
 
-  /** What the leader told of its data, and whether that replaces all data here by a decision. */
-  get leader(): { readonly data: DataSummary | undefined; readonly replaces: boolean } {
-    return { data: this.#leaderData, replaces: this.#replaces };
-  }
-
   get wantsSnapshot(): boolean {
-    return this.#options.wantsSnapshot || this.#replaces;
+    return this.#options.wantsSnapshot || this.#leader.replaces;
   }
 
   get isUpToDate(): boolean {
@@ -182,14 +189,6 @@ export class LearnerProtocol {
   get phaseName(): "discovery" | "synchronization" | "broadcast" {
     if (this.#phase === "info") return "discovery";
     return this.#phase === "broadcast" ? "broadcast" : "synchronization";
-  }
-
-  /**
-   * The tree contains txns that are not on disk. If the connection ends now, it has to be loaded from disk
-   * again.
-   */
-  get isTreeAhead(): boolean {
-    return this.#isUnlogged;
   }
 
   /** The connection is open. */
@@ -228,15 +227,15 @@ export class LearnerProtocol {
     const epoch = epochOf(packet.zxid);
     const { isObserver, lastZxid, currentEpoch, data, hasVouched = !this.#options.wantsSnapshot } =
       this.#options;
-    const leaderData = this.#leaderData = decodeLeaderInfo(packet)?.data;
+    const leaderData = decodeLeaderInfo(packet)?.data;
     const answer = data && leaderData && answerOf(data, leaderData);
     if (answer === "lacks") return this.#leaveDiverged();
-    this.#replaces = answer === "replaces";
+    this.#leader = { data: leaderData, replaces: answer === "replaces" };
     const wantsSnapshot = this.wantsSnapshot;
     // An observer's accepted epoch counts nowhere, so it accepts one only when it begins. An older accepted
     // epoch, from Apache's server, is ignored: if that epoch never began, the observer could follow nobody
     // until there is a later one.
-    const oldest = !isObserver ? this.#acceptedEpoch : this.#replaces ? 0 : currentEpoch;
+    const oldest = !isObserver ? this.#acceptedEpoch : this.#leader.replaces ? 0 : currentEpoch;
     if (epoch < oldest) {
       if (epoch < currentEpoch && !wantsSnapshot) return this.#leave(olderThanData(epoch, currentEpoch));
       return this.#leave(
@@ -260,11 +259,11 @@ export class LearnerProtocol {
     const noZxid = hasVouched ? 0 : -1;
     // Its own epoch is that of the data that it lacks, and may be later than the leader's.
     const dataEpoch = wantsSnapshot ? 0 : currentEpoch;
-    this.#effects.sendAckEpoch(wantsSnapshot ? noZxid : lastZxid, isAck ? dataEpoch : -1);
+    this.#sync.sendAckEpoch(wantsSnapshot ? noZxid : lastZxid, isAck ? dataEpoch : -1);
   }
 
   #acceptEpoch(): void {
-    this.#effects.acceptEpoch(this.#epoch);
+    this.#sync.acceptEpoch(this.#epoch);
     this.#acceptedEpoch = this.#epoch;
   }
 
@@ -283,14 +282,14 @@ export class LearnerProtocol {
     const isKind = packet.type === PacketType.diff || packet.type === PacketType.trunc ||
       packet.type === PacketType.snap;
     if (
-      isKind && this.#leaderData === undefined && packet.zxid < (this.#options.data?.committed ?? -Infinity)
+      isKind && this.#leader.data === undefined && packet.zxid < (this.#options.data?.committed ?? -Infinity)
     ) return this.#leaveDiverged();
     switch (packet.type) {
       case PacketType.diff:
         if (this.wantsSnapshot) {
           this.#isUnlogged = true;
           this.#lastProposed = 0;
-          this.#effects.startEmpty();
+          this.#sync.startEmpty();
         }
         this.#phase = "catchUp";
         return;
@@ -301,14 +300,14 @@ export class LearnerProtocol {
         this.#lastProposed = packet.zxid;
         this.#repeatsUpTo = packet.zxid;
         this.#phase = "snapshot";
-        return this.#effects.receiveSnapshot(packet.zxid);
+        return this.#sync.receiveSnapshot(packet.zxid);
       default:
         return this.#unexpected(packet);
     }
   }
 
   #truncate(zxid: Zxid): void {
-    this.#effects.truncate(zxid, (isCut) => {
+    this.#sync.truncate(zxid, this.#leader, (isCut) => {
       if (!isCut) {
         const reason = `it ordered to truncate the log to 0x${zxidToHex(zxid)}, which is not on this disk`;
         return this.#leave(reason, "needs snapshot");
@@ -369,7 +368,7 @@ export class LearnerProtocol {
     if (entry?.zxid !== zxid) return this.#leaveUndue(zxid, entry?.zxid);
     if (this.#isUnlogged) {
       this.#proposed.shift();
-      this.#effects.applyUnlogged(entry);
+      this.#sync.applyUnlogged(entry);
     } else {
       this.#committed++;
     }
@@ -388,21 +387,21 @@ export class LearnerProtocol {
     // log.
     if (this.#epoch > this.#acceptedEpoch) this.#acceptEpoch();
     if (this.#isUnlogged) {
-      return this.#effects.persistSnapshot(() => {
+      return this.#sync.persistSnapshot(this.#leader, () => {
         this.#isUnlogged = false;
         this.#ackNewLeader();
       });
     }
-    if (this.#committed > 0) this.#effects.logAndApply(this.#proposed.splice(0, this.#committed));
+    if (this.#committed > 0) this.#sync.logAndApply(this.#proposed.splice(0, this.#committed));
     this.#committed = 0;
     this.#ackNewLeader();
   }
 
   #ackNewLeader(): void {
     assert(this.#committed === 0 && !this.#isUnlogged, "the leader's history is written before its epoch");
-    this.#effects.beginEpoch(this.#epoch);
+    this.#sync.beginEpoch(this.#epoch, this.#leader);
     this.#phase = "upToDate";
-    this.#effects.sendAck(makeZxid(this.#epoch, 0));
+    this.#sync.sendAck(makeZxid(this.#epoch, 0));
   }
 
   #onUpToDate(packet: QuorumPacket): void {
@@ -411,7 +410,7 @@ export class LearnerProtocol {
     const proposed = this.#proposed.splice(0);
     const committed = this.#committed;
     this.#effects.serve(this.#epoch);
-    this.#effects.sendAck(makeZxid(this.#epoch, 0));
+    this.#sync.sendAck(makeZxid(this.#epoch, 0));
     for (const [index, entry] of proposed.entries()) {
       if (this.#options.isObserver) {
         if (index < committed) this.#effects.onInform(entry);

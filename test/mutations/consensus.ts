@@ -15,24 +15,24 @@ export const consensus: readonly Mutation[] = [
   {
     bug: "an epoch is current before its history is logged",
     file: learner,
-    from: "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
-    to: "    this.#effects.beginEpoch(this.#epoch);\n" +
-      "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
+    from: "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
+    to: "    this.#sync.beginEpoch(this.#epoch, this.#leader);\n" +
+      "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
     noticedBy: ["zookeeper-4643", "seeds"],
   },
   {
     bug: "NEWLEADER is acked before its history is logged",
     file: learner,
-    from: "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
-    to: "    this.#effects.beginEpoch(this.#epoch);\n    this.#effects.sendAck(packet.zxid);\n" +
-      "    if (this.#isUnlogged) {\n      return this.#effects.persistSnapshot(",
+    from: "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
+    to: "    this.#sync.beginEpoch(this.#epoch, this.#leader);\n    this.#sync.sendAck(packet.zxid);\n" +
+      "    if (this.#isUnlogged) {\n      return this.#sync.persistSnapshot(",
     noticedBy: ["zookeeper-4646", "seeds"],
   },
   {
     bug: "a follower keeps a tree whose NEWLEADER never came",
-    file: "src/replication/learner/follower_peer.ts",
-    from: "if (this.#protocol.isTreeAhead) {",
-    to: "if (this.#protocol.isTreeAhead && this.#hasEnded === null) {",
+    file: "src/replication/learner/follower_sync.ts",
+    from: "      database.reload();\n",
+    to: "",
     noticedBy: ["zookeeper-3642", "seeds"],
   },
   {

@@ -1,6 +1,7 @@
 import type { Mutation } from "./mutation.ts";
 
 const held = "src/serving/held_connections.ts";
+const followerSync = "src/replication/learner/follower_sync.ts";
 const followerPeer = "src/replication/learner/follower_peer.ts";
 
 /** Clients that stay through a change of leader, hand-overs, and silent leaders. */
@@ -77,15 +78,15 @@ export const elections: readonly Mutation[] = [
   },
   {
     bug: "clients are held although the log is truncated",
-    file: followerPeer,
+    file: followerSync,
     from: '    host.held.closeAll("this server must truncate its log");\n',
     to: "",
     noticedBy: ["held-through-truncation", "seeds"],
   },
   {
     bug: "clients are held although the tree is replaced",
-    file: followerPeer,
-    from: '    this.#parts.host.held.closeAll("this server takes all data from the leader");\n',
+    file: followerSync,
+    from: '    host.held.closeAll("this server takes all data from the leader");\n',
     to: "",
     noticedBy: ["held-through-truncation"],
   },

@@ -43,7 +43,7 @@ export const knownBugs: readonly Mutation[] = [
   },
   {
     bug: "txns after a TRUNC are applied and not logged (5094, 2846)",
-    file: "src/replication/learner/follower_peer.ts",
+    file: "src/replication/learner/follower_sync.ts",
     from: "logAndApply(entries: readonly LoggedEntry[]): void {",
     to:
       "logAndApply(entries: readonly LoggedEntry[]): void {\n    return entries.forEach((entry) => this.#apply(entry));",

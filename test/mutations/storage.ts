@@ -11,7 +11,7 @@ export const storage: readonly Mutation[] = [
   },
   {
     bug: "a follower builds on a write of its last role that has failed",
-    file: "src/replication/learner/follower_peer.ts",
+    file: "src/replication/learner/follower_sync.ts",
     from: "if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });",
     to: "",
     noticedBy: ["late-failure-of-accepted-epoch"],

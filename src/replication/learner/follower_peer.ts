@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { DiskError } from "../../base/disk.ts";
 import type { Socket } from "../../base/network.ts";
 import type { DataSummary } from "../../protocol/data_summary.ts";
@@ -9,12 +10,10 @@ import {
   type QuorumPacket,
   writeLearnerInfo,
 } from "../../protocol/quorum_packet.ts";
-import { counterOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import { makeZxid, type Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { HoldOrReason } from "../../serving/held_connections.ts";
-import type { WorkDone } from "../../storage/disk_work.ts";
 import { CorruptLogError, RecoveryError } from "../../storage/errors.ts";
-import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
 import type { LoggedEntry } from "../../consensus/committed_log.ts";
 import { noTimeout } from "../../consensus/heartbeat.ts";
 import {
@@ -22,14 +21,11 @@ import {
   type LearnerProtocolEffects,
   type LeaveCause,
 } from "../../consensus/learner_protocol.ts";
-import type { EpochName } from "../../storage/recovery/epoch_files.ts";
-import type { ReceivedSnapshot } from "../../storage/snapshots/received_snapshot.ts";
 import { QuorumLink, type QuorumLinkOwner } from "../quorum_link.ts";
 import type { RequestNumbers } from "../request_numbers.ts";
+import { FollowerSync, type FollowerSyncParts, type SyncStateName } from "./follower_sync.ts";
 import { LeaderConnector, type LeaderConnectorParts } from "./leader_connector.ts";
 import { LearnerRole } from "./learner_role.ts";
-import { SnapshotReceiver } from "./snapshot_receiver.ts";
-import { TxnDelivery } from "./txn_delivery.ts";
 
 /** What a {@link FollowerPeer} asks of the server around it. */
 export interface FollowerPeerHost {
@@ -64,10 +60,7 @@ export interface FollowerMembership {
   onActivate(zxid: Zxid, designatedLeader: ServerId, entry: LoggedEntry | null): void;
 }
 
-export interface FollowerPeerParts extends LeaderConnectorParts {
-  readonly isObserver: boolean;
-  /** False for an observer that keeps no log (`syncEnabled=false`). */
-  readonly isLogged: boolean;
+export interface FollowerPeerParts extends LeaderConnectorParts, FollowerSyncParts {
   /**
    * Asks for a snapshot instead of the txns that are missing here, because the data of this server cannot be
    * used.
@@ -83,61 +76,67 @@ export interface FollowerPeerParts extends LeaderConnectorParts {
   readonly membership: FollowerMembership;
 }
 
-interface WaitingStep {
-  run(): void;
-  readonly sinceMs: number;
-}
-
 /**
- * A follower or observer and its leader: connects, takes over the leader's state, and then passes packets to
- * its {@link LearnerRole}. The rules of the quorum protocol are in {@link LearnerProtocol}.
+ * A follower or observer and its leader: connects, lets a {@link FollowerSync} take over the leader's state,
+ * and then passes packets to its {@link LearnerRole}. The rules of the quorum protocol are in
+ * {@link LearnerProtocol}.
  */
 export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
-  /** It has left because of a TRUNC or SNAP. Another attempt is useless until the disk is idle. */
-  needsDisk = false;
   readonly #parts: FollowerPeerParts;
   readonly #protocol: LearnerProtocol;
   readonly #connector: LeaderConnector;
-  /** For txns that come during synchronization. Held clients may wait for them. */
-  readonly #delivery: TxnDelivery;
+  readonly #sync: FollowerSync;
+  /** "needs disk": it has ended because of a TRUNC or SNAP, as the disk was busy. */
+  #status: "running" | "ended" | "needs disk" = "running";
+  /** Set once, when the connection opens. */
+  #link: QuorumLink | null = null;
+  /** Set once, at UPTODATE. */
+  #role: LearnerRole | null = null;
   /** From the leader's last heartbeat; null before the first. */
   #heartbeatTimeoutMs: number | null = null;
   #hasSentHeartbeat = false;
   #isToldSick = false;
-  #link: QuorumLink | null = null;
-  #role: LearnerRole | null = null;
-  /** The leader's tree on this server's disk; null if the leader sent none. */
-  #received: ReceivedSnapshot | null = null;
-  /** Txns of the synchronization that the log has, and the tree has not. */
-  #unapplied: readonly LoggedEntry[] = [];
   #leaderZxid: Zxid = 0;
   /** When the leader was last heard, monotonic ms. */
   #heardMs: number;
-  /** When this server accepted the leader's epoch, monotonic ms. Synchronization begins then. */
-  #acceptedMs = 0;
-  /** Newest zxid in the log when this server began to serve. */
-  #zxidBefore: Zxid = 0;
-  /** Steps of the synchronization that wait for the disk, oldest first. */
-  readonly #afterFsync = new Set<WaitingStep>();
-  #waitsForDisk = true;
-  #hasEnded = false;
 
   constructor(parts: FollowerPeerParts) {
     this.#parts = parts;
     const { database, host } = parts;
     this.#heardMs = host.turn.nowMs;
-    this.#delivery = new TxnDelivery(host, null);
+    this.#sync = new FollowerSync(parts, {
+      getLink: () => this.#link!,
+      hasEnded: () => this.#hasEnded,
+      onProgress: () => this.#hear(),
+      onSnapshot: () => this.#protocol.onSnapshot(),
+      onError: (error) => this.#onThrown(error),
+    });
     this.#connector = new LeaderConnector(parts, {
       isLeaderRunning: () => parts.peer.isLinked(parts.leader),
       onConnected: (socket) => this.#onConnected(socket),
       onFailed: (reason) => this.#end(reason),
     });
-    this.#protocol = new LearnerProtocol({
-      ...parts,
-      acceptedEpoch: database.acceptedEpoch,
-      currentEpoch: database.currentEpoch,
-      lastZxid: database.tree.lastProcessedZxid,
-    }, this);
+    const { acceptedEpoch, currentEpoch, tree } = database;
+    const options = { ...parts, acceptedEpoch, currentEpoch, lastZxid: tree.lastProcessedZxid };
+    this.#protocol = new LearnerProtocol(options, this, this.#sync);
+  }
+
+  get #hasEnded(): boolean {
+    return this.#status !== "running";
+  }
+
+  /** True if another attempt is useless until the disk is idle. */
+  get needsDisk(): boolean {
+    return this.#status === "needs disk";
+  }
+
+  /** Null before UPTODATE. */
+  get role(): LearnerRole | null {
+    return this.#role;
+  }
+
+  get syncState(): SyncStateName {
+    return this.#sync.state;
   }
 
   get epoch(): number {
@@ -151,8 +150,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** For how long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
   get ackWaitMs(): number {
-    const [oldest] = this.#afterFsync;
-    return oldest === undefined ? 0 : this.#parts.clock.monotonicMs() - oldest.sinceMs;
+    return this.#sync.ackWaitMs;
   }
 
   get isUpToDate(): boolean {
@@ -186,9 +184,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Begins to connect to the leader. */
   start(): void {
-    const { log } = this.#parts.database;
-    // The protocol begins with the epochs and txns of the last role, which may still wait for the disk.
-    if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });
+    this.#sync.start();
     this.#connector.start();
   }
 
@@ -197,9 +193,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
    * it counts neither ack. Acks of proposals still wait, and the log writes those after the epoch.
    */
   joinWithoutDisk(): void {
-    if (this.#protocol.wantsSnapshot) return;
-    this.#waitsForDisk = false;
-    for (const step of this.#afterFsync) this.#runStep(step);
+    if (!this.#protocol.wantsSnapshot) this.#sync.stopWaitingForDisk();
   }
 
   /** Leaves a leader that has been silent for too long. */
@@ -240,26 +234,15 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   /** Disconnects from the leader. */
   close(reason: string): void {
-    this.#hasEnded = true;
+    if (!this.#hasEnded) this.#status = "ended";
     this.#connector.close();
     this.#link?.close(reason);
   }
 
   /** Makes the tree equal to the log. See {@link LearnerRole.finish}. */
   finish(): void {
-    if (this.#protocol.isTreeAhead) {
-      this.#parts.database.reload();
-      this.#parts.membership.onTreeLoaded();
-      return;
-    }
-    this.#applyLogged();
-    this.#role?.finish();
-    const { tree } = this.#parts.database;
-    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
-    // votes with its log.
-    if (counterOf(tree.lastProcessedZxid) === 0 && this.#role !== null) {
-      tree.lastProcessedZxid = this.#zxidBefore;
-    }
+    assert(this.#hasEnded, "a follower takes no more packets when its tree takes the log");
+    this.#sync.finish(this.#role);
   }
 
   onPacket(packet: QuorumPacket): void {
@@ -274,8 +257,9 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     const changesFiles = packet.type === PacketType.trunc || packet.type === PacketType.snap ||
       (packet.type === PacketType.diff && this.#protocol.wantsSnapshot);
     if (changesFiles && this.#parts.database.log.isBusy) {
-      this.needsDisk = true;
-      return this.#end("the leader replaces data here, and the disk has not finished its last writes");
+      this.#end("the leader replaces data here, and the disk has not finished its last writes");
+      this.#status = "needs disk";
+      return;
     }
     try {
       this.#protocol.onPacket(packet);
@@ -310,127 +294,13 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     );
   }
 
-  acceptEpoch(epoch: number): void {
-    this.#saveEpoch("acceptedEpoch", epoch);
-  }
-
-  sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
-    const { clock, leader, trace } = this.#parts;
-    this.#beforeAck(() => {
-      // -1 marks an ack that must not count.
-      const epoch = this.#waitsForDisk ? currentEpoch : -1;
-      const data = new Uint8Array(4);
-      new DataView(data.buffer).setInt32(0, epoch);
-      this.#acceptedMs = clock.monotonicMs();
-      trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch });
-      this.#link!.send(PacketType.ackEpoch, zxid, data);
-    });
-  }
-
-  truncate(zxid: Zxid, then: (isCut: boolean) => void): void {
-    const { host, database, membership } = this.#parts;
-    host.held.closeAll("this server must truncate its log");
-    this.#awaitDisk<boolean>((done) => database.truncate(zxid, this.#protocol.leader.data, done), (isCut) => {
-      if (isCut) membership.onTreeLoaded();
-      then(isCut);
-    });
-  }
-
-  startEmpty(): void {
-    const { database: { tree }, membership, trace } = this.#parts;
-    this.#beginReceiving();
-    tree.clear();
-    tree.lastProcessedZxid = 0;
-    trace?.({ kind: "load", zxid: 0, from: "leader", digest: tree.digest });
-    membership.onTreeLoaded();
-  }
-
-  receiveSnapshot(zxid: Zxid): void {
-    const { database, trace, logger, leader, host } = this.#parts;
-    this.#beginReceiving();
-    const received = this.#received = database.receiveTree(zxid);
-    trace?.({ kind: "sync", how: "SNAP", zxid, peer: leader });
-    this.#link!.expectTree(
-      new SnapshotReceiver(
-        new TreeSnapshotLoader(database.tree, host.fieldBytesMax),
-        (bytes, start, end) => {
-          received?.push(bytes, start, end);
-          this.#hear();
-        },
-        () => {
-          database.tree.lastProcessedZxid = zxid;
-          database.tree.digestAudit.awaitMatch();
-          trace?.({ kind: "load", zxid, from: "leader", digest: database.tree.digest });
-          logger.info("Received the leader's snapshot", { zxid: `0x${zxidToHex(zxid)}` });
-          this.#parts.membership.onTreeLoaded();
-          this.#protocol.onSnapshot();
-        },
-      ),
-    );
-  }
-
-  persistSnapshot(then: () => void): void {
-    this.#awaitDisk((done) => this.#parts.database.replaceByTree(this.#protocol.leader, done), then);
-  }
-
-  /** Changes the data on the disk. The leader's next packets wait until that is done. */
-  #awaitDisk<Result = void>(change: (done: WorkDone<Result>) => void, then: (result: Result) => void): void {
-    change((error, result) => {
-      this.#hear();
-      if (error === null) then(result!);
-      else this.#onThrown(error);
-      this.#link!.release();
-    });
-    if (this.#parts.database.isChanging) this.#link!.hold();
-  }
-
-  applyUnlogged(entry: LoggedEntry): void {
-    this.#apply(entry);
-    this.#received?.addTxn(entry);
-  }
-
-  logAndApply(entries: readonly LoggedEntry[]): void {
-    const { database: { log }, isLogged } = this.#parts;
-    if (isLogged) { for (const { bytes, start, end, zxid } of entries) log.append(bytes, start, end, zxid); }
-    this.#unapplied = entries;
-    // If a full disk refuses them, as it may at each attempt, the tree need not be loaded again.
-    this.#beforeAck(() => this.#applyLogged());
-  }
-
-  #applyLogged(): void {
-    const { database: { log, committedLog }, isLogged } = this.#parts;
-    for (const entry of this.#unapplied) {
-      if (isLogged && entry.zxid > log.lastZxid) break;
-      this.#apply(entry);
-      committedLog.append(entry.zxid, entry.bytes, entry.start, entry.end);
-    }
-    this.#unapplied = [];
-    this.#hear();
-  }
-
   onLeaderConfig(text: string): void {
     this.#parts.membership.onLeaderConfig(text);
   }
 
-  beginEpoch(epoch: number): void {
-    const { data } = this.#protocol.leader;
-    if (data !== undefined) this.#parts.database.adoptHistory(data);
-    this.#saveEpoch("currentEpoch", epoch);
-  }
-
-  sendAck(zxid: Zxid): void {
-    this.#beforeAck(() => this.#link!.send(PacketType.ack, zxid, null));
-  }
-
   serve(epoch: number): void {
-    const { database, peer, trace, isObserver, leader, metrics, clock } = this.#parts;
-    this.#applyLogged();
-    const syncTime = isObserver ? metrics.observerSyncTime : metrics.followerSyncTime;
-    syncTime.record(clock.monotonicMs() - this.#acceptedMs);
-    // The leader's clients have seen the zxid with which its epoch begins. A server that is behind it would
-    // refuse them.
-    this.#zxidBefore = database.tree.lastProcessedZxid;
-    database.tree.lastProcessedZxid = Math.max(this.#zxidBefore, makeZxid(epoch, 0));
+    const { database, peer, trace, isObserver, leader } = this.#parts;
+    this.#sync.beginServing(epoch);
     this.#role = new LearnerRole({
       ...this.#parts,
       mode: isObserver ? "observer" : "follower",
@@ -495,55 +365,10 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
     this.#end(reason, cause);
   }
 
-  #saveEpoch(name: EpochName, epoch: number): void {
-    this.#parts.database.saveEpochLater(name, epoch, (error) => this.#onWritten(error));
-  }
-
-  /**
-   * Calls `run` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that
-   * need not wait. Apache's go by the server's id, and may take it for a voter.
-   */
-  #beforeAck(run: () => void): void {
-    const { isObserver, database: { log }, clock } = this.#parts;
-    const counts = this.#waitsForDisk && !(isObserver && this.#link!.leaderInfo !== null);
-    if (!log.isBusy || !counts) return run();
-    const step = { run, sinceMs: clock.monotonicMs() };
-    this.#afterFsync.add(step);
-    log.add({
-      onEnd: (error) => {
-        this.#onWritten(error);
-        this.#runStep(step);
-      },
-    });
-  }
-
-  #runStep(step: WaitingStep): void {
-    if (!this.#afterFsync.delete(step) || this.#hasEnded) return;
-    this.#hear();
-    step.run();
-  }
-
-  #onWritten(error: DiskError | null): void {
-    if (error !== null && !this.#hasEnded) this.#onThrown(error);
-  }
-
-  #beginReceiving(): void {
-    this.#parts.host.held.closeAll("this server takes all data from the leader");
-    this.#parts.database.beginReceiving();
-  }
-
-  /** The leader is not silent while it sends a snapshot, nor while this server is busy with its disk. */
   #hear(): void {
     const { turn } = this.#parts.host;
     turn.begin();
     this.#heardMs = turn.nowMs;
-  }
-
-  #apply(entry: LoggedEntry): void {
-    const { zxid, bytes, start, end } = entry;
-    const { database: { tree }, trace } = this.#parts;
-    this.#delivery.apply(entry);
-    trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
   }
 
   get #silenceMsMax(): number {
@@ -558,6 +383,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   #onConnected(socket: Socket): QuorumLink {
     const { host, trace, leader } = this.#parts;
+    assert(this.#link === null && !this.#hasEnded, "a follower connects once, and not after its end");
     const link = this.#link = new QuorumLink(host, socket, trace);
     link.peer = leader;
     link.setOwner(this);
@@ -568,7 +394,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
 
   #end(reason: string, cause?: LeaveCause): void {
     if (this.#hasEnded) return;
-    this.#hasEnded = true;
+    this.#status = "ended";
     this.#connector.close();
     this.#parts.peer.onFollowingEnded(reason, cause);
   }
@@ -577,7 +403,7 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   #onThrown(error: unknown): void {
     if (error instanceof DiskError) {
       this.#parts.database.onSyncFailed(error);
-      this.#parts.peer.onDiskFailed(this.#protocol.isTreeAhead);
+      this.#parts.peer.onDiskFailed(this.#sync.takesSnapshot);
       return this.#end(`the disk failed: ${error.message}`);
     }
     if (!(error instanceof RecoveryError) && !(error instanceof CorruptLogError)) throw error;

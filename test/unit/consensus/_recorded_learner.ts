@@ -9,12 +9,13 @@ import {
   LearnerProtocol,
   type LearnerProtocolEffects,
   type LearnerProtocolOptions,
+  type LearnerSyncEffects,
   type LeaveCause,
 } from "../../../src/consensus/learner_protocol.ts";
 import { packet, show, txn } from "../../kit/zab.ts";
 
 /** Writes down what a learner asks of its host. */
-export class RecordedLearner implements LearnerProtocolEffects {
+export class RecordedLearner implements LearnerProtocolEffects, LearnerSyncEffects {
   readonly learner: LearnerProtocol;
   readonly #isObserver: boolean;
   /** True if the disk can be cut where a leader says. */
@@ -25,7 +26,7 @@ export class RecordedLearner implements LearnerProtocolEffects {
 
   constructor(options: LearnerProtocolOptions) {
     this.#isObserver = options.isObserver;
-    this.learner = new LearnerProtocol(options, this);
+    this.learner = new LearnerProtocol(options, this, this);
   }
 
   /** What was done since the last call. */
@@ -55,7 +56,7 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(`send ACKEPOCH ${show(zxid)}, current epoch ${currentEpoch}`);
   }
 
-  truncate(zxid: Zxid, then: (isCut: boolean) => void): void {
+  truncate(zxid: Zxid, _leader: unknown, then: (isCut: boolean) => void): void {
     this.#do(`cut the log behind ${show(zxid)}${this.canCut ? "" : ": cannot be"}`);
     then(this.canCut);
   }
@@ -68,7 +69,7 @@ export class RecordedLearner implements LearnerProtocolEffects {
     this.#do(`receive the tree at ${show(zxid)}`);
   }
 
-  persistSnapshot(then: () => void): void {
+  persistSnapshot(_leader: unknown, then: () => void): void {
     this.#do("put the tree on the disk");
     then();
   }

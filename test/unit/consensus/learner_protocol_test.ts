@@ -76,12 +76,8 @@ test("a learner does what learner_protocol.txt says", () => {
           recorded.learner.onSnapshot();
           return recorded.take();
         case "state": {
-          const { phaseName, isSynced, isUpToDate, isTreeAhead, epoch } = recorded.learner;
-          const marks = [
-            isSynced ? "synced" : "",
-            isUpToDate ? "up to date" : "",
-            isTreeAhead ? "tree ahead" : "",
-          ];
+          const { phaseName, isSynced, isUpToDate, epoch } = recorded.learner;
+          const marks = [isSynced ? "synced" : "", isUpToDate ? "up to date" : ""];
           return [[`epoch ${epoch}`, phaseName, ...marks.filter((mark) => mark !== "")].join(", ")];
         }
         default:

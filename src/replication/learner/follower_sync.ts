@@ -1,0 +1,342 @@
+/**
+ * Brings the tree and the disk of a follower or observer to its leader's state, and acks that.
+ *
+ * The state says how the tree and the disk differ. The connection may end in any state, and the server must
+ * then vote with exactly what its disk has:
+ *
+ * | state      | the tree and the disk                  | next                              | at the end      |
+ * | ---------- | -------------------------------------- | --------------------------------- | --------------- |
+ * | equal      | have the same txns                     | truncating, receiving, logging,   |                 |
+ * |            |                                        | serving                           |                 |
+ * | truncating | TRUNC: the disk loses txns first       | equal                             |                 |
+ * | receiving  | SNAP: the tree is the leader's         | replacing                         | load the tree   |
+ * | replacing  | SNAP: the disk takes that tree         | equal                             | load the tree   |
+ * | logging    | DIFF: the log has txns, the tree lacks | equal                             | apply those     |
+ * | serving    | are in the hands of the role           |                                   | end the role    |
+ */
+import { assert } from "../../base/assert.ts";
+import type { DiskError } from "../../base/disk.ts";
+import type { LoggedEntry } from "../../consensus/committed_log.ts";
+import type { LearnerSyncEffects, ToldData } from "../../consensus/learner_protocol.ts";
+import { PacketType } from "../../protocol/quorum_packet.ts";
+import { counterOf, makeZxid, type Zxid, zxidToHex } from "../../protocol/zxid.ts";
+import type { ServerId } from "../../quorum/quorum.ts";
+import type { StorageError, WorkDone } from "../../storage/disk_work.ts";
+import type { EpochName } from "../../storage/recovery/epoch_files.ts";
+import type { ReceivedSnapshot } from "../../storage/snapshots/received_snapshot.ts";
+import { TreeSnapshotLoader } from "../../tree/tree_snapshot.ts";
+import type { PeerParts } from "../peer_parts.ts";
+import type { QuorumLink } from "../quorum_link.ts";
+import { SnapshotReceiver } from "./snapshot_receiver.ts";
+import { TxnDelivery } from "./txn_delivery.ts";
+
+type State =
+  | { readonly name: "equal" }
+  | { readonly name: "truncating" }
+  /** `file` is null if the leader sends all txns instead of a tree, and in a worker. */
+  | { readonly name: "receiving"; readonly file: ReceivedSnapshot | null }
+  | { readonly name: "replacing" }
+  | { readonly name: "logging"; readonly unapplied: readonly LoggedEntry[] }
+  /** `zxidBefore` is the newest txn of the synchronization. */
+  | { readonly name: "serving"; readonly zxidBefore: Zxid };
+
+export type SyncStateName = State["name"];
+
+const nextStates: Readonly<Record<SyncStateName, readonly SyncStateName[]>> = {
+  equal: ["truncating", "receiving", "logging", "serving"],
+  truncating: ["equal"],
+  receiving: ["replacing"],
+  replacing: ["equal"],
+  logging: ["equal"],
+  serving: [],
+};
+
+export interface FollowerSyncParts extends PeerParts {
+  readonly leader: ServerId;
+  readonly isObserver: boolean;
+  /** False for an observer that keeps no log (`syncEnabled=false`). */
+  readonly isLogged: boolean;
+  readonly membership: {
+    /** The tree was replaced. No txn creates /zookeeper/config, so it has to be written again. */
+    onTreeLoaded(): void;
+  };
+}
+
+/** What a {@link FollowerSync} asks of its `FollowerPeer`. */
+export interface FollowerSyncOwner {
+  /** Called only after the leader has sent a packet. */
+  getLink(): QuorumLink;
+  hasEnded(): boolean;
+  /** The leader is not silent while it sends a snapshot, nor while this server is busy with its disk. */
+  onProgress(): void;
+  /** The leader's tree is complete. */
+  onSnapshot(): void;
+  /** Must end the connection at once: the next packet would build on what has failed. */
+  onError(error: StorageError): void;
+}
+
+interface WaitingStep {
+  run(): void;
+  readonly sinceMs: number;
+}
+
+export class FollowerSync implements LearnerSyncEffects {
+  readonly #parts: FollowerSyncParts;
+  readonly #owner: FollowerSyncOwner;
+  /** Held clients may wait for the txns of the synchronization. */
+  readonly #delivery: TxnDelivery;
+  #state: State = { name: "equal" };
+  /** The steps that wait for the disk, oldest first; "without disk" if none waits any more. */
+  #waiting: Set<WaitingStep> | "without disk" = new Set();
+  /** When this server acked the leader's epoch, monotonic ms. */
+  #beganMs = 0;
+
+  constructor(parts: FollowerSyncParts, owner: FollowerSyncOwner) {
+    this.#parts = parts;
+    this.#owner = owner;
+    this.#delivery = new TxnDelivery(parts.host, null);
+  }
+
+  get state(): SyncStateName {
+    return this.#state.name;
+  }
+
+  /** True from a SNAP until the disk has the leader's tree. */
+  get takesSnapshot(): boolean {
+    return this.#state.name === "receiving" || this.#state.name === "replacing";
+  }
+
+  /** For how long an ack of the epoch or of NEWLEADER has waited for the disk; 0 if none waits. */
+  get ackWaitMs(): number {
+    if (this.#waiting === "without disk") return 0;
+    const [oldest] = this.#waiting;
+    return oldest === undefined ? 0 : this.#parts.clock.monotonicMs() - oldest.sinceMs;
+  }
+
+  #enter(state: State): void {
+    const { name } = this.#state;
+    assert(nextStates[name].includes(state.name), `a follower's "${state.name}" may follow "${name}"`);
+    this.#state = state;
+  }
+
+  /** The protocol begins with the epochs and txns of the last role, which may still wait for the disk. */
+  start(): void {
+    const { log } = this.#parts.database;
+    if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });
+  }
+
+  /** See `FollowerPeer.joinWithoutDisk`. */
+  stopWaitingForDisk(): void {
+    const steps = this.#waiting;
+    if (steps === "without disk") return;
+    this.#waiting = "without disk";
+    for (const step of steps) this.#runStep(step);
+  }
+
+  /** The leader has sent UPTODATE. A role changes the tree and the log from now on. */
+  beginServing(epoch: number): void {
+    const { database: { tree }, isObserver, metrics, clock } = this.#parts;
+    this.#applyLogged();
+    const syncTime = isObserver ? metrics.observerSyncTime : metrics.followerSyncTime;
+    syncTime.record(clock.monotonicMs() - this.#beganMs);
+    this.#enter({ name: "serving", zxidBefore: tree.lastProcessedZxid });
+    // The leader's clients have seen the zxid with which its epoch begins. A server that is behind it would
+    // refuse them.
+    tree.lastProcessedZxid = Math.max(tree.lastProcessedZxid, makeZxid(epoch, 0));
+  }
+
+  /** Makes the tree equal to the log, after the connection has ended. */
+  finish(role: { finish(): void } | null): void {
+    const { database, membership } = this.#parts;
+    const state = this.#state;
+    assert(!database.isChanging, "the disk ends a TRUNC or SNAP before the tree is used");
+    assert((role !== null) === (state.name === "serving"), "a role exists from UPTODATE on");
+    if (this.takesSnapshot) {
+      database.reload();
+      return membership.onTreeLoaded();
+    }
+    this.#applyLogged();
+    role?.finish();
+    // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
+    // votes with its log.
+    if (state.name === "serving" && counterOf(database.tree.lastProcessedZxid) === 0) {
+      database.tree.lastProcessedZxid = state.zxidBefore;
+    }
+  }
+
+  // Epochs and acks.
+
+  acceptEpoch(epoch: number): void {
+    this.#saveEpoch("acceptedEpoch", epoch);
+  }
+
+  sendAckEpoch(zxid: Zxid, currentEpoch: number): void {
+    const { clock, leader, trace } = this.#parts;
+    this.#afterDisk(() => {
+      // -1 marks an ack that must not count.
+      const epoch = this.#waiting === "without disk" ? -1 : currentEpoch;
+      const data = new Uint8Array(4);
+      new DataView(data.buffer).setInt32(0, epoch);
+      this.#beganMs = clock.monotonicMs();
+      trace?.({ kind: "ackEpoch", peer: leader, zxid, epoch });
+      this.#owner.getLink().send(PacketType.ackEpoch, zxid, data);
+    });
+  }
+
+  beginEpoch(epoch: number, { data }: ToldData): void {
+    const { name } = this.#state;
+    assert(name === "equal" || name === "logging", "the log gets the leader's txns before its epoch");
+    if (data !== undefined) this.#parts.database.adoptHistory(data);
+    this.#saveEpoch("currentEpoch", epoch);
+  }
+
+  sendAck(zxid: Zxid): void {
+    this.#afterDisk(() => this.#owner.getLink().send(PacketType.ack, zxid, null));
+  }
+
+  #saveEpoch(name: EpochName, epoch: number): void {
+    this.#parts.database.saveEpochLater(name, epoch, (error) => this.#onWritten(error));
+  }
+
+  /**
+   * Calls `run` when the disk has all that it was given. Zoon's leaders count no ack of an observer, so that
+   * need not wait. Apache's go by the server's id, and may take it for a voter.
+   */
+  #afterDisk(run: () => void): void {
+    const { isObserver, database: { log }, clock } = this.#parts;
+    const waiting = this.#waiting;
+    const isUncounted = isObserver && this.#owner.getLink().leaderInfo !== null;
+    if (waiting === "without disk" || isUncounted || !log.isBusy) return run();
+    const step = { run, sinceMs: clock.monotonicMs() };
+    waiting.add(step);
+    log.add({
+      onEnd: (error) => {
+        this.#onWritten(error);
+        assert(error === null || this.#owner.hasEnded(), "no ack follows a write that has failed");
+        if (this.#waiting === waiting && waiting.delete(step)) this.#runStep(step);
+      },
+    });
+  }
+
+  #runStep(step: WaitingStep): void {
+    if (this.#owner.hasEnded()) return;
+    this.#owner.onProgress();
+    step.run();
+  }
+
+  #onWritten(error: DiskError | null): void {
+    if (error !== null && !this.#owner.hasEnded()) this.#owner.onError(error);
+  }
+
+  // DIFF.
+
+  logAndApply(entries: readonly LoggedEntry[]): void {
+    const { database: { log }, isLogged } = this.#parts;
+    this.#enter({ name: "logging", unapplied: entries });
+    if (isLogged) { for (const { bytes, start, end, zxid } of entries) log.append(bytes, start, end, zxid); }
+    // If a full disk refuses them, as it may at each attempt, the tree need not be loaded again.
+    this.#afterDisk(() => this.#applyLogged());
+  }
+
+  #applyLogged(): void {
+    const { database: { log, committedLog }, isLogged } = this.#parts;
+    if (this.#state.name === "logging") {
+      for (const entry of this.#state.unapplied) {
+        if (isLogged && entry.zxid > log.lastZxid) break;
+        this.#apply(entry);
+        committedLog.append(entry.zxid, entry.bytes, entry.start, entry.end);
+      }
+      this.#enter({ name: "equal" });
+    }
+    this.#owner.onProgress();
+  }
+
+  #apply(entry: LoggedEntry): void {
+    const { zxid, bytes, start, end } = entry;
+    const { database: { tree }, trace } = this.#parts;
+    this.#delivery.apply(entry);
+    trace?.({ kind: "apply", zxid, entry: bytes.subarray(start, end), digest: tree.digest });
+  }
+
+  // TRUNC and SNAP.
+
+  truncate(zxid: Zxid, { data }: ToldData, then: (isCut: boolean) => void): void {
+    const { host, database, membership } = this.#parts;
+    this.#enter({ name: "truncating" });
+    host.held.closeAll("this server must truncate its log");
+    this.#changeFiles<boolean>((done) => database.truncate(zxid, data, done), (isCut) => {
+      if (isCut) membership.onTreeLoaded();
+      then(isCut);
+    });
+  }
+
+  startEmpty(): void {
+    const { database: { tree }, membership, trace } = this.#parts;
+    this.#beginReceiving(null);
+    tree.clear();
+    tree.lastProcessedZxid = 0;
+    trace?.({ kind: "load", zxid: 0, from: "leader", digest: tree.digest });
+    membership.onTreeLoaded();
+  }
+
+  receiveSnapshot(zxid: Zxid): void {
+    const { database: { tree }, membership, trace, logger, leader, host } = this.#parts;
+    const file = this.#beginReceiving(zxid);
+    trace?.({ kind: "sync", how: "SNAP", zxid, peer: leader });
+    this.#owner.getLink().expectTree(
+      new SnapshotReceiver(
+        new TreeSnapshotLoader(tree, host.fieldBytesMax),
+        (bytes, start, end) => {
+          file?.push(bytes, start, end);
+          this.#owner.onProgress();
+        },
+        () => {
+          tree.lastProcessedZxid = zxid;
+          tree.digestAudit.awaitMatch();
+          trace?.({ kind: "load", zxid, from: "leader", digest: tree.digest });
+          logger.info("Received the leader's snapshot", { zxid: `0x${zxidToHex(zxid)}` });
+          membership.onTreeLoaded();
+          this.#owner.onSnapshot();
+        },
+      ),
+    );
+  }
+
+  /** @param zxid Of the leader's tree; null if it sends none. @returns The file for that tree. */
+  #beginReceiving(zxid: Zxid | null): ReceivedSnapshot | null {
+    const { host, database } = this.#parts;
+    host.held.closeAll("this server takes all data from the leader");
+    database.beginReceiving();
+    const file = zxid === null ? null : database.receiveTree(zxid);
+    this.#enter({ name: "receiving", file });
+    return file;
+  }
+
+  applyUnlogged(entry: LoggedEntry): void {
+    assert(this.#state.name === "receiving", "only a SNAP makes a txn durable that the log lacks");
+    this.#apply(entry);
+    this.#state.file?.addTxn(entry);
+  }
+
+  persistSnapshot(leader: ToldData, then: () => void): void {
+    this.#enter({ name: "replacing" });
+    this.#changeFiles((done) => this.#parts.database.replaceByTree(leader, done), then);
+  }
+
+  /** The leader's next packets wait until the change is done. After an error the state stays as it is. */
+  #changeFiles<Result = void>(
+    change: (done: WorkDone<Result>) => void,
+    then: (result: Result) => void,
+  ): void {
+    const link = this.#owner.getLink();
+    change((error, result) => {
+      this.#owner.onProgress();
+      if (error === null) {
+        this.#enter({ name: "equal" });
+        then(result!);
+      } else this.#owner.onError(error);
+      link.release();
+    });
+    if (this.#parts.database.isChanging) link.hold();
+  }
+}
