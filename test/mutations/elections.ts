@@ -93,7 +93,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader holds its clients although its disk has refused txns that followers have",
     file: "src/server/member/member.ts",
-    from: 'isDiskLost ? { reason: "the disk does not take writes" } : peer.hold',
+    from: 'dropsClients ? { reason: "the disk does not take writes" } : peer.hold',
     to: "peer.hold",
     noticedBy: ["leader-with-a-full-disk"],
   },
@@ -142,7 +142,7 @@ export const elections: readonly Mutation[] = [
   {
     bug: "a leader keeps its promise while it ends a large session",
     file: "src/server/member/member.ts",
-    from: "this.participation?.peer.sendHeartbeat();",
+    from: "this.peer?.sendHeartbeat();",
     to: "return;",
     noticedBy: ["large-session-ends"],
   },

@@ -7,7 +7,7 @@ export const health: readonly Mutation[] = [
   {
     bug: "a member votes before its disk has shown that it works",
     file: "src/server/member/member.ts",
-    from: "if (role !== undefined) database.prepareEpoch();",
+    from: "if (role !== null) database.prepareEpoch();",
     to: "",
     noticedBy: ["winner-with-a-hanging-disk"],
   },

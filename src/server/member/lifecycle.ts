@@ -87,6 +87,8 @@ export class Lifecycle {
   #isUnreachable = false;
   /** Rule 4: its quorum fell silent, perhaps because of a blocked port. True until it serves again. */
   #wasCutOff = false;
+  /** The disk has refused txns in this role. Other servers may have them, so their fate is unknown here. */
+  #hasRefusedTxns = false;
 
   constructor(settings: LifecycleSettings, backoff: ElectionBackoff) {
     this.#settings = settings;
@@ -132,6 +134,9 @@ export class Lifecycle {
         return this.#check();
       case "disk failed":
         this.#backoff.onDiskFailed(this.#facts.nowMs, event.wasSnapshot);
+        return [];
+      case "txns refused":
+        this.#hasRefusedTxns = true;
         return [];
       case "port reached":
         return state.name === "following" ? this.#onReached() : [];
@@ -197,6 +202,7 @@ export class Lifecycle {
 
   #join(leader: ServerId, effect: Effect): Effect[] {
     const leads = leader === this.#settings.self;
+    this.#hasRefusedTxns = false;
     return this.#enter({ name: "joining", leads, sinceMs: this.#facts.nowMs }, effect);
   }
 
@@ -254,7 +260,12 @@ export class Lifecycle {
   }
 
   #leave(reason: string, next: DesignatedLeader | null): Effect[] {
-    return this.#enter({ name: "leaving", next, sinceMs: this.#facts.nowMs }, { kind: "leave", reason });
+    const { nowMs, isDiskQueueFull } = this.#facts;
+    const dropsClients = this.#hasRefusedTxns || isDiskQueueFull;
+    return this.#enter(
+      { name: "leaving", next, sinceMs: nowMs },
+      { kind: "leave", reason, ...(dropsClients && { dropsClients }) },
+    );
   }
 
   #checkLeaving({ next, sinceMs }: In<"leaving">): Effect[] {

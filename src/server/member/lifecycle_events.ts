@@ -22,6 +22,8 @@ export type Event =
   /** Comes every 100 ms, at the deadline, and when the disk has finished some work. */
   | { readonly kind: "check" }
   | { readonly kind: "disk failed"; readonly wasSnapshot: boolean }
+  /** The disk did not take txns. "disk failed" and "end" follow. */
+  | { readonly kind: "txns refused" }
   /** The quorum port has taken a connection, such as the leader's probe. */
   | { readonly kind: "port reached" }
   /** `rqld`, or `ydld` if `to` is null. */
@@ -40,8 +42,8 @@ export type Effect =
   | { readonly kind: "tell health"; readonly isSick: boolean }
   /** Tells the operator. */
   | { readonly kind: "report port"; readonly isReachable: boolean }
-  /** Closes the links, holds the clients, and prepares the files of the next epoch. */
-  | { readonly kind: "leave"; readonly reason: string }
+  /** Closes the links, prepares the files of the next epoch, and holds the clients unless it drops them. */
+  | { readonly kind: "leave"; readonly reason: string; readonly dropsClients?: true }
   /** Makes the tree equal to the log (ZOOKEEPER-2845, -4712). */
   | { readonly kind: "apply log" }
   /** Begins a hand-over. The event "port probed" follows. */

@@ -1,6 +1,7 @@
 import { electionText } from "../../admin/election_text.ts";
 import { assert } from "../../base/assert.ts";
 import type { EnsembleStatus, LeadershipActions } from "../../admin/status_view.ts";
+import type { DiskError } from "../../base/disk.ts";
 import type { LogFields } from "../../base/log.ts";
 import { timeouts } from "../../base/timeouts.ts";
 import { Heartbeat, workMsOf } from "../../consensus/heartbeat.ts";
@@ -8,7 +9,7 @@ import type { IneligibleReason } from "../../consensus/election_input.ts";
 import type { Vote } from "../../consensus/vote.ts";
 import type { PeerState } from "../../protocol/notification.ts";
 import { LearnerFeature } from "../../protocol/peer_features.ts";
-import { zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
+import { type Zxid, zxidOrNone, zxidToHex } from "../../protocol/zxid.ts";
 import { membershipText, votersOf } from "../../quorum/membership.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import { ElectionBackoff } from "./election_backoff.ts";
@@ -85,7 +86,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
       core,
       { self, find: (id) => members.find(id) },
       () => this.#election.advice,
-      () => this.participation?.peer.phaseName === "discovery" ? members.find(this.leaderId) : undefined,
+      () => this.peer?.phaseName === "discovery" ? members.find(this.leaderId) : undefined,
     );
     core.hub.onClientRefused = (seenZxid) => this.#election.onClient(seenZxid);
     core.hub.words.settings.actions.leadership = this;
@@ -112,8 +113,16 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     });
   }
 
+  protected get isLeaving(): boolean {
+    return this.#lifecycle.state.name === "leaving";
+  }
+
+  protected get isStopped(): boolean {
+    return this.#lifecycle.state.name === "stopped";
+  }
+
   get status(): EnsembleStatus {
-    const peer = this.participation?.peer;
+    const peer = this.peer ?? undefined;
     const membership = this.members.committed;
     return {
       peerState: peer === undefined ? "looking" : `${this.#election.state.toLowerCase()} - ${peer.phaseName}`,
@@ -146,10 +155,10 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   override stop(reason: string): void {
+    this.#handle({ kind: "stop", isGraceful: false });
     this.ports.close();
     this.#election.close();
     super.stop(reason);
-    this.#handle({ kind: "stop", isGraceful: false });
   }
 
   override onMembershipChanged(): void {
@@ -192,7 +201,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
           ? sickness.onReached()
           : sickness.onUnreached(quorumAddressText(this.members.own));
       case "leave":
-        this.#leave(effect.reason);
+        this.#leave(effect.reason, effect.dropsClients === true);
         return this.#check();
       case "apply log":
         this.applyLog();
@@ -235,7 +244,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   onLogProgress(): void {
-    if (this.participation === null || this.participation.isEnding) this.#checkSoon();
+    if (this.peer === null || this.isLeaving) this.#checkSoon();
   }
 
   // Looking.
@@ -292,6 +301,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #join(runsZoon = this.#election.runsZoon(this.leaderId)): void {
     const { hub, database, world: { clock, trace } } = this.core;
     const [state, vote] = [this.#election.state, this.#election.vote!];
+    assert(this.peer === null, "the last role has ended, and the tree has taken the log");
     assert(state !== "LEADING" || !database.log.isBusy, "a leader begins with exactly the txns on its disk");
     hub.turn.begin();
     this.readOnly.end();
@@ -301,7 +311,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const peer = state === "LEADING" ? this.#makeLeader() : this.#makeFollower(vote.leader, state, runsZoon);
     this.reconfiguration.onElected();
     this.#waiting.onElected();
-    this.participation = { peer };
+    this.peer = peer;
     if (peer instanceof LeaderPeer) { for (const link of this.#quorumPort.takeEarly()) peer.accept(link); }
     else this.#quorumPort.refuseEarly();
     peer.start();
@@ -356,7 +366,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #onLearner(link: QuorumLink): "taken" | "early" | "refused" {
     this.#handle({ kind: "port reached" });
     if (this.#mayLeadSoon) return "early";
-    if (this.leader === null || this.participation!.isEnding) return "refused";
+    if (this.leader === null || this.isLeaving) return "refused";
     this.leader.accept(link);
     return "taken";
   }
@@ -381,11 +391,15 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#handle({ kind: "disk failed", wasSnapshot });
   }
 
+  override onRefused(firstZxid: Zxid, error: DiskError): void {
+    this.#handle({ kind: "txns refused" });
+    super.onRefused(firstZxid, error);
+  }
+
   // Leading and following.
 
   onEstablished(role: LeaderRole, epoch: number): void {
     const { core: { hub, tree, world }, ensemble } = this.parts;
-    this.participation!.role = role;
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onEstablished();
@@ -400,7 +414,6 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
 
   onUpToDate(role: LearnerRole, epoch: number): void {
     const { core } = this.parts;
-    this.participation!.role = role;
     this.wantsSnapshot = false;
     this.#election.setPeerEpoch(epoch);
     this.reconfiguration.onUpToDate();
@@ -440,8 +453,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   get leader(): LeaderPeer | null {
-    const peer = this.participation?.peer;
-    return peer instanceof LeaderPeer ? peer : null;
+    return this.peer instanceof LeaderPeer ? this.peer : null;
   }
 
   // Handing over.
@@ -485,22 +497,20 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     this.#handle({ kind: "end", ...end });
   }
 
-  #leave(reason: string): void {
-    const { participation } = this;
-    if (participation === null) return this.#election.leave();
-    participation.isEnding = true;
-    const { peer, role, hasLostTxns } = participation;
+  #leave(reason: string, dropsClients: boolean): void {
+    const { peer } = this;
+    if (peer === null) return this.#election.leave();
+    const { role } = peer;
     const { hub, database, world: { logger, clock } } = this.core;
     const state = this.#election.state.toLowerCase();
-    const failure = role === undefined ? reason : null;
+    const failure = role === null ? reason : null;
     const isRepeated = failure !== null && failure === this.#lastFailure;
     this.#lastFailure = failure;
     logger[isRepeated ? "debug" : "warn"](`No longer ${state}`, { phase: peer.phaseName, reason });
     this.#availability.onRoleEnded(clock.monotonicMs());
     database.endServing();
-    if (role !== undefined) database.prepareEpoch();
-    const isDiskLost = hasLostTxns || this.isDiskQueueFull;
-    hub.becomeIdle(isDiskLost ? { reason: "the disk does not take writes" } : peer.hold);
+    if (role !== null) database.prepareEpoch();
+    hub.becomeIdle(dropsClients ? { reason: "the disk does not take writes" } : peer.hold);
     this.#waiting.onLooking();
     peer.close(reason);
     this.#election.leave();
@@ -513,7 +523,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   get isObserving(): boolean {
-    return this.participation?.role?.mode === "observer";
+    return this.peer?.role?.mode === "observer";
   }
 
   get #isObserver(): boolean {
@@ -527,7 +537,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   }
 
   announceWork(ms: number): void {
-    if (this.#heartbeat.announce(ms)) this.participation?.peer.sendHeartbeat();
+    if (this.#heartbeat.announce(ms)) this.peer?.sendHeartbeat();
   }
 
   #setTimer(): void {
@@ -535,7 +545,7 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const dueMs = Math.min(
       this.#lifecycle.deadlineMs,
       this.#election.deadlineMs,
-      this.participation?.peer.deadlineMs ?? Infinity,
+      this.peer?.deadlineMs ?? Infinity,
       this.#heartbeat.dueMs,
     );
     if (this.isStopped || dueMs === Infinity) return;
@@ -553,14 +563,14 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
     const nowMs = clock.monotonicMs();
     if (this.#lifecycle.deadlineMs <= nowMs) this.#checkSoon();
     if (this.#election.deadlineMs <= nowMs) this.#election.onTimer();
-    const peer = this.participation?.isEnding ? undefined : this.participation?.peer;
+    const peer = this.isLeaving ? null : this.peer;
     hub.turn.readClock();
     if (this.#heartbeat.dueMs <= nowMs) {
       this.#heartbeat.onDue(nowMs, hub.role !== null);
       peer?.sendHeartbeat();
       this.leader?.checkQuorum(nowMs);
     }
-    if (peer !== undefined && peer.deadlineMs <= nowMs) {
+    if (peer !== null && peer.deadlineMs <= nowMs) {
       hub.turn.begin();
       peer.onTimer(nowMs);
     }

@@ -9,7 +9,7 @@ export function factsOf(member: Replica, election: MemberElection): Facts {
     nowMs: world.clock.monotonicMs(),
     disk: member.disk,
     isDiskQueueFull: member.isDiskQueueFull,
-    isLogApplied: member.participation === null && !database.hasLostTxns,
+    isLogApplied: member.peer === null && !database.hasLostTxns,
     hasWrongTree: member.wantsSnapshot,
     isSick: sickness.status !== undefined,
     isObserver: member.members.own?.observer === true,

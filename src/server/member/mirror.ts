@@ -32,8 +32,7 @@ export class Mirror extends Replica<FollowerPeer> {
     everyMs: timeouts.health.checkMs,
     run: () => this.isDiskQueueFull && this.scheduleEnd("too many txns wait for the disk"),
   }];
-  /** True from the end of a connection until the log has finished its work. */
-  #isLeaving = false;
+  #state: "running" | "leaving" | "stopped" = "running";
   /** The voter to ask first, if the last leader has named one. */
   #nextLeader: ServerId | undefined;
   /** The voter that was asked last. */
@@ -51,25 +50,38 @@ export class Mirror extends Replica<FollowerPeer> {
   #followedMs: number | undefined;
   #problem: string | undefined;
 
+  protected get isLeaving(): boolean {
+    return this.#state === "leaving";
+  }
+
+  protected get isStopped(): boolean {
+    return this.#state === "stopped";
+  }
+
+  override stop(reason: string): void {
+    this.#state = "stopped";
+    super.stop(reason);
+  }
+
   get leaderId(): ServerId {
     return this.#voter?.id ?? -1;
   }
 
   get status(): EnsembleStatus {
-    const peer = this.#isLed ? this.participation?.peer : undefined;
+    const peer = this.#isLed ? this.peer : null;
     return {
       // As `mntr` names the phase of an observer.
-      peerState: peer === undefined ? "looking" : `observing - ${peer.phaseName}`,
+      peerState: peer === null ? "looking" : `observing - ${peer.phaseName}`,
       quorumSize: votersOf(this.members.committed).length,
       mirror: this.#progress(peer),
     };
   }
 
-  /** @param peer The connection to the leader; undefined while there is none. */
-  #progress(peer: FollowerPeer | undefined): MirrorStatus {
+  /** @param peer The connection to the leader; null while there is none. */
+  #progress(peer: FollowerPeer | null): MirrorStatus {
     const { tree, world: { clock } } = this.core;
     const behindMs = this.#followedMs === undefined ? undefined : clock.monotonicMs() - this.#followedMs;
-    if (peer === undefined) return { phase: "looking", behindMs, problem: this.#problem };
+    if (peer === null) return { phase: "looking", behindMs, problem: this.#problem };
     const leader = nameOf(this.#voter!);
     if (!this.isServing) return { phase: "copying", leader, behindMs };
     const behindTxns = Math.max(0, peer.leaderZxid - tree.lastProcessedZxid);
@@ -99,7 +111,7 @@ export class Mirror extends Replica<FollowerPeer> {
     this.#voter = voter;
     // The time for reaching the voter counts from the time of this turn.
     core.hub.turn.begin();
-    const peer = new FollowerPeer({
+    const peer = this.peer = new FollowerPeer({
       ...this.learnerParts,
       leader: voter.id,
       isObserver: true,
@@ -111,7 +123,6 @@ export class Mirror extends Replica<FollowerPeer> {
       connectLimitTicks,
       redialMs: timeouts.mirror.redialMs,
     });
-    this.participation = { peer };
     peer.start();
     const limitMs = core.config.tickMs * answerLimitTicks;
     this.#setTimer(limitMs, () => this.scheduleEnd(`it did not answer within ${limitMs} ms`));
@@ -126,7 +137,7 @@ export class Mirror extends Replica<FollowerPeer> {
   onLeaderInfo(): void {
     const { world: { trace, logger } } = this.core;
     this.readOnly.end();
-    this.#watch(this.participation!.peer);
+    this.#watch(this.peer!);
     this.#isLed = true;
     this.#refusals = 0;
     trace?.({ kind: "state", state: "OBSERVING", leader: this.leaderId });
@@ -138,7 +149,6 @@ export class Mirror extends Replica<FollowerPeer> {
   onUpToDate(role: LearnerRole, epoch: number): void {
     const { core, onServing } = this.parts;
     this.reconfiguration.onUpToDate();
-    this.participation!.role = role;
     this.wantsSnapshot = false;
     this.#isDiverged = false;
     this.#followingSinceMs = core.world.clock.monotonicMs();
@@ -146,7 +156,7 @@ export class Mirror extends Replica<FollowerPeer> {
     core.hub.clients.clear();
     core.hub.becomeServing(new MirrorRole(core.hub, role));
     onServing("read-only");
-    this.#watch(this.participation!.peer);
+    this.#watch(this.peer!);
     core.world.logger.info("Now following", { leader: nameOf(this.#voter!), epoch });
   }
 
@@ -172,16 +182,16 @@ export class Mirror extends Replica<FollowerPeer> {
   }
 
   protected onEnd({ reason, next }: ScheduledEnd): void {
-    if (this.participation === null) return;
-    const { peer, role } = this.participation;
-    this.participation.isEnding = this.#isLeaving = true;
+    const { peer } = this;
+    if (peer === null) return;
+    this.#state = "leaving";
     this.#nextLeader = next?.leader;
     const { hub, database, world: { logger, clock } } = this.core;
     const voter = nameOf(this.#voter!);
     peer.close(reason);
     if (this.#isLed) {
       logger.warn("No longer connected to the leader", { leader: voter, reason });
-      if (role !== undefined) this.#followedMs = clock.monotonicMs();
+      if (peer.role !== null) this.#followedMs = clock.monotonicMs();
       database.endServing();
       hub.becomeIdle();
     }
@@ -192,15 +202,15 @@ export class Mirror extends Replica<FollowerPeer> {
   }
 
   onLogProgress(): void {
-    if (this.#isLeaving) this.core.world.clock.endOfTurn(() => this.#finishLeaving());
+    if (this.isLeaving) this.core.world.clock.endOfTurn(() => this.#finishLeaving());
   }
 
   #finishLeaving(): void {
-    if (!this.#isLeaving || this.isStopped || this.disk !== "idle") return;
+    if (!this.isLeaving || this.disk !== "idle") return;
     this.applyLog();
     // A tree that was loaded again waits for its fsyncs.
     if (this.isStopped || this.disk !== "idle") return;
-    this.#isLeaving = false;
+    this.#state = "running";
     if (this.#isLed) this.#onLeaderless();
     this.#setTimer(this.#isLed ? this.#waitAfterLeader() : this.#waitAfterRefusal(), () => this.#askNext());
     this.#isLed = false;

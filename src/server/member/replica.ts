@@ -1,4 +1,5 @@
 import type { EnsembleStatus, ServerMode } from "../../admin/status_view.ts";
+import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
 import type { DiskError } from "../../base/disk.ts";
 import type { EnsembleConfig } from "../../config/server_config.ts";
@@ -7,7 +8,6 @@ import { untrustedZxid } from "../../consensus/vote.ts";
 import type { Zxid } from "../../protocol/zxid.ts";
 import type { ServerId } from "../../quorum/quorum.ts";
 import type { LeaderPeer } from "../../replication/leader/leader_peer.ts";
-import type { LeaderRole } from "../../replication/leader/leader_role.ts";
 import { FollowerPeer, type FollowerPeerHost } from "../../replication/learner/follower_peer.ts";
 import type { LearnerRole } from "../../replication/learner/learner_role.ts";
 import { MembershipKeeper } from "../../replication/membership_keeper.ts";
@@ -31,21 +31,6 @@ export interface ReplicaParts {
   onFatal(error: Error): void;
 }
 
-/** Between two searches for a leader: this server leads or follows, or is on its way there. */
-export interface Participation<Peer> {
-  /** Its `phaseName` is discovery, synchronization or broadcast. */
-  readonly peer: Peer;
-  /** Absent before broadcast. */
-  role?: LeaderRole | LearnerRole;
-  /** True from its end until the tree has all txns of the log. */
-  isEnding?: boolean;
-  /**
-   * The disk has refused txns that other servers may have. Their fate is unknown here, so no client can be
-   * held.
-   */
-  hasLostTxns?: boolean;
-}
-
 export interface ScheduledEnd {
   readonly reason: string;
   next: DesignatedLeader | null;
@@ -58,6 +43,9 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   abstract readonly leaderId: ServerId;
   abstract readonly leader: LeaderPeer | null;
   abstract readonly isObserving: boolean;
+  /** True from the end of a role until the server looks for a leader, or joins one. */
+  protected abstract readonly isLeaving: boolean;
+  protected abstract readonly isStopped: boolean;
   /** The ports for other servers. A mirror has none. */
   abstract readonly ports: MemberPorts | null;
   abstract readonly periodicTasks: readonly PeriodicTask[];
@@ -67,8 +55,8 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   protected readonly network: MemberNetwork;
   protected readonly reconfiguration: Reconfiguration;
   protected readonly readOnly: ReadOnlyFallback;
-  participation: Participation<Peer> | null = null;
-  protected isStopped = false;
+  /** This server as leader or learner: from its first attempt to join until its tree has taken the log. */
+  peer: Peer | null = null;
   /** Leaders are asked for a snapshot, until one has replaced the tree. */
   wantsSnapshot = false;
   protected timer: Timer | null = null;
@@ -95,7 +83,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
       this,
     );
     this.readOnly = new ReadOnlyFallback(core);
-    core.pauses.onPause(({ ms }) => this.participation?.peer.onPause(ms));
+    core.pauses.onPause(({ ms }) => this.peer?.onPause(ms));
   }
 
   /** Begins to look for a leader. */
@@ -112,8 +100,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
 
   /** This server as follower or observer; null if it is neither. */
   get learner(): FollowerPeer | null {
-    const peer = this.participation?.peer;
-    return peer instanceof FollowerPeer ? peer : null;
+    return this.peer instanceof FollowerPeer ? this.peer : null;
   }
 
   get isDiskQueueFull(): boolean {
@@ -121,7 +108,7 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
   }
 
   get isServing(): boolean {
-    return this.participation?.role !== undefined;
+    return this.peer !== null && this.peer.role !== null;
   }
 
   /** Loads the data. @throws {RecoveryError | CorruptLogError | DiskError} */
@@ -135,11 +122,10 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     done();
   }
 
-  /** Neither looks, leads nor follows any more. */
+  /** Neither looks, leads nor follows any more. {@link isStopped} must be true by now. */
   stop(reason: string): void {
-    const peer = this.participation?.peer;
-    this.participation = null;
-    this.isStopped = true;
+    const { peer } = this;
+    this.peer = null;
     this.timer?.cancel();
     this.readOnly.cancel();
     peer?.close(reason);
@@ -156,11 +142,10 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
 
   /** The disk did not take `firstZxid` and what follows. */
   onRefused(firstZxid: Zxid, error: DiskError): void {
-    const { participation, core: { hub } } = this;
+    const { peer, core: { hub } } = this;
     this.onDiskFailed();
-    if (participation !== null) participation.hasLostTxns = true;
     hub.held.closeAll("the disk does not take writes");
-    if (participation?.isEnding) participation.role?.onRefused(firstZxid, error);
+    if (peer !== null && this.isLeaving) peer.role?.onRefused(firstZxid, error);
     else hub.onRefused(firstZxid, error);
     this.scheduleEnd(`the disk does not take writes (${error.code})`);
     this.onLogProgress();
@@ -192,9 +177,9 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     this.scheduleEnd(reason);
   }
 
-  /** Ends the participation when this event-loop turn ends: the caller is in the middle of something. */
+  /** Ends the role when this event-loop turn ends: the caller is in the middle of something. */
   scheduleEnd(reason: string, next?: DesignatedLeader): void {
-    if (this.participation?.isEnding) return;
+    if (this.isLeaving) return;
     const end = this.scheduledEnd ??= { reason, next: null };
     end.next = next ?? end.next;
     this.core.world.clock.endOfTurn(() => {
@@ -213,12 +198,13 @@ export abstract class Replica<Peer extends LeaderPeer | FollowerPeer = LeaderPee
     return log.isBusy ? "busy" : "idle";
   }
 
-  /** Completes the end of a participation: the tree gets exactly the txns of the log. */
+  /** Completes the end of a role: the tree gets exactly the txns of the log. */
   protected applyLog(): void {
-    const { participation, core: { database } } = this;
+    const { database } = this.core;
+    assert(this.isLeaving, "the tree takes uncommitted txns only between two roles");
     try {
-      participation?.peer.finish();
-      this.participation = null;
+      this.peer?.finish();
+      this.peer = null;
       if (!database.hasLostTxns) return;
       this.readOnly.end();
       database.reload();

@@ -91,8 +91,10 @@ const table: [title: string, state: Step[], event: Step, nextStateAndEffects: st
 
   ["a sick follower stays", following, { ...check, isSick: true }, "following; tell health true"],
   ["a sick leader stays", leading, { ...check, afterMs: 60_000, isSick: true, disk: "busy" }, "leading"],
-  ["a follower's queue is full", following, { ...check, isDiskQueueFull: true }, "leaving; leave"],
-  ["a leader's queue is full", leading, { ...check, isDiskQueueFull: true }, "leaving; leave"],
+  ["a follower's queue is full", following, { ...check, isDiskQueueFull: true }, "leaving; leave true"],
+  ["a leader's queue is full", leading, { ...check, isDiskQueueFull: true }, "leaving; leave true"],
+  ["refused txns cost the clients", [...leading, { kind: "txns refused" }], end, "leaving; leave true"],
+  ["not those of the next role", [...following, { kind: "txns refused" }, end, check, ...following.slice(1)], end, "leaving; leave"],
 
   ["the log is applied first", leaving, { ...check, isLogApplied: false }, "leaving; apply log"],
   ["then it votes", leaving, check, "looking; look"],
