@@ -10,6 +10,13 @@ export const storage: readonly Mutation[] = [
     noticedBy: ["killed-before-its-fsync", "seeds"],
   },
   {
+    bug: "a write that has waited for the disk takes back a recalled epoch",
+    file: "src/storage/recovery/epoch_record.ts",
+    from: "epoch >= unsaved ?",
+    to: "epoch >= 0 ?",
+    noticedBy: ["test/unit/storage/epoch_record_test.ts"],
+  },
+  {
     bug: "a follower builds on a write of its last role that has failed",
     file: "src/replication/learner/follower_sync.ts",
     from: "if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });",

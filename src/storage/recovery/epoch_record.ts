@@ -3,17 +3,6 @@
  *
  * An epoch file must not be ahead of the log. So its write is a step of the log, and may wait for a slow disk.
  * Until then the epoch is _planned_: the server already acts on it, and falls back if the write fails.
- *
- * | state of `acceptedEpoch` | means                                           | ends with                |
- * | ------------------------ | ----------------------------------------------- | ------------------------ |
- * | saved                    | the file has it                                 | a recall                 |
- * | recalled                 | an empty server took it from the other voters   | a write: then "saved"    |
- * | lost                     | the file is missing or damaged, so it's a guess | a write: then "saved"    |
- *
- * | state of the log's end   | means                                           | ends with                |
- * | ------------------------ | ----------------------------------------------- | ------------------------ |
- * | known                    | a start or stop notes it in `currentEpoch`      | a TRUNC or SNAP          |
- * | moving                   | txns may have been removed, so nothing is noted | a write of currentEpoch  |
  */
 import { assert } from "../../base/assert.ts";
 import type { DiskError } from "../../base/disk.ts";
@@ -33,17 +22,32 @@ import {
 } from "./epoch_files.ts";
 import type { DataVerdict } from "./verdict.ts";
 
+/** What a server knows of its accepted epoch. A write of at least `epoch` leads to "saved". */
+type Accepted =
+  /** The file has it. */
+  | { readonly name: "saved" }
+  /** The file has an older one. The server may have accepted this one before it lost its files. */
+  | { readonly name: "recalled"; readonly epoch: number }
+  /** The file is missing or damaged, so this is a guess. */
+  | { readonly name: "lost"; readonly epoch: number };
+
+/** Whether a start or stop may note the end of the log in `currentEpoch`. */
+type LogEnd =
+  | "known"
+  /** From a TRUNC or SNAP until the next write of `currentEpoch`: the files may lack txns of the tree. */
+  | "moving";
+
 export type EpochRecordParts = Pick<ServerLogParts, "disk" | "dirs" | "logger" | "trace">;
 
 export class EpochRecord {
   readonly #parts: EpochRecordParts;
   readonly #files: Record<EpochName, StagedFile<string>>;
-  /** The epochs without the planned ones. `currentEpoch <= acceptedEpoch` */
+  /** The epochs of the files, or of the verdict if they have none. `currentEpoch <= acceptedEpoch` */
   #epochs: Epochs = { currentEpoch: 0, acceptedEpoch: 0 };
   /** Writes that wait for the disk, oldest first. */
   readonly #plans: Partial<Epochs>[] = [];
-  #accepted: "saved" | "recalled" | "lost" = "saved";
-  #logEnd: "known" | "moving" = "known";
+  #accepted: Accepted = { name: "saved" };
+  #logEnd: LogEnd = "known";
   #loggedZxid: Zxid = 0;
 
   constructor(parts: EpochRecordParts) {
@@ -57,22 +61,26 @@ export class EpochRecord {
   open(verdict: Pick<DataVerdict, EpochName | "isAcceptedKnown">, loggedZxid: Zxid): void {
     const { currentEpoch, acceptedEpoch, isAcceptedKnown } = verdict;
     this.#setEpochs({ currentEpoch, acceptedEpoch });
-    this.#accepted = isAcceptedKnown ? "saved" : "lost";
+    this.#accepted = isAcceptedKnown ? { name: "saved" } : { name: "lost", epoch: acceptedEpoch };
     this.#loggedZxid = loggedZxid;
   }
 
   /** The epochs as they are once all steps of {@link plan} have succeeded. */
   get planned(): Epochs {
-    return Object.assign({}, this.#epochs, ...this.#plans);
+    const { acceptedEpoch, currentEpoch }: Epochs = Object.assign({}, this.#epochs, ...this.#plans);
+    return { acceptedEpoch: Math.max(acceptedEpoch, this.#unsavedEpoch), currentEpoch };
+  }
+
+  get #unsavedEpoch(): number {
+    return this.#accepted.name === "saved" ? 0 : this.#accepted.epoch;
   }
 
   get hasPlans(): boolean {
     return this.#plans.length > 0;
   }
 
-  /** See the table above. */
-  get acceptedState(): "saved" | "recalled" | "lost" {
-    return this.#accepted;
+  get acceptedState(): Accepted["name"] {
+    return this.#accepted.name;
   }
 
   /** `currentEpoch` says that this server has all txns up to this one. */
@@ -87,9 +95,8 @@ export class EpochRecord {
 
   /** Another server has accepted this epoch, and this one may have done so before it lost its file. */
   recallAccepted(epoch: number): void {
-    if (epoch <= this.#epochs.acceptedEpoch) return;
-    this.#setEpochs({ ...this.#epochs, acceptedEpoch: epoch });
-    if (this.#accepted === "saved") this.#accepted = "recalled";
+    if (epoch <= Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch)) return;
+    this.#accepted = { name: this.#accepted.name === "lost" ? "lost" : "recalled", epoch };
   }
 
   /**
@@ -151,10 +158,13 @@ export class EpochRecord {
 
   #onSaved(name: EpochName, epoch: number, loggedZxid: Zxid): void {
     this.#setEpochs({ ...this.#epochs, [name]: epoch });
-    this.#accepted = "saved";
     if (name === "currentEpoch") {
       this.#loggedZxid = loggedZxid;
       this.#logEnd = "known";
+    } else {
+      // A later epoch may have been recalled while this write waited for the disk.
+      const unsaved = this.#unsavedEpoch;
+      this.#accepted = epoch >= unsaved ? { name: "saved" } : { name: "recalled", epoch: unsaved };
     }
     this.#parts.trace?.({ kind: name, epoch });
   }
@@ -185,7 +195,7 @@ export class EpochRecord {
    * ensemble later.
    */
   *noteLogEnd(lastZxid: Zxid): DiskWork {
-    if (lastZxid <= this.#loggedZxid || this.#logEnd === "moving" || this.#accepted === "lost") return;
+    if (lastZxid <= this.#loggedZxid || this.#logEnd === "moving" || this.acceptedState === "lost") return;
     const error = yield* trying(this.#writeLogEnd(lastZxid));
     if (error === null) return;
     this.#parts.logger.warn("The end of the txn log could not be noted", { error: error.message });
@@ -194,7 +204,7 @@ export class EpochRecord {
   *#writeLogEnd(lastZxid: Zxid): DiskWork {
     const directory = this.#parts.dirs.snapshots;
     const currentEpoch = Math.max(this.#epochs.currentEpoch, epochOf(lastZxid));
-    const acceptedEpoch = Math.max(this.#epochs.acceptedEpoch, currentEpoch);
+    const acceptedEpoch = Math.max(this.#epochs.acceptedEpoch, this.#unsavedEpoch, currentEpoch);
     yield* raisingEpochs(directory, { currentEpoch, acceptedEpoch });
     const { epoch } = yield* readingEpoch(directory, "currentEpoch");
     yield* writingEpoch(directory, "currentEpoch", epoch ?? currentEpoch, lastZxid);
