@@ -17,6 +17,13 @@ export const storage: readonly Mutation[] = [
     noticedBy: ["test/unit/storage/epoch_record_test.ts"],
   },
   {
+    bug: "a follower votes with txns that a failed TRUNC has removed from its disk",
+    file: "src/replication/learner/follower_sync.ts",
+    from: ' || state.name === "truncating"',
+    to: "",
+    noticedBy: ["test/unit/replication/follower_sync_test.ts"],
+  },
+  {
     bug: "a follower builds on a write of its last role that has failed",
     file: "src/replication/learner/follower_sync.ts",
     from: "if (log.isBusy) log.add({ onEnd: (error) => this.#onWritten(error) });",

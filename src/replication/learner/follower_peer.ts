@@ -23,7 +23,7 @@ import {
 } from "../../consensus/learner_protocol.ts";
 import { QuorumLink, type QuorumLinkOwner } from "../quorum_link.ts";
 import type { RequestNumbers } from "../request_numbers.ts";
-import { FollowerSync, type FollowerSyncParts, type SyncStateName } from "./follower_sync.ts";
+import { FollowerSync, type FollowerSyncParts } from "./follower_sync.ts";
 import { LeaderConnector, type LeaderConnectorParts } from "./leader_connector.ts";
 import { LearnerRole } from "./learner_role.ts";
 
@@ -133,10 +133,6 @@ export class FollowerPeer implements QuorumLinkOwner, LearnerProtocolEffects {
   /** Null before UPTODATE. */
   get role(): LearnerRole | null {
     return this.#role;
-  }
-
-  get syncState(): SyncStateName {
-    return this.#sync.state;
   }
 
   get epoch(): number {

@@ -4,15 +4,16 @@
  * The state says how the tree and the disk differ. The connection may end in any state, and the server must
  * then vote with exactly what its disk has:
  *
- * | state      | the tree and the disk                  | next                              | at the end      |
- * | ---------- | -------------------------------------- | --------------------------------- | --------------- |
- * | equal      | have the same txns                     | truncating, receiving, logging,   |                 |
- * |            |                                        | serving                           |                 |
- * | truncating | TRUNC: the disk loses txns first       | equal                             |                 |
- * | receiving  | SNAP: the tree is the leader's         | replacing                         | load the tree   |
- * | replacing  | SNAP: the disk takes that tree         | equal                             | load the tree   |
- * | logging    | DIFF: the log has txns, the tree lacks | equal                             | apply those     |
- * | serving    | are in the hands of the role           |                                   | end the role    |
+ * | state      | the tree and the disk                | next state | if the connection ends here |
+ * | ---------- | ------------------------------------ | ---------- | --------------------------- |
+ * | equal      | have the same txns                   | see below  | nothing to do               |
+ * | logging    | DIFF: the log is ahead of the tree   | equal      | apply what the log has      |
+ * | truncating | TRUNC: the disk loses txns first     | equal      | load the tree again         |
+ * | receiving  | SNAP: only the tree is the leader's  | replacing  | load the tree again         |
+ * | replacing  | SNAP: the disk takes that tree       | equal      | load the tree again         |
+ * | serving    | are changed by the role              | none       | the role applies the log    |
+ *
+ * From "equal", the leader's packet leads to "logging", "truncating", "receiving" or "serving".
  */
 import { assert } from "../../base/assert.ts";
 import type { DiskError } from "../../base/disk.ts";
@@ -40,7 +41,7 @@ type State =
   /** `zxidBefore` is the newest txn of the synchronization. */
   | { readonly name: "serving"; readonly zxidBefore: Zxid };
 
-export type SyncStateName = State["name"];
+type SyncStateName = State["name"];
 
 const nextStates: Readonly<Record<SyncStateName, readonly SyncStateName[]>> = {
   equal: ["truncating", "receiving", "logging", "serving"],
@@ -151,7 +152,7 @@ export class FollowerSync implements LearnerSyncEffects {
     const state = this.#state;
     assert(!database.isChanging, "the disk ends a TRUNC or SNAP before the tree is used");
     assert((role !== null) === (state.name === "serving"), "a role exists from UPTODATE on");
-    if (this.takesSnapshot) {
+    if (this.takesSnapshot || state.name === "truncating") {
       database.reload();
       return membership.onTreeLoaded();
     }
