@@ -284,6 +284,9 @@ export class LearnerProtocol {
     if (
       isKind && this.#leader.data === undefined && packet.zxid < (this.#options.data?.committed ?? -Infinity)
     ) return this.#leaveDiverged();
+    if (isKind && packet.type !== PacketType.diff && packet.zxid < 0) {
+      return this.#leave(`it sent ${packetName(packet.type)} with a negative zxid`);
+    }
     switch (packet.type) {
       case PacketType.diff:
         if (this.wantsSnapshot) {
