@@ -221,6 +221,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   finish(): void {
     const { database } = this.#parts;
     const { tree } = database;
+    assert(this.hasEnded, "a leader commits nothing more when its tree takes the log");
     this.role?.finish(database);
     // Counter 0 marks the beginning of an epoch and is no txn. The log does not have it, and this server
     // votes with its log.
@@ -307,6 +308,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   establish(epoch: number): void {
     const { self, database, peer, trace } = this.#parts;
     const start = makeZxid(epoch, 0);
+    assert(this.role === null, "a leader establishes one epoch");
     assert(
       database.currentEpoch === epoch && database.tree.lastProcessedZxid <= start,
       "a leader's epoch is durable, and newer than all of its txns",
@@ -337,6 +339,7 @@ export class LeaderPeer implements LeaderProtocolEffects, Learners, LearnerLinkH
   sendUpToDate(progress: LearnerProgress): void {
     const learner = this.#learners.get(progress.link);
     if (learner === undefined) return;
+    assert(this.role !== null, "a learner serves only when its leader has a quorum");
     learner.upToDateMs = this.#parts.host.turn.nowMs;
     learner.link.packetBytesMax = Infinity;
     learner.link.send(PacketType.upToDate, -1, null);

@@ -121,6 +121,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   pause(): () => void {
     this.#pauses++;
     return () => {
+      assert(this.#pauses > 0, "a pause ends once");
       this.#pauses--;
       this.#parts.host.turn.begin();
     };
@@ -423,6 +424,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
    * after a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
   finish(database: Pick<Database, "remember" | "snapshots">): void {
+    assert(!this.#isApplying, "a leadership ends once, and between two txns");
     this.#isApplying = true;
     for (; this.#batchCount > 0; this.#batchCount--) this.#proposals.pop();
     // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
@@ -513,6 +515,7 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   #apply(proposal: Proposal): void {
     const { tree, metrics, host, trace, preparation, learners } = this.#parts;
     const { zxid, bytes, start, end } = proposal;
+    assert(tree.lastProcessedZxid < zxid && zxid <= this.lastCommitted, "applied <= committed, in order");
     metrics.appendToSyncedTime.record(host.turn.nowMs - proposal.proposedMs);
     this.#deliver(proposal);
     this.#moves.answer(zxid);

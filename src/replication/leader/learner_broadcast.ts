@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import type { Timer } from "../../base/clock.ts";
 import { stoppedMs } from "../../consensus/follower_backlog.ts";
 import { JuteWriter } from "../../jute/writer.ts";
@@ -41,6 +42,7 @@ export class LearnerBroadcast implements Broadcast {
 
   /** The learner gets all txns from now on. */
   add(learner: LearnerLink): void {
+    assert(!this.#receivers.includes(learner), "a learner gets each txn once");
     this.#receivers.push(learner);
     this.#limitTxns();
   }

@@ -1,3 +1,4 @@
+import { assert } from "../../base/assert.ts";
 import { Deque } from "../../base/deque.ts";
 import type { DiskError } from "../../base/disk.ts";
 import { LastView } from "../../jute/byte_runs.ts";
@@ -209,6 +210,7 @@ export class LearnerRole implements Role {
 
   /** PROPOSAL. `entry` is valid during the call only. */
   onProposal(entry: LoggedEntry): void {
+    assert(this.mode === "follower", "only a follower acks proposals");
     const kept = this.#keep(entry);
     this.#unacked.push(kept.zxid);
     this.#parts.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
@@ -240,6 +242,7 @@ export class LearnerRole implements Role {
 
   /** INFORM: a committed txn, sent to observers. `entry` is valid during the call only. */
   onInform(entry: LoggedEntry): void {
+    assert(this.mode === "observer", "a follower logs a txn before it is committed");
     const kept = this.#keep(entry);
     if (this.#parts.isLogged) this.#parts.database.log.append(kept.bytes, kept.start, kept.end, kept.zxid);
     this.onCommit(kept.zxid);
@@ -279,6 +282,7 @@ export class LearnerRole implements Role {
    * a restart; the next leader decides what becomes of it (ZKDatabase.fastForwardDataBase).
    */
   finish(): void {
+    assert(!this.#hasEnded && !this.#isApplying, "a role ends once, and between two txns");
     this.#hasEnded = true;
     const { tree, database, trace } = this.#parts;
     // A snapshot that is being written would hold txns that may be cut off later, under an older zxid.
@@ -292,6 +296,7 @@ export class LearnerRole implements Role {
   }
 
   #keep({ zxid, bytes, start, end }: LoggedEntry): LoggedEntry {
+    assert(!this.#hasEnded, "the log gets no txn after the tree has taken it");
     const copies = this.#copies;
     copies.copy(zxid, bytes, this.#received.of(bytes), start, end);
     const kept = { zxid, bytes: copies.bytes, start: copies.start, end: copies.end };

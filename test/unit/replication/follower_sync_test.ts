@@ -5,8 +5,16 @@ import { FollowerSync, type FollowerSyncParts } from "../../../src/replication/l
 import type { QuorumLink } from "../../../src/replication/quorum_link.ts";
 import { closeDatabase, emptyDisk, logTxns, openDatabase } from "../../kit/databases.ts";
 import { recoverFrom } from "../../kit/log_files.ts";
+import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { PeerGroup, type PeerServer } from "../../kit/peer_group.ts";
 import { show, txn, zxid, zxids } from "../../kit/zab.ts";
+
+const original = emptyDisk();
+for (const txns of ["1.1-1.2", "1.3-1.4", "1.5-1.6"]) {
+  const open = openDatabase(original, ["preAllocSize=1"]);
+  logTxns(open, zxids([txns]));
+  closeDatabase(open);
+}
 
 /** It has txns 1.1 to 1.6 in three logs, and has accepted epoch 9. Its disk waits for the test. */
 class Follower {
@@ -17,12 +25,8 @@ class Follower {
   hasEnded = false;
 
   constructor() {
-    const disk = emptyDisk();
-    for (const txns of ["1.1-1.2", "1.3-1.4", "1.5-1.6"]) {
-      const open = openDatabase(disk);
-      logTxns(open, zxids([txns]));
-      closeDatabase(open);
-    }
+    const disk = new MemoryDisk();
+    for (const [path, bytes] of original.files()) disk.put(path, bytes);
     disk.onLater = () => {};
     const { core: { database, hub, metrics } } = this.server = this.group.server(2, disk);
     disk.defers = "all";
