@@ -263,7 +263,7 @@ export class TruncAndSnap {
     return new MovedFiles(isRedundant ? name + redundantEnding : name);
   }
 
-  /** Usually these txns were never committed. But if the ensemble has lost data, this may be the last copy. */
+  /** Usually these txns were never committed. If the ensemble has lost data, this may be the last copy. */
   #warnOfRemovedTxns({ directories }: MovedFiles): void {
     if (directories.length === 0) return;
     this.#parts.logger.warn("The leader lacks txns that this server had. They are kept for a week", {

@@ -1,7 +1,7 @@
 /**
  * The two epoch files of a running server (`epoch_files.ts` has their format).
  *
- * An epoch file must not be ahead of the log. So its write is a step of the log, and may wait for a slow disk.
+ * An epoch file must not be ahead of the log. So its write is a step of the log, and may wait for the disk.
  * Until then the epoch is _planned_: the server already acts on it, and falls back if the write fails.
  */
 import { assert } from "../../base/assert.ts";
