@@ -7,6 +7,7 @@ import { type SessionId, sessionIdToHex, sessionPassword } from "../protocol/ses
 import { type Session, SessionTracker } from "../session/session_tracker.ts";
 import { Alarm } from "./alarm.ts";
 import type { ClientHubParts } from "./client_hub_parts.ts";
+import { ownSync } from "./client_request.ts";
 import { Connection } from "./connection.ts";
 import type { EventLoopTurn } from "./event_loop_turn.ts";
 import type { Role } from "./role.ts";
@@ -123,7 +124,12 @@ export class ClientSessions {
     const local = this.local.get(request.sessionId);
     if (local === undefined) return role.revalidate(connection, request.sessionId, timeoutMs);
     this.local.setTimeout(local, timeoutMs, nowMs);
-    this.#attach(connection, local);
+    if (!role.asksForSync) return this.#attach(connection, local);
+    // A write of the old connection may be in flight, and the next read must show it.
+    this.#detach(local, connection);
+    local.owner = connection;
+    const onSyncDone = () => connection.onSessionReady(local);
+    role.sync({ sessionId: local.id, authIds: [], onSyncDone }, ownSync());
   }
 
   /** The session is open: the client continues it. */

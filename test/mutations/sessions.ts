@@ -181,4 +181,11 @@ export const sessions: readonly Mutation[] = [
     to: "return;",
     noticedBy: ["test/unit/replication/leader_role_test.ts"],
   },
+  {
+    bug: "the reconnect of a local session ignores its write in flight",
+    file: "src/serving/client_sessions.ts",
+    from: "if (!role.asksForSync) return this.#attach(connection, local);",
+    to: "if (role) return this.#attach(connection, local);",
+    noticedBy: ["read-after-a-lost-reply"],
+  },
 ];

@@ -303,7 +303,9 @@ export class LeaderRole implements Role, CommitTrackerEffects {
   sync(claimant: SyncClaimant, request: ClientRequest): void {
     const { learners } = this.#parts;
     assert(learners !== null, "a standalone server answers sync at once");
-    const moveZxid = this.#parts.host.clients.global.get(claimant.sessionId)?.moveZxid ?? -1;
+    // A local session has no mark, and any proposal may be a write of its previous connection.
+    const moveZxid = this.#parts.host.clients.global.get(claimant.sessionId)?.moveZxid ??
+      (this.#parts.localSessions ? this.lastProposed : -1);
     this.#syncs.push(
       { claimant, request },
       Math.max(this.lastCommitted, moveZxid),

@@ -146,7 +146,7 @@ export function allCheckers(
     make((fail) => new DeliveredIsCommitted(fail)),
     make((fail) => new CommittedIsDurable(history, ensemble.voters, fail)),
     ...clientCheckers(history, reference, clients, report),
-    make((fail) => new ReadsSeeOwnWrites(history, fail, ensemble.localSessions)),
+    make((fail) => new ReadsSeeOwnWrites(history, fail)),
     make((fail) => new TrustedSessionsLive(history, ensemble.clocks, fail)),
     make((fail) => new ReadOnlyServers(history, fail)),
     ...(ensemble.isCalm ? [make((fail) => new CalmStays(fail))] : []),

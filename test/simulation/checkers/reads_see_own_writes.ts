@@ -15,10 +15,9 @@ interface Placed {
 
 /**
  * A read shows each write that its session sent before it, and none that it sent later. That includes writes
- * whose connection broke before the reply. Three exceptions are in the guide:
+ * whose connection broke before the reply. Two exceptions are in the guide:
  *
  * - The next leader may still carry out such a write after a plain read, but never after a sync.
- * - The reconnect of a local session does not wait for such a write.
  * - A read-only server cannot know what a leader commits meanwhile.
  */
 export class ReadsSeeOwnWrites implements Checker {
@@ -26,14 +25,10 @@ export class ReadsSeeOwnWrites implements Checker {
   readonly #fail: Fail;
   readonly #places = new WeakMap<Operation, number>();
   #sent = 0;
-  readonly #isLocal: (session: bigint) => boolean;
-  /** Sessions that were local when they last connected. */
-  readonly #local = new Set<bigint>();
   readonly #sessions = new Map<bigint, { readonly reads: Placed[]; readonly writes: Placed[] }>();
 
-  constructor(history: AgreedHistory, fail: Fail, localSessions = false) {
+  constructor(history: AgreedHistory, fail: Fail) {
     this.#fail = fail;
-    this.#isLocal = (session) => localSessions && !history.hasBegun(session);
     history.onCommitted(({ zxid, origin }) => {
       if (origin?.problem === null && hasUniqueValue(origin.operation.request)) {
         this.#add(origin.operation, zxid);
@@ -43,10 +38,7 @@ export class ReadsSeeOwnWrites implements Checker {
 
   onClient(event: ClientEvent): void {
     if (event.kind === "invoked") this.#places.set(event.operation, ++this.#sent);
-    if (event.kind === "connected") {
-      this.#local[this.#isLocal(event.session) ? "add" : "delete"](event.session);
-    }
-    if (event.kind !== "replied" || this.#local.has(event.operation.session)) return;
+    if (event.kind !== "replied") return;
     const { request: { kind }, error, zxid, isReadOnly } = event.operation;
     const isRead = kind === "getData" || kind === "exists" || kind === "getChildren" ||
       (kind === "sync" && error === 0);

@@ -6,10 +6,19 @@ export const readAfterALostReply: Scenario = {
   name: "read-after-a-lost-reply",
   summary: "A client reconnects while its write waits for slow disks; its next read shows that write",
   run(trace) {
-    for (const [voters, workers, isAtFollower] of [[3, 0, false], [3, 0, true], [1, 0], [1, 1]] as const) {
-      const stage = new Stage({ trace, voters, workers, serversWithWorkers: workers }).start();
+    const ensembles = [false, true].flatMap((localSessions) =>
+      [false, true].map((isAtFollower) => ({ voters: 3, localSessions, isAtFollower }))
+    );
+    const standalone = [0, 1].map((workers) => ({
+      voters: 1,
+      workers,
+      serversWithWorkers: workers,
+      isAtFollower: false,
+    }));
+    for (const { isAtFollower, ...options } of [...ensembles, ...standalone]) {
+      const stage = new Stage({ trace, ...options }).start();
       const { servers, nowMs } = stage.ensemble;
-      const server = servers.find(({ state }) => (state === "FOLLOWING") === (isAtFollower ?? false))!;
+      const server = servers.find(({ state }) => (state === "FOLLOWING") === isAtFollower)!;
       const client = stage.client(server, { ticks: 40 });
       client.create("/a", "old");
       for (const { diskTimes } of servers) diskTimes.slowed = { byMs: 300, untilMs: nowMs + 2000 };
