@@ -23,7 +23,7 @@ export function buildRelease(commit: string, say: (line: string) => void): strin
   try {
     execFileSync("git", ["archive", "--output", join(sources, "sources.tar"), hash], { cwd: root });
     execFileSync("tar", ["-xf", "sources.tar"], { cwd: sources });
-    execFileSync("node", ["scripts/bootstrap.mjs", "packaging/executable/build.ts"], {
+    execFileSync("npm", ["run", "--silent", "build"], {
       cwd: sources,
       // Otherwise git finds this repository, and the executable would report today's commit as its own.
       env: { ...process.env, GIT_DIR: sources },
