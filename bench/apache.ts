@@ -1,7 +1,6 @@
 #!/usr/bin/env bun
 /** `npm run bench:apache`: Zoon compared with Apache ZooKeeper on this machine, under each kind of load. */
 import type { Result } from "../cli/bench/result.ts";
-import { medianOf } from "../cli/bench/statistics.ts";
 import { whole } from "../cli/lib/kit/flags.ts";
 import { ensureApache } from "../test/interop/apache_install.ts";
 import { benchCommand, runBench } from "./command.ts";
@@ -9,9 +8,9 @@ import { failoverRows } from "./failover.ts";
 import { memoryRows } from "./large_tree.ts";
 import { alternate, roundsOf, startBench, warmUp } from "./load.ts";
 import { tableText } from "./markdown.ts";
-import { cpuUsOf, rateRow, ratioCells, ratioTable, type Row } from "./ratio_table.ts";
-import { type Rig, startChild } from "./rig.ts";
-import { apacheVersion, bothSides, readyMs, start, startServer } from "./servers.ts";
+import { cpuUsOf, hasRange, rateRow, ratioCells, ratioTable, type Row } from "./ratio_table.ts";
+import type { Rig } from "./rig.ts";
+import { apacheVersion, bothSides, readyMs, start } from "./servers.ts";
 import { SlowFsync } from "./slow_fsync.ts";
 
 /** Flags of `zoon bench`, by the name of the load. */
@@ -63,9 +62,9 @@ const heapMb = 3000;
 
 const about =
   `Compares dist/zoon with Apache ZooKeeper ${apacheVersion}, which it installs if it is missing. ` +
-  "Takes about 15 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
+  "Takes about 20 minutes, and needs Linux, a C compiler, 12 GB of memory and 40 GB of disk.";
 const options = benchCommand("bench:apache", about, ["three", "one", "starts", "memory", "failover"])
-  .option("--rounds <n>", "rounds of each load", whole(1, 1000), 3)
+  .option("--rounds <n>", "rounds of each load; an even number", whole(2, 1000), 4)
   .option("--kills <n>", "leaders that are killed on each side", whole(1, 1000), 5).parse().opts();
 
 await runBench("bench:apache", options, async (rig) => {
@@ -73,7 +72,7 @@ await runBench("bench:apache", options, async (rig) => {
   const slowFsync = new SlowFsync(rig.directory("fsync"));
   const rows = [
     ...rig.wants("starts") ? await startRows(rig) : [],
-    ...rig.wants("memory") ? await memoryRows(rig, bothSides) : [],
+    ...rig.wants("memory") ? await memoryRows(rig, bothSides, 3) : [],
     ...rig.wants("failover") ? await failoverRows(rig, bothSides, options) : [],
   ];
   const loads: [string, Measured[]][] = [];
@@ -84,7 +83,7 @@ await runBench("bench:apache", options, async (rig) => {
     "performance.md": [
       rig.surroundings(apacheVersion),
       ...loads.map(([title, measured]) => rateTable(title, measured)),
-      ...rows.length > 0 ? [ratioTable("Apache", rows)] : [],
+      ...rows.length > 0 ? [ratioTable("Apache", rows.filter(hasRange))] : [],
     ].join("\n\n"),
     "measurements.md": loads.map(([title, measured]) => costTable(title, measured)).join("\n\n"),
   };
@@ -112,13 +111,18 @@ async function measureLoads(rig: Rig, shape: typeof shapes.one, slowFsync: SlowF
     rig.say(`${title}: ${name}`);
     await warmUp(rig, apache, flags, { secondsMin: 3, stepSeconds: 1 });
     if (!rig.quick) await startBench(rig.binary, zoon, `${flags} --warmup 0 --duration 1s`).report();
-    const measure = () => roundsOf(rig, [zoon, apache], flags, options.rounds);
-    const local = await measure();
-    measured.push({
-      name,
-      local,
-      slow: name.startsWith("get") ? null : await slowFsync.during(slowDiskMs, measure),
-    });
+    const measure = () => roundsOf(rig, [zoon, apache], flags, 2);
+    const disks = name.startsWith("get") ? [measure] : [measure, () => slowFsync.during(slowDiskMs, measure)];
+    // The disks take turns, too: the machine's speed changes more within a minute than they differ.
+    const byDisk = await alternate(
+      disks,
+      rig.quick ? 1 : Math.ceil(options.rounds / 2),
+      (measureOn) => measureOn(),
+    );
+    const [local, slow = null] = byDisk.map((runs) =>
+      [0, 1].map((side) => runs.flatMap((sides) => sides[side]))
+    );
+    measured.push({ name, local, slow });
   }
   return measured;
 }
@@ -137,35 +141,31 @@ function rateTable(title: string, measured: readonly Measured[]): string {
 
 function costTable(title: string, measured: readonly Measured[]): string {
   const columns: Record<string, (rounds: Result[]) => number[]> = {
-    "p50 ms": (rounds) => rounds.map(({ all }) => all.p50Ms!),
     "p99 ms": (rounds) => rounds.map(({ all }) => all.p99Ms!),
     "CPU µs": cpuUsOf,
   };
   return tableText(
-    [title, ...Object.keys(columns).flatMap((column) => [`${column}: Zoon`, "Apache"])],
+    [title, ...Object.keys(columns).flatMap((column) => [`${column}: Zoon`, "Apache", "ratio"])],
     measured.map((
       { name, local },
-    ) => [name, ...Object.values(columns).flatMap((of) => local.map(of).map(medianOf))]),
+    ) => [
+      name,
+      ...Object.values(columns).flatMap((of) => ratioCells({ measure: name, values: local.map(of) })),
+    ]),
   );
 }
 
 async function startRows(rig: Rig): Promise<Row[]> {
   rig.say("starts");
   const rows: Row[] = [];
-  const count = rig.quick ? 1 : 9;
   for (const { title, voters, command } of [shapes.one, shapes.three]) {
-    const [ours] = await alternate([command], count, () => readyMs(rig, rig.binary, command));
-    const [theirs] = await alternate([voters], rig.quick ? 1 : 3, async () => {
+    const startApache = async () => {
       await using started = await start(rig, "apache", { voters, version: apacheVersion });
       return started.startMs;
-    });
-    rows.push({ measure: `${title}: start to ready, ms`, values: [ours, theirs] });
+    };
+    const sides = [() => readyMs(rig, rig.binary, command), startApache];
+    const values = await alternate(sides, rig.quick ? 1 : 5, (startSide) => startSide());
+    rows.push({ measure: `${title}: start to ready, ms`, values });
   }
-  await using server = await startServer(rig, "zoon", { flags: [] });
-  const values = await alternate([server], count, async ({ address }) => {
-    const beganMs = performance.now();
-    await startChild([rig.binary, "shell", "-s", address, "ls", "/"]).process.exited;
-    return performance.now() - beganMs;
-  });
-  return [...rows, { measure: "zoon shell ls /, whole process, ms", values }];
+  return rows;
 }

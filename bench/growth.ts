@@ -69,7 +69,7 @@ const sweeps: Readonly<Record<string, Sweep>> = {
   },
 };
 
-/** Parts that take minutes, and run only if `--only` names them. The docs do not have their tables. */
+/** Parts that take minutes, and run only if `--only` names them. */
 const extras = { watches: watchesText, pauses: pausesText };
 
 const about = "Measures dist/zoon with zoon bench. A table that the system does not allow is left out. " +
@@ -97,7 +97,8 @@ await runBench("bench:growth", options, async (rig) => {
     `One Zoon server; ${coresText}, unless a table says otherwise. 1,000 znodes of 100 bytes. CPU is the servers' ` +
     "CPU time for each request. \\* marks where the generator used nearly a whole core and may have been the limit.";
   const pages: Record<string, string> = {};
-  if (parts.length > 0) pages["measurements.md"] = [rig.surroundings(), method, ...parts].join("\n\n");
+  // Each figure is from one short round, so the docs do not have these tables.
+  if (parts.length > 0) pages[""] = [rig.surroundings(), method, ...parts].join("\n\n");
   if (rig.wants("workers")) pages["measurements.md#workers"] = await workersText(rig);
   return { pages, figures };
 });

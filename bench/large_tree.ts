@@ -11,7 +11,7 @@ import { alternate, fillTree, load } from "./load.ts";
 import { numberText } from "./markdown.ts";
 import type { Rig } from "./rig.ts";
 import { apacheVersion, bothSides, memoryMb, type Sides, startServer } from "./servers.ts";
-import { ratioTable, type Row } from "./ratio_table.ts";
+import { hasRange, ratioTable, type Row } from "./ratio_table.ts";
 
 type Server = Awaited<ReturnType<typeof startServer>>;
 /** Values by their measure. */
@@ -56,14 +56,14 @@ export async function largeTreeRows(
   await add("starts from logs", rounds, (tree) => startCopy(rig, tree, "logs"));
   await add("snapshots", 1, (tree) => snapshotIdle(rig, tree, rounds));
   await add("starts from a snapshot", rounds, (tree) => startCopy(rig, tree, "snapshot"));
-  await add("one writer", 1, (tree) => writeBesideSnapshots(rig, tree));
+  await add("one writer", rounds, (tree) => writeBesideSnapshots(rig, tree));
   return rows;
 }
 
 /** Measures the resident memory of a server on each side, empty and filled. */
-export async function memoryRows(rig: Rig, sides: Sides): Promise<Row[]> {
+export async function memoryRows(rig: Rig, sides: Sides, rounds = 1): Promise<Row[]> {
   rig.say("memory");
-  const found = await Promise.all(sides.map(async ([side, options]) => {
+  const measure = async ([side, options]: Sides[number]) => {
     await using server = await startServer(rig, side, {
       ...options,
       flags: [],
@@ -75,9 +75,13 @@ export async function memoryRows(rig: Rig, sides: Sides): Promise<Row[]> {
     // By then the server has returned the memory that filling used.
     await Bun.sleep(rig.quick ? 2000 : 30_000);
     return [idleMb, memoryMb(server.pid)];
-  }));
+  };
+  // No time is measured, so all servers run at once.
+  const found = await Promise.all(
+    sides.map((side) => Promise.all(Array.from({ length: rounds }, () => measure(side)))),
+  );
   return ["memory, idle, MB", `memory with ${numberText(znodesOf(rig))} znodes of 100 bytes, MB`]
-    .map((measure, at) => ({ measure, values: found.map((figures) => [figures[at]]) }));
+    .map((measure, at) => ({ measure, values: found.map((all) => all.map((figures) => figures[at])) }));
 }
 
 /** It starts from a copy, since Apache writes a snapshot at every start. */
@@ -145,7 +149,11 @@ if (import.meta.main) {
     ensureApache(apacheVersion);
     const rows = await largeTreeRows(rig, bothSides, options.rounds);
     return {
-      pages: { "performance.md": `${rig.surroundings(apacheVersion)}\n\n${ratioTable("Apache", rows)}` },
+      pages: {
+        "performance.md": `${rig.surroundings(apacheVersion)}\n\n${
+          ratioTable("Apache", rows.filter(hasRange))
+        }`,
+      },
       figures: rows,
     };
   });

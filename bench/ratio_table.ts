@@ -33,6 +33,11 @@ function ratioOf({ values: [ours, theirs] }: Row) {
   );
 }
 
+/** The docs have only such rows: one round cannot tell a result from noise. */
+export function hasRange({ values }: Row): boolean {
+  return values.every(({ length }) => length > 1);
+}
+
 /** @returns Both medians, and their ratio. */
 export function ratioCells(row: Row): (string | number)[] {
   const [ours, theirs] = row.values;
