@@ -37,7 +37,7 @@ export const limitTable = {
   requests: {
     unit: "bytes",
     warningPart: 0.8,
-    effect: "the client with the most waiting requests is disconnected",
+    effect: "large requests wait, and clients that do not finish theirs are disconnected",
     advice: `send fewer large requests at once, ${moreMemory}`,
   },
   replies: {

@@ -98,9 +98,14 @@ export class FrameSplitter {
     return held.length < 4 || this.#stopped || this.#splitting ? 0 : 4 + int32At(held.bytes, held.start);
   }
 
-  /** Gives the buffer the size that it needs: for the frame that is arriving, or only for the held bytes. */
-  fitBuffer(): void {
-    if (!this.#splitting) this.#held.fit(Math.max(this.arrivingBytes, this.#held.length));
+  /** Makes the buffer large enough for the frame that is arriving. */
+  reserveFrame(): void {
+    this.#held.reserve(this.arrivingBytes);
+  }
+
+  /** Frees the unused part of the buffer, for a long pause. */
+  trimBuffer(): void {
+    if (!this.#splitting) this.#held.trim();
   }
 
   /** Called by a handler that pauses: it gets the present frame again after {@link resume}. */

@@ -1,4 +1,4 @@
-import { chunkBytesMin, chunks, newChunk } from "./chunk_pool.ts";
+import { type Chunk, chunks, newChunk } from "./chunk_pool.ts";
 
 const empty = newChunk(0);
 
@@ -20,19 +20,24 @@ export class HeldBytes {
   add(input: Uint8Array, from: number): void {
     const more = input.length - from;
     // With room to spare, so that many small inputs do not move the bytes each time.
-    if (this.end + more > this.bytes.length) this.#move(this.length + Math.max(more, this.length >>> 1));
+    if (this.end + more > this.bytes.length) {
+      this.#move(chunks.take(this.length + Math.max(more, this.length >>> 1)));
+    }
     this.bytes.set(from === 0 ? input : input.subarray(from), this.end);
     this.end += more;
   }
 
-  /** Makes the buffer large enough for this many waiting bytes, and less than twice as large. */
-  fit(length: number): void {
-    const isTooLarge = this.bytes.length >= 2 * Math.max(length, chunkBytesMin);
-    if (isTooLarge || this.start + length > this.bytes.length) this.#move(length);
+  /** Makes the buffer large enough for this many waiting bytes. */
+  reserve(length: number): void {
+    if (this.start + length > this.bytes.length) this.#move(chunks.take(length));
   }
 
-  #move(capacity: number): void {
-    const next = chunks.take(capacity);
+  /** Frees the unused part of the buffer, if that is worth the copy. */
+  trim(): void {
+    if (this.length < this.bytes.length * 7 / 8) this.#move(newChunk(this.length));
+  }
+
+  #move(next: Chunk): void {
     next.bytes.set(this.bytes.subarray(this.start, this.end));
     chunks.give(this.#chunk);
     this.#chunk = next;

@@ -1,9 +1,13 @@
 /** Estimates the size of a read's reply before it is made. It sets no watch and counts no read. */
 import { JuteError, type JuteReader } from "../jute/reader.ts";
+import { decodeLimit } from "../protocol/keeper_requests.ts";
 import { readMultiHeader } from "../protocol/multi_header.ts";
 import { OpCode } from "../protocol/op_code.ts";
 import { statBytes } from "../protocol/stat.ts";
 import { noZnode, type ZnodeRef, type ZnodeStore } from "../tree/znode_store.ts";
+
+/** Of a typical path in a reply. */
+const pathBytes = 100;
 
 /**
  * @param body At the body of the request. @returns Bytes; 0 for a reply that is always small, or an error.
@@ -36,6 +40,8 @@ function estimateRead(store: ZnodeStore, code: number, body: JuteReader): number
     case OpCode.filteredList:
       return estimateList(store, findZnode(store, body, 2), false);
     case OpCode.getChildrenRecursive:
+      // The size of a subtree is not known, so this takes the most that the request allows.
+      return findZnode(store, body, 0) === noZnode ? 0 : Math.min(decodeLimit(body), store.size) * pathBytes;
     case OpCode.listWithStatAndData:
       return estimateList(store, findZnode(store, body, 4), true);
     case OpCode.exists:

@@ -88,7 +88,8 @@ export class Admission {
   /** A full server still accepts connections, as they may bring a four-letter word or an existing session. */
   #makeRoom(): void {
     const { sessionless, size } = this.#connections;
-    if (sessionless.size < limits.sessionlessConnectionsMax || size < this.#memory.connectionsMax) return;
+    const spare = limits.sessionlessConnectionsMax;
+    if (sessionless.size < spare || size < this.#memory.connectionsMax * reconnectFactor + spare) return;
     const [oldest] = sessionless;
     const text = "Client disconnected: connections use all their memory, and it has not asked for a session";
     this.#refuse("connections", text, oldest);

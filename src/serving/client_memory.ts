@@ -11,8 +11,8 @@
  * - The rest of a large request stays in the socket until {@link ClientMemory.requestQueue} admits it.
  * - Watches and connections stay for long, so waiting would not help. They are refused: see `WatchLimit` and
  *   `Admission`.
- * - Some bytes cannot wait: watch events, and what a socket has delivered already. If they take a use over
- *   its bound, the connection with the most is closed.
+ * - Some bytes cannot wait: watch events, what a socket has delivered already, and a reply that is larger
+ *   than its estimate. If they take a use over its bound, the connection with the most is closed.
  *
  * Each use has a share, and may borrow what is free.
  */
@@ -26,8 +26,8 @@ const largeRepliesPart = 3 / 4;
 const largeRequestsPart = 1 / 4;
 
 /**
- * A client is stalled if it has moved no byte for this part of the shortest session timeout of those that
- * wait, or for this many ms. They give up after two thirds, and a garbage collection should not count.
+ * A client is stalled if it has moved no byte for this many ms, or for this part of a waiting client's
+ * session timeout. That is longer than most garbage collections, and ends before the waiting client gives up.
  */
 const stallPart = 1 / 3;
 const stallMsMax = 5000;
@@ -85,13 +85,15 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
   readonly #fewReplyBytes: number;
   /** When the last pause of the process ended. No client could show progress during it. */
   #pauseEndMs = -Infinity;
+  /** Bytes of each use when it was last within its bound, or fewer if it has shrunk since. */
+  readonly #bytesWithinBound = { requests: 0, replies: 0 };
   /** Uses for which stalled clients were closed, and others have waited ever since. */
   readonly #stalledUses = new Set<ClosingUse>();
 
   constructor(host: ClientMemoryHost<Holder>) {
     this.#host = host;
     this.#fewReplyBytes = host.budget.clientUses.replies.share * largeRepliesPart;
-    this.requestQueue = new WaitQueue(() => this.admitted < this.bytesMaxOf("requests") * largeRequestsPart);
+    this.requestQueue = new WaitQueue(() => this.admitted < this.largeRequestsMax);
     this.replyQueue = new WaitQueue(() => this.replies + this.otherReplies < this.largeRepliesMax);
   }
 
@@ -100,8 +102,9 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
     return this.replies + this.otherReplies >= this.#fewReplyBytes || this.replyQueue.size > 0;
   }
 
-  get areRequestsCrowded(): boolean {
-    return this.requests >= this.bytesMaxOf("requests") * largeRequestsPart;
+  /** Bytes of admitted requests from which large requests wait. */
+  get largeRequestsMax(): number {
+    return Math.floor(this.bytesMaxOf("requests") * largeRequestsPart);
   }
 
   /** Bytes of replies from which large reads wait. */
@@ -155,10 +158,16 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
     }
   }
 
-  /** A read that was admitted must not be closed for its reply, however long that is. */
+  /** Nobody is closed for bytes that were admitted: a long reply, or those from before the bound sank. */
   #closingBytesOf(use: ClosingUse): number {
-    const afterLastRead = use === "replies" ? this.largeRepliesMax + this.#host.budget.replyBytesMax : 0;
-    return Math.max(this.bytesMaxOf(use), afterLastRead);
+    const { clientUses, replyBytesMax } = this.#host.budget;
+    const bound = Math.max(
+      this.bytesMaxOf(use),
+      use === "replies" ? this.largeRepliesMax + replyBytesMax : 0,
+    );
+    const within = this.#bytesWithinBound;
+    within[use] = this[use] <= bound ? this[use] : Math.min(within[use], this[use]);
+    return Math.max(bound, within[use] > bound ? within[use] + clientUses[use].share / 4 : 0);
   }
 
   onDisconnected(connection: FlowControlled): void {

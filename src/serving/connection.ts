@@ -37,8 +37,8 @@ import type { FlowControlled } from "./wait_queue.ts";
 
 /** A larger request may be much work: setWatches takes 1 µs for each path. */
 const smallRequestBytesMax = 1024;
-/** A larger request may have to wait for memory. A socket often delivers this much unasked. */
-const unaskedBytesMax = 64 * 1024;
+/** A larger request may have to wait for memory. One read of a socket often brings this much anyway. */
+const socketReadBytes = 64 * 1024;
 
 /** Phases of a connection. */
 type Phase =
@@ -230,18 +230,19 @@ export class Connection
   /** Finds memory for a large request that has begun to arrive, or leaves its rest in the socket. */
   #afterInput(): void {
     const { memory } = this;
-    if (
-      memory.admitted === 0 && this.#splitter.bufferBytes + this.#splitter.arrivingBytes > unaskedBytesMax
-    ) {
-      const bytes = this.#splitter.arrivingBytes;
-      if (bytes > unaskedBytesMax && this.#phase === "connected") {
-        if (this.host.memory.requestQueue.admits(this)) memory.setAdmitted(bytes);
-        else this.#pauseForMemory();
-      }
-      if (memory.admitted > 0 || this.#paused) this.#splitter.fitBuffer();
+    const all = this.host.memory;
+    const bytes = this.#splitter.arrivingBytes;
+    if (bytes > socketReadBytes && memory.admitted === 0 && this.#phase === "connected") {
+      if (all.requestQueue.admits(this)) {
+        memory.setAdmitted(bytes);
+        this.#splitter.reserveFrame();
+      } else this.#pauseForMemory();
+    }
+    if (this.#paused && memory.admitted === 0 && all.requests >= all.largeRequestsMax) {
+      this.#splitter.trimBuffer();
       // The kernel would widen the socket of a fast sender, until whole requests arrive without their turn.
-      if (this.#paused && this.host.memory.areRequestsCrowded) {
-        this.socket.limitReceiveQueue?.(unaskedBytesMax);
+      if (Math.max(bytes, this.#splitter.heldBytes) > socketReadBytes) {
+        this.socket.limitReceiveQueue?.(socketReadBytes);
       }
     }
     if (memory.admitted > 0) memory.progressMs = this.host.turn.nowMs;

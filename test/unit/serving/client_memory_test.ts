@@ -177,6 +177,26 @@ test("reads that wait for a write set memory aside for their replies", () => {
   expect([client.take().length, memory.otherReplies, memory.requests]).toEqual([59, 0, 0]);
 });
 
+test("replies that were admitted may drain when the tree takes its memory back", () => {
+  const server = new SmallServer();
+  server.setTreeBytes(0);
+  const holders = server.fillReplies();
+  server.setTreeBytes(server.hub.budget.treeBytesMax);
+  holders.push(server.withUnsent(1000));
+  server.pass(8000, () => holders.forEach((holder) => holder.unsentBytes--));
+  expect(holders.filter(({ destroyed }) => destroyed)).toEqual([]);
+  const flooded = server.withUnsent(20 * mebibyte);
+  expect(holders.concat(flooded).filter(({ destroyed }) => destroyed)).toEqual([flooded]);
+});
+
+test("800 writes of 40 kB that arrive together all fit", () => {
+  const server = new SmallServer();
+  const clients = times(800, () => server.session());
+  for (const client of clients) client.request(1, OpCode.setData, setBody("/large", 40_000));
+  server.settle();
+  expect(clients.flatMap(xidsOf).length).toBe(800);
+});
+
 test("a use borrows only what the others leave free", () => {
   const server = new SmallServer();
   const { memory } = server.hub;
@@ -358,7 +378,10 @@ describe("a full server", () => {
   test("answers words, even among connections that never speak", () => {
     const server = new SmallServer();
     fillConnections(server);
-    const silent = times(limits.sessionlessConnectionsMax, () => server.open());
+    const silent = times(
+      server.hub.memory.connectionsMax / 3 + limits.sessionlessConnectionsMax,
+      () => server.open(),
+    );
     const probe = server.open();
     probe.sendRaw(new TextEncoder().encode("ruok"));
     server.settle();
