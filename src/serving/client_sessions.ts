@@ -126,9 +126,8 @@ export class ClientSessions {
     this.local.setTimeout(local, timeoutMs, nowMs);
     if (!role.asksForSync) return this.#attach(connection, local);
     // A write of the old connection may be in flight, and the next read must show it.
-    this.#detach(local, connection);
-    local.owner = connection;
-    const onSyncDone = () => connection.onSessionReady(local);
+    const onSyncDone = connection.awaitEarlierWrite();
+    this.#attach(connection, local);
     role.sync({ sessionId: local.id, authIds: [], onSyncDone }, ownSync());
   }
 

@@ -100,6 +100,8 @@ export class Connection
   readonly #output: ConnectionOutput;
   /** True while the client is not read, so that it or the server can catch up. */
   #paused = false;
+  /** True while a write of the session's previous connection may be in flight. */
+  #awaitsEarlierWrite = false;
   #connectRequest: ConnectRequest | null = null;
   #inConnectFrame = false;
   /** The request that is arriving, if it is larger than a frame may be. */
@@ -198,6 +200,7 @@ export class Connection
    */
   get mayBeHeld(): boolean {
     if (this.isHeld || !this.isConnected || this.session!.owner !== this) return false;
+    if (this.#awaitsEarlierWrite) return false;
     // If the mark of the move is lost, another server may hold the old connection.
     if (this.session!.moveZxid > this.tree.lastProcessedZxid) return false;
     return !this.session!.closing || this.requests.isClosingSession;
@@ -306,7 +309,7 @@ export class Connection
       this.#inConnectFrame = true;
       this.#onConnectFrame();
       this.#inConnectFrame = false;
-      return this.#phase === ("connected" as Phase);
+      return this.#phase === ("connected" as Phase) && !this.#paused;
     }
     if (this.#phase === "connecting" || this.requests.isOver) return false;
     const session = this.session!;
@@ -407,7 +410,7 @@ export class Connection
     });
     this.#connectRequest = null;
     // Within the connect frame the splitter continues by itself.
-    if (this.#inConnectFrame) return;
+    if (this.#inConnectFrame || this.#paused) return;
     this.socket.resume();
     this.#splitter.resume(this);
     this.#afterInput();
@@ -588,6 +591,20 @@ export class Connection
     if (!this.#paused) this.#stopReading();
   }
 
+  /**
+   * Reads no request until the returned function is called. The session can be confirmed meanwhile: a client
+   * that gets no answer to its reconnects would give it up.
+   */
+  awaitEarlierWrite(): () => void {
+    this.#awaitsEarlierWrite = true;
+    this.#stopReading();
+    return () => {
+      this.#awaitsEarlierWrite = false;
+      this.host.flow.queueForTime(this);
+      this.host.turn.continue();
+    };
+  }
+
   /** Ends {@link hold}. @returns The number of writes that are sent again. */
   release(): number {
     const writes = this.requests.submitAgain();
@@ -616,7 +633,7 @@ export class Connection
   /** @returns False if the client has to wait. It is then in the queue, unless an event will end its wait. */
   #mayContinue(): boolean {
     const { flow, leases } = this.host;
-    if (this.isHeld || leases.isWaiting(this) || this.#isSlow) {
+    if (this.isHeld || this.#awaitsEarlierWrite || leases.isWaiting(this) || this.#isSlow) {
       flow.leaveQueue(this);
       return false;
     }

@@ -256,6 +256,10 @@ export class LeaderRole implements Role, CommitTrackerEffects {
       else if (learners === null) {
         const zxid = Math.min(session.lastZxid, this.lastProposed);
         if (zxid <= host.tree.lastProcessedZxid) return host.clients.reattach(claimant, id, timeoutMs);
+        if (claimant.awaitEarlierWrite !== undefined) {
+          this.#reconnects.push({ zxid, answer: claimant.awaitEarlierWrite() });
+          return host.clients.reattach(claimant, id, timeoutMs);
+        }
         host.clients.move(session, timeoutMs, claimant.sessionOwner);
         this.#reconnects.push({ zxid, answer: () => claimant.isClosed || answer() });
       } else {

@@ -35,6 +35,23 @@ function stallAllDisks(name: string, choose: (stage: Stage) => SimServer): Scena
   };
 }
 
+const reconnectDuringAStall: Scenario = {
+  name: "reconnect-during-a-stall",
+  summary:
+    "A standalone server's disk stalls. A client with a write in flight reconnects, and keeps its lock",
+  run(trace) {
+    const stage = new Stage({ trace, tickMs: 2000, voters: 1 }).start();
+    const [server] = stage.ensemble.servers;
+    const holder = stage.client(server, { ticks: 2 });
+    holder.create("/lock", "old", true);
+    server.diskTimes.slowed = { byMs: Infinity, untilMs: stage.ensemble.nowMs + 8000 };
+    holder.send({ kind: "setData", path: "/lock", data: "new", version: -1 });
+    stage.until("the client's read timeout", () => !holder.session.isEstablished);
+    stage.until("the reconnect", () => holder.session.isEstablished, 1500).pass(8000);
+    stage.expect(holder.read("/lock") === "new", "the lock or the write is lost");
+  },
+};
+
 function crowdAtTwoLimits(name: string, about: string, disturb: (stage: Stage) => void): Scenario {
   return {
     name,
@@ -83,6 +100,7 @@ function crowdAtTwoLimits(name: string, about: string, disturb: (stage: Stage) =
 export const crowds: readonly Scenario[] = [
   stallAllDisks("of-the-leader", (stage) => stage.leader),
   stallAllDisks("of-a-follower", (stage) => stage.others[0]),
+  reconnectDuringAStall,
   crowdAtTwoLimits("crowd-at-two-limits", "", () => {}),
   crowdAtTwoLimits("crowd-across-an-election", ", and the leader is killed", (stage) => stage.leader.kill()),
 ];

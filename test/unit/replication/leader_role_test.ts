@@ -70,7 +70,7 @@ describe("a client that reconnects", () => {
   });
 });
 
-test("a reconnect to a standalone server waits for its session's write, and goes on if the disk refuses that", () => {
+test("after a reconnect to a standalone server, reads wait until the session's write is done or refused", () => {
   for (const end of ["sync", "refuse"] as const) {
     const bench = new HubBench();
     bench.session().request(1, OpCode.create, createBody("/a"));
@@ -78,13 +78,11 @@ test("a reconnect to a standalone server waits for its session's write, and goes
     const [{ id }] = bench.sessions.sessions();
     const [first, second] = [bench.open(), bench.open()];
     for (const next of [first, second]) next.connect({ sessionId: id, password: sessionPassword(id) });
-    bench.endTurn();
-    expect([first.ended, second.takeFrames()]).toEqual([true, []]);
-    bench[end]();
-    bench.endTurn();
-    expect(second.takeFrames()).toHaveLength(1);
     second.request(1, OpCode.exists, readBody("/a"));
     bench.endTurn();
+    expect([first.ended, second.takeFrames().length]).toEqual([true, 1]);
+    bench[end]();
+    bench.settle();
     expect(takeAnswers(second)).toEqual([[1, end === "sync" ? ErrorCode.ok : ErrorCode.noNode]]);
   }
 });
