@@ -73,6 +73,7 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
   // A raised `jute.maxbuffer` overrides the budget: a queue that cannot hold a few requests would not work.
   const fewFrames = Math.min(4 * (config?.limits.frameBytesMax ?? limits.frameBytesMax), 256 * mebibyte);
   const queue = (bytes: number) => Math.max(bytes, fewFrames);
+  const unused = (treeBytes: number) => Math.max(shares.tree - treeBytes, 0);
   const clientsMax = Math.floor(shares.sessions / (connectionBytes + sessionsPerConnection * sessionBytes));
   return {
     memoryBytes,
@@ -89,9 +90,15 @@ export function memoryBudget(memoryBytes = 64 * 1024 * mebibyte, config?: Budget
     watchReserveBytes: shares.watches / 8,
     /** The shares of those uses and of watches together. */
     clientBytes: shares.requests + shares.replies + shares.longReads + shares.watches,
-    /** @returns Bytes that clients may borrow while the tree has this size. */
-    unusedByTree: (treeBytes: number) =>
-      Math.floor(Math.max(shares.tree - treeBytes, 0) * (1 + wasteFraction)),
+    /** @returns Bytes that all clients together may borrow while the tree has this size. */
+    unusedByTree: (treeBytes: number) => Math.floor(unused(treeBytes) * (1 + wasteFraction)),
+    /**
+     * @returns The part of that for watches and connections. They do not give it back when the tree grows, so
+     *   it must fit next to a full tree: into its waste, and into queues that are rarely all full.
+     */
+    lastingLoanMax: (treeBytes: number) =>
+      Math.floor(unused(treeBytes) / 3) +
+      Math.min(unused(treeBytes), shares.requests + shares.replies + shares.logQueue + shares.linkQueue),
     /** One reply to a read. A longer one is replaced by MARSHALLINGERROR. Most clients accept far less. */
     replyBytesMax: Math.min(queue(shares.replies), 64 * mebibyte),
     /**

@@ -115,16 +115,16 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
   /** Bytes that watches may have. A burst of requests or replies does not lower this. */
   get watchBytesMax(): number {
     const { budget, connections } = this.#host;
-    return budget.watchShare + Math.max(this.#unusedByTree - budget.connectionLoan(connections.size), 0);
+    return budget.watchShare + Math.max(this.#lastingLoanMax - budget.connectionLoan(connections.size), 0);
   }
 
   /** Number of connections from which new sessions are refused. */
   get connectionsMax(): number {
-    return this.#host.budget.connectionsMax(Math.max(this.#unusedByTree - this.#watchLoan, 0));
+    return this.#host.budget.connectionsMax(Math.max(this.#lastingLoanMax - this.#watchLoan, 0));
   }
 
-  get #unusedByTree(): number {
-    return this.#host.budget.unusedByTree(this.#host.tree.bytes);
+  get #lastingLoanMax(): number {
+    return this.#host.budget.lastingLoanMax(this.#host.tree.bytes);
   }
 
   get #watchLoan(): number {
@@ -133,11 +133,11 @@ export class ClientMemory<Holder extends MemoryHolder = MemoryHolder> {
 
   /** @returns Bytes that a use may have at present. */
   bytesMaxOf(use: ClientUse): number {
-    const { budget, watches, connections } = this.#host;
+    const { budget, tree, watches, connections } = this.#host;
     const { share, bytesMax } = budget.clientUses[use];
     const others = this.requests + this.replies + this.longReads - this[use] + watches.bytes +
       budget.connectionLoan(connections.size) + (use === "replies" ? 0 : this.otherReplies);
-    return Math.max(share, Math.min(budget.clientBytes + this.#unusedByTree - others, bytesMax));
+    return Math.max(share, Math.min(budget.clientBytes + budget.unusedByTree(tree.bytes) - others, bytesMax));
   }
 
   /** Closes the connections with the most, until requests and replies are within their bounds. */

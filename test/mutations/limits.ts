@@ -9,8 +9,8 @@ export const limits: readonly Mutation[] = [
   {
     bug: "a use borrows without counting the others",
     file: memory,
-    from: "this.#unusedByTree - others",
-    to: "this.#unusedByTree",
+    from: "(tree.bytes) - others",
+    to: "(tree.bytes)",
     noticedBy: [`${unitTest}#borrows only`],
   },
   {
