@@ -30,7 +30,11 @@ export type WorkerOrders = z.infer<typeof ordersSchema>;
  *   servers.
  */
 export function encodeOrders(orders: WorkerOrders): string {
-  return `${JSON.stringify({ ...orders, config: { ...orders.config, ensemble: undefined } })}\n`;
+  // JSON would turn Infinity, which means "no limit", into null.
+  const keepUnlimited = (_key: string, value: unknown) => value === Infinity ? Number.MAX_VALUE : value;
+  return `${
+    JSON.stringify({ ...orders, config: { ...orders.config, ensemble: undefined } }, keepUnlimited)
+  }\n`;
 }
 
 /**
