@@ -101,7 +101,11 @@ export class Browser implements AsyncDisposable {
   /** Waits until an expression in the page is true. */
   async until(expression: string): Promise<void> {
     const endMs = performance.now() + openMaxMs;
-    while (!await this.evaluate<boolean>(`Boolean(${expression})`)) {
+    const retryAfterNavigation = (error: Error) => {
+      if (!error.message.includes("target navigated")) throw error;
+      return false;
+    };
+    while (!await this.evaluate<boolean>(`Boolean(${expression})`).catch(retryAfterNavigation)) {
       if (performance.now() > endMs) {
         const text = await this.evaluate<string>("document.body?.innerText");
         throw new Error(`The page never came to ${expression}. It shows:\n${text}`);

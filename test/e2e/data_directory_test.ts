@@ -70,7 +70,8 @@ test("a copy of a live data directory starts, and the directory itself is still 
   const session = await WireSession.open(live);
   await session.create("/a");
   const copy = freshPath();
-  cpSync(dataDir, copy, { recursive: true });
+  // The server may rename a temporary file meanwhile.
+  cpSync(dataDir, copy, { recursive: true, filter: (path) => !path.endsWith(".tmp") });
   const server = await startServer(copy);
   const reader = await WireSession.open(server);
   expect((await reader.exists("/a")).name).toBe("OK");

@@ -79,7 +79,7 @@ describe("zoon server", () => {
         },
       }).catch(reject);
     });
-    expect(reply).toMatch(/^Zookeeper version: 3\.9\.5-zoon-[^\n]+\n[^]*Mode: standalone\nNode count: 5\n$/);
+    expect(reply).toMatch(/^Zookeeper version: 3\.9\.7-zoon-[^\n]+\n[^]*Mode: standalone\nNode count: 5\n$/);
 
     child.kill("SIGTERM");
     expect(await child.exited).toBe(0);

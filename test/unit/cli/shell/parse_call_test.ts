@@ -142,7 +142,7 @@ describe("the table", () => {
   test("gives help with usage, flags and examples for each command", () => {
     for (const command of commandTable) {
       const help = commandHelp(command);
-      expect(help).toStartWith(`${usageLine(command)}\n`);
+      expect(help.split("\n\n")[0].replace(/\n +/g, " ")).toBe(usageLine(command));
       for (const flag of flagNames(command)) expect(help).toContain(flag);
       for (const example of command.examples) expect(help).toContain(example);
     }

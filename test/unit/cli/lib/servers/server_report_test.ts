@@ -87,6 +87,7 @@ describe("readMntr()", () => {
       ephemerals: undefined,
       watches: undefined,
       dataBytes: undefined,
+      limits: [],
     });
   });
 
