@@ -80,7 +80,7 @@ export const health: readonly Mutation[] = [
     file: "src/consensus/eligibility.ts",
     from: 'ineligibleReason !== "sick" && hasQuorum(membership, linked)',
     to: "false",
-    noticedBy: ["unreachable-among-sick"],
+    noticedBy: ["test/unit/consensus/eligibility_test.ts", "unreachable-among-sick"],
   },
   {
     bug: "a leader that hears no quorum tells voters to follow it",
