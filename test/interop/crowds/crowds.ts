@@ -14,6 +14,8 @@ export interface CrowdStage {
 
 export interface Crowd {
   readonly about: string;
+  /** Apache does not serve it in the same memory. */
+  readonly exceedsApache?: true;
   run(stage: CrowdStage): Promise<void>;
 }
 
@@ -101,6 +103,7 @@ export const crowds: Readonly<Record<string, Crowd>> = {
   },
   writers: {
     about: "200 clients write 500 kB at once, three times",
+    exceedsApache: true,
     async run(stage) {
       const clients = await openMany(stage, 200);
       await clients[0].create("/large");
