@@ -99,7 +99,9 @@ await runBench("bench:growth", options, async (rig) => {
   const pages: Record<string, string> = {};
   // Each figure is from one short round, so the docs do not have these tables.
   if (parts.length > 0) pages[""] = [rig.surroundings(), method, ...parts].join("\n\n");
-  if (rig.wants("workers")) pages["measurements.md#workers"] = await workersText(rig);
+  if (rig.wants("workers")) {
+    pages["measurements.md#workers"] = `${await workersText(rig)}\n\n${rig.surroundings()}`;
+  }
   return { pages, figures };
 });
 
