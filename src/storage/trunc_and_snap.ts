@@ -69,7 +69,7 @@ export interface TruncAndSnapParts extends ServerLogParts {
   forgetTxnsAfter(zxid: Zxid, history?: History): DiskWork;
   /** Loads the tree from the disk, and makes durable what it has read. */
   load(): DiskWork<{ readonly lastZxid: Zxid; readonly snapshotZxid: Zxid | null }>;
-  /** The files have the leader's data, so earlier damage is gone. */
+  /** The leader's data has replaced the files, so they are no longer damaged. */
   onReplaced(): void;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Zoon under the name zkCli.sh beside Apache's own shell 3.9. Each has a server of its own, and both get
+ * Zoon under the name zkCli.sh is compared with Apache's shell 3.9. Each has its own server, and both get
  * the same scripts: stdout, stderr, the exit code and the resulting tree must be the same.
  * `ZOON_ZKCLI_SEEDS=50` runs more generated scripts.
  */
