@@ -458,17 +458,20 @@ export class Connection
    */
   onWatch(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void {
     if (this.#phase !== "connected") return;
-    const acl = this.tree.acls.get(aclKey);
-    if (this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, zxid);
-    else if (isStandard) this.watchManager.withhold(this, { type, path }, aclKey, acl);
+    this.#sendIfReadable(type, path, aclKey, zxid, isStandard);
     // One txn may fire a million events, for thousands of clients.
     if (this.#output.hasManyEvents) this.flush();
   }
 
   sendMissedEvent(type: EventType, path: string, aclKey: number): void {
+    this.#sendIfReadable(type, path, aclKey, -1, true);
+  }
+
+  /** The event of a standard watch is withheld if the client may not read the znode. Others are dropped. */
+  #sendIfReadable(type: EventType, path: string, aclKey: number, zxid: Zxid, isStandard: boolean): void {
     const acl = this.tree.acls.get(aclKey);
-    if (this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, -1);
-    else this.watchManager.withhold(this, { type, path }, aclKey, acl);
+    if (this.access.allows(acl, Perms.read, this.authIds)) this.#sendEvent(type, path, zxid);
+    else if (isStandard) this.watchManager.withhold(this, { type, path }, aclKey, acl);
   }
 
   sendWithheldEvents(ids: readonly AuthId[]): void {
