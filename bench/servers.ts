@@ -1,6 +1,6 @@
 /** Servers to measure: Zoon's and Apache's, with the same zoo.cfg, one or an ensemble. */
 import { spawnSync } from "node:child_process";
-import { textOf } from "../cli/lib/kit/process/port_owner.ts";
+import { systemFile } from "../src/io/process/system_file.ts";
 import { type ApacheVersion, startApache, startZoon } from "../test/interop/apache_server.ts";
 import { alike, createEnsemble, sampleCfg } from "../test/kit/ensemble.ts";
 import { type Rig, startChild } from "./rig.ts";
@@ -98,6 +98,7 @@ export async function readyMs(rig: Rig, binary: string, words: string): Promise<
  * @returns Resident memory of a process in MB; NaN if unknown.
  */
 export function memoryMb(pid: number, field = "VmRSS"): number {
-  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(textOf(`/proc/${pid}/status`))?.[1]) * 1024 /
+  return Number(new RegExp(`^${field}:\\s+(\\d+) kB$`, "m").exec(systemFile(`/proc/${pid}/status`))?.[1]) *
+    1024 /
     1e6;
 }

@@ -2,7 +2,8 @@
 import { arch, cpus, loadavg, networkInterfaces, release, totalmem, type } from "node:os";
 import type { ServerAddress } from "../../src/client/connection_string.ts";
 import { nodeDialer } from "../../src/io/network/node_network.ts";
-import { findPortOwner, textOf } from "../lib/kit/process/port_owner.ts";
+import { readProcessStat, systemFile } from "../../src/io/process/system_file.ts";
+import { findPortOwner } from "../lib/kit/process/port_owner.ts";
 import { versionText } from "../lib/kit/version.ts";
 
 export function thisMachine() {
@@ -40,10 +41,10 @@ export async function localProcessesOf(servers: readonly ServerAddress[]): Promi
     const pid = findPortOwner(port)?.pid;
     if (pid === undefined) return null;
     // With `zoon server --workers` any process of the family may own the port.
-    const parent = Number(statOf(pid)[1]);
-    const isWorker = textOf(`/proc/${parent}/cmdline`).split("\0").slice(1, 3).includes("server");
+    const parent = Number(readProcessStat(pid)[1]);
+    const isWorker = systemFile(`/proc/${parent}/cmdline`).split("\0").slice(1, 3).includes("server");
     const head = isWorker ? parent : pid;
-    const children = textOf(`/proc/${head}/task/${head}/children`).match(/\d+/g) ?? [];
+    const children = systemFile(`/proc/${head}/task/${head}/children`).match(/\d+/g) ?? [];
     for (const each of [head, ...children]) pids.add(Number(each));
   }
   return [...pids];
@@ -71,19 +72,13 @@ export function watchCpu(pids: readonly number[] | null): () => CpuUse {
 
 /** @returns CPU time of all threads of a process so far; NaN if the system does not tell. */
 export function cpuMsOf(pid: number): { readonly all: number; readonly kernel: number } {
-  const [user, kernel] = [11, 12].map((field) => Number(statOf(pid)[field]) * 10);
+  const [user, kernel] = [11, 12].map((field) => Number(readProcessStat(pid)[field]) * 10);
   return { all: user + kernel, kernel };
-}
-
-/** The fields of `/proc/PID/stat` after the program's name, which may contain anything. */
-function statOf(pid: number): string[] {
-  const text = textOf(`/proc/${pid}/stat`);
-  return text.slice(text.lastIndexOf(")") + 2).split(" ");
 }
 
 function idleMs(): number {
   // Linux counts waiting for a disk apart from other idle time.
-  const [, idle, waiting] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(textOf("/proc/stat")) ?? [];
+  const [, idle, waiting] = /^cpu +\d+ \d+ \d+ (\d+) (\d+)/.exec(systemFile("/proc/stat")) ?? [];
   if (idle !== undefined) return (Number(idle) + Number(waiting)) * 10;
   return cpus().reduce((sum, { times }) => sum + times.idle, 0);
 }

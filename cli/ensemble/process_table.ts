@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
-import { textOf } from "../lib/kit/process/port_owner.ts";
+import { systemFile } from "../../src/io/process/system_file.ts";
 import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
 
 /**
@@ -10,7 +10,7 @@ import { isEnsemble } from "../lib/servers/ensemble_directory.ts";
  *   does not tell.
  */
 function commandOf(pid: number): string {
-  if (existsSync("/proc/self/cmdline")) return textOf(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
+  if (existsSync("/proc/self/cmdline")) return systemFile(`/proc/${pid}/cmdline`).replaceAll("\0", " ");
   const ps = spawnSync("ps", ["-ww", "-o", "command=", "-p", String(pid)], { encoding: "utf8" });
   return (ps.stdout ?? "").replace("\n", " ");
 }
@@ -28,6 +28,6 @@ export function nodeOf(pid: number): { readonly directory: string; readonly id: 
 
 /** @returns Resident memory of a process in bytes; null if the system does not tell. */
 export function rssBytesOf(pid: number): number | null {
-  const [, kilobytes] = /^VmRSS:\s+([0-9]+) kB$/m.exec(textOf(`/proc/${pid}/status`)) ?? [];
+  const [, kilobytes] = /^VmRSS:\s+([0-9]+) kB$/m.exec(systemFile(`/proc/${pid}/status`)) ?? [];
   return kilobytes === undefined ? null : Number(kilobytes) * 1024;
 }

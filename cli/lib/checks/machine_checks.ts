@@ -9,7 +9,7 @@ import { loadCall } from "../../../src/io/libc.ts";
 import { lockName, missingLocks, missingLockWarning, systemLine } from "../../../src/storage/data_lock.ts";
 import { bytesText } from "../kit/text/quantities.ts";
 import type { AddFinding } from "../servers/finding.ts";
-import { textOf } from "../kit/process/port_owner.ts";
+import { systemFile } from "../../../src/io/process/system_file.ts";
 import { existingPart } from "../server_files/emptied_directory.ts";
 
 const fsyncsMeasured = 40;
@@ -80,7 +80,7 @@ export function checkLock({ storage }: ServerConfig, pid: number | undefined, ad
     const report = (reason: string, advice: string) =>
       add("warning", `${missingLockWarning}: ${reason}`, advice, directory);
     // Apache's servers write no such file.
-    const lines = textOf(join(directory, lockName)).split("\n");
+    const lines = systemFile(join(directory, lockName)).split("\n");
     if (pid === undefined) {
       if (process.platform !== "win32" && !loadCall("flock")) report(noFfi.reason, noFfi.remedy);
     } else if (Number.parseInt(lines[0]) === pid && !lines.includes(systemLine)) {
@@ -112,7 +112,7 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
     );
   }
   if (pid === undefined) return;
-  const swapped = swappedBytes(textOf(`/proc/${pid}/status`));
+  const swapped = swappedBytes(systemFile(`/proc/${pid}/status`));
   if (swapped > swapBytesMin) {
     add(
       "warning",
@@ -120,7 +120,7 @@ export function checkMemory(pid: number | undefined, treeBytes: number, add: Add
       "swapoff -a, or more memory",
     );
   }
-  const heap = heapBytes(textOf(`/proc/${pid}/cmdline`));
+  const heap = heapBytes(systemFile(`/proc/${pid}/cmdline`));
   if (heap > memory) {
     add(
       "error",

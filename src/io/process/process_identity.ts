@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import type { LockHolder } from "../../storage/data_lock.ts";
 import { takeSystemLock } from "../system_lock.ts";
 import { exists } from "./parent_process.ts";
-import { systemFile } from "./system_file.ts";
+import { readProcessStat, systemFile } from "./system_file.ts";
 
 /**
  * Identifies a process by its id and, on Linux, its start time, so that it is not confused with a later
@@ -25,27 +25,18 @@ export const processIdentity: LockHolder = {
 };
 
 function identityOf(pid: number): string {
-  const fields = statOf(pid);
+  const fields = readProcessStat(pid);
   // Start time of the process, in clock ticks since the boot.
-  return fields === null ? String(pid) : `${pid} ${fields[19]}`;
+  return fields.length === 0 ? String(pid) : `${pid} ${fields[19]}`;
 }
 
 /** True for a zombie: the process has ended, but its parent has not asked for the exit code yet. */
 function hasEnded(pid: number): boolean {
-  if (statOf(pid)?.[0] !== "Z") return false;
+  if (readProcessStat(pid)[0] !== "Z") return false;
   try {
     // Other threads of a killed process may still be in the middle of a write.
     return readdirSync(`/proc/${pid}/task`).length <= 1;
   } catch {
     return true;
   }
-}
-
-/**
- * @returns The fields of /proc/PID/stat after the process's name. The name is in parentheses and may contain
- *   anything.
- */
-function statOf(pid: number): string[] | null {
-  const stat = systemFile(`/proc/${pid}/stat`);
-  return stat === "" ? null : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }

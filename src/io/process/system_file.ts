@@ -8,3 +8,13 @@ export function systemFile(path: string): string {
     return "";
   }
 }
+
+/**
+ * @returns The fields of /proc/PID/stat after the process's name: state, parent, group, session and so on.
+ *   None if there is no such file.
+ */
+export function readProcessStat(pid: number): string[] {
+  const stat = systemFile(`/proc/${pid}/stat`);
+  // The name is in parentheses, and may contain anything.
+  return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+}

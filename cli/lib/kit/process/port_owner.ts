@@ -1,4 +1,5 @@
-import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { existsSync, readdirSync, readlinkSync } from "node:fs";
+import { systemFile } from "../../../../src/io/process/system_file.ts";
 
 /** A process that uses a port. */
 export interface PortOwner {
@@ -61,7 +62,7 @@ function processWith(inodes: ReadonlySet<string>, procDirectory: string): PortOw
       const target = linkOf(`${procDirectory}/${pid}/fd/${descriptor}`);
       const [, inode] = /^socket:\[([0-9]+)\]$/.exec(target) ?? [];
       if (inode !== undefined && inodes.has(inode)) {
-        return { pid: Number(pid), name: textOf(`${procDirectory}/${pid}/comm`).trim() };
+        return { pid: Number(pid), name: systemFile(`${procDirectory}/${pid}/comm`).trim() };
       }
     }
   }
@@ -76,7 +77,7 @@ function socketsOf(
   const listeners = new Set<string>();
   const connections = new Set<string>();
   for (const table of ["tcp", "tcp6"]) {
-    for (const line of textOf(`${procDirectory}/net/${table}`).split("\n").slice(1)) {
+    for (const line of systemFile(`${procDirectory}/net/${table}`).split("\n").slice(1)) {
       const [, local, , state, , , , , , inode] = line.trim().split(/\s+/);
       if (local === undefined || parseInt(local.slice(local.lastIndexOf(":") + 1), 16) !== port) continue;
       (state === listening ? listeners : connections).add(inode);
@@ -98,15 +99,6 @@ export function entriesOf(directory: string): string[] {
 export function linkOf(path: string): string {
   try {
     return readlinkSync(path);
-  } catch {
-    return "";
-  }
-}
-
-/** @returns The text of a file of /proc; "" if it cannot be read. */
-export function textOf(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
   } catch {
     return "";
   }

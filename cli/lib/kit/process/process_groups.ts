@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readProcessStat } from "../../../../src/io/process/system_file.ts";
+import { entriesOf } from "./port_owner.ts";
 
 /**
  * The process groups of a command. It starts in a group of its own, and most of its processes stay there.
@@ -45,23 +46,10 @@ export class ProcessGroups {
 
 function listProcesses() {
   if (process.platform !== "linux") return [];
-  const names = tryRead(() => readdirSync("/proc")) ?? [];
-  return names.filter((name) => /^\d+$/.test(name)).flatMap((name) => {
-    const stat = tryRead(() => readFileSync(`/proc/${name}/stat`, "latin1"));
-    if (stat === null) return [];
-    // The line is: pid (name) state parent group session …
-    const [, parent, group, session] = stat.slice(stat.lastIndexOf(")") + 2).split(" ", 4).map(Number);
-    return [{ pid: Number(name), parent, group, session }];
+  return entriesOf("/proc").filter((name) => /^\d+$/.test(name)).map(Number).flatMap((pid) => {
+    const [, parent, group, session] = readProcessStat(pid).map(Number);
+    return parent === undefined ? [] : { pid, parent, group, session };
   });
-}
-
-/** @returns Null if the process has ended, or /proc is not mounted. */
-function tryRead<T>(read: () => T): T | null {
-  try {
-    return read();
-  } catch {
-    return null;
-  }
 }
 
 /** @returns False if there is no such process or group. */
