@@ -1,26 +1,18 @@
 import { Command, Option } from "@commander-js/extra-typings";
-import { collect, durationMs, whole } from "../lib/kit/flags.ts";
-import { defaultDataDir } from "../lib/kit/local_ensemble.ts";
 import { withTlsFlags } from "../lib/kit/connect/tls_flags.ts";
-import { basePortMax } from "../lib/servers/ensemble_limits.ts";
+import { durationMs } from "../lib/kit/flags.ts";
 import { CommandWithHints } from "./first_guesses.ts";
-import {
-  checkRates,
-  count,
-  fault,
-  fsyncDelay,
-  goal,
-  list,
-  mix,
-  part,
-  percent,
-  range,
-  rateMax,
-  serverCount,
-  vary,
-} from "./flags.ts";
-import { connectionsMax, keyCountMax } from "./load/layout.ts";
+import { checkRates } from "./flags.ts";
 import { operationNames } from "./load/operations.ts";
+import {
+  defineFlags,
+  htmlOption,
+  jsonOption,
+  markdownOption,
+  serverOption,
+  serversOption,
+  slowerOption,
+} from "./options.ts";
 
 const more = `
 Operations: ${operationNames.join(", ")}.
@@ -68,107 +60,9 @@ Examples:
   $ zoon bench --servers 3,5 --fault kill:leader@3s --rounds 5
   $ zoon bench --mix lock --connections 2,10,50`;
 
-const serverOption = () => new Option("-s, --server <hosts>", "servers to load: host:port,host:port…/chroot");
-const serversOption = () =>
-  new Option("--servers <n>", "start a temporary ensemble of this size, and load that").argParser(
-    list(serverCount),
-  ).conflicts("server");
-const jsonOption = () => new Option("--json", "print one JSON object").conflicts(["csv", "markdown"]);
-const markdownOption = () => new Option("--markdown", "print the report in Markdown").conflicts("csv");
-const htmlOption = () => new Option("--html <file>", "also write a page with charts, which needs no network");
-const slowerOption = () =>
-  new Option(
-    "--fail-if-slower <percent>",
-    "exit with 1 if B, or a later value of a list, is slower by more than this, such as 10%, or if a request failed",
-  )
-    .argParser(percent);
-
-/**
- * `zoon bench`: measures servers under load. `question.ts` has the defaults, as some depend on the question.
- */
+/** `zoon bench`: measures servers under load. */
 export function defineBenchCommand() {
-  return withTlsFlags(new CommandWithHints("bench"))
-    .description("Measure how fast servers are, Apache's too.")
-    .usage("[options] | <command>")
-    .addOption(serverOption())
-    .optionsGroup("Questions:")
-    .option(
-      "--goal <limits>",
-      "find the highest rate that meets these, such as 'p99<5ms'; with --rate: test them",
-      goal,
-    )
-    .option("--against <hosts>", "also load these servers (B), in turns, and say whether they differ")
-    .option(
-      "--rounds <n>",
-      "runs of each load (default: 1; a list divides --duration into up to 10; --against takes 3 to 30)",
-      whole(1, 1000),
-    )
-    .addOption(slowerOption())
-    .option(
-      "--fault <fault>",
-      "cause a fault, such as pause:leader@3s, and report its effect on clients; may be repeated",
-      fault,
-    )
-    .option("--kill-leader", "the fault kill:leader, half way through the run")
-    .optionsGroup("Local servers:")
-    .addOption(serversOption())
-    .option("--fsync-delay <time>", "add this to each of its fsyncs, such as 2ms", list(fsyncDelay))
-    .option("--set <key=value>", "any key of its zoo.cfg; may be repeated", collect)
-    .option("--vary <key=values>", "compare values of a key of its zoo.cfg, such as forceSync=yes,no", vary)
-    .option("--base-port <port>", "its first port for clients (default: free ports)", whole(0, basePortMax))
-    .option(
-      "--data-dir <dir>",
-      `where to put its files; without --servers: the directory of a running ensemble (default: ${defaultDataDir})`,
-    )
-    .optionsGroup("Load:")
-    .addOption(
-      new Option("--mix <parts>", "operations and their weights (default: get=10,set=1)").argParser(mix)
-        .conflicts("readRatio"),
-    )
-    .option("--read-ratio <part>", "only get and set, with this share of gets, from 0 to 1", part)
-    .option("--value-size <bytes>", "size of the data, fixed or a range (default: 100)", list(range))
-    .option("--keys <n>", "znodes to read and set (default: 1000)", list(count(keyCountMax)))
-    .addOption(
-      new Option("--distribution <name>", "how znodes are chosen (default: uniform)").choices(
-        ["uniform", "zipf"] as const,
-      ),
-    )
-    .option("--depth <n>", "levels of directories above these znodes (default: 1)", whole(1, 50))
-    .option(
-      "--connections <n>",
-      "sessions, spread over the servers (default: 50)",
-      list(count(connectionsMax)),
-    )
-    .option(
-      "--in-flight <n>",
-      "requests in flight on each (default: 1; with --goal as needed)",
-      list(count(10_000)),
-    )
-    .option(
-      "--rate <n>",
-      "requests per second on a fixed schedule (default: closed loop)",
-      list(count(rateMax)),
-    )
-    .option(
-      "--duration <time>",
-      "how long to measure (default: 10s; 3s for a round of --against or a step of --goal)",
-      durationMs,
-    )
-    .addOption(
-      new Option("--ops <n>", "measure this number of requests instead").argParser(count(1e12)).conflicts(
-        "duration",
-      ),
-    )
-    .option("--warmup <time>", "load before the measurement (default: 1s; 500ms in a search)", durationMs)
-    .option("--workers <n>", "processes that make the load (default: 1)", whole(1, 64))
-    .option("--session-timeout <time>", "session timeout to ask for (default: 10s)", durationMs)
-    .option("--seed <n>", "seed of the random choices (default: random)", whole(0, 2 ** 32 - 1))
-    .optionsGroup("Output:")
-    .addOption(jsonOption())
-    .option("--csv", "print a line for each operation")
-    .addOption(markdownOption())
-    .addOption(htmlOption())
-    .option("--ticks", "print a JSON object each second on stdout; a text report then goes to stderr")
+  return defineFlags()
     .addHelpText("after", more)
     .action(async (flags) => {
       const { runBench } = await import("./run.ts");
@@ -239,7 +133,7 @@ function defineCompare() {
 /** One process of `--workers`. */
 function defineWorker() {
   return new Command("worker").action(async () => {
-    const { runWorker } = await import("./load/worker_process.ts");
+    const { runWorker } = await import("./load/remote_load.ts");
     await runWorker();
   });
 }

@@ -1,6 +1,8 @@
 /** Splits the measurements of a run into the times before, during and after its faults. */
-import { type Interval, rounded, Tally } from "./outcome.ts";
+import { Tally } from "./load/tally.ts";
+import type { Interval } from "./outcome.ts";
 import { latenciesOf } from "./result.ts";
+import { rounded } from "./statistics.ts";
 
 /** Requests that begin up to this long after the end of a fault still count as affected by it. */
 const aftermathMs = 500;
@@ -33,7 +35,7 @@ export class FaultPhases {
       this.#phases.push(phase = { isAffected, fromMs, toMs: fromMs, tally: new Tally() });
     }
     phase.toMs = Math.min(atMs, this.#durationMs);
-    phase.tally.add({ ...tally, latencies: tally.latencies.share() });
+    phase.tally.add(tally.share());
   }
 
   figures() {

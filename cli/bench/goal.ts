@@ -2,10 +2,10 @@
 import type { PhaseFigures } from "./fault_phases.ts";
 import { type Condition, rateMax } from "./flags.ts";
 import { isLock, isWrite, type OperationName } from "./load/operations.ts";
-import { type Outcome, rounded } from "./outcome.ts";
+import type { Outcome } from "./outcome.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
 import { keptShare } from "./result.ts";
-import { maxOf, sumOf } from "./statistics.ts";
+import { maxOf, rounded, sumOf } from "./statistics.ts";
 import { counted } from "../lib/kit/text/quantities.ts";
 
 /**
@@ -74,21 +74,19 @@ export function judge(
 
 function judgeLatency(outcome: Outcome, condition: Condition) {
   const { subject, figure, limitMs, mayEqual } = condition;
-  const { latencies } = outcome.tally((operation) => covers(condition, operation));
+  const tally = outcome.tally((operation) => covers(condition, operation));
   const [name, ms] = typeof figure === "number"
-    ? [`${figure}th percentile`, latencies.quantileMs(figure / 100)]
+    ? [`${figure}th percentile`, tally.quantileMs(figure / 100)]
     : ({
-      max: ["highest latency", latencies.maxMs],
-      mean: ["mean latency", latencies.meanMs],
-      deviation: ["standard deviation", latencies.deviationMs],
+      max: ["highest latency", tally.maxMs],
+      mean: ["mean latency", tally.meanMs],
+      deviation: ["standard deviation", tally.deviationMs],
     } as const)[figure];
   const isWithin = (value: number) => mayEqual ? value <= limitMs : value < limitMs;
   const brief = milliseconds(ms);
-  const passed = latencies.count > 0 && isWithin(ms);
+  const passed = ms !== null && isWithin(ms);
   // Rounding must not move a value to the other side of its limit.
-  const value = latencies.count === 0
-    ? "not known"
-    : `${isWithin(Number(brief)) === passed ? brief : rounded(ms)} ms`;
+  const value = ms === null ? "not known" : `${isWithin(Number(brief)) === passed ? brief : ms} ms`;
   const limit = `and must be ${mayEqual ? "at most" : "below"} ${rounded(limitMs)} ms`;
   const of = subject === "all" ? "" : ` of ${nameRequests([subject])}`;
   return { passed, text: `The ${name}${of} is ${value}, ${limit}` };

@@ -1,14 +1,16 @@
 import { writeErr } from "../lib/kit/output.ts";
+import { stopSignals } from "../lib/kit/process/stop_signals.ts";
 import { exitCodes } from "./decision.ts";
 
 /** The first SIGINT, SIGTERM or SIGHUP aborts the run, which then cleans up. The second ends the process. */
 export class Interruption implements Disposable {
+  readonly #signals = stopSignals();
   readonly #controller = new AbortController();
   /** Printed if the process ends before it could clean up. */
   readonly #leftovers: (() => readonly string[])[] = [];
 
   constructor() {
-    for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.on(name, this.#onSignal);
+    for (const name of this.#signals) process.on(name, this.#onSignal);
   }
 
   /** Aborts after the first signal. */
@@ -28,7 +30,7 @@ export class Interruption implements Disposable {
 
   /** Restores the default effect of signals. */
   [Symbol.dispose](): void {
-    for (const name of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.off(name, this.#onSignal);
+    for (const name of this.#signals) process.off(name, this.#onSignal);
   }
 
   readonly #onSignal = () => {

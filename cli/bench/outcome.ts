@@ -1,52 +1,10 @@
-import { LatencyHistogram } from "./load/latency_histogram.ts";
 import { type OperationName, operationNames } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
 import { longestShared, type Silence } from "./load/silences.ts";
+import { Tally } from "./load/tally.ts";
 import { type Tick, tickMs, type WorkerEnd } from "./load/tick.ts";
 import type { CpuUse } from "./machine.ts";
 import { maxOf, meanOf, sumOf } from "./statistics.ts";
-
-/** Requests of some operations, or of some time. */
-export class Tally {
-  done = 0;
-  /** Of successful requests, and the waits of requests that got no reply. */
-  readonly latencies = new LatencyHistogram();
-  /** Count by name of the error. */
-  readonly errors: Record<string, number> = {};
-  /** The longest wait of a request that had no reply yet at the end of an interval. */
-  waitingMs = 0;
-
-  add({ done, latencies, errors }: Omit<Tick["operations"][number], "operation">): void {
-    this.done += done;
-    this.latencies.add(latencies);
-    for (const [name, count] of Object.entries(errors)) this.errors[name] = (this.errors[name] ?? 0) + count;
-  }
-
-  static of(parts: readonly Tally[]): Tally {
-    const sum = new Tally();
-    for (const { done, latencies, errors } of parts) sum.add({ done, latencies: latencies.share(), errors });
-    sum.waitingMs = maxOf(parts.map(({ waitingMs }) => waitingMs));
-    return sum;
-  }
-
-  get failed(): number {
-    return sumOf(Object.values(this.errors));
-  }
-
-  /** @returns Null without samples. */
-  quantileMs(part: number): number | null {
-    return this.latencies.count === 0 ? null : this.latencies.quantileMs(part);
-  }
-
-  /** The longest latency or wait; null without either. */
-  get maxMs(): number | null {
-    return this.waitingMs > 0 ? rounded(Math.max(this.waitingMs, this.latencies.maxMs)) : this.quantileMs(1);
-  }
-}
-
-export function rounded(value: number): number {
-  return Number(value.toFixed(3));
-}
 
 /** What all workers measured in the time of one tick. */
 export interface Interval {
@@ -114,7 +72,7 @@ export class Outcome {
       for (const sum of [own, tally, this.#operations.get(operation)!]) {
         for (const each of ofWorkers) sum.add(each);
       }
-      if (own.latencies.count > 0) this.mediansMs.get(operation)!.push(own.latencies.quantileMs(0.5));
+      if (own.maxMs !== null) this.mediansMs.get(operation)!.push(own.quantileMs(0.5)!);
     }
     const atMs = maxOf(ticks.map((tick) => tick.atMs));
     // Later intervals only wait for the last replies.

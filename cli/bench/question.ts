@@ -1,44 +1,14 @@
 /** Turns the flags of `zoon bench` into variants and rounds. */
 import { systemRandom } from "../../src/io/system_random.ts";
 import { wrongUsage } from "../lib/kit/errors.ts";
+import type { BenchFlags } from "./options.ts";
 import type { Method, Rounds } from "./comparison.ts";
-import { type Condition, type Fault, fault, type SizeRange } from "./flags.ts";
+import { type Fault, fault } from "./flags.ts";
 import { covers, type Goal, inFlightFor } from "./goal.ts";
-import { defaultMix, isLock, isLone, mixOfReadRatio, type MixPart } from "./load/operations.ts";
-import type { Distribution, LoadPlan } from "./load/plan.ts";
+import { defaultMix, isLock, isLone, mixOfReadRatio } from "./load/operations.ts";
+import type { LoadPlan } from "./load/plan.ts";
 import { tickMs } from "./load/tick.ts";
 import { maxOf } from "./statistics.ts";
-
-export interface BenchFlags {
-  readonly server?: string;
-  readonly servers?: readonly number[];
-  readonly fsyncDelay?: readonly number[];
-  readonly set?: readonly string[];
-  readonly vary?: { readonly key: string; readonly values: readonly string[] };
-  readonly basePort?: number;
-  readonly mix?: readonly MixPart[];
-  readonly readRatio?: number;
-  readonly valueSize?: readonly SizeRange[];
-  readonly keys?: readonly number[];
-  readonly distribution?: Distribution;
-  readonly depth?: number;
-  readonly connections?: readonly number[];
-  readonly inFlight?: readonly number[];
-  readonly duration?: number;
-  readonly ops?: number;
-  readonly warmup?: number;
-  readonly rate?: readonly number[];
-  readonly workers?: number;
-  readonly sessionTimeout?: number;
-  readonly seed?: number;
-  readonly goal?: readonly Condition[];
-  readonly against?: string;
-  readonly rounds?: number;
-  readonly failIfSlower?: number;
-  readonly fault?: readonly Fault[];
-  readonly killLeader?: true;
-  readonly dataDir?: string;
-}
 
 /** Servers plus a load. */
 export interface Variant {

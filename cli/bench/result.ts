@@ -1,9 +1,10 @@
 /** The figures of a round, as `--json` prints them. All other formats are made from these. */
 import { isLock } from "./load/operations.ts";
 import type { LoadPlan } from "./load/plan.ts";
-import { type Outcome, rounded, type Tally } from "./outcome.ts";
+import type { Tally } from "./load/tally.ts";
+import type { Outcome } from "./outcome.ts";
 import { countText, secondsText } from "./report/numbers.ts";
-import { sumOf } from "./statistics.ts";
+import { rounded, sumOf } from "./statistics.ts";
 import type { ServerFacts } from "./target.ts";
 import { counted } from "../lib/kit/text/quantities.ts";
 
@@ -41,7 +42,7 @@ export function buildResult(outcome: Outcome, facts: readonly ServerFacts[]) {
   const all = outcome.tally();
   const generatorCpu = outcome.most(({ cpuShare }) => cpuShare);
   const writeSilence = outcome.longestWriteSilence();
-  const counts = all.latencies.countsBetween([0, ...edges.slice(0, -1)]);
+  const counts = all.latenciesUs.countsBetween([0, ...edges.slice(0, -1)]);
   const figures = {
     measuredMs: rounded(outcome.measuredMs),
     operations: outcome.operations.map((operation) => {
@@ -96,7 +97,7 @@ function figuresOf(outcome: Outcome, tally: Tally) {
 /** Each is null if there are no samples. */
 export function latenciesOf(tally: Tally) {
   return {
-    meanMs: tally.latencies.count === 0 ? null : rounded(tally.latencies.meanMs),
+    meanMs: tally.meanMs,
     p50Ms: tally.quantileMs(0.5),
     p90Ms: tally.quantileMs(0.9),
     p99Ms: tally.quantileMs(0.99),

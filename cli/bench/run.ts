@@ -14,17 +14,18 @@ import { isInMemory } from "../lib/server_files/emptied_directory.ts";
 import { ChildEnsemble, makeTemporaryDirectory } from "../lib/servers/child_ensemble.ts";
 import { makeDirectory } from "../lib/servers/ensemble_directory.ts";
 import { Bench, type Measurement, type RoundSettings } from "./bench.ts";
+import type { BenchFlags } from "./options.ts";
 import { chooseNextStep } from "./comparison.ts";
 import { type Decision, exitCodes } from "./decision.ts";
 import { Faults, type LocalEnsemble } from "./faults.ts";
 import { findRate, inFlightFor, judge } from "./goal.ts";
 import { Interruption } from "./interruption.ts";
 import type { EnsemblePlan, LoadPlan } from "./load/plan.ts";
-import { type BenchFlags, planRound, type Question, readQuestion, type Variant } from "./question.ts";
+import { planRound, type Question, readQuestion, type Variant } from "./question.ts";
 import { formatCsv } from "./report/formats.ts";
 import { nameListValues } from "./report/names.ts";
 import { countText, milliseconds } from "./report/numbers.ts";
-import { checkPage, output, type OutputFlags } from "./report/output.ts";
+import { checkPage, output } from "./report/output.ts";
 import { present } from "./report/present.ts";
 import type { Presentation } from "./report/presentation.ts";
 import { buildReport, buildSides, type Measured, type Report } from "./report/report.ts";
@@ -37,8 +38,6 @@ const searchSteps = 24;
 /** If the bench chooses the number of rounds, it adds none after one of these limits. */
 const growthMax = { rounds: 30, ms: 180_000 };
 
-type Flags = BenchFlags & OutputFlags;
-
 /** What a preset of `zoon bench` does in its own way. */
 export interface Preset {
   readonly question: Question;
@@ -50,7 +49,7 @@ export interface Preset {
  *
  * @throws {CliError} Flags contradict each other, a server cannot be reached, or znodes are left there.
  */
-export async function runBench(flags: Flags, preset?: Preset): Promise<number> {
+export async function runBench(flags: BenchFlags, preset?: Preset): Promise<number> {
   const question = preset?.question ?? readQuestion(flags);
   checkPage(flags);
   using interruption = new Interruption();
@@ -91,10 +90,10 @@ class Run {
   readonly entries: Entry[] = [];
   readonly errors: unknown[] = [];
   readonly #question: Question;
-  readonly #flags: Flags;
+  readonly #flags: BenchFlags;
   readonly #interruption: Interruption;
 
-  constructor(question: Question, flags: Flags, interruption: Interruption) {
+  constructor(question: Question, flags: BenchFlags, interruption: Interruption) {
     this.#question = question;
     this.#flags = flags;
     this.#interruption = interruption;

@@ -1,7 +1,7 @@
 import { wrongUsage } from "../lib/kit/errors.ts";
+import type { BenchFlags } from "./options.ts";
 import { checkRates, goal } from "./flags.ts";
-import { type BenchFlags, readQuestion } from "./question.ts";
-import type { OutputFlags } from "./report/output.ts";
+import { readQuestion } from "./question.ts";
 import { describeLength } from "./report/presentation.ts";
 import { runBench } from "./run.ts";
 
@@ -21,7 +21,7 @@ const common = {
 
 /** Runs `zoon bench --rate … --goal …` with fixed values. @returns 0 if the servers keep every limit. */
 export function runCheck(
-  flags: BenchFlags & OutputFlags & { readonly load: keyof typeof checkRates },
+  flags: BenchFlags & { readonly load: keyof typeof checkRates },
 ): Promise<number> {
   if ((flags.servers?.length ?? 0) > 1) throw wrongUsage("check takes one value of --servers, not a list");
   const profile = { ...common, rate: checkRates[flags.load] };

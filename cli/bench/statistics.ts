@@ -41,6 +41,11 @@ export function maxOf(values: readonly number[]): number {
   return values.reduce((most, value) => Math.max(most, value), 0);
 }
 
+/** @returns The value with three decimals, as JSON has it. */
+export function rounded(value: number): number {
+  return Number(value.toFixed(3));
+}
+
 /** Cuts a list into at most `count` parts of nearly equal length. */
 export function partsOf<T>(values: readonly T[], count: number): T[][] {
   const length = Math.min(count, values.length);

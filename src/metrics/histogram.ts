@@ -24,10 +24,10 @@ export class Summary {
   #greatest = -Infinity;
 
   /** @param value A negative one is ignored, as in Apache. It may come from a clock that was set back. */
-  record(value: number): void {
+  record(value: number, times = 1): void {
     if (!(value >= 0)) return;
-    this.count += 1;
-    this.sum += value;
+    this.count += times;
+    this.sum += value * times;
     if (value < this.#least) this.#least = value;
     if (value > this.#greatest) this.#greatest = value;
   }
@@ -95,11 +95,11 @@ export class Histogram extends Summary {
    */
   #periods: (readonly number[])[] = [];
 
-  override record(value: number): void {
+  override record(value: number, times = 1): void {
     if (!(value >= 0)) return;
-    super.record(value);
-    this.#sumOfSquares += value * value;
-    this.#buckets[bucketOf(value)] += 1;
+    super.record(value, times);
+    this.#sumOfSquares += value * value * times;
+    this.#buckets[bucketOf(value)] += times;
   }
 
   override share(): SummaryShare {

@@ -1,5 +1,7 @@
 /** `zoon bench` as a process against Zoon servers: its measurements and its clean-up. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { readFileSync } from "node:fs";
+import { zoonBinary } from "../interop/apache_server.ts";
 import { WireSession } from "../wire/session.ts";
 import { freshPath, readyPattern, type ReadyServer, runZoon, startServer } from "./process.ts";
 
@@ -140,6 +142,26 @@ describe("zoon bench", () => {
       expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
     });
   }
+
+  test.skipIf(process.platform !== "linux").each(["get", "watch"])(
+    "a worker that dies under --mix %s ends the run, which cleans up",
+    async (mix) => {
+      const run = runZoon(`bench -s ${hosts} --mix ${mix} --warmup 0 --duration 60s --ticks --workers 3`);
+      await run.line(/"event":"tick"/);
+      const { pid } = run.child;
+      process.kill(parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8")), "SIGKILL");
+      expect((await run.ended).code).toBe(1);
+      expect(run.stderr()).toContain("a worker ended before its time");
+      expect(await childrenOf("/")).toEqual(["app", "zookeeper"]);
+    },
+  );
+
+  test.skipIf(process.platform !== "linux")("under nohup it survives its terminal", async () => {
+    const words = `bench -s ${hosts} --warmup 0 --duration 2s --ticks --json`.split(" ");
+    const child = Bun.spawn(["sh", "-c", 'trap "" HUP; exec "$0" "$@"', zoonBinary, ...words]);
+    for await (const _ticks of child.stdout) child.kill("SIGHUP");
+    expect(await child.exited).toBe(0);
+  });
 
   test("counts the txns that it writes, and mentions the znodes of a run that was killed", async () => {
     const session = await WireSession.open(server);

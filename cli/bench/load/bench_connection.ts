@@ -11,19 +11,23 @@ import type { SaslMechanism } from "../../../src/client/types.ts";
 import { bunTls, clientTls } from "../../lib/kit/connect/client_tls.ts";
 import { ownCredentials } from "../../lib/kit/connect/credentials.ts";
 import { FrameSplitter } from "../../../src/jute/frame.ts";
+import { int32At } from "../../../src/jute/int_at.ts";
+import { JuteReader } from "../../../src/jute/reader.ts";
 import { JuteWriter } from "../../../src/jute/writer.ts";
-import { encodeConnectRequest } from "../../../src/protocol/connect.ts";
+import {
+  decodeConnectResponse,
+  encodeConnectRequest,
+  invalidSessionResponse,
+} from "../../../src/protocol/connect.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { noSession } from "../../../src/protocol/session_id.ts";
 import { tagOf } from "./operations.ts";
-import { intAt, putInt } from "./requests.ts";
-import { SendBuffer } from "./send_buffer.ts";
 import { bareBytes, type Written } from "./written.ts";
 
 /** Receives the events of a connection. Times are those of `performance.now()`. */
 export interface ConnectionHost {
-  /** The session is open and nothing is in flight. */
-  onOpen(connection: BenchConnection): void;
+  /** The session is open again, and nothing is in flight. */
+  onReopen?(connection: BenchConnection): void;
   /** A reply arrived; `code` is 0 if the request succeeded. */
   onReply?(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void;
   /** Called before {@link onReply} with the record of a reply. The bytes are valid only during the call. */
@@ -35,7 +39,7 @@ export interface ConnectionHost {
   /** The connection was lost. It still lists the requests that were in flight, and reconnects by itself. */
   onLost?(connection: BenchConnection): void;
   /** The session expired. The connection continues with a new one. */
-  onExpired(connection: BenchConnection): void;
+  onExpired?(connection: BenchConnection): void;
   /** A server did not open a session. The next one is tried a little later. */
   onRefused?(connection: BenchConnection): void;
 }
@@ -50,6 +54,10 @@ export interface ConnectionOptions {
   readonly connections: number;
   /** Counts the txns that the connections cause. */
   readonly written: Written;
+  /** Counts what they have lost. */
+  readonly lost: { connections: number; sessions: number };
+  /** True to begin with a sync. A server that lags behind may not have the znodes of the load yet. */
+  readonly syncsFirst?: boolean;
 }
 
 const loginWorld = { hasher: systemHasher, random: systemRandom() };
@@ -57,10 +65,15 @@ const loginWorld = { hasher: systemHasher, random: systemRandom() };
 type Raw = Bun.Socket<undefined>;
 type State = "down" | "dialling" | "opening" | "loggingIn" | "open" | "closing" | "closed";
 
+const connectResponseBytes = 36;
+/** Length, xid and type. */
+const requestHeaderBytes = 12;
 const replyHeaderBytes = 16;
 /** Larger than any reply to the requests of a load. */
 const replyBytesMax = 64 * 1024 * 1024;
 const xidMask = 0x7fffffff;
+/** Of the first sync and of closeSession. Their replies come while no other request is awaited. */
+const ownXid = 0;
 /**
  * Longest pause between two attempts to connect, in ms. The pause is about 1 ms times the number of all
  * connections. So together they try 1,000 times a second: they notice at once when a server is back, and do
@@ -90,20 +103,19 @@ export class BenchConnection {
   #retry: ReturnType<typeof setTimeout> | undefined;
   #openDueMs = 0;
   #openLimitMs = openMs.max;
-  #sessionTimeoutMs: number;
-  /** Session id and password from the last ConnectResponse: 8 and 16 bytes. */
-  readonly #sessionId = new Uint8Array(8);
-  readonly #password = new Uint8Array(16);
-  #hasSession = false;
+  /** The last ConnectResponse. */
+  #session = invalidSessionResponse(false);
   #login: SaslLogin | null = null;
-  /** Credentials that the server has not accepted yet. */
-  #authsLeft = 0;
-  /** zxid of the last reply. */
-  #zxidHigh = 0;
-  #zxidLow = 0;
+  /** Credentials and sync that the server has not answered yet. */
+  #repliesLeft = 0;
+  /** Of the last reply. */
+  #zxid = 0;
   #heardMs = 0;
   #spokeMs = 0;
-  readonly #out = new SendBuffer();
+  /** Frames to send. The socket has taken the first `#sentBytes`, and the last begins at `#frameStart`. */
+  readonly #out = new JuteWriter(64);
+  #sentBytes = 0;
+  #frameStart = 0;
   /** Start time and tag of each request in flight, by xid modulo the length. */
   readonly #sentMs: Float64Array;
   readonly #tags: Uint8Array;
@@ -112,6 +124,8 @@ export class BenchConnection {
   #xidAnswered = 0;
   #nowMs = 0;
   #replied = false;
+  /** Null after the first session was opened. */
+  #opened: PromiseWithResolvers<void> | null = Promise.withResolvers();
   readonly #closed = Promise.withResolvers<void>();
 
   constructor(number: number, options: ConnectionOptions, host: ConnectionHost) {
@@ -119,9 +133,7 @@ export class BenchConnection {
     this.#options = options;
     this.#host = host;
     this.serverIndex = number % options.servers.length;
-    this.#sessionTimeoutMs = options.sessionTimeoutMs;
-    let slots = 4;
-    while (slots < options.inFlightMax) slots *= 2;
+    const slots = 2 ** Math.ceil(Math.log2(options.inFlightMax));
     this.#sentMs = new Float64Array(slots);
     this.#tags = new Uint8Array(slots);
     this.#slotMask = slots - 1;
@@ -148,17 +160,20 @@ export class BenchConnection {
     }
   }
 
-  /** Starts to connect. */
-  open(): void {
+  /** Resolves when the first session is open. Until then it tries one server after the other. */
+  open(): Promise<void> {
+    this.#dial();
+    return this.#opened!.promise;
+  }
+
+  #dial(): void {
     if (this.#state !== "down") return;
     this.#state = "dialling";
     const { host, port } = this.#options.servers[this.serverIndex];
     this.#openDueMs = performance.now() + this.#openLimitMs;
-    let mine: Raw | null = null;
-    const lost = () => {
-      if (mine !== null && mine === this.#raw) this.#onLost();
+    const lost = (raw: Raw) => {
+      if (raw === this.#raw) this.#onLost();
     };
-    this.#raw = null;
     const attempt = this.#openDueMs;
     const tls = clientTls();
     Bun.connect({
@@ -169,13 +184,12 @@ export class BenchConnection {
         binaryType: "uint8array",
         open: (raw) => {
           if (this.#state !== "dialling" || this.#openDueMs !== attempt) return void raw.terminate();
-          mine = raw;
           this.#raw = raw;
           raw.setNoDelay(true);
           this.#state = "opening";
           this.#splitter = new FrameSplitter(replyBytesMax);
           this.#login = null;
-          this.#out.clear();
+          this.#out.length = this.#sentBytes = 0;
           if (tls === undefined) this.#greet();
         },
         handshake: (raw, _success, error) => {
@@ -197,37 +211,36 @@ export class BenchConnection {
   }
 
   /**
-   * Reserves room for a request in the output buffer. The caller writes the whole frame into {@link out} at
-   * this place and calls {@link commit}.
-   */
-  reserve(bytes: number): number {
-    return this.#out.reserve(bytes);
-  }
-
-  /** The output buffer. Each {@link reserve} may replace it. */
-  get out(): Uint8Array {
-    return this.#out.bytes;
-  }
-
-  /**
-   * Adds the written request to those to send.
+   * Begins a request. The caller writes its record, and calls {@link endRequest}.
    *
    * @param tag 0 to 255; reported with the reply.
    */
-  commit(bytes: number, tag: number, sentMs: number): void {
-    const at = this.#out.add(bytes);
+  beginRequest(opCode: number, tag: number, sentMs: number): JuteWriter {
     const xid = this.#xidSent = (this.#xidSent + 1) & xidMask;
-    putInt(this.#out.bytes, at + 4, xid);
-    if (isTxn(intAt(this.#out.bytes, at + 8))) this.#options.written.add(bytes);
     this.#sentMs[xid & this.#slotMask] = sentMs;
     this.#tags[xid & this.#slotMask] = tag;
+    return this.#beginFrame(xid, opCode);
   }
 
-  /** Writes all added requests to the socket. */
+  endRequest(): void {
+    const out = this.#out;
+    const bytes = out.length - this.#frameStart;
+    out.intAt(this.#frameStart, bytes - 4);
+    if (isTxn(out.dataView.getInt32(this.#frameStart + 8))) this.#options.written.add(bytes);
+  }
+
+  /** Writes as much of the requests to the socket as it takes now. */
   flush(): void {
-    if (this.#out.isEmpty || this.#raw === null) return;
-    this.#out.writeTo(this.#raw);
+    const out = this.#out;
+    if (out.length === 0 || this.#raw === null) return;
+    const written = this.#raw.write(out.bytes, this.#sentBytes, out.length - this.#sentBytes);
+    this.#sentBytes += Math.max(0, written);
     this.#spokeMs = this.#nowMs;
+    // Moving the rest only when it is the smaller part keeps the cost linear.
+    if (2 * this.#sentBytes < out.length) return;
+    if (this.#sentBytes < out.length) out.bytes.copyWithin(0, this.#sentBytes, out.length);
+    out.length -= this.#sentBytes;
+    this.#sentBytes = 0;
   }
 
   /** To be called a few times a second: sends pings, and leaves servers that are silent. */
@@ -242,9 +255,9 @@ export class BenchConnection {
       case "open":
         // As ZooKeeper's clients do (ClientCnxn): leave a server that was silent for two thirds of the
         // session timeout.
-        if (nowMs - this.#heardMs > this.#sessionTimeoutMs * 2 / 3) this.drop();
-        else if (nowMs - this.#spokeMs > this.#sessionTimeoutMs / 4) this.#ping(nowMs);
-        return;
+        if (nowMs - this.#heardMs > this.#session.timeoutMs * 2 / 3) return this.drop();
+        this.#nowMs = nowMs;
+        if (nowMs - this.#spokeMs > this.#session.timeoutMs / 4) this.#send(Xid.ping, OpCode.ping);
     }
   }
 
@@ -259,8 +272,7 @@ export class BenchConnection {
   close(): Promise<void> {
     if (this.#state === "open") {
       this.#state = "closing";
-      this.#addBare((this.#xidSent + 1) & xidMask, OpCode.closeSession);
-      this.flush();
+      this.#send(ownXid, OpCode.closeSession);
     } else if (this.#state !== "closing") {
       this.abandon();
     }
@@ -278,41 +290,32 @@ export class BenchConnection {
   }
 
   #greet(): void {
-    const writer = new JuteWriter(64);
-    writer.int(0);
-    encodeConnectRequest(writer, {
-      protocolVersion: 0,
-      lastZxidSeen: 0,
-      timeoutMs: this.#options.sessionTimeoutMs,
-      sessionId: noSession,
-      password: new Uint8Array(16),
-      readOnly: false,
-    });
-    writer.intAt(0, writer.length - 4);
-    const frame = writer.copy();
-    putInt(frame, 8, this.#zxidHigh);
-    putInt(frame, 12, this.#zxidLow);
-    if (this.#hasSession) {
-      frame.set(this.#sessionId, 20);
-      frame.set(this.#password, 32);
-    }
-    this.#raw!.write(frame);
-  }
-
-  #ping(nowMs: number): void {
-    this.#addBare(Xid.ping, OpCode.ping);
-    this.#nowMs = nowMs;
+    const out = this.#out;
+    const { sessionId, password } = this.#session;
+    const { sessionTimeoutMs: timeoutMs } = this.#options;
+    const request = { protocolVersion: 0, lastZxidSeen: this.#zxid, timeoutMs, readOnly: false };
+    out.int(0);
+    encodeConnectRequest(out, { ...request, sessionId, password });
+    out.intAt(0, out.length - 4);
     this.flush();
   }
 
-  /** Adds a request without a body. */
-  #addBare(xid: number, opCode: number): void {
-    const at = this.#out.reserve(12);
-    const { bytes } = this.#out;
-    putInt(bytes, at, 8);
-    putInt(bytes, at + 4, xid);
-    putInt(bytes, at + 8, opCode);
-    this.#out.add(12);
+  #beginFrame(xid: number, opCode: number): JuteWriter {
+    const out = this.#out;
+    out.reserve(requestHeaderBytes);
+    const at = this.#frameStart = out.length;
+    out.intAt(at + 4, xid);
+    out.intAt(at + 8, opCode);
+    out.length += requestHeaderBytes;
+    return out;
+  }
+
+  /** Sends a request that the host does not hear of. */
+  #send(xid: number, opCode: number, writeRecord?: (out: JuteWriter) => void): void {
+    const out = this.#beginFrame(xid, opCode);
+    writeRecord?.(out);
+    this.endRequest();
+    this.flush();
   }
 
   #onData(bytes: Uint8Array): void {
@@ -339,20 +342,17 @@ export class BenchConnection {
     this.drop();
   }
 
-  /** @see ConnectResponse in zookeeper.jute: protocol version, timeout, session id, password. */
   #onSession(bytes: Uint8Array, start: number, end: number): void {
-    const timeoutMs = end - start < 36 ? 0 : intAt(bytes, start + 4);
-    if (timeoutMs <= 0) {
-      this.#hasSession = false;
-      this.#host.onExpired(this);
+    const hadSession = this.#session.sessionId !== noSession;
+    if (end - start < connectResponseBytes || int32At(bytes, start + 4) <= 0) {
+      this.#session = invalidSessionResponse(false);
+      if (hadSession) this.#options.lost.sessions++;
+      this.#host.onExpired?.(this);
       return this.drop();
     }
-    this.#sessionTimeoutMs = timeoutMs;
-    this.#sessionId.set(bytes.subarray(start + 8, start + 16));
-    this.#password.set(bytes.subarray(start + 20, start + 36));
+    this.#session = decodeConnectResponse(new JuteReader(bytes, start, end));
     // One txn has opened the session, and one will close it.
-    for (let txn = 0; txn < 2 && !this.#hasSession; txn++) this.#options.written.add(bareBytes.session);
-    this.#hasSession = true;
+    for (let txn = 0; txn < 2 && !hadSession; txn++) this.#options.written.add(bareBytes.session);
     this.#state = "loggingIn";
     const begin = loginOf(loginWorld, ownCredentials().sasl);
     if (begin === undefined) this.#authenticate();
@@ -384,22 +384,24 @@ export class BenchConnection {
   #authenticate(): void {
     this.#login = null;
     const { auth: all } = ownCredentials();
-    this.#authsLeft = all.length;
-    if (all.length === 0) return this.#serve();
+    const syncs = this.#options.syncsFirst === true && this.#opened !== null;
+    this.#repliesLeft = all.length + Number(syncs);
     for (const { scheme, auth } of all) {
-      const writer = new JuteWriter(64);
-      for (const field of [0, Xid.auth, OpCode.auth, 0]) writer.int(field);
-      writer.string(scheme);
-      writer.buffer(typeof auth === "string" ? new TextEncoder().encode(auth) : auth);
-      writer.intAt(0, writer.length - 4);
-      this.#raw!.write(writer.copy());
+      this.#send(Xid.auth, OpCode.auth, (out) => {
+        out.int(0);
+        out.string(scheme);
+        out.buffer(typeof auth === "string" ? new TextEncoder().encode(auth) : auth);
+      });
     }
+    if (syncs) this.#send(ownXid, OpCode.sync, (out) => out.string("/"));
+    if (this.#repliesLeft === 0) this.#serve();
   }
 
   #onLogin(bytes: Uint8Array, start: number, end: number): void {
-    if (this.#login !== null) this.#login.onReply(bytes, start, end);
-    else if (intAt(bytes, start + 12) !== 0) this.drop();
-    else if (--this.#authsLeft === 0) this.#serve();
+    if (this.#login !== null) return this.#login.onReply(bytes, start, end);
+    if (int32At(bytes, start + 12) !== 0) return this.drop();
+    this.#zxid = Math.max(this.#zxid, zxidAt(bytes, start + 4));
+    if (--this.#repliesLeft === 0) this.#serve();
   }
 
   #serve(): void {
@@ -407,21 +409,22 @@ export class BenchConnection {
     const tookMs = this.#nowMs - (this.#openDueMs - this.#openLimitMs);
     this.#openLimitMs = Math.max(openMs.min, 2 * tookMs);
     this.#spokeMs = this.#nowMs;
-    this.#host.onOpen(this);
+    if (this.#opened === null) this.#host.onReopen?.(this);
+    this.#opened?.resolve();
+    this.#opened = null;
     this.flush();
   }
 
   #onReply(bytes: Uint8Array, start: number, end: number): void {
-    const xid = intAt(bytes, start);
+    const xid = int32At(bytes, start);
     if (xid === Xid.ping) return;
     if (xid === Xid.notification) return this.#host.onEvent?.(this, this.#nowMs);
     const expected = (this.#xidAnswered + 1) & xidMask;
     if (xid !== expected || this.inFlight === 0 || end - start < replyHeaderBytes) return this.drop();
     this.#xidAnswered = xid;
     this.#replied = true;
-    this.#zxidHigh = intAt(bytes, start + 4);
-    this.#zxidLow = intAt(bytes, start + 8);
-    let code = intAt(bytes, start + 12);
+    this.#zxid = zxidAt(bytes, start + 4);
+    let code = int32At(bytes, start + 12);
     const body = start + replyHeaderBytes;
     const slot = xid & this.#slotMask;
     const tag = this.#tags[slot];
@@ -449,13 +452,17 @@ export class BenchConnection {
     // spread the attempts.
     const retryMs = 2 +
       Math.min(retryMaxMs, connections) * (0.5 + this.number % connections / connections / 2);
-    this.#retry = setTimeout(() => this.open(), this.#isRetrying ? retryMs : 0);
+    this.#retry = setTimeout(() => this.#dial(), this.#isRetrying ? retryMs : 0);
     this.#isRetrying = true;
     if (before !== "open") return this.#host.onRefused?.(this);
-    this.#out.clear();
+    this.#options.lost.connections++;
     this.#host.onLost?.(this);
     this.#xidSent = this.#xidAnswered = 0;
   }
+}
+
+function zxidAt(bytes: Uint8Array, at: number): number {
+  return int32At(bytes, at) * 2 ** 32 + (int32At(bytes, at + 4) >>> 0);
 }
 
 /** @returns True for the writes that a load sends. */
@@ -468,9 +475,9 @@ function isTxn(opCode: number): boolean {
 function multiCode(bytes: Uint8Array, start: number, end: number): number {
   const runtimeInconsistency = -2;
   let result = 0;
-  for (let at = start; at + multiErrorBytes <= end && intAt(bytes, at) === -1; at += multiErrorBytes) {
+  for (let at = start; at + multiErrorBytes <= end && int32At(bytes, at) === -1; at += multiErrorBytes) {
     if (bytes[at + 4] !== 0) break;
-    const code = intAt(bytes, at + 9);
+    const code = int32At(bytes, at + 9);
     if (code === 0) continue;
     result = code;
     if (code !== runtimeInconsistency) break;

@@ -1,4 +1,3 @@
-import { seededRandom } from "../../../src/base/random.ts";
 import { ConnectLoad } from "./connect_load.ts";
 import type { Cue } from "./cue.ts";
 import { FanOutLoad } from "./fan_out_load.ts";
@@ -6,7 +5,6 @@ import type { Worker } from "./load.ts";
 import { LockLoad } from "./lock_load.ts";
 import { MixLoad } from "./mix_load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
-import { Requests } from "./requests.ts";
 import { WatchLoad } from "./watch_load.ts";
 
 /**
@@ -15,7 +13,6 @@ import { WatchLoad } from "./watch_load.ts";
  * @param say Sends messages to other workers.
  */
 export function loadOf(plan: BenchPlan, share: Share, say: (cue: Cue) => void): Worker {
-  const random = seededRandom(plan.seed + Math.imul(share.index, 0x9e3779b9));
   switch (plan.mix[0].operation) {
     case "connect":
       return new ConnectLoad(plan, share);
@@ -24,13 +21,8 @@ export function loadOf(plan: BenchPlan, share: Share, say: (cue: Cue) => void): 
       return new LockLoad(plan, share);
     case "watch":
       // The first worker measures all rounds.
-      return new (share.index === 0 ? FanOutLoad : WatchLoad)(
-        plan,
-        { ...share, ops: plan.ops },
-        new Requests(plan, random),
-        say,
-      );
+      return new (share.index === 0 ? FanOutLoad : WatchLoad)(plan, { ...share, ops: plan.ops }, say);
     default:
-      return new MixLoad(plan, share, new Requests(plan, random), random);
+      return new MixLoad(plan, share);
   }
 }

@@ -17,15 +17,6 @@ export class ConnectLoad extends Load {
   readonly #busy = new Map<BenchConnection, number>();
   readonly #options = this.optionsFor(1);
 
-  connect(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  close(): Promise<void> {
-    for (const connection of this.#busy.keys()) connection.abandon();
-    return Promise.resolve();
-  }
-
   protected begin(): void {
     for (const number of this.share.connections) void this.#client(number);
   }
@@ -35,7 +26,10 @@ export class ConnectLoad extends Load {
   }
 
   protected conclude(nowMs: number): Partial<WorkerEnd> {
-    for (const begunMs of this.#busy.values()) this.unanswered(tagOf.connect, begunMs, nowMs);
+    for (const [connection, begunMs] of this.#busy) {
+      this.unanswered(tagOf.connect, begunMs, nowMs);
+      connection.abandon();
+    }
     return {};
   }
 
@@ -57,7 +51,6 @@ export class ConnectLoad extends Load {
   async #session(turn: number, begunMs: number): Promise<boolean> {
     const { promise, resolve } = Promise.withResolvers<string | null>();
     const connection = new BenchConnection(turn, this.#options, {
-      onOpen: () => resolve(null),
       onExpired: () => resolve("SESSIONEXPIRED"),
       onRefused: () => resolve("CONNECTIONLOSS"),
     });
@@ -67,7 +60,7 @@ export class ConnectLoad extends Load {
       resolve("OPERATIONTIMEOUT");
       connection.abandon();
     }, waitMaxMs).unref();
-    connection.open();
+    void connection.open().then(() => resolve(null));
     const error = await promise;
     const nowMs = performance.now();
     this.heard(nowMs);

@@ -1,6 +1,6 @@
 import { processStatus } from "../../../src/io/process_info.ts";
-import { BenchConnection, type ConnectionHost, type ConnectionOptions } from "./bench_connection.ts";
 import { within } from "../../lib/kit/within.ts";
+import type { BenchConnection } from "./bench_connection.ts";
 
 /** How often connections check their timeouts. */
 const sweepMs = 100;
@@ -23,69 +23,49 @@ export function openFilesProblem(connections: number, openFilesMax: number): str
   return `${connections} connections of one process are more than the ${openFilesMax} files it may open (ulimit -n)`;
 }
 
-/** A group of connections that are opened, kept alive and closed together. */
+/** The connections of a load, which are opened, kept alive and closed together. */
 export class Connections {
-  readonly all: readonly BenchConnection[];
-  #timer: ReturnType<typeof setInterval> | null = null;
-  /** Number of connections that were started and that are ready, and when the last one became ready. */
-  #begun = 0;
-  #ready = 0;
-  #readyMs = 0;
-  #opened = Promise.withResolvers<void>();
-  #stopped = false;
+  readonly all: BenchConnection[] = [];
+  #timer: ReturnType<typeof setInterval> | undefined;
+  /** Resolves with the reason why {@link connect} gives up. */
+  readonly #problem = Promise.withResolvers<string>();
 
-  constructor(numbers: readonly number[], options: ConnectionOptions, host: ConnectionHost) {
-    this.all = numbers.map((number) => new BenchConnection(number, options, host));
-  }
-
-  /**
-   * Connects. Resolves when {@link onReady} was called for each.
-   *
-   * @throws {Error} Some cannot get a session, or this process may not open that many files.
-   */
+  /** @throws {Error} Some cannot get a session, or this process may not open that many files. */
   async connect(): Promise<void> {
-    const problem = openFilesProblem(this.all.length, processStatus.openFilesMax());
+    const { all } = this;
+    const tooMany = openFilesProblem(all.length, processStatus.openFilesMax());
+    if (tooMany !== null) throw new Error(tooMany);
+    let [missing, readyMs] = [all.length, performance.now()];
+    this.#timer = setInterval(() => {
+      const nowMs = performance.now();
+      for (const connection of all) connection.onTime(nowMs);
+      if (missing === 0 || nowMs - readyMs < connectTimeoutMs) return;
+      this.#problem.resolve(
+        `${missing} of ${all.length} connections have no session, and none got one for ${
+          connectTimeoutMs / 1000
+        } s (servers accept only maxClientCnxns from one address: 60 by default, 0 for no limit)`,
+      );
+    }, sweepMs);
+    const waiting = all.values();
+    const dials = Array.from({ length: dialsMax }, async () => {
+      for (const connection of waiting) {
+        await connection.open();
+        [missing, readyMs] = [missing - 1, performance.now()];
+      }
+    });
+    const problem = await Promise.race([this.#problem.promise, Promise.all(dials).then(() => null)]);
     if (problem !== null) throw new Error(problem);
-    this.#readyMs = performance.now();
-    this.#timer = setInterval(() => this.#sweep(performance.now()), sweepMs);
-    this.#begin();
-    await this.#opened.promise;
-  }
-
-  /** Reports that a connection is ready. */
-  onReady(): void {
-    this.#readyMs = performance.now();
-    if (++this.#ready === this.all.length) this.#opened.resolve();
-    else this.#begin();
-  }
-
-  #begin(): void {
-    while (this.#begun < this.all.length && this.#begun - this.#ready < dialsMax) {
-      this.all[this.#begun++].open();
-    }
-  }
-
-  #sweep(nowMs: number): void {
-    for (let index = 0; index < this.#begun; index++) this.all[index].onTime(nowMs);
-    if (this.#ready === this.all.length || nowMs - this.#readyMs < connectTimeoutMs) return;
-    const missing = `${this.all.length - this.#ready} of ${this.all.length} connections have no session`;
-    const hint = "servers accept only maxClientCnxns from one address: 60 by default, 0 for no limit";
-    this.#opened.reject(new Error(`${missing}, and none got one for ${connectTimeoutMs / 1000} s (${hint})`));
   }
 
   /** Makes {@link connect} fail. */
   stop(): void {
-    if (this.#stopped) return;
-    this.#stopped = true;
-    this.#opened.reject(new Error("stopped"));
-    this.#opened.promise.catch(() => {});
+    this.#problem.resolve("stopped");
   }
 
   /** Closes all sessions. Those that are not closed in time are left to expire. */
   async close(): Promise<void> {
-    if (this.#timer !== null) clearInterval(this.#timer);
-    const closed = Promise.all(this.all.map((connection) => connection.close()));
-    await within(closed, closeTimeoutMs);
+    clearInterval(this.#timer);
+    await within(Promise.all(this.all.map((connection) => connection.close())), closeTimeoutMs);
     for (const connection of this.all) connection.abandon();
   }
 }

@@ -3,9 +3,11 @@
  * from that request to the last watch event. Then all watch it again.
  */
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
-import { Connections } from "./connections.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
 import { type Cue, machineMs } from "./cue.ts";
 import { tagOf } from "./operations.ts";
+import { RequestFields } from "./request_fields.ts";
+import { anyVersion } from "./request_mix.ts";
 import type { WorkerEnd } from "./tick.ts";
 import { WatchLoad } from "./watch_load.ts";
 
@@ -17,24 +19,14 @@ const roundMaxMs = 10_000;
  * measures.
  */
 export class FanOutLoad extends WatchLoad {
-  readonly #changer: Connections = new Connections(
-    [this.plan.connections],
-    this.optionsFor(1),
-    {
-      onOpen: () => {
-        if (this.phase === "connecting") this.#changer.onReady();
-      },
-      onReply: (_changer, _tag, _sentMs, _nowMs, code) => {
-        if (code === ErrorCode.ok) this.#onTold(0);
-        else this.#onFailed(errorName(code));
-      },
-      onLost: () => {
-        this.lostConnections++;
-        this.#onFailed("CONNECTIONLOSS");
-      },
-      onExpired: () => this.onExpired(),
+  readonly #changer = this.addConnections({
+    onReply: (_changer, _tag, _sentMs, _nowMs, code) => {
+      if (code === ErrorCode.ok) this.#onTold(0);
+      else this.#onFailed(errorName(code));
     },
-  );
+    onLost: () => this.#onFailed("CONNECTIONLOSS"),
+  }, [this.plan.connections])[0];
+  readonly #fields = new RequestFields(this.plan, this.random);
   #step: "resting" | "watching" | "telling" = "resting";
   /** Reports that this step waits for: one from each worker, and the reply to the change. */
   #missing = 0;
@@ -42,14 +34,6 @@ export class FanOutLoad extends WatchLoad {
   #changedMs = 0;
   /** Time of the last watch event reported so far. */
   #toldMs = 0;
-
-  override async connect(): Promise<void> {
-    await Promise.all([super.connect(), this.#changer.connect()]);
-  }
-
-  override async close(): Promise<void> {
-    await Promise.all([super.close(), this.#changer.close()]);
-  }
 
   override hear(cue: Cue): void {
     if (cue.kind === "over" || cue.round !== this.round || this.phase === "ended") return;
@@ -66,7 +50,7 @@ export class FanOutLoad extends WatchLoad {
   protected override begin(): void {
     const nowMs = performance.now();
     this.advance(nowMs);
-    const [changer] = this.#changer.all;
+    const changer = this.#changer;
     if (this.#step !== "resting" || !this.maySend || !changer.isOpen || changer.inFlight > 0) return;
     this.#step = "watching";
     this.left--;
@@ -90,7 +74,6 @@ export class FanOutLoad extends WatchLoad {
 
   protected override conclude(nowMs: number): Partial<WorkerEnd> {
     super.conclude(nowMs);
-    this.#changer.stop();
     this.say({ kind: "over" });
     if (this.#step !== "resting") this.unanswered(tagOf.watch, this.#roundMs, nowMs);
     return {};
@@ -102,10 +85,12 @@ export class FanOutLoad extends WatchLoad {
     this.#missing = this.plan.workers + 1;
     this.#toldMs = 0;
     this.#changedMs = performance.now();
-    const [changer] = this.#changer.all;
-    const at = changer.reserve(this.requests.frameBytesMax);
-    changer.commit(this.requests.whole(this.requests.templates.change, changer.out, at), 0, this.#changedMs);
-    changer.flush();
+    const out = this.#changer.beginRequest(OpCode.setData, 0, this.#changedMs);
+    out.string(this.path);
+    this.#fields.writeValue(out);
+    out.int(anyVersion);
+    this.#changer.endRequest();
+    this.#changer.flush();
   }
 
   /**

@@ -26,11 +26,7 @@ export function keyDirectory(root: string, depth: number, key: number): string {
 }
 
 /** @returns Path of the znode that a connection creates as its `number`th. @param number At most 10^9. */
-export function createdPath(
-  root: string,
-  kind: "c" | "e",
-  { connection, number }: { connection: number; number: number },
-): string {
+export function createdPath(root: string, kind: "c" | "e", connection: number, number: number): string {
   const directory = createDirectory(root, kind, directoryOf(connection, number));
   return `${directory}/${digits(connection, 5)}-${digits(number, 9)}`;
 }

@@ -7,7 +7,9 @@
  * after the measurement (draining), and a request that gets none counts as an error with the time that it has
  * waited.
  */
-import type { ConnectionOptions } from "./bench_connection.ts";
+import { type Random, seededRandom } from "../../../src/base/random.ts";
+import { BenchConnection, type ConnectionHost, type ConnectionOptions } from "./bench_connection.ts";
+import { Connections } from "./connections.ts";
 import { type Cue, machineMs } from "./cue.ts";
 import { isWrite, isWriteTag } from "./operations.ts";
 import type { BenchPlan, Share } from "./plan.ts";
@@ -42,6 +44,7 @@ export const overdueMs = 1_000;
 export abstract class Load implements Worker {
   protected readonly plan: BenchPlan;
   protected readonly share: Share;
+  protected readonly random: Random;
   protected readonly counters = new Counters();
   protected readonly silences = new Silences();
   /** Successes by index of the server. */
@@ -52,10 +55,10 @@ export abstract class Load implements Worker {
   protected inFlight = 0;
   /** Start of the measurement. */
   protected beganMs = Infinity;
-  protected lostConnections = 0;
-  protected lostSessions = 0;
   /** Time since the end of the measurement. Like `#quietMs` it counts turns of the timer. */
   protected drainedMs = 0;
+  readonly #connections = new Connections();
+  readonly #lost = { connections: 0, sessions: 0 };
   readonly #written = new Written();
   readonly #writeSilences = new Silences();
   /** End of the current phase or interval: on the clock, and from the start of the measurement. */
@@ -73,11 +76,10 @@ export abstract class Load implements Worker {
   constructor(plan: BenchPlan, share: Share) {
     this.plan = plan;
     this.share = share;
+    this.random = seededRandom(plan.seed + Math.imul(share.index, 0x9e3779b9));
     this.served = new Float64Array(plan.servers.length);
   }
 
-  abstract connect(): Promise<void>;
-  abstract close(): Promise<void>;
   /** Sends the first requests. */
   protected abstract begin(nowMs: number): void;
   /** @returns Start of the oldest request without a reply; Infinity if there is none. */
@@ -93,6 +95,14 @@ export abstract class Load implements Worker {
   protected onPhase(_atMs: number): void {}
   /** Called every 100 ms. */
   protected onTime(_nowMs: number): void {}
+
+  connect(): Promise<void> {
+    return this.#connections.connect();
+  }
+
+  close(): Promise<void> {
+    return this.#connections.close();
+  }
 
   async run(onTick: (tick: Tick) => void): Promise<WorkerEnd> {
     if (this.phase === "ended") return await this.#ended.promise;
@@ -116,6 +126,7 @@ export abstract class Load implements Worker {
       if (this.isCounting) silences.end(this.beganMs + timedMs);
       else silences.begin(nowMs);
     }
+    this.#connections.stop();
     const own = this.conclude(nowMs, this.beganMs + timedMs);
     if (this.isCounting) this.#onTick(this.counters.take(elapsedMs));
     this.phase = "ended";
@@ -134,8 +145,8 @@ export abstract class Load implements Worker {
       lastSilenceMs: elapsedMs > 0 ? Math.max(0, timedMs - doneMs) : 0,
       silencesMs: [],
       served: [...this.served],
-      lostConnections: this.lostConnections,
-      lostSessions: this.lostSessions,
+      lostConnections: this.#lost.connections,
+      lostSessions: this.#lost.sessions,
       watchEvents: 0,
       nextNumber: this.plan.firstNumber,
       ledger: null,
@@ -146,7 +157,15 @@ export abstract class Load implements Worker {
   }
 
   protected optionsFor(inFlightMax: number): ConnectionOptions {
-    return { ...this.plan, inFlightMax, written: this.#written };
+    return { ...this.plan, inFlightMax, written: this.#written, lost: this.#lost };
+  }
+
+  /** @returns New connections with these numbers, which {@link connect} will open. */
+  protected addConnections(host: ConnectionHost, numbers = this.share.connections, inFlightMax = 1) {
+    const options = { ...this.optionsFor(inFlightMax), syncsFirst: true };
+    const added = numbers.map((number) => new BenchConnection(number, options, host));
+    for (const connection of added) this.#connections.all.push(connection);
+    return added;
   }
 
   protected get maySend(): boolean {

@@ -9,25 +9,25 @@
  *
  * All connections are in this process, so it sees if two hold the lock at once. That ends the run.
  */
+import { int32At } from "../../../src/jute/int_at.ts";
 import { JuteReader } from "../../../src/jute/reader.ts";
-import { JuteWriter } from "../../../src/jute/writer.ts";
+import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { encodeAcl, openAcl } from "../../../src/protocol/acl.ts";
 import { CreateFlag } from "../../../src/protocol/create_mode.ts";
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
-import { Connections } from "./connections.ts";
 import { lockPath } from "./layout.ts";
 import { Load, overdueMs } from "./load.ts";
 import { tagOf } from "./operations.ts";
-import { intAt } from "./requests.ts";
+import { anyVersion } from "./request_mix.ts";
 import type { WorkerEnd } from "./tick.ts";
 
 /** A connection, and how far it is on its way to the lock. */
 interface Contender {
   readonly connection: BenchConnection;
-  /** Its last request, or "wait" for a watch event. "new" is the first sync, and "rest" follows that. */
-  step: "new" | "rest" | "sync" | "create" | "list" | "watch" | "wait" | "hold" | "release";
+  /** Its last request, or "wait" for a watch event. */
+  step: "sync" | "create" | "list" | "watch" | "wait" | "hold" | "release";
   /** When it asked for the lock; Infinity if it does not wait for it. */
   askedMs: number;
   /** The znode that it deletes to release the lock. */
@@ -41,9 +41,8 @@ export class LockLoad extends Load implements ConnectionHost {
   readonly #tag = tagOf[this.plan.mix[0].operation];
   readonly #isFair = this.#tag === tagOf.lock;
   readonly #directory = lockPath(this.plan.root);
-  readonly #connections: Connections = new Connections(this.share.connections, this.optionsFor(1), this);
-  readonly #contenders = this.#connections.all.map((connection): Contender => (
-    { connection, step: "new", askedMs: Infinity, path: `${this.#directory}/lock` }
+  readonly #contenders: readonly Contender[] = this.addConnections(this).map((connection) => (
+    { connection, step: "sync", askedMs: Infinity, path: `${this.#directory}/lock` }
   ));
   #holder: Contender | null = null;
   #handedOverMs = 0;
@@ -51,18 +50,9 @@ export class LockLoad extends Load implements ConnectionHost {
   #watchEvents = 0;
   #violation: string | null = null;
 
-  connect(): Promise<void> {
-    return this.#connections.connect();
-  }
-
-  close(): Promise<void> {
-    return this.#connections.close();
-  }
-
-  /** The server may lag behind: it must see the directory, and what this session did at another server. */
-  onOpen({ number }: BenchConnection): void {
-    const contender = this.#contenders[number];
-    this.#send(contender, contender.step === "new" ? "new" : "sync", OpCode.sync, this.#directory);
+  /** The server may lag behind: it must see what this session did at another server. */
+  onReopen({ number }: BenchConnection): void {
+    this.#send(this.#contenders[number], "sync", OpCode.sync, this.#directory);
   }
 
   onRecord(record: Uint8Array): void {
@@ -73,10 +63,6 @@ export class LockLoad extends Load implements ConnectionHost {
     this.heard(nowMs);
     const contender = this.#contenders[number];
     const { step } = contender;
-    if (step === "new") {
-      contender.step = "rest";
-      return this.#connections.onReady();
-    }
     if (this.phase === "connecting" || this.phase === "ended") return;
     if (step === "create" && code === ErrorCode.nodeExists) return this.#watch(contender, contender.path);
     if (step === "watch" && code === ErrorCode.noNode) return this.#tryAgain(contender);
@@ -86,7 +72,7 @@ export class LockLoad extends Load implements ConnectionHost {
     else if (step === "list") this.#onList(contender, nowMs);
     else if (step === "sync" || (step === "create" && this.#isFair)) this.#tryAgain(contender);
     // After a lost connection, the znode that it watches may be its own.
-    else if (step === "create" || (!this.#isFair && intAt(this.#record, 4) === number)) {
+    else if (step === "create" || (!this.#isFair && int32At(this.#record, 4) === number)) {
       this.#hold(contender, nowMs);
     } else contender.step = "wait";
   }
@@ -99,13 +85,8 @@ export class LockLoad extends Load implements ConnectionHost {
 
   /** Without a connection, a client must assume that it has lost the lock. */
   onLost({ number }: BenchConnection): void {
-    this.lostConnections++;
     this.failed(this.#tag, "CONNECTIONLOSS", this.#contenders[number].askedMs);
     if (this.#holder === this.#contenders[number]) this.#holder = null;
-  }
-
-  onExpired(): void {
-    this.lostSessions++;
   }
 
   protected begin(nowMs: number): void {
@@ -117,7 +98,6 @@ export class LockLoad extends Load implements ConnectionHost {
   }
 
   protected conclude(nowMs: number): Partial<WorkerEnd> {
-    this.#connections.stop();
     // Waiting is no error while the lock changes hands. But a connection that starves must show in `max`.
     const waitedMs = nowMs - this.oldestMs();
     if (nowMs - this.#handedOverMs >= overdueMs) {
@@ -189,7 +169,7 @@ export class LockLoad extends Load implements ConnectionHost {
 
   #release(contender: Contender): void {
     this.#holder = null;
-    this.#send(contender, "release", OpCode.delete, contender.path, (writer) => writer.int(-1));
+    this.#send(contender, "release", OpCode.delete, contender.path, (writer) => writer.int(anyVersion));
   }
 
   #send(
@@ -203,14 +183,10 @@ export class LockLoad extends Load implements ConnectionHost {
     // It goes on when it has a connection again, and the reply to its sync.
     if (!connection.isOpen || connection.inFlight > 0) return;
     contender.step = step;
-    const writer = new JuteWriter(128);
-    for (const field of [0, 0, opCode]) writer.int(field);
+    const writer = connection.beginRequest(opCode, this.#tag, 0);
     writer.string(path);
     writeRest?.(writer);
-    writer.intAt(0, writer.length - 4);
-    const at = connection.reserve(writer.length);
-    connection.out.set(writer.copy(), at);
-    connection.commit(writer.length, this.#tag, 0);
+    connection.endRequest();
     connection.flush();
   }
 }

@@ -4,15 +4,13 @@
  * In a closed loop each connection always has the allowed number of requests in flight. In an open loop each
  * follows its own part of a schedule: see `schedule.ts`.
  */
-import type { Random } from "../../../src/base/random.ts";
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
-import { Connections } from "./connections.ts";
 import { Ledger } from "./ledger.ts";
 import { Load, overdueMs } from "./load.ts";
+import { tagOf } from "./operations.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import { auxiliary, RequestMix } from "./request_mix.ts";
-import type { Requests } from "./requests.ts";
 import { Schedule } from "./schedule.ts";
 import type { WorkerEnd } from "./tick.ts";
 
@@ -32,8 +30,6 @@ interface Client {
   readonly connection: BenchConnection;
   /** Its place among the connections of this worker, and among the lanes of the schedule. */
   readonly index: number;
-  /** True after the first reply in its first session. */
-  ready: boolean;
   /** Without auxiliary requests. */
   inFlight: number;
   /** Closed loop: since when it has waited, if its connection was lost; else Infinity. */
@@ -46,7 +42,6 @@ interface Client {
 export class MixLoad extends Load implements ConnectionHost {
   readonly #mix: RequestMix;
   readonly #ledger: Ledger | null;
-  readonly #connections: Connections;
   readonly #clients: readonly Client[];
   /** Null in a closed loop. */
   readonly #schedule: Schedule | null;
@@ -54,45 +49,29 @@ export class MixLoad extends Load implements ConnectionHost {
   /** True while the next event-loop turn is to go on with the schedule. */
   #goesOn = false;
 
-  constructor(plan: BenchPlan, share: Share, requests: Requests, random: Random) {
+  constructor(plan: BenchPlan, share: Share) {
     super(plan, share);
     this.#ledger = plan.keepsLedger ? new Ledger() : null;
-    this.#mix = new RequestMix(plan, requests, random, this.#ledger);
+    this.#mix = new RequestMix(plan, this.random, this.#ledger);
     // Each request may have an auxiliary one beside it.
-    this.#connections = new Connections(share.connections, this.optionsFor(2 * plan.inFlight + 2), this);
-    const fresh = { ready: false, inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
-    this.#clients = this.#connections.all.map((connection, index) => ({ connection, index, ...fresh }));
+    const connections = this.addConnections(this, share.connections, 2 * plan.inFlight + 2);
+    const fresh = { inFlight: 0, waitsSinceMs: Infinity, doneMs: 0, silenceMs: 0 };
+    this.#clients = connections.map((connection, index) => ({ connection, index, ...fresh }));
     this.#schedule = share.rate === null ? null : new Schedule(share.rate, this.#clients.length);
   }
 
-  connect(): Promise<void> {
-    return this.#connections.connect();
-  }
-
-  close(): Promise<void> {
-    return this.#connections.close();
-  }
-
-  onOpen(connection: BenchConnection): void {
+  onReopen(connection: BenchConnection): void {
     const nowMs = performance.now();
-    const client = this.#clientOf(connection);
-    // This server may not have applied the creation of the keys yet.
-    if (!client.ready) return this.#mix.addSync(connection, nowMs);
     this.advance(nowMs);
-    this.#send(client, nowMs);
+    this.#send(this.#clientOf(connection), nowMs);
   }
 
   onReply(connection: BenchConnection, tag: number, sentMs: number, nowMs: number, code: number): void {
     this.heard(nowMs);
     this.#ledger?.onReply(connection, code === ErrorCode.ok);
-    const client = this.#clientOf(connection);
-    if (tag === auxiliary) {
-      if (client.ready) return;
-      client.ready = true;
-      return this.#connections.onReady();
-    }
+    if (tag === auxiliary) return;
     this.inFlight--;
-    client.inFlight--;
+    this.#clientOf(connection).inFlight--;
     if (code !== ErrorCode.ok) this.failed(tag, errorName(code), sentMs);
     else if (this.done(tag, sentMs, nowMs)) this.served[connection.serverIndex]++;
   }
@@ -110,8 +89,7 @@ export class MixLoad extends Load implements ConnectionHost {
   onLost(connection: BenchConnection): void {
     const nowMs = performance.now();
     this.advance(nowMs);
-    this.lostConnections++;
-    this.#mix.onLost(connection);
+    this.#mix.forget(connection, "c");
     this.#ledger?.onLost(connection);
     connection.forEachInFlight((tag, sentMs) => {
       if (tag !== auxiliary) this.failed(tag, "CONNECTIONLOSS", sentMs, nowMs);
@@ -124,9 +102,8 @@ export class MixLoad extends Load implements ConnectionHost {
   }
 
   onExpired(connection: BenchConnection): void {
-    this.lostSessions++;
-    this.#mix.onExpired(connection);
-    this.failed(this.#mix.firstTag, "SESSIONEXPIRED", Infinity);
+    this.#mix.forget(connection, "e");
+    this.failed(tagOf[this.plan.mix[0].operation], "SESSIONEXPIRED", Infinity);
   }
 
   protected begin(nowMs: number): void {
@@ -166,8 +143,7 @@ export class MixLoad extends Load implements ConnectionHost {
 
   protected conclude(nowMs: number, endMs: number): Partial<WorkerEnd> {
     clearInterval(this.#timer);
-    this.#connections.stop();
-    for (const connection of this.#connections.all) {
+    for (const { connection } of this.#clients) {
       this.#ledger?.onLost(connection);
       connection.forEachInFlight((tag, sentMs) => {
         if (tag !== auxiliary) this.unanswered(tag, sentMs, nowMs);

@@ -1,112 +1,96 @@
-import { linesOf } from "../../lib/kit/text/lines.ts";
+/** Runs a load in another process. Both sides send one JSON value per line, over its stdin and stdout. */
+import { writeOut } from "../../lib/kit/output.ts";
 import { selfCommand } from "../../lib/kit/self.ts";
+import { linesOf } from "../../lib/kit/text/lines.ts";
+import { within } from "../../lib/kit/within.ts";
+import { loadOf } from "./choose_load.ts";
 import type { Cue } from "./cue.ts";
 import type { Worker } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
 import type { Tick, WorkerEnd } from "./tick.ts";
-import { within } from "../../lib/kit/within.ts";
 
-/** A message from a worker: one JSON object per line on its stdout. */
-export type WorkerMessage =
-  | { readonly kind: "ready" }
-  | { readonly kind: "tick"; readonly tick: Tick }
-  | { readonly kind: "end"; readonly end: WorkerEnd }
-  | { readonly kind: "cue"; readonly cue: Cue }
-  | { readonly kind: "closed" }
-  | { readonly kind: "problem"; readonly message: string };
+/** To a worker. It connects when it has its task. The end of its stdin counts as "close". */
+type Order = { readonly plan: BenchPlan; readonly share: Share } | "run" | "stop" | "close" | Cue;
 
-/**
- * A message to a worker: one line each on its stdin, after a first line with its {@link WorkerTask}. Messages
- * of other workers are passed on as JSON.
- */
-export type WorkerOrder = "go" | "stop" | "close" | Cue;
-
-export interface WorkerTask {
-  readonly plan: BenchPlan;
-  readonly share: Share;
-}
+/** From a worker. `result` or `problem` is the reply to its task, and then to "run". */
+type Message = { tick: Tick } | { cue: Cue } | { result: WorkerEnd | null } | { problem: string };
 
 /** How long a worker may take to exit before it is killed. */
-const timeoutMs = 8_000;
+const exitMaxMs = 8_000;
 
-/** The load of a worker in another process. */
+/** The side of the parent process. */
 export class RemoteLoad implements Worker {
   /** Receives this worker's messages to the others. */
   onCue: (cue: Cue) => void = () => {};
-  readonly #child: Bun.Subprocess<"pipe", "pipe", "inherit">;
-  readonly #ready = Promise.withResolvers<void>();
-  readonly #end = Promise.withResolvers<WorkerEnd>();
-  readonly #closed = Promise.withResolvers<void>();
-  #onTick: (tick: Tick) => void = () => {};
+  readonly #task: Order;
+  readonly #child = Bun.spawn([...selfCommand(), "bench", "worker"], { stdio: ["pipe", "pipe", "inherit"] });
+  readonly #lines = linesOf(this.#child.stdout);
 
   constructor(plan: BenchPlan, share: Share) {
-    this.#child = Bun.spawn([...selfCommand(), "bench", "worker"], {
-      stdin: "pipe",
-      stdout: "pipe",
-      stderr: "inherit",
-    });
-    // The caller may not wait for this promise at the moment of the failure.
-    for (const { promise } of [this.#ready, this.#end]) (promise as Promise<unknown>).catch(() => {});
-    this.#say({ plan, share });
-    void this.#listen();
+    this.#task = { plan, share };
   }
 
-  connect(): Promise<void> {
-    return this.#ready.promise;
+  async connect(): Promise<void> {
+    await this.#ask(this.#task, () => {});
   }
 
-  run(onTick: (tick: Tick) => void): Promise<WorkerEnd> {
-    this.#onTick = onTick;
-    this.#say("go");
-    return this.#end.promise;
+  async run(onTick: (tick: Tick) => void): Promise<WorkerEnd> {
+    return (await this.#ask("run", onTick))!;
   }
 
   hear(cue: Cue): void {
-    this.#say(cue);
+    this.#send(cue);
   }
 
   stop(): void {
-    this.#say("stop");
+    this.#send("stop");
   }
 
   async close(): Promise<void> {
-    this.#say("close");
-    await within(this.#closed.promise, timeoutMs);
+    this.#send("close");
+    await within(this.#child.exited, exitMaxMs);
     this.#child.kill("SIGKILL");
     await this.#child.exited;
   }
 
-  #say(order: WorkerTask | WorkerOrder): void {
-    if (this.#child.exitCode !== null) return;
-    this.#child.stdin.write(`${typeof order === "string" ? order : JSON.stringify(order)}\n`);
-    this.#child.stdin.flush();
+  #send(order: Order): void {
+    const { stdin } = this.#child;
+    // If the worker has ended, the end of its output tells that.
+    Promise.try(() => Promise.all([stdin.write(`${JSON.stringify(order)}\n`), stdin.flush()])).catch(
+      () => {},
+    );
   }
 
-  async #listen(): Promise<void> {
-    for await (const line of linesOf(this.#child.stdout)) this.#onMessage(JSON.parse(line) as WorkerMessage);
-    this.#fail("a worker ended before its time");
-    this.#closed.resolve();
-  }
-
-  #onMessage(message: WorkerMessage): void {
-    switch (message.kind) {
-      case "ready":
-        return this.#ready.resolve();
-      case "tick":
-        return this.#onTick(message.tick);
-      case "end":
-        return this.#end.resolve(message.end);
-      case "cue":
-        return this.onCue(message.cue);
-      case "closed":
-        return this.#closed.resolve();
-      case "problem":
-        return this.#fail(message.message);
+  async #ask(order: Order, onTick: (tick: Tick) => void): Promise<WorkerEnd | null> {
+    this.#send(order);
+    for (let line; !(line = await this.#lines.next()).done;) {
+      const message = JSON.parse(line.value) as Message;
+      if ("result" in message) return message.result;
+      if ("problem" in message) throw new Error(message.problem);
+      if ("tick" in message) onTick(message.tick);
+      else this.onCue(message.cue);
     }
+    throw new Error("a worker ended before its time");
   }
+}
 
-  #fail(message: string): void {
-    this.#ready.reject(new Error(message));
-    this.#end.reject(new Error(message));
+/** The side of the worker process. */
+export async function runWorker(): Promise<void> {
+  // Ctrl-C reaches all processes of a terminal. The parent process decides when the workers end.
+  process.on("SIGINT", () => {});
+  const send = (message: Message) => writeOut(`${JSON.stringify(message)}\n`);
+  const reply = (work: Promise<WorkerEnd | void>) =>
+    work.then((end) => send({ result: end ?? null }), (error: Error) => send({ problem: error.message }));
+  let load: Worker | undefined;
+  for await (const line of linesOf(Bun.stdin.stream())) {
+    const order = JSON.parse(line) as Order;
+    if (order === "close") break;
+    if (order === "run") void reply(load!.run((tick) => send({ tick })));
+    else if (order === "stop") load?.stop();
+    else if ("kind" in order) load!.hear?.(order);
+    else void reply((load = loadOf(order.plan, order.share, (cue) => send({ cue }))).connect());
   }
+  load?.stop();
+  await load?.close();
+  process.exit(0);
 }

@@ -1,10 +1,14 @@
 import type { Random } from "../../../src/base/random.ts";
+import type { JuteWriter } from "../../../src/jute/writer.ts";
+import { encodeAcl, openAcl } from "../../../src/protocol/acl.ts";
+import { CreateFlag } from "../../../src/protocol/create_mode.ts";
+import { writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_header.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { BenchConnection } from "./bench_connection.ts";
-import { directoryOf } from "./layout.ts";
-import { type CounterKind, counterOf, type Ledger, noCounter } from "./ledger.ts";
-import { operationNames, tagOf } from "./operations.ts";
+import { counterOf, type Ledger, noCounter } from "./ledger.ts";
+import { tagOf } from "./operations.ts";
 import type { BenchPlan } from "./plan.ts";
-import type { Requests } from "./requests.ts";
+import { RequestFields } from "./request_fields.ts";
 
 /** Tag of an auxiliary request, which is not measured. */
 export const auxiliary = 255;
@@ -13,33 +17,10 @@ export const auxiliary = 255;
  * cheap.
  */
 const ephemeralsMax = 100;
+export const anyVersion = -1;
 
-/** The znodes that a connection has created, by number. */
-interface OwnZnodes {
-  /** Number of the next znode. */
-  created: number;
-  /** Number of the oldest znode that still exists. */
-  deleted: number;
-  ephemerals: number;
-  ephemeralsDeleted: number;
-}
-
-/** An operation that is only auxiliary. */
-const deleteEphemeral = operationNames.length;
-
-/**
- * Writes to a connection's own znodes: the template, the count that gives the znode's number, and the
- * ledger's counter.
- */
-const ownWrites: Record<
-  number,
-  { template: keyof Requests["templates"]; count: keyof OwnZnodes; counter?: keyof typeof CounterKind }
-> = {
-  [tagOf.create]: { template: "create", count: "created", counter: "creates" },
-  [tagOf.delete]: { template: "delete", count: "deleted", counter: "deletes" },
-  [tagOf["create-ephemeral"]]: { template: "createEphemeral", count: "ephemerals", counter: "ephemerals" },
-  [deleteEphemeral]: { template: "deleteEphemeral", count: "ephemeralsDeleted" },
-};
+/** The persistent (c) and ephemeral (e) znodes of a connection have the numbers from `oldest` to `next`. */
+type OwnZnodes = Readonly<Record<"c" | "e", { oldest: number; next: number }>>;
 
 /**
  * Chooses the next operation of a mix at random, by weight, and adds its request to a connection.
@@ -48,36 +29,28 @@ const ownWrites: Record<
  * an auxiliary request creates one first.
  */
 export class RequestMix {
-  readonly #requests: Requests;
+  readonly #plan: BenchPlan;
+  readonly #fields: RequestFields;
   readonly #random: Random;
   /** Tags of the operations, and the sums of their weights up to each of them. */
   readonly #tags: readonly number[];
   readonly #upTo: readonly number[];
   readonly #own = new Map<BenchConnection, OwnZnodes>();
-  readonly #firstNumber: number;
   readonly #ledger: Ledger | null;
-  /** The ledger's counter for the last request, if that was in {@link ownWrites}. */
-  #counter = noCounter;
 
-  constructor({ mix, firstNumber }: BenchPlan, requests: Requests, random: Random, ledger: Ledger | null) {
-    this.#firstNumber = firstNumber;
+  constructor(plan: BenchPlan, random: Random, ledger: Ledger | null) {
+    this.#plan = plan;
     this.#ledger = ledger;
-    this.#requests = requests;
+    this.#fields = new RequestFields(plan, random);
     this.#random = random;
     let sum = 0;
-    this.#upTo = mix.map(({ weight }) => sum += weight);
-    this.#tags = mix.map(({ operation }) => tagOf[operation]);
-  }
-
-  /** Tag of the first operation. Errors that belong to no operation are counted there. */
-  get firstTag(): number {
-    return this.#tags[0];
+    this.#upTo = plan.mix.map(({ weight }) => sum += weight);
+    this.#tags = plan.mix.map(({ operation }) => tagOf[operation]);
   }
 
   /** No connection has used this number or a higher one for a znode. */
   get nextNumber(): number {
-    const next = (most: number, own: OwnZnodes) => Math.max(most, own.created, own.ephemerals);
-    return this.#own.values().reduce(next, this.#firstNumber);
+    return this.#own.values().reduce((most, { c, e }) => Math.max(most, c.next, e.next), 0);
   }
 
   /** @returns The tag of an operation, chosen by weight. */
@@ -91,90 +64,107 @@ export class RequestMix {
     return tags[at];
   }
 
-  /**
-   * Adds the next request to those that the connection sends, and before it an auxiliary one if it needs
-   * that.
-   */
+  /** Adds the next request to those that the connection sends, after an auxiliary one if it needs that. */
   add(connection: BenchConnection, sentMs: number): void {
     const tag = this.choose();
-    if (tag === tagOf.delete) this.#provide(connection, sentMs);
-    else if (tag === tagOf["create-ephemeral"]) this.#limitEphemerals(connection, sentMs);
-    this.#add(connection, tag, tag, sentMs);
-  }
-
-  addSync(connection: BenchConnection, sentMs: number): void {
-    this.#add(connection, tagOf.sync, auxiliary, sentMs);
+    switch (tag) {
+      case tagOf.get:
+        return this.#read(connection, OpCode.getData, tag, sentMs);
+      case tagOf.exists:
+        return this.#read(connection, OpCode.exists, tag, sentMs);
+      case tagOf.children:
+        return this.#read(connection, OpCode.getChildren2, tag, sentMs);
+      case tagOf.set:
+        return this.#end(connection, this.#writeSet(connection.beginRequest(OpCode.setData, tag, sentMs)));
+      case tagOf.multi:
+        return this.#multi(connection, sentMs);
+      case tagOf.sync:
+        connection.beginRequest(OpCode.sync, tag, sentMs).string(this.#plan.root);
+        return this.#end(connection);
+      case tagOf.create:
+        return this.#create(connection, "c", tag, sentMs);
+      case tagOf.delete:
+        if (this.#count(connection, "c") === 0) this.#create(connection, "c", auxiliary, sentMs);
+        return this.#delete(connection, "c", tag, sentMs);
+      case tagOf["create-ephemeral"]:
+        if (this.#count(connection, "e") >= ephemeralsMax) this.#delete(connection, "e", auxiliary, sentMs);
+        return this.#create(connection, "e", tag, sentMs);
+    }
   }
 
   /**
-   * The connection was lost. Nobody knows which of its znodes exist, so they are left until the end of the
-   * run.
+   * Deletes none of the znodes that the connection has created so far. After a lost connection nobody knows
+   * which of the persistent ones exist, and the ephemeral ones end with a session.
    */
-  onLost(connection: BenchConnection): void {
-    const own = this.#ownOf(connection);
-    own.deleted = own.created;
+  forget(connection: BenchConnection, kind: keyof OwnZnodes): void {
+    const own = this.#ownOf(connection)[kind];
+    own.oldest = own.next;
   }
 
-  /** The session expired, and its ephemerals are deleted. */
-  onExpired(connection: BenchConnection): void {
-    const own = this.#ownOf(connection);
-    own.ephemeralsDeleted = own.ephemerals;
+  #read(connection: BenchConnection, opCode: number, tag: number, sentMs: number): void {
+    const out = connection.beginRequest(opCode, tag, sentMs);
+    if (tag === tagOf.children) this.#fields.writeDirectory(out);
+    else this.#fields.writeKey(out);
+    out.bool(false);
+    this.#end(connection);
+  }
+
+  /** @returns The ledger's counter. */
+  #writeSet(out: JuteWriter): number {
+    const key = this.#fields.writeKey(out);
+    this.#fields.writeValue(out);
+    out.int(anyVersion);
+    return counterOf("sets", key);
+  }
+
+  /** Checks one key and sets two. */
+  #multi(connection: BenchConnection, sentMs: number): void {
+    const out = connection.beginRequest(OpCode.multi, tagOf.multi, sentMs);
+    writeMultiHeader(out, OpCode.check);
+    this.#fields.writeKey(out);
+    out.int(anyVersion);
+    writeMultiHeader(out, OpCode.setData);
+    const first = this.#writeSet(out);
+    writeMultiHeader(out, OpCode.setData);
+    const second = this.#writeSet(out);
+    writeMultiEnd(out);
+    this.#end(connection, first, second);
+  }
+
+  #create(connection: BenchConnection, kind: keyof OwnZnodes, tag: number, sentMs: number): void {
+    const out = connection.beginRequest(OpCode.create, tag, sentMs);
+    const number = this.#ownOf(connection)[kind].next++;
+    const directory = this.#fields.writeCreated(out, kind, connection.number, number);
+    this.#fields.writeValue(out);
+    out.vector(openAcl, encodeAcl);
+    out.int(kind === "c" ? CreateFlag.persistent : CreateFlag.ephemeral);
+    this.#end(connection, counterOf(kind === "c" ? "creates" : "ephemerals", directory));
+  }
+
+  #delete(connection: BenchConnection, kind: keyof OwnZnodes, tag: number, sentMs: number): void {
+    const out = connection.beginRequest(OpCode.delete, tag, sentMs);
+    const number = this.#ownOf(connection)[kind].oldest++;
+    const directory = this.#fields.writeCreated(out, kind, connection.number, number);
+    out.int(anyVersion);
+    this.#end(connection, kind === "c" ? counterOf("deletes", directory) : noCounter);
+  }
+
+  #end(connection: BenchConnection, counter = noCounter, other = noCounter): void {
+    connection.endRequest();
+    this.#ledger?.onSent(connection, counter, other);
+  }
+
+  #count(connection: BenchConnection, kind: keyof OwnZnodes): number {
+    const { oldest, next } = this.#ownOf(connection)[kind];
+    return next - oldest;
   }
 
   #ownOf(connection: BenchConnection): OwnZnodes {
     let own = this.#own.get(connection);
     if (own === undefined) {
-      const first = this.#firstNumber;
-      own = { created: first, deleted: first, ephemerals: first, ephemeralsDeleted: first };
-      this.#own.set(connection, own);
+      const none = { oldest: this.#plan.firstNumber, next: this.#plan.firstNumber };
+      this.#own.set(connection, own = { c: none, e: { ...none } });
     }
     return own;
-  }
-
-  #add(connection: BenchConnection, operation: number, tag: number, sentMs: number): void {
-    const at = connection.reserve(this.#requests.frameBytesMax);
-    connection.commit(this.#write(operation, connection, at), tag, sentMs);
-    if (this.#ledger === null) return;
-    const { key, multiKeys: [one, other] } = this.#requests;
-    if (operation === tagOf.multi) {
-      this.#ledger.onSent(connection, counterOf("sets", one), counterOf("sets", other));
-    } else this.#ledger.onSent(connection, operation === tagOf.set ? counterOf("sets", key) : this.#counter);
-  }
-
-  #write(operation: number, connection: BenchConnection, at: number): number {
-    const requests = this.#requests;
-    const { templates } = requests;
-    const { out } = connection;
-    this.#counter = noCounter;
-    switch (operation) {
-      case tagOf.get:
-        return requests.ofKey(templates.get, out, at);
-      case tagOf.set:
-        return requests.ofKey(templates.set, out, at);
-      case tagOf.exists:
-        return requests.ofKey(templates.exists, out, at);
-      case tagOf.children:
-        return requests.children(out, at);
-      case tagOf.multi:
-        return requests.multi(out, at);
-      case tagOf.sync:
-        return requests.whole(templates.sync, out, at);
-    }
-    const { template, count, counter } = ownWrites[operation];
-    const number = this.#ownOf(connection)[count]++;
-    if (counter !== undefined) this.#counter = counterOf(counter, directoryOf(connection.number, number));
-    return requests.ofCreated(templates[template], out, at, connection.number, number);
-  }
-
-  #provide(connection: BenchConnection, sentMs: number): void {
-    const own = this.#ownOf(connection);
-    if (own.deleted === own.created) this.#add(connection, tagOf.create, auxiliary, sentMs);
-  }
-
-  #limitEphemerals(connection: BenchConnection, sentMs: number): void {
-    const own = this.#ownOf(connection);
-    if (own.ephemerals - own.ephemeralsDeleted >= ephemeralsMax) {
-      this.#add(connection, deleteEphemeral, auxiliary, sentMs);
-    }
   }
 }

@@ -1,23 +1,11 @@
 /** What a worker reports. All of it passes between processes as JSON. */
-import type { SummaryShare } from "../../../src/metrics/histogram.ts";
-import { LatencyHistogram } from "./latency_histogram.ts";
 import type { LedgerShare } from "./ledger.ts";
 import { type OperationName, operationNames } from "./operations.ts";
 import type { SilenceTimes } from "./silences.ts";
+import { Tally, type TallyShare } from "./tally.ts";
 
 /** Length of the interval that a tick covers. The last tick of a run may be shorter. */
 export const tickMs = 200;
-
-/** Measurements of one operation in one interval. */
-export interface OperationTick {
-  readonly operation: OperationName;
-  /** Successful requests. */
-  readonly done: number;
-  /** Of successful requests, and the waits of requests that got no reply. */
-  readonly latencies: SummaryShare;
-  /** Count by name of the error. */
-  readonly errors: Readonly<Record<string, number>>;
-}
 
 /** Measurements of a worker in one interval. */
 export interface Tick {
@@ -25,7 +13,7 @@ export interface Tick {
   readonly atMs: number;
   /** Age of the oldest request without a reply at that time; 0 if there is none. */
   readonly waitingMs: number;
-  readonly operations: readonly OperationTick[];
+  readonly operations: readonly (TallyShare & { readonly operation: OperationName })[];
 }
 
 /** Final report of a worker. */
@@ -65,35 +53,28 @@ export interface WorkerEnd {
  * Measurements since the last tick. An operation is given by its tag: its index among the operations' names.
  */
 export class Counters {
-  readonly #done = new Float64Array(operationNames.length);
-  readonly #latencies = operationNames.map(() => new LatencyHistogram());
-  readonly #errors = operationNames.map((): Record<string, number> => ({}));
+  readonly #tallies = operationNames.map(() => new Tally());
 
   done(tag: number, latencyMs: number): void {
-    this.#done[tag]++;
-    this.#latencies[tag].record(latencyMs * 1000);
+    this.#tallies[tag].done++;
+    this.waited(tag, latencyMs);
   }
 
   /** Records a latency without a success. */
   waited(tag: number, waitedMs: number, times = 1): void {
-    this.#latencies[tag].recordTimes(waitedMs * 1000, times);
+    this.#tallies[tag].addLatency(waitedMs, times);
   }
 
   failed(tag: number, name: string, times = 1): void {
-    this.#errors[tag][name] = (this.#errors[tag][name] ?? 0) + times;
+    this.#tallies[tag].addError(name, times);
   }
 
   /** @returns Everything since the last call. */
   take(atMs: number, waitingMs = 0): Tick {
-    const operations: OperationTick[] = [];
-    operationNames.forEach((operation, tag) => {
-      const latencies = this.#latencies[tag];
-      const errors = this.#errors[tag];
-      if (latencies.count === 0 && Object.keys(errors).length === 0) return;
-      operations.push({ operation, done: this.#done[tag], latencies: latencies.share(), errors });
-      latencies.reset();
-      this.#done[tag] = 0;
-      this.#errors[tag] = {};
+    const operations = this.#tallies.flatMap((tally, tag) => {
+      if (tally.latenciesUs.count === 0 && tally.failed === 0) return [];
+      this.#tallies[tag] = new Tally();
+      return { operation: operationNames[tag], ...tally.share() };
     });
     return { atMs, waitingMs, operations };
   }

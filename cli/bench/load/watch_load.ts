@@ -1,10 +1,10 @@
 import { ErrorCode, errorName } from "../../../src/protocol/error_code.ts";
+import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { BenchConnection, ConnectionHost } from "./bench_connection.ts";
-import { Connections } from "./connections.ts";
 import { type Cue, machineMs } from "./cue.ts";
+import { watchedPath } from "./layout.ts";
 import { Load } from "./load.ts";
 import type { BenchPlan, Share } from "./plan.ts";
-import type { Requests } from "./requests.ts";
 import type { WorkerEnd } from "./tick.ts";
 
 /**
@@ -12,29 +12,18 @@ import type { WorkerEnd } from "./tick.ts";
  * nothing.
  */
 export class WatchLoad extends Load implements ConnectionHost {
-  protected readonly requests: Requests;
+  protected readonly path = watchedPath(this.plan.root);
   /** Sends a message to other workers. */
   protected readonly say: (cue: Cue) => void;
   protected round = 0;
-  readonly #connections: Connections;
-  readonly #ready = new Set<BenchConnection>();
+  readonly #watchers: readonly BenchConnection[] = this.addConnections(this);
   /** Connections that do not watch yet, or have no event yet. */
   readonly #missing = new Set<BenchConnection>();
   #step: "resting" | "asked" | "asking" | "watching" = "resting";
 
-  constructor(plan: BenchPlan, share: Share, requests: Requests, say: (cue: Cue) => void) {
+  constructor(plan: BenchPlan, share: Share, say: (cue: Cue) => void) {
     super(plan, share);
-    this.requests = requests;
     this.say = say;
-    this.#connections = new Connections(share.connections, this.optionsFor(1), this);
-  }
-
-  connect(): Promise<void> {
-    return this.#connections.connect();
-  }
-
-  close(): Promise<void> {
-    return this.#connections.close();
   }
 
   hear(cue: Cue): void {
@@ -43,12 +32,6 @@ export class WatchLoad extends Load implements ConnectionHost {
     this.round = cue.round;
     this.#step = "asked";
     this.#watch();
-  }
-
-  onOpen(connection: BenchConnection): void {
-    if (this.#ready.has(connection)) return;
-    this.#ready.add(connection);
-    this.#connections.onReady();
   }
 
   onReply(connection: BenchConnection, _tag: number, _sentMs: number, _nowMs: number, code: number): void {
@@ -68,12 +51,7 @@ export class WatchLoad extends Load implements ConnectionHost {
   }
 
   onLost(): void {
-    this.lostConnections++;
     if (this.#step === "asking" || this.#step === "watching") this.#fail("CONNECTIONLOSS");
-  }
-
-  onExpired(): void {
-    this.lostSessions++;
   }
 
   /** Sends a message to the first worker. */
@@ -98,25 +76,26 @@ export class WatchLoad extends Load implements ConnectionHost {
 
   protected conclude(_nowMs: number): Partial<WorkerEnd> {
     this.#step = "resting";
-    this.#connections.stop();
     return { measuredMs: 0, problem: null };
   }
 
   /** Sets the watches if they were asked for, once all connections are open and idle. */
   #watch(): void {
-    const { all } = this.#connections;
+    const all = this.#watchers;
     if (this.#step !== "asked" || !all.every(({ isOpen, inFlight }) => isOpen && inFlight === 0)) return;
     this.#expect("asking");
     for (const watcher of all) {
-      const at = watcher.reserve(this.requests.frameBytesMax);
-      watcher.commit(this.requests.whole(this.requests.templates.watch, watcher.out, at), 0, 0);
+      const out = watcher.beginRequest(OpCode.getData, 0, 0);
+      out.string(this.path);
+      out.bool(true);
+      watcher.endRequest();
       watcher.flush();
     }
   }
 
   #expect(step: "asking" | "watching"): void {
     this.#step = step;
-    for (const watcher of this.#connections.all) this.#missing.add(watcher);
+    for (const watcher of this.#watchers) this.#missing.add(watcher);
   }
 
   #fail(error: string): void {

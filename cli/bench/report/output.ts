@@ -4,17 +4,12 @@ import { failure, wrongUsage } from "../../lib/kit/errors.ts";
 import { fileReason } from "../../lib/kit/files/file_reason.ts";
 import { writeAll, writeErr } from "../../lib/kit/output.ts";
 import { isScreen, paintOf } from "../../lib/kit/text/style.ts";
+import type { BenchFlags } from "../options.ts";
 import { formatMarkdown, formatText, oneLine } from "./formats.ts";
 import { formatHtml } from "./html.ts";
 import type { Presentation } from "./presentation.ts";
 
-export interface OutputFlags {
-  readonly json?: true;
-  readonly csv?: true;
-  readonly markdown?: true;
-  readonly ticks?: true;
-  readonly html?: string;
-}
+export type OutputFlags = Pick<BenchFlags, "json" | "csv" | "markdown" | "ticks" | "html">;
 
 /** Checks before the run that the page can be written. @throws {CliError} It cannot. */
 export function checkPage({ html }: OutputFlags): void {

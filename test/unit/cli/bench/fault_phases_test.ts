@@ -1,13 +1,13 @@
 import { expect, test } from "bun:test";
 import { FaultPhases, type FaultSpan } from "../../../../cli/bench/fault_phases.ts";
-import { Tally } from "../../../../cli/bench/outcome.ts";
+import { Tally } from "../../../../cli/bench/load/tally.ts";
 
 /** @param latenciesMs Of the one reply in each second; null if there was none. */
 function phasesOf(latenciesMs: readonly (number | null)[], ...faults: FaultSpan[]): string[] {
   const phases = new FaultPhases(latenciesMs.length * 1000);
   for (const [at, ms] of latenciesMs.entries()) {
     const tally = new Tally();
-    if (ms !== null) tally.latencies.record(ms * 1000);
+    if (ms !== null) tally.addLatency(ms);
     phases.add({ atMs: (at + 1) * 1000, tally }, faults);
   }
   return phases.figures().map(({ phase, fromMs, maxMs }) => `${phase} ${fromMs}: ${maxMs}`);

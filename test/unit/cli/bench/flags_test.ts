@@ -2,8 +2,9 @@ import { describe, expect, test } from "bun:test";
 import { mixOfReadRatio, parseMix } from "../../../../cli/bench/load/operations.ts";
 import { count, fault, goal, list, percent, range } from "../../../../cli/bench/flags.ts";
 import { durationMs, whole } from "../../../../cli/lib/kit/flags.ts";
+import type { BenchFlags } from "../../../../cli/bench/options.ts";
 import { defineBenchCommand } from "../../../../cli/bench/command.ts";
-import { type BenchFlags, planRound, readQuestion } from "../../../../cli/bench/question.ts";
+import { planRound, readQuestion } from "../../../../cli/bench/question.ts";
 import { run } from "../_run.ts";
 
 describe("--mix", () => {

@@ -1,0 +1,69 @@
+import { Histogram, type SummaryShare } from "../../../src/metrics/histogram.ts";
+import { maxOf, rounded, sumOf } from "../statistics.ts";
+
+/** The content of a {@link Tally}, which processes send each other as JSON. */
+export type TallyShare = Pick<Tally, "done" | "errors"> & { readonly latenciesUs: SummaryShare };
+
+/** Requests of some operations, or of some time. Figures of the latencies are null without samples. */
+export class Tally {
+  /** Successful requests. */
+  done = 0;
+  /** Of successful requests, and the waits of requests that got no reply. */
+  readonly latenciesUs = new Histogram();
+  /** Count by name of the error. */
+  readonly errors: Record<string, number> = {};
+  /** The longest wait of a request that had no reply yet at the end of an interval. */
+  waitingMs = 0;
+
+  static of(parts: readonly Tally[]): Tally {
+    const sum = new Tally();
+    for (const part of parts) sum.add(part.share());
+    sum.waitingMs = maxOf(parts.map(({ waitingMs }) => waitingMs));
+    return sum;
+  }
+
+  /** A negative latency counts as 0: the clock was set back. */
+  addLatency(ms: number, times = 1): void {
+    this.latenciesUs.record(ms > 0 ? Math.floor(ms * 1000) : 0, times);
+  }
+
+  addError(name: string, times = 1): void {
+    this.errors[name] = (this.errors[name] ?? 0) + times;
+  }
+
+  add({ done, latenciesUs, errors }: TallyShare): void {
+    this.done += done;
+    this.latenciesUs.add(latenciesUs);
+    for (const [name, count] of Object.entries(errors)) this.addError(name, count);
+  }
+
+  share(): TallyShare {
+    return { done: this.done, latenciesUs: this.latenciesUs.share(), errors: this.errors };
+  }
+
+  get failed(): number {
+    return sumOf(Object.values(this.errors));
+  }
+
+  quantileMs(part: number): number | null {
+    return this.#toMs(this.latenciesUs.quantile(part));
+  }
+
+  get meanMs(): number | null {
+    return this.#toMs(this.latenciesUs.average);
+  }
+
+  get deviationMs(): number | null {
+    return this.#toMs(this.latenciesUs.deviation);
+  }
+
+  /** The longest latency or wait. */
+  get maxMs(): number | null {
+    const longestMs = this.quantileMs(1);
+    return this.waitingMs > (longestMs ?? 0) ? rounded(this.waitingMs) : longestMs;
+  }
+
+  #toMs(us: number): number | null {
+    return this.latenciesUs.count === 0 ? null : Math.round(us) / 1000;
+  }
+}
