@@ -222,9 +222,7 @@ function nameOf(flags: FlagTable, word: string): string | null {
   if (word.startsWith("--")) return Object.hasOwn(flags, word.slice(2)) ? word.slice(2) : null;
   if (!word.startsWith("-")) return null;
   const short = word.slice(1);
-  for (const [name, spec] of Object.entries(flags)) {
-    if (spec.short === short) return name;
-  }
+  for (const name in flags) if (flags[name].short === short) return name;
   // Apache's parser accepts long names with one dash.
   return short.length > 1 && Object.hasOwn(flags, short) ? short : null;
 }
@@ -243,6 +241,7 @@ function absentFlags(command: ShellCommand): Call["flags"] {
 }
 
 function flagValues(command: ShellCommand, given: ReadonlyMap<string, Word | null>): Call["flags"] {
+  if (given.size === 0) return absentFlags(command);
   const values: Record<string, unknown> = { ...absentFlags(command) };
   for (const [name, word] of given) {
     if (Object.hasOwn(commonFlags, name)) continue;
