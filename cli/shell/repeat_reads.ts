@@ -28,6 +28,7 @@ const rawReads: ReadonlySet<unknown> = new Set([
   OpCode.getChildrenRecursive,
   OpCode.getData,
   OpCode.listWithStatAndData,
+  OpCode.multiRead,
 ]);
 
 /**

@@ -6,6 +6,9 @@ import type { LastingKind } from "./znode_kind.ts";
 
 export { walkRequestsMax } from "./walk.ts";
 
+/** Characters of all paths in one request: well below a server's `jute.maxbuffer`. */
+const requestCharsMax = 256 * 1024;
+
 /** A znode of a subtree, without its place in the tree. */
 export interface ZnodeContent {
   /** "" for the root of the subtree, else with a slash before it. */
@@ -50,6 +53,21 @@ export async function listSubtree(client: ZooKeeper, root: string, options: Walk
   const paths: string[] = [];
   for await (const batch of walk(client, root, options)) for (const { path } of batch) paths.push(path);
   return paths;
+}
+
+/** @returns Groups of at most `countMax` paths, each of which fits into a request. */
+export function groupPaths(paths: readonly string[], countMax: number): string[][] {
+  const groups: string[][] = [];
+  let chars = Infinity;
+  for (const path of paths) {
+    if (chars + path.length > requestCharsMax || groups.at(-1)!.length === countMax) {
+      groups.push([]);
+      chars = 0;
+    }
+    groups.at(-1)!.push(path);
+    chars += path.length;
+  }
+  return groups;
 }
 
 /**

@@ -20,12 +20,16 @@ import { sequenceOf } from "./sequence_counters.ts";
 import {
   countChildren,
   forEachPipelined,
+  groupPaths,
   listSubtree,
   placeIn,
-  walkRequestsMax,
   type ZnodeContent,
 } from "./subtree.ts";
-import { kindOf } from "./znode_kind.ts";
+import { kindOf, readKinds } from "./znode_kind.ts";
+
+/** Znodes whose kinds are read with one request. Each needs two more for its data and ACL. */
+const groupPathsMax = 32;
+const groupsInFlight = 4;
 
 export interface CopyOptions extends ApplyOptions {
   /** Called with the number of writes that are done, and the number of all. */
@@ -48,27 +52,31 @@ export async function readSubtree(
   signal: AbortSignal,
   onRead: (count: number) => void = () => {},
 ): Promise<ZnodeCopy[]> {
-  const all = await listSubtree(client, root, { signal });
+  const all = await listSubtree(client, root, { signal, readsData: true });
   const paths = root === "/" && client.chroot === "" ? all.filter((path) => !isServersOwn(path)) : all;
   const tellsKinds = await kindOf(client, root) !== null;
-  const found: (ZnodeCopy | null)[] = paths.map(() => null);
-  let count = 0;
-  const read = async ([place, path]: readonly [number, string]) => {
+  const readZnode = async (path: string): Promise<ZnodeCopy | null> => {
     try {
-      const [{ data, stat }, { acl }, kind] = await Promise.all([
-        client.getData(path),
-        client.getAcl(path),
-        tellsKinds ? kindOf(client, path) : null,
-      ]);
-      found[place] = { relativePath: relativeTo(root, path), data, acl, stat, kind: kind ?? undefined };
+      const [{ data, stat }, { acl }] = await Promise.all([client.getData(path), client.getAcl(path)]);
+      return { relativePath: relativeTo(root, path), data, acl, stat };
     } catch (error) {
       // Others have deleted it meanwhile.
-      if (place === 0 || !(error instanceof NoNodeError)) throw error;
+      if (path !== root && error instanceof NoNodeError) return null;
+      throw error;
     }
-    onRead(++count);
   };
-  await forEachPipelined([...paths.entries()], walkRequestsMax / 2, signal, read);
-  return found.filter((each) => each !== null);
+  const groups = groupPaths(paths, groupPathsMax);
+  const found: ZnodeCopy[][] = [];
+  let count = 0;
+  await forEachPipelined([...groups.entries()], groupsInFlight, signal, async ([place, group]) => {
+    const [kinds, znodes] = await Promise.all([
+      tellsKinds ? readKinds(client, group) : [],
+      Promise.all(group.map(readZnode)),
+    ]);
+    found[place] = znodes.flatMap((znode, at) => znode ? { ...znode, kind: kinds[at] ?? undefined } : []);
+    onRead(count += group.length);
+  });
+  return found.flat();
 }
 
 /** @returns The znodes that are not ephemeral, with the sequence counters that a copy of them needs. */

@@ -4,15 +4,12 @@ import { failure } from "../kit/errors.ts";
 import { zkErrorSentence } from "../kit/error_text.ts";
 import { isServersOwn } from "../kit/explain_refusal.ts";
 import { deleteAtOnce } from "./keeper_server.ts";
-import { forEachPipelined } from "./subtree.ts";
+import { forEachPipelined, groupPaths } from "./subtree.ts";
 import { walk, type WalkOptions, walkRequestsMax } from "./walk.ts";
 import { grouped } from "../kit/text/quantities.ts";
 
 /** Transactions in flight, as in Apache's shell. */
 const multisMax = 10;
-
-/** Characters of all paths in one transaction: well below a server's `jute.maxbuffer`. */
-const multiCharsMax = 256 * 1024;
 
 /**
  * This many paths are listed before any is deleted. So a smaller subtree stays whole if a part of it cannot
@@ -107,21 +104,8 @@ async function deleteInBatches(
   signal: AbortSignal,
   done: (count: number) => void,
 ): Promise<void> {
-  const batches: string[][] = [];
-  let current: string[] = [];
-  let chars = 0;
-  for (const path of paths) {
-    if (current.length === batch || (current.length > 0 && chars + path.length > multiCharsMax)) {
-      batches.push(current);
-      current = [];
-      chars = 0;
-    }
-    current.push(path);
-    chars += path.length;
-  }
-  batches.push(current);
   // The server executes them in this order, so children are deleted before their parents.
-  await forEachPipelined(batches, multisMax, signal, async (some) => {
+  await forEachPipelined(groupPaths(paths, batch), multisMax, signal, async (some) => {
     const multi = client.multi();
     for (const path of some) multi.delete(path);
     await multi.commit();

@@ -2,10 +2,14 @@
  * A Stat shows whether a znode is ephemeral, but hides containers and TTL znodes. Zoon's servers tell the
  * kind of `/a` as the data of `/zookeeper/kind/a`. Apache's have no way to tell it.
  */
-import { NoNodeError, UnimplementedError, type ZooKeeper } from "../../../mod.ts";
+import { BadArgumentsError, NoNodeError, UnimplementedError, type ZooKeeper } from "../../../mod.ts";
 import { withChroot } from "../../../src/client/connection_string.ts";
+import type { JuteReader } from "../../../src/jute/reader.ts";
+import type { JuteWriter } from "../../../src/jute/writer.ts";
 import { kindFolder } from "../../../src/protocol/create_mode.ts";
+import { readMultiHeader, writeMultiEnd, writeMultiHeader } from "../../../src/protocol/multi_header.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
+import { statBytes } from "../../../src/protocol/stat.ts";
 import { sendRaw } from "./keeper_server.ts";
 
 /** The kinds of znodes that do not end with a session. */
@@ -17,15 +21,47 @@ export type LastingKind = "persistent" | "container" | { readonly ttlMs: number 
  */
 export async function kindOf(client: ZooKeeper, path: string): Promise<LastingKind | null> {
   try {
-    const reply = await sendRaw(client, OpCode.getData, (body) => {
-      body.string(`${kindFolder}${withChroot(client.chroot, path)}`);
-      body.bool(false);
-    });
-    const [kind, ttlMs] = (reply.string() ?? "").split(" ");
-    if (kind === "ttl") return { ttlMs: Number(ttlMs) };
-    return kind === "persistent" || kind === "container" ? kind : null;
+    return decodeKind(await sendRaw(client, OpCode.getData, (body) => encodeRequest(body, client, path)));
   } catch (error) {
     if (error instanceof NoNodeError || error instanceof UnimplementedError) return null;
     throw error;
   }
+}
+
+/**
+ * Like {@link kindOf}, with one request for all paths. Only for servers that tell kinds. What that request
+ * leaves unanswered is asked for one by one.
+ */
+export async function readKinds(
+  client: ZooKeeper,
+  paths: readonly string[],
+): Promise<(LastingKind | null)[]> {
+  const reply = await sendRaw(client, OpCode.multiRead, (body) => {
+    for (const path of paths) {
+      writeMultiHeader(body, OpCode.getData);
+      encodeRequest(body, client, path);
+    }
+    writeMultiEnd(body);
+  }).catch((error: unknown) => {
+    // The operator may have limited multiReads.
+    if (error instanceof BadArgumentsError) return null;
+    throw error;
+  });
+  return await Promise.all(paths.map((path) => {
+    if (reply !== null && readMultiHeader(reply) === OpCode.getData) return decodeKind(reply);
+    reply?.int();
+    return kindOf(client, path);
+  }));
+}
+
+function encodeRequest(body: JuteWriter, { chroot }: ZooKeeper, path: string): void {
+  body.string(`${kindFolder}${withChroot(chroot, path)}`);
+  body.bool(false);
+}
+
+function decodeKind(reply: JuteReader): LastingKind | null {
+  const text = reply.string() ?? "";
+  reply.skip(statBytes);
+  if (text === "persistent" || text === "container") return text;
+  return text.startsWith("ttl ") ? { ttlMs: Number(text.slice(4)) } : null;
 }
