@@ -171,6 +171,7 @@ function scaleOf({ isLog, ticks: given }: Axis, values: readonly number[]) {
 }
 
 const box = { width: 400, height: 170 };
+const letterWidth = 6.5;
 
 /** @returns A `<figure>`. Names stay text. */
 export function chartHtml({ title, x, y, lines, marks = [], conditions = [], hasDots }: Chart): string {
@@ -217,8 +218,12 @@ export function chartHtml({ title, x, y, lines, marks = [], conditions = [], has
     if (name !== "all") legend.push(`<li><i class="s${at % 7}"></i>${text(name)}</li>`);
   }
   if (all.some(([, , isMissed]) => isMissed)) legend.push(`<li><b class="missed">×</b>missed the goal</li>`);
+  // Limits may be equal or close, so their names stand side by side.
+  let nameLeft = 4;
   for (const { limitMs, text: limit } of conditions) {
-    const name = label(4, top(limitMs) - 4, "start", limit);
+    if (nameLeft + limit.length * letterWidth > box.width) nameLeft = 4;
+    const name = label(nameLeft, top(limitMs) - 4, "start", limit);
+    nameLeft += (limit.length + 1) * letterWidth;
     parts.push(`<g class="mark limit"><path d="M0 ${top(limitMs)}H${box.width}"/>${name}</g>`);
   }
   for (const [at, { name, from, to }] of marks.entries()) {

@@ -181,6 +181,16 @@ describe("a goal that the figures meet", () => {
     expect(formatHtml(presentation)).toMatch(/class="mark limit".*?>p99&lt;1s</);
   });
 
+  test("has the names of equal limits side by side", () => {
+    const question = readQuestion({ rate: [100], goal: goal("p99<1s,max<1s") });
+    const outcome = outcomeOf({ gets: 100 }, { plan: question.variants[0].load });
+    const page = formatHtml(runOf(question, [[roundOf(outcome)]]).presentation);
+    const [first, second] = [...page.matchAll(/class="mark limit".*?<text x="(\d+)/g)].map(([, x]) =>
+      Number(x)
+    );
+    expect(second - first).toBeGreaterThan(40);
+  });
+
   test("does not pass if the run was stopped, and every format says so", () => {
     const { report, presentation } = runWithGoal(true);
     for (const format of [formatText, formatMarkdown, formatHtml]) {
