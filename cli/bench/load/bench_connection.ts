@@ -101,7 +101,7 @@ export class BenchConnection {
   /** True from a loss until the next reply. */
   #isRetrying = false;
   #retry: ReturnType<typeof setTimeout> | undefined;
-  #openDueMs = 0;
+  #dialledMs = 0;
   #openLimitMs = openMs.max;
   /** The last ConnectResponse. */
   #session = invalidSessionResponse(false);
@@ -144,6 +144,11 @@ export class BenchConnection {
     return this.#state === "open";
   }
 
+  /** The first sync waits for the writes of other connections, so it gets time of its own. */
+  get #syncLimitMs(): number {
+    return this.#state === "loggingIn" && this.#opened !== null ? this.#session.timeoutMs : 0;
+  }
+
   get inFlight(): number {
     return (this.#xidSent - this.#xidAnswered) & xidMask;
   }
@@ -170,11 +175,10 @@ export class BenchConnection {
     if (this.#state !== "down") return;
     this.#state = "dialling";
     const { host, port } = this.#options.servers[this.serverIndex];
-    this.#openDueMs = performance.now() + this.#openLimitMs;
+    const attempt = this.#dialledMs = performance.now();
     const lost = (raw: Raw) => {
       if (raw === this.#raw) this.#onLost();
     };
-    const attempt = this.#openDueMs;
     const tls = clientTls();
     Bun.connect({
       hostname: host,
@@ -183,7 +187,7 @@ export class BenchConnection {
       socket: {
         binaryType: "uint8array",
         open: (raw) => {
-          if (this.#state !== "dialling" || this.#openDueMs !== attempt) return void raw.terminate();
+          if (this.#state !== "dialling" || this.#dialledMs !== attempt) return void raw.terminate();
           this.#raw = raw;
           raw.setNoDelay(true);
           this.#state = "opening";
@@ -249,7 +253,7 @@ export class BenchConnection {
       case "dialling":
       case "opening":
       case "loggingIn":
-        if (nowMs <= this.#openDueMs) return;
+        if (nowMs - this.#dialledMs <= this.#openLimitMs + this.#syncLimitMs) return;
         this.#openLimitMs = Math.min(openMs.max, this.#openLimitMs * openMs.growth);
         return this.drop();
       case "open":
@@ -406,8 +410,7 @@ export class BenchConnection {
 
   #serve(): void {
     this.#state = "open";
-    const tookMs = this.#nowMs - (this.#openDueMs - this.#openLimitMs);
-    this.#openLimitMs = Math.max(openMs.min, 2 * tookMs);
+    this.#openLimitMs = Math.max(openMs.min, 2 * (this.#nowMs - this.#dialledMs));
     this.#spokeMs = this.#nowMs;
     if (this.#opened === null) this.#host.onReopen?.(this);
     this.#opened?.resolve();
@@ -434,7 +437,7 @@ export class BenchConnection {
   }
 
   #onDialFailed(attempt: number): void {
-    if (this.#state === "dialling" && this.#openDueMs === attempt) this.#onLost();
+    if (this.#state === "dialling" && this.#dialledMs === attempt) this.#onLost();
   }
 
   #onLost(): void {
