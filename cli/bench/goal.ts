@@ -86,7 +86,7 @@ function judgeLatency(outcome: Outcome, condition: Condition) {
   const brief = milliseconds(ms);
   const passed = ms !== null && isWithin(ms);
   // Rounding must not move a value to the other side of its limit.
-  const value = ms === null ? "not known" : `${isWithin(Number(brief)) === passed ? brief : ms} ms`;
+  const value = ms === null ? "not known" : `${isWithin(Number(brief)) === passed ? brief : rounded(ms)} ms`;
   const limit = `and must be ${mayEqual ? "at most" : "below"} ${rounded(limitMs)} ms`;
   const of = subject === "all" ? "" : ` of ${nameRequests([subject])}`;
   return { passed, text: `The ${name}${of} is ${value}, ${limit}` };

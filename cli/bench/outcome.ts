@@ -72,7 +72,8 @@ export class Outcome {
       for (const sum of [own, tally, this.#operations.get(operation)!]) {
         for (const each of ofWorkers) sum.add(each);
       }
-      if (own.maxMs !== null) this.mediansMs.get(operation)!.push(own.quantileMs(0.5)!);
+      const medianMs = own.quantileMs(0.5);
+      if (medianMs !== null) this.mediansMs.get(operation)!.push(medianMs);
     }
     const atMs = maxOf(ticks.map((tick) => tick.atMs));
     // Later intervals only wait for the last replies.

@@ -97,7 +97,7 @@ function figuresOf(outcome: Outcome, tally: Tally) {
 /** Each is null if there are no samples. */
 export function latenciesOf(tally: Tally) {
   return {
-    meanMs: tally.meanMs,
+    meanMs: tally.meanMs && rounded(tally.meanMs),
     p50Ms: tally.quantileMs(0.5),
     p90Ms: tally.quantileMs(0.9),
     p99Ms: tally.quantileMs(0.99),

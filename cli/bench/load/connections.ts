@@ -40,11 +40,9 @@ export class Connections {
       const nowMs = performance.now();
       for (const connection of all) connection.onTime(nowMs);
       if (missing === 0 || nowMs - readyMs < connectTimeoutMs) return;
-      this.#problem.resolve(
-        `${missing} of ${all.length} connections have no session, and none got one for ${
-          connectTimeoutMs / 1000
-        } s (servers accept only maxClientCnxns from one address: 60 by default, 0 for no limit)`,
-      );
+      const count = `${missing} of ${all.length} connections have no session`;
+      const hint = "servers accept only maxClientCnxns from one address: 60 by default, 0 for no limit";
+      this.#problem.resolve(`${count}, and none got one for ${connectTimeoutMs / 1000} s (${hint})`);
     }, sweepMs);
     const waiting = all.values();
     const dials = Array.from({ length: dialsMax }, async () => {

@@ -64,6 +64,6 @@ export class Tally {
   }
 
   #toMs(us: number): number | null {
-    return this.latenciesUs.count === 0 ? null : Math.round(us) / 1000;
+    return this.latenciesUs.count === 0 ? null : us / 1000;
   }
 }

@@ -50,6 +50,8 @@ test("a latency that is added several times at once counts as if one by one", ()
 
 test("mean and deviation are those of the latencies", () => {
   expect(tallyOf([1, 3])).toMatchObject({ meanMs: 2, deviationMs: 1 });
+  // A goal judges the mean before it is rounded.
+  expect(tallyOf([1, 1, 1.0015]).meanMs).toBeGreaterThan(1);
 });
 
 test("counts between edges add up to the total", () => {
