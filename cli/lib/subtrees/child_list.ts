@@ -26,6 +26,7 @@ const runLength = 16_384;
 export class ChildList {
   /** Stat of the parent. */
   readonly stat: Stat;
+  readonly #reply: JuteReader;
   readonly #bytes: Buffer;
   /** Where each name's length stands, and at the end where the last name ends. */
   readonly #starts: Uint32Array;
@@ -37,6 +38,7 @@ export class ChildList {
   /** @param reply At the names. The parent's Stat follows, and perhaps those of the children. */
   private constructor(reply: JuteReader) {
     const count = Math.max(0, reply.int());
+    this.#reply = reply;
     this.#bytes = Buffer.from(reply.bytes.buffer, reply.bytes.byteOffset, reply.bytes.byteLength);
     this.#starts = new Uint32Array(count + 1);
     this.#order = new Uint32Array(count);
@@ -79,7 +81,8 @@ export class ChildList {
   /** @returns Null if the server did not send it. */
   statAt(place: number): Stat | null {
     if (this.#statsAt < 0) return null;
-    return decodeStat(new JuteReader(this.#bytes, this.#statsAt + this.#order[place] * statBytes));
+    this.#reply.position = this.#statsAt + this.#order[place] * statBytes;
+    return decodeStat(this.#reply);
   }
 
   *names(): Generator<string> {

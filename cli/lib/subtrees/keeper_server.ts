@@ -18,6 +18,9 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 /** What the present server of each session can do. It is asked when that is first needed. */
 const known = new WeakMap<ZooKeeper, Promise<ReadonlySet<string>>>();
 
+/** Reused, since making a writer costs more than a small request. */
+const requestBody = new JuteWriter();
+
 /**
  * Deletes a znode and all below it in one txn.
  *
@@ -112,8 +115,8 @@ export async function sendRaw(
   opCode: number,
   write: (body: JuteWriter) => void,
 ): Promise<JuteReader> {
-  const body = new JuteWriter(128);
-  write(body);
-  const { body: reply } = await client.rawRequest(opCode, body.copy());
+  requestBody.reset();
+  write(requestBody);
+  const { body: reply } = await client.rawRequest(opCode, requestBody.copy());
   return new JuteReader(reply);
 }
