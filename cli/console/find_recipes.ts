@@ -2,14 +2,17 @@
 import { z } from "zod";
 import { type Stat, ZkError, type ZooKeeper } from "../../mod.ts";
 import { isServersOwn } from "../lib/kit/explain_refusal.ts";
+import type { Visited } from "../lib/subtrees/walk.ts";
 import type { RecentChange, RecipeMember, RecipesReply, RecipeView } from "./messages.ts";
 import { type RecipeLine, recipeOf, semaphoreOf, semaphoreParts } from "./recipe_layouts.ts";
 import { childPath } from "../../src/protocol/path.ts";
-import { walk, WalkTime } from "./walk.ts";
+import { WalkTime, walkWithin } from "./search_limits.ts";
 import { hex } from "../lib/kit/text/hex.ts";
 
-const readsMax = 20_000;
+const visitsMax = 20_000;
 const timeMaxMs = 5_000;
+/** Znodes whose children are examined at once. That may read a megabyte for each. */
+const parentsAtOnce = 32;
 const recipesMax = 200;
 const membersMax = 20;
 const labelCharacters = 80;
@@ -36,21 +39,30 @@ export async function findRecipes(
   const recipes: RecipeView[] = [];
   let changes: RecentChange[] = [];
   const sinceMs = Date.now() - recentMs;
-  const onStat = (path: string, { version, mtime, ephemeralOwner }: Stat) => {
+  const noteChange = (path: string, { version, mtime, ephemeralOwner }: Stat) => {
     if (mtime < sinceMs || ephemeralOwner !== 0n || isServersOwn(path)) return;
     changes.push({ path, atMs: mtime, kind: version === 0 ? "created" : "written" });
     if (changes.length >= 100 * changesMax) changes = newestOf(changes);
   };
-  const { znodes, limit } = await walk(client, from, readsMax, time.signal, async (path, names) => {
+  let found = 0;
+  const findAt = async (znode: Visited) => {
+    const { path } = znode;
+    const names = [...znode.children!.names()];
     const line = recipeOf(names, path) ?? await semaphoreAt(client, path, names) ??
       await serviceOf(client, path, names);
-    if (line === null) return names.map((name) => childPath(path, name));
-    if (recipes.length === recipesMax) time.abort(`it found ${recipesMax} of them`);
-    else recipes.push(await viewOf(client, path, line));
+    if (line === null) return;
+    if (++found > recipesMax) return time.abort(`it found ${recipesMax} of them`);
+    recipes.push(await viewOf(client, path, line));
     // The participants are ephemeral, so they have no children.
-    const members = new Set(line.members.map(({ name }) => name.split("/")[0]));
-    return names.filter((name) => !members.has(name)).map((name) => childPath(path, name));
-  }, onStat);
+    znode.skipped = new Set(line.members.map(({ name }) => name.split("/")[0]));
+  };
+  const { znodes, limit } = await walkWithin(client, from, visitsMax, time.signal, async (batch) => {
+    for (const { path, stat } of batch) if (stat !== null) noteChange(path, stat);
+    const parents = batch.filter(({ children }) => children !== null);
+    for (let at = 0; at < parents.length && !time.signal.aborted; at += parentsAtOnce) {
+      await Promise.all(parents.slice(at, at + parentsAtOnce).map(findAt));
+    }
+  });
   recipes.sort((one, other) => one.path < other.path ? -1 : 1);
   return { recipes, changes: newestOf(changes), znodes, limit };
 }

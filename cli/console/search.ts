@@ -2,11 +2,12 @@
 import { ZkError, type ZooKeeper } from "../../mod.ts";
 import type { SearchLine } from "./messages.ts";
 import { childPath } from "../../src/protocol/path.ts";
-import { walk, WalkTime } from "./walk.ts";
+import { WalkTime, walkWithin } from "./search_limits.ts";
 
-const readsMax = 200_000;
+const visitsMax = 200_000;
 const timeMaxMs = 15_000;
 const foundMax = 500;
+const progressEveryMs = 100;
 /** Reads of data in flight at once. Each may be a megabyte. */
 const readsInFlight = 32;
 const excerptCharacters = 120;
@@ -28,17 +29,21 @@ export async function search(
   using time = new WalkTime(timeMaxMs, signal);
   let found = 0;
   let seen = 0;
+  let nextProgressMs = 0;
   const tell = (path: string, where: "name" | "data", excerpt: string) => {
     if (found === foundMax) return time.abort(`it found ${foundMax} places`);
     found++;
     send({ kind: "found", path, in: where, excerpt });
   };
   let unreadData = 0;
-  const end = await walk(client, from, readsMax, time.signal, async (parent, unsorted) => {
-    const names = unsorted.toSorted();
-    const paths = names.map((name) => childPath(parent, name));
-    for (const [i, name] of names.entries()) {
-      if (name.toLowerCase().includes(wanted)) tell(paths[i], "name", name);
+  const end = await walkWithin(client, from, visitsMax, time.signal, async (znodes) => {
+    const paths: string[] = [];
+    for (const { path: parent, children } of znodes) {
+      for (const name of children?.names() ?? []) {
+        const path = childPath(parent, name);
+        paths.push(path);
+        if (name.toLowerCase().includes(wanted)) tell(path, "name", name);
+      }
     }
     for (let at = 0; inData && at < paths.length && !time.signal.aborted; at += readsInFlight) {
       await Promise.all(
@@ -50,12 +55,12 @@ export async function search(
         }),
       );
     }
-    seen += names.length;
+    seen += paths.length;
+    if (performance.now() < nextProgressMs) return;
+    nextProgressMs = performance.now() + progressEveryMs;
     send({ kind: "progress", znodes: seen });
-    return paths;
   });
-  const limit = time.signal.aborted ? String(time.signal.reason) : end.limit;
-  send({ kind: "end", znodes: end.znodes, unread: end.unread + unreadData, limit });
+  send({ kind: "end", ...end, unread: end.unread + unreadData });
 }
 
 /** @returns Null if it may not be read. */

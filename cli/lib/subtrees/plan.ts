@@ -22,6 +22,7 @@ import {
   walkRequestsMax,
   type ZnodeContent,
 } from "./subtree.ts";
+import { collectForbidden } from "./walk.ts";
 
 export interface PlanOptions {
   /**
@@ -300,8 +301,8 @@ class Planner {
   async #listTarget(): Promise<string[]> {
     const { signal, pending } = this.#options;
     const closed: string[] = [];
-    const onForbidden = (path: string) => void closed.push(path);
-    const listed = await listSubtree(this.#client, this.#target, { signal, onForbidden }).catch(ifMissing);
+    const onError = collectForbidden(closed);
+    const listed = await listSubtree(this.#client, this.#target, { signal, onError }).catch(ifMissing);
     for (const path of closed) {
       if (this.#isSpared(path) || this.#isHidden(path) || await this.#parents.isBelowUnfinished(path)) {
         continue;

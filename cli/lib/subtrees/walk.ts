@@ -1,9 +1,9 @@
 /**
  * Walks a subtree with many requests in flight, so that 10^5 znodes do not take 10^5 round trips.
  *
- * The consumer gets the znodes depth first. The walk reads ahead in that same order, but only so far: its
- * memory does not grow with the tree, apart from the names of the children on the way down. It is not a
- * snapshot. Znodes that are deleted meanwhile are skipped.
+ * The consumer gets the znodes depth first, or level by level. The walk reads ahead in that same order, but
+ * only so far. Depth first, its memory does not grow with the tree, apart from the names of the children on
+ * the way down. It is not a snapshot. Znodes that are deleted meanwhile are skipped.
  */
 import { NoAuthError, NoNodeError, type Stat, type WatchListener, type ZooKeeper } from "../../../mod.ts";
 import { childPath } from "../../../src/protocol/path.ts";
@@ -30,8 +30,17 @@ const batchMax = 1_000;
 /** Longer lists are read without the children's Stats, which take 68 bytes each. */
 export const childrenWithStatsMax = 200_000;
 
+/** A walk by level calls a znode crowded if it has more children than this. */
+const crowdedAbove = 1_000;
+
 export interface WalkOptions {
   readonly signal: AbortSignal;
+  /**
+   * Walks level by level, and below crowded znodes last. A consumer that stops early then misses what is deep
+   * or crowded, not what comes late in the alphabet. If a crowded znode has only leaves, they are not
+   * visited.
+   */
+  readonly byLevel?: boolean;
   /** Levels below the root (default: all). */
   readonly depth?: number;
   /** The walk may read the data of small znodes, if that is the fastest way to their Stats. */
@@ -41,10 +50,18 @@ export interface WalkOptions {
   /** Called with the number of znodes found so far. */
   readonly onFound?: (count: number) => void;
   /**
-   * Called for each znode below the root whose children this session may not list. Without it the walk fails
-   * there.
+   * Called for each znode below the root whose children could not be listed. The walk goes on unless this
+   * throws. Without it the walk fails there.
    */
-  readonly onForbidden?: (path: string) => void;
+  readonly onError?: (error: unknown, path: string) => void;
+}
+
+/** @returns An `onError` that collects the znodes that this session may not read, and throws other errors. */
+export function collectForbidden(paths: string[]): (error: unknown, path: string) => void {
+  return (error, path) => {
+    if (!(error instanceof NoAuthError)) throw error;
+    paths.push(path);
+  };
 }
 
 export interface Visited {
@@ -58,11 +75,12 @@ export interface Visited {
   readonly stat: Stat | null;
   /** Null if the walk does not go on below it. */
   readonly children: ChildList | null;
+  /** Names of children to leave out. Only a walk by level heeds it: depth first, they are already read. */
+  skipped: ReadonlySet<string> | null;
 }
 
 /**
- * @returns Batches of znodes. Each znode comes before the subtrees of its children, and those are sorted by
- *   name.
+ * @returns Batches of znodes. Each znode comes before its children, and those are sorted by name.
  * @throws {NoNodeError} The root does not exist. @throws {ZkError} @throws {CliError} Interrupted.
  */
 export async function* walk(
@@ -71,9 +89,33 @@ export async function* walk(
   options: WalkOptions,
 ): AsyncGenerator<readonly Visited[]> {
   // If this fails, the listing fails too, and says why.
-  const first = new Visit(root, 0, await client.exists(root).catch(() => null), null);
-  const reader = new ReadAhead(client, first, options);
-  const waiting = [first];
+  let starts = [new Visit(root, 0, await client.exists(root).catch(() => null), null)];
+  let crowded: Visit[] = [];
+  using reader = new ReadAhead(client, options);
+  while (starts.length > 0) {
+    const parents = yield* visitFrom(starts, reader, options);
+    starts = [];
+    for (const parent of parents) {
+      const child = childVisit(parent, 0);
+      if (child !== null) (parent.isCrowded ? crowded : starts).push(child);
+    }
+    if (starts.length === 0) [starts, crowded] = [crowded, []];
+  }
+}
+
+/**
+ * Visits each of `starts` and its later siblings. Depth first, it visits their subtrees too.
+ *
+ * @returns The znodes whose children are left for a later level.
+ */
+async function* visitFrom(
+  starts: readonly Visit[],
+  reader: ReadAhead,
+  { signal, byLevel = false, onError }: WalkOptions,
+): AsyncGenerator<readonly Visited[], Visit[]> {
+  reader.begin(starts);
+  const waiting = starts.toReversed();
+  const parents: Visit[] = [];
   let batch: Visited[] = [];
   for (let visit = waiting.pop(); visit !== undefined; visit = waiting.pop()) {
     // The consumer gets what is known before the walk waits or fails.
@@ -81,26 +123,26 @@ export async function* walk(
       if (batch.length > 0) yield batch;
       batch = [];
       await reader.waitFor(visit);
-      if (options.signal.aborted) throw interrupted();
+      if (signal.aborted) throw interrupted();
     }
     reader.consume(visit, waiting);
     const { error } = visit;
-    if (error instanceof NoNodeError && visit !== first) continue;
     if (error !== null) {
-      if (visit === first || !(error instanceof NoAuthError) || options.onForbidden === undefined) {
-        throw error;
-      }
-      options.onForbidden(visit.path);
+      if (visit.origin === null) throw error;
+      if (error instanceof NoNodeError) continue;
+      if (onError === undefined) throw error;
+      onError(error, visit.path);
     }
     batch.push(visit);
+    if (byLevel && visit.children !== null && !visit.hasOnlyLeaves) parents.push(visit);
   }
   if (batch.length > 0) yield batch;
+  return parents;
 }
 
 /** Where a znode stands among its parent's children. */
 interface Origin {
   readonly parent: Visit;
-  readonly siblings: ChildList;
   readonly place: number;
 }
 
@@ -110,7 +152,10 @@ class Visit implements Visited {
   readonly origin: Origin | null;
   stat: Stat | null;
   children: ChildList | null = null;
-  /** True if none of its children has children. */
+  skipped: ReadonlySet<string> | null = null;
+  /** True if it has too many children to read their Stats with the list. */
+  isCrowded = false;
+  /** True if it is crowded, and none of its children has children. */
   hasOnlyLeaves = false;
   error: unknown = null;
   state: "waiting" | "asked" | "known" = "waiting";
@@ -129,24 +174,22 @@ class Visit implements Visited {
   }
 }
 
-function childVisit(parent: Visit, siblings: ChildList, place: number): Visit | null {
-  if (place === siblings.length) return null;
-  const path = childPath(parent.path, siblings.nameAt(place));
-  return new Visit(path, parent.depth + 1, siblings.statAt(place), { parent, siblings, place });
-}
-
-/**
- * One count can save a request for each child. Only Zoon's servers are asked: some others end the connection
- * at this request.
- *
- * @returns The number of znodes below a znode; null if it is not known.
- */
-async function countBelow(client: ZooKeeper, path: string): Promise<number | null> {
-  return await kindOf(client, path) === null ? null : await client.getAllChildrenNumber(path);
+/** @returns The first child from this place on that is not skipped. */
+function childVisit(parent: Visit, from: number): Visit | null {
+  const children = parent.children!;
+  for (let place = from; place < children.length; place++) {
+    const name = children.nameAt(place);
+    if (parent.skipped?.has(name)) continue;
+    return new Visit(childPath(parent.path, name), parent.depth + 1, children.statAt(place), {
+      parent,
+      place,
+    });
+  }
+  return null;
 }
 
 /** Sends the requests in the order in which the consumer needs the replies. */
-class ReadAhead {
+class ReadAhead implements Disposable {
   readonly #client: ZooKeeper;
   readonly #options: WalkOptions;
   readonly #stats: StatBatches | null;
@@ -154,18 +197,28 @@ class ReadAhead {
    * First of the znodes that are not known yet, in the consumer's order. If the consumer waits, it waits for
    * this one.
    */
-  #first: Visit | null;
+  #first: Visit | null = null;
   #awaited: { readonly visit: Visit; readonly wake: () => void } | null = null;
   #inFlight = 0;
   /** Known and not yet consumed. */
   #ahead = 0;
   #found = 1;
+  #isEnded = false;
 
-  constructor(client: ZooKeeper, root: Visit, options: WalkOptions) {
+  constructor(client: ZooKeeper, options: WalkOptions) {
     this.#client = client;
-    this.#first = root;
     this.#options = options;
     this.#stats = options.readsData === true ? new StatBatches(client) : null;
+  }
+
+  /** Sends no more requests. */
+  [Symbol.dispose](): void {
+    this.#isEnded = true;
+  }
+
+  /** Takes the next znodes to read. All earlier ones are known. */
+  begin(starts: readonly Visit[]): void {
+    for (const [at, visit] of starts.entries()) this.#link(starts[at - 1] ?? null, visit);
   }
 
   /** Resolves when the znode is known, and in a later event-loop turn at the earliest. */
@@ -187,6 +240,7 @@ class ReadAhead {
   }
 
   #pump(): void {
+    if (this.#isEnded) return;
     if (this.#inFlight > walkRequestsLow && this.#awaited?.visit.state !== "waiting") return;
     for (let visit = this.#first; visit !== null;) {
       const isFull = this.#inFlight >= walkRequestsMax || this.#ahead >= walkAheadMax;
@@ -198,7 +252,7 @@ class ReadAhead {
   /** @returns The next znode that is not known. */
   #ask(visit: Visit): Visit | null {
     const { origin } = visit;
-    visit.nextSibling = origin && childVisit(origin.parent, origin.siblings, origin.place + 1);
+    visit.nextSibling = origin && childVisit(origin.parent, origin.place + 1);
     this.#insert(visit.nextSibling, visit);
     const next = visit.after;
     if (this.#endsAt(visit)) {
@@ -225,17 +279,7 @@ class ReadAhead {
   async #read(visit: Visit): Promise<void> {
     try {
       if (this.#stats !== null) visit.stat ??= await this.#stats.statOf(visit.path);
-      if (!this.#endsAt(visit)) {
-        const withStats = visit.stat !== null && visit.stat.numChildren <= childrenWithStatsMax;
-        const children = await ChildList.read(this.#client, visit.path, {
-          watch: this.#options.watch,
-          withStats,
-        });
-        if (children.length > childrenWithStatsMax && this.#stats === null) {
-          visit.hasOnlyLeaves = await countBelow(this.#client, visit.path) === children.length;
-        }
-        this.#onListed(visit, children);
-      }
+      if (!this.#endsAt(visit)) await this.#list(visit);
     } catch (error) {
       visit.error = error;
     }
@@ -244,13 +288,32 @@ class ReadAhead {
     this.#pump();
   }
 
-  #onListed(visit: Visit, children: ChildList): void {
+  async #list(visit: Visit): Promise<void> {
+    const { byLevel = false, watch, depth = Infinity, onFound } = this.#options;
+    const childrenMax = byLevel ? crowdedAbove : childrenWithStatsMax;
+    const withStats = visit.stat !== null && visit.stat.numChildren <= childrenMax;
+    const children = await ChildList.read(this.#client, visit.path, { watch, withStats });
     visit.stat = children.stat;
-    if (children.length === 0 || visit.depth >= (this.#options.depth ?? Infinity)) return;
+    if (children.length === 0 || visit.depth >= depth) return;
+    visit.isCrowded = children.length > childrenMax;
+    if (visit.isCrowded && this.#stats === null) {
+      visit.hasOnlyLeaves = await this.#countBelow(visit.path) === children.length;
+    }
     visit.children = children;
-    visit.firstChild = childVisit(visit, children, 0);
+    if (!byLevel) visit.firstChild = childVisit(visit, 0);
     this.#insert(visit.firstChild, visit);
-    this.#options.onFound?.(this.#found += children.length);
+    onFound?.(this.#found += children.length);
+  }
+
+  /**
+   * One count can save a request for each child. Some servers end the connection at this request, so a walk
+   * that has to reach every znode asks only Zoon's.
+   *
+   * @returns The number of znodes below a znode; null if it is not known.
+   */
+  async #countBelow(path: string): Promise<number | null> {
+    if (this.#options.byLevel !== true && await kindOf(this.#client, path) === null) return null;
+    return await this.#client.getAllChildrenNumber(path).catch(() => null);
   }
 
   #onKnown(visit: Visit): void {

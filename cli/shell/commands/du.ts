@@ -1,7 +1,7 @@
 import { bytesText, grouped } from "../../lib/kit/text/quantities.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { tableLines } from "../../lib/kit/text/table.ts";
-import { walk } from "../../lib/subtrees/walk.ts";
+import { collectForbidden, walk } from "../../lib/subtrees/walk.ts";
 import { wholeNumber } from "../operands.ts";
 import { defineCommand, type Screen } from "../shell_command.ts";
 import { forbiddenText } from "./ls.ts";
@@ -46,7 +46,7 @@ export const duCommand = defineCommand({
       signal: shell.signal,
       readsData: true,
       onFound: (count) => progress.update(() => `${grouped(count)} znodes found`),
-      onForbidden: (path) => forbidden.push(path),
+      onError: collectForbidden(forbidden),
     });
     const [first, second] = call.flags["by-znodes"]
       ? ["znodes", "bytes"] as const

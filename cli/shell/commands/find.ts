@@ -1,9 +1,9 @@
-import { NoAuthError, NoNodeError, type ZooKeeper } from "../../../mod.ts";
+import { NoNodeError, type ZooKeeper } from "../../../mod.ts";
 import { dataJson } from "../operands.ts";
 import { defineCommand, type FlagTable, type FlagValues } from "../shell_command.ts";
 import { escapeData, showText, utf8Text } from "../../lib/kit/text/show.ts";
 import { forEachPipelined } from "../../lib/subtrees/subtree.ts";
-import { walk, walkRequestsMax } from "../../lib/subtrees/walk.ts";
+import { collectForbidden, walk, walkRequestsMax } from "../../lib/subtrees/walk.ts";
 
 const flags = {
   name: {
@@ -32,14 +32,14 @@ export const findCommand = defineCommand({
     const path = call.text(0);
     const { client } = shell;
     const forbidden: string[] = [];
-    const onForbidden = (each: string) => forbidden.push(each);
+    const onError = collectForbidden(forbidden);
     const fitsName = nameFilter(call.flags.name);
     const fitting: string[] = [];
-    for await (const batch of walk(client, path, { signal: shell.signal, onForbidden })) {
+    for await (const batch of walk(client, path, { signal: shell.signal, onError })) {
       fitting.push(...batch.map((znode) => znode.path).filter(fitsName));
     }
     const withData = call.flags["with-data"];
-    const found = await filterByContent(client, fitting, call.flags, shell.signal, onForbidden);
+    const found = await filterByContent(client, fitting, call.flags, shell.signal, onError);
     const paths = [...found.keys()].sort();
     const formatLine = (each: string) =>
       withData ? `${showText(each)}\t${escapeData(found.get(each) ?? new Uint8Array())}` : showText(each);
@@ -70,7 +70,7 @@ async function filterByContent(
   paths: readonly string[],
   { data: text, ephemeral, "with-data": withData }: FlagValues<typeof flags>,
   signal: AbortSignal,
-  onForbidden: (path: string) => void,
+  onError: (error: unknown, path: string) => void,
 ): Promise<Map<string, Uint8Array | null>> {
   const needsData = text !== undefined || withData;
   if (!needsData && !ephemeral) return new Map(paths.map((path) => [path, null]));
@@ -84,8 +84,7 @@ async function filterByContent(
       if (text !== undefined && !(utf8Text(data ?? new Uint8Array()) ?? "").includes(text)) return;
       found.set(path, withData ? data : null);
     } catch (error) {
-      if (error instanceof NoAuthError) onForbidden(path);
-      else if (!(error instanceof NoNodeError)) throw error;
+      if (!(error instanceof NoNodeError)) onError(error, path);
     }
   });
   return found;

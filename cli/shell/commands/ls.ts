@@ -4,7 +4,13 @@ import { wrongUsage } from "../../lib/kit/errors.ts";
 import { pause } from "../../lib/kit/pause.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { ChildList } from "../../lib/subtrees/child_list.ts";
-import { childrenWithStatsMax, type Visited, walk, type WalkOptions } from "../../lib/subtrees/walk.ts";
+import {
+  childrenWithStatsMax,
+  collectForbidden,
+  type Visited,
+  walk,
+  type WalkOptions,
+} from "../../lib/subtrees/walk.ts";
 import { defineCommand, type Shell } from "../shell_command.ts";
 import { statJson, statText } from "../stat_text.ts";
 import { inColumns, joined } from "./list_text.ts";
@@ -99,7 +105,7 @@ async function listAll(root: string, watch: WatchListener | undefined, isJson: b
     signal: shell.signal,
     watch,
     onFound: (found) => progress.update(() => `${grouped(found)} znodes found`),
-    onForbidden: (path) => forbidden.push(path),
+    onError: collectForbidden(forbidden),
   };
   if (isJson) {
     // The count comes before the paths, so they are kept until the end, compressed.

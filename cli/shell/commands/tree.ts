@@ -4,6 +4,7 @@ import { defineCommand } from "../shell_command.ts";
 import { showText } from "../../lib/kit/text/show.ts";
 import { forbiddenText } from "./ls.ts";
 import { listSubtree } from "../../lib/subtrees/subtree.ts";
+import { collectForbidden } from "../../lib/subtrees/walk.ts";
 import { counted } from "../../lib/kit/text/quantities.ts";
 
 /** Not in Apache's shell. */
@@ -30,7 +31,7 @@ export const treeCommand = defineCommand({
     const paths = await listSubtree(client, path, {
       signal: shell.signal,
       depth,
-      onForbidden: (each) => forbidden.push(each),
+      onError: collectForbidden(forbidden),
     });
     const below = childrenByParent(paths.slice(1));
     const lines = [showText(path)];

@@ -1,6 +1,7 @@
 import { expect, test } from "bun:test";
-import type { ZooKeeper } from "../../../../mod.ts";
+import type { Stat } from "../../../../mod.ts";
 import { findRecipes } from "../../../../cli/console/find_recipes.ts";
+import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
 
 const instance = (id: string, more: object) =>
   JSON.stringify({ name: "api", id, address: "10.0.0.4", ...more });
@@ -11,28 +12,18 @@ const data: Record<string, string> = {
   "/other/api": instance("elsewhere", {}),
   "/locks/n_0000000001": "host-1",
 };
-const paths = new Set(["/zookeeper", "/services", "/other", "/locks", "/services/api", ...Object.keys(data)]);
 const minutesAgo: Record<string, number> = { "/other": 20, "/services": 10, "/zookeeper": 5 };
-const client = {
-  state: "connected",
-  getChildren(parent: string) {
-    const start = parent === "/" ? "/" : `${parent}/`;
-    const names = [...paths].filter((path) => path.startsWith(start)).map((path) => path.slice(start.length));
-    const mtime = Date.now() - (minutesAgo[parent] ?? 90) * 60_000;
-    return Promise.resolve({
-      children: names.filter((name) => name !== "" && !name.includes("/")),
-      stat: { mtime, version: parent === "/other" ? 1 : 0, ephemeralOwner: 0n },
-    });
-  },
-  getData(path: string) {
-    const text = data[path] ?? "";
-    return Promise.resolve({
-      text,
-      data: new TextEncoder().encode(text),
-      stat: { ctime: 5, ephemeralOwner: 7n },
-    });
-  },
-} as unknown as ZooKeeper;
+
+class DatedTree extends FakeTree {
+  override stat(path: string): Stat {
+    const mtime = Date.now() - (minutesAgo[path] ?? 90) * 60_000;
+    return { ...super.stat(path), mtime, version: path === "/other" ? 1 : 0 };
+  }
+}
+
+const tree = new DatedTree().add("/zookeeper", "/services", "/other", "/locks", "/services/api");
+for (const [path, text] of Object.entries(data)) tree.nodes.set(path, new TextEncoder().encode(text));
+const client = fakeZooKeeper(tree);
 
 test("services are found by their instances, leaders by their names", async () => {
   const { recipes } = await findRecipes(client, "/", new AbortController().signal);
@@ -46,4 +37,15 @@ test("services are found by their instances, leaders by their names", async () =
 test("what was written in the last hour is told, the newest first", async () => {
   const { changes } = await findRecipes(client, "/", new AbortController().signal);
   expect(changes.map(({ path, kind }) => `${path} ${kind}`)).toEqual(["/services created", "/other written"]);
+});
+
+test("the participants of a recipe are not asked for children, but other znodes beside them are", async () => {
+  const tree = new FakeTree().add("/pool", "/pool/leases", "/pool/leases/lease-0000000001", "/pool/locks");
+  tree.add("/pool/locks/lock-0000000002", "/pool/admin", "/pool/admin/lock-0000000003");
+  const { recipes } = await findRecipes(fakeZooKeeper(tree), "/", new AbortController().signal);
+  expect(recipes.map(({ path, kind }) => `${path} ${kind}`)).toEqual([
+    "/pool semaphore",
+    "/pool/admin lock or election",
+  ]);
+  expect(tree.requests.filter((request) => /^getChildren .*\d$/.test(request))).toEqual([]);
 });

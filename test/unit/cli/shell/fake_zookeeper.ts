@@ -18,6 +18,7 @@ import {
   type ZkError,
   type ZooKeeper,
 } from "../../../../mod.ts";
+import { ReadContent } from "../../../../src/client/node_content.ts";
 
 const encoder = new TextEncoder();
 
@@ -37,6 +38,14 @@ export class FakeTree {
     return this;
   }
 
+  /** Creates the children `n0`, `n1` … of a znode, each with these children of its own. */
+  addCrowd(parent: string, count: number, ...below: string[]): this {
+    for (let at = 0; at < count; at++) {
+      this.add(`${parent}/n${at}`, ...below.map((name) => `${parent}/n${at}/${name}`));
+    }
+    return this.add(parent);
+  }
+
   /** Creates `count` znodes without children below the root, with fast replies. */
   addLeaves(count: number): this {
     const names = Array.from({ length: count }, (_, at) => `n${at}`);
@@ -50,6 +59,11 @@ export class FakeTree {
     return [...this.nodes.keys()].filter((each) =>
       each !== "/" && each.startsWith(prefix) && !each.slice(prefix.length).includes("/")
     ).map((each) => each.slice(prefix.length));
+  }
+
+  countBelow(path: string): number {
+    const prefix = path === "/" ? "/" : `${path}/`;
+    return [...this.nodes.keys()].filter((each) => each !== "/" && each.startsWith(prefix)).length;
   }
 
   stat(path: string): Stat {
@@ -114,13 +128,15 @@ export function fakeZooKeeper(tree: FakeTree): ZooKeeper {
     getData: (path: string, _options?: WatchOption): Promise<NodeData> =>
       tree.answer(`getData ${path}`, () => {
         exists(path, "getData");
-        return { data: tree.nodes.get(path) ?? null, stat: tree.stat(path) };
+        return new ReadContent(tree.nodes.get(path) ?? null, tree.stat(path), path);
       }),
     getChildren: (path: string, _options?: WatchOption): Promise<NodeChildren> =>
       tree.answer(`getChildren ${path}`, () => {
         exists(path, "getChildren");
         return { children: tree.childrenOf(path), stat: tree.stat(path) };
       }),
+    getAllChildrenNumber: (path: string): Promise<number> =>
+      tree.answer(`getAllChildrenNumber ${path}`, () => tree.countBelow(path)),
     setData: (path: string, data: Uint8Array | null): Promise<Stat> =>
       tree.answer(`setData ${path}`, () => {
         exists(path, "setData");

@@ -6,9 +6,9 @@ import { FakeTree, fakeZooKeeper } from "../../shell/fake_zookeeper.ts";
 
 const signal = new AbortController().signal;
 
-async function walk(tree: FakeTree, root: string): Promise<string[]> {
+async function walk(tree: FakeTree, root: string, byLevel = false): Promise<string[]> {
   const paths: string[] = [];
-  for await (const batch of walkFrom(fakeZooKeeper(tree), root, { signal })) {
+  for await (const batch of walkFrom(fakeZooKeeper(tree), root, { signal, byLevel })) {
     paths.push(...batch.map(({ path }) => path));
   }
   return paths;
@@ -57,6 +57,19 @@ describe("walk()", () => {
     let rest = 0;
     for await (const batch of batches) rest += batch.length;
     expect(rest).toBe(30_000);
+  });
+
+  test("sends no more requests when the consumer has left", async () => {
+    const tree = new FakeTree().addLeaves(30_000);
+    for await (const batch of walkFrom(fakeZooKeeper(tree), "/", { signal })) if (batch[0].depth > 0) break;
+    const asked = tree.requests.length;
+    for (let turn = 0; turn < 50; turn++) await new Promise((done) => setImmediate(done));
+    expect(tree.requests.length).toBe(asked);
+  });
+
+  test("by level, gives the znodes in the order of their depth", async () => {
+    const tree = new FakeTree().add("/b", "/a", "/a/y", "/a/x", "/a/x/1", "/b/z");
+    expect(await walk(tree, "/", true)).toEqual(["/", "/a", "/b", "/a/x", "/a/y", "/b/z", "/a/x/1"]);
   });
 
   test("sorts a list that is too long to sort at once", async () => {

@@ -1,0 +1,69 @@
+/** Keeps a search of a tree of any size within a number of znodes and a time. */
+import { NoNodeError, ZkError, type ZooKeeper } from "../../mod.ts";
+import { type Visited, walk } from "../lib/subtrees/walk.ts";
+
+export interface WalkEnd {
+  /** How many names it saw. */
+  readonly znodes: number;
+  /** Znodes that may not be read. */
+  readonly unread: number;
+  /** What ended the walk early; null if it saw everything. */
+  readonly limit: string | null;
+}
+
+/**
+ * Calls `visit` with batches of znodes, level by level, until it reaches a limit.
+ *
+ * @param visitsMax How many znodes it looks below.
+ * @param signal Ends the walk. Its reason is text, such as "it took 5 s".
+ * @throws {ZkError} The connection was lost.
+ */
+export async function walkWithin(
+  client: ZooKeeper,
+  from: string,
+  visitsMax: number,
+  signal: AbortSignal,
+  visit: (znodes: readonly Visited[]) => Promise<void>,
+): Promise<WalkEnd> {
+  let visits = 0;
+  let znodes = 1;
+  let unread = 0;
+  const onError = (error: unknown) => {
+    if (!(error instanceof ZkError && client.state === "connected")) throw error;
+    if (!(error instanceof NoNodeError)) unread++;
+  };
+  try {
+    for await (const batch of walk(client, from, { signal, byLevel: true, onError })) {
+      const allowed = batch.slice(0, visitsMax - visits);
+      visits += allowed.length;
+      for (const { children } of allowed) znodes += children?.length ?? 0;
+      await visit(allowed);
+      signal.throwIfAborted();
+      if (allowed.length < batch.length) {
+        return { znodes, unread, limit: `it looked below ${visitsMax.toLocaleString("en")} znodes` };
+      }
+    }
+  } catch (error) {
+    if (signal.aborted) return { znodes, unread, limit: String(signal.reason) };
+    if (visits > 0) throw error;
+    // It is the root that could not be listed.
+    onError(error);
+  }
+  return { znodes, unread, limit: null };
+}
+
+/** A limit in time. It ends at once when `outer` does. */
+export class WalkTime extends AbortController implements Disposable {
+  readonly #timer: ReturnType<typeof setTimeout>;
+
+  constructor(ms: number, outer: AbortSignal) {
+    super();
+    this.#timer = setTimeout(() => this.abort(`it took ${ms / 1000} s`), ms);
+    if (outer.aborted) this.abort("nobody waits for it");
+    outer.addEventListener("abort", () => this.abort("nobody waits for it"), { signal: this.signal });
+  }
+
+  [Symbol.dispose](): void {
+    clearTimeout(this.#timer);
+  }
+}
