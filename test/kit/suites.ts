@@ -58,6 +58,10 @@ export interface CommandEnd {
 }
 
 export interface CommandOptions {
+  /** Default: the root of the repository. */
+  cwd?: string;
+  /** Kills the program, with all that it started. */
+  signal?: AbortSignal;
   env?: Record<string, string>;
   /** The whole process group is killed after this time. */
   timeoutMs?: number;
@@ -65,7 +69,7 @@ export interface CommandOptions {
   print?: Print;
 }
 
-/** Runs a program in the repository root. */
+/** Runs a program. What it has started ends with it. */
 export function runCommand(
   command: string,
   args: string[],
@@ -73,7 +77,7 @@ export function runCommand(
 ): Promise<CommandEnd> {
   const { promise, resolve: done } = Promise.withResolvers<CommandEnd>();
   const child = spawn(command, args, {
-    cwd: root,
+    cwd: options.cwd ?? root,
     // Without a terminal the output has no colours.
     env: { ...process.env, NO_COLOR: "1", ...options.env },
     stdio: ["ignore", "pipe", "pipe"],
@@ -92,6 +96,7 @@ export function runCommand(
     process.exit(130);
   };
   process.once("SIGINT", interrupted).once("SIGTERM", interrupted);
+  options.signal?.addEventListener("abort", kill);
   let timedOut = false;
   const timer = options.timeoutMs === undefined ? undefined : setTimeout(() => {
     timedOut = true;

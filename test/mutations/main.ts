@@ -1,16 +1,16 @@
 #!/usr/bin/env bun
 /** Puts small, wrong changes into a copy of the sources, one at a time, and shows which test notices each. */
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, relative } from "node:path";
-import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
 import { mutations } from "./all_mutations.ts";
 import { drawMutants } from "./mechanical.ts";
 import { mutated, type Mutation } from "./mutation.ts";
 import { scenarios } from "../simulation/scenarios/all_scenarios.ts";
 import type { SeedReport } from "../simulation/seed_run.ts";
+import { runCommand } from "../kit/suites.ts";
 import { root } from "../../packaging/repository.ts";
 
 const help = `Usage: bun test/mutations/main.ts [--all] [--seeds N] [--jobs J] [--draw N] [WORD…]
@@ -174,28 +174,27 @@ function noticedBy(name: string, copy: string): Promise<string | null> {
  * Runs a program until it prints a problem.
  * @returns The problem's first line; null if the program succeeds.
  */
-function firstProblem(
+async function firstProblem(
   cwd: string,
   args: string[],
   problemIn: (line: string) => string | null,
 ): Promise<string | null> {
-  const { promise, resolve } = Promise.withResolvers<string | null>();
-  const child = spawn(process.execPath, args, { cwd, stdio: ["ignore", "pipe", "pipe"] });
-  let problem: string | null = null;
-  const timer = setTimeout(() => {
-    problem ??= `it did not end within ${testMsMax / 1000} s`;
-    child.kill("SIGKILL");
-  }, testMsMax);
-  for (const stream of [child.stdout, child.stderr]) {
-    createInterface({ input: stream }).on("line", (line) => {
-      if (problem !== null) return;
-      problem = problemIn(line);
-      if (problem !== null) child.kill("SIGKILL");
-    });
-  }
-  child.once("close", (code) => {
-    clearTimeout(timer);
-    resolve(problem?.split("\n")[0].slice(0, 160) ?? (code === 0 ? null : `it ended with code ${code}`));
+  const found = new AbortController();
+  let unfinishedLine = "";
+  const print = (text: string) => {
+    const lines = (unfinishedLine + text).split("\n");
+    unfinishedLine = lines.pop()!;
+    const problem = lines.map(problemIn).find((each) => each !== null);
+    if (problem !== undefined) found.abort(problem.split("\n")[0].slice(0, 160));
+  };
+  const { signal } = found;
+  const { code, timedOut } = await runCommand(process.execPath, args, {
+    cwd,
+    timeoutMs: testMsMax,
+    signal,
+    print,
   });
-  return promise;
+  if (signal.aborted) return signal.reason;
+  if (timedOut) return `it did not end within ${testMsMax / 1000} s`;
+  return code === 0 ? null : `it ended with code ${code}`;
 }
