@@ -39,8 +39,13 @@ const notThroughApache = [
 ];
 /** Zoon's leader writes a txn for each reconnect: see docs/guide/failover.md. */
 const notThroughZoon = ["reattaching one is not"];
-/** Apache 3.8 acknowledges a create2 in a multi and then drops it. */
-const notThroughApache38 = ["create2"];
+const notThroughApache38 = [
+  // It acknowledges one in a multi and then drops it.
+  "create2",
+  // It is the leader that checks the znodes of a quota, and 3.8 does not.
+  "take only pairs",
+  "root cannot get a quota",
+];
 
 function leftOut(leader: Flavor): string[] {
   return [
@@ -82,7 +87,7 @@ for (const { judged, leader } of pairs) {
         },
       },
     );
-    if (output.code !== 0) console.error(failuresIn(output.stderr));
+    if (output.code !== 0) console.error(failuresIn(output.stderr), await ensemble.describe());
     expect(output.code).toBe(0);
   });
 }
