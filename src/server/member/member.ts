@@ -543,7 +543,8 @@ export class Member extends Replica implements MemberElectionHost, LeaderPeerHos
   #setTimer(): void {
     const { clock } = this.core.world;
     const dueMs = Math.min(
-      this.#lifecycle.deadlineMs,
+      // No check can run before a scheduled end, which sets the timer again.
+      this.scheduledEnd === null ? this.#lifecycle.deadlineMs : Infinity,
       this.#election.deadlineMs,
       this.peer?.deadlineMs ?? Infinity,
       this.#heartbeat.dueMs,

@@ -71,6 +71,27 @@ const quickFollowers: Scenario = {
   },
 };
 
+const lateObserver: Scenario = {
+  name: "hand-over-with-a-late-observer",
+  summary:
+    "The old leader waits for an observer, and finds its quorum gone in the turn in which that wait ends",
+  run(trace) {
+    const stage = new Stage({ trace, ...usualTimes, observers: 1, turnMsMax: 5 }).start().pass(500);
+    const observer = stage.server(4);
+    // The leader checks its quorum with each beat, so the word comes at every moment between two of them.
+    for (let round = 0; round < 125; round++) {
+      const { leader } = stage;
+      observer.process!.pause();
+      stage.ensemble.sendWord(leader, "ydld");
+      stage.until("the leadership to end", () => leader.state !== "LEADING");
+      observer.process!.resume();
+      stage.until("all to serve", () => stage.ensemble.servers.every(({ isServing }) => isServing));
+      stage.pass(1000 + round);
+    }
+    stage.settle();
+  },
+};
+
 const frozenSuccessor: Scenario = {
   name: "frozen-successor",
   summary: "ydld passes over a follower that has fallen silent",
@@ -120,6 +141,7 @@ export const handOvers: readonly Scenario[] = [
   stoppingLeader,
   leadershipByWord,
   quickFollowers,
+  lateObserver,
   frozenSuccessor,
   preferredLeader,
 ];
