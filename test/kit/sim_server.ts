@@ -81,6 +81,8 @@ export class SimServer {
   /** True if it serves reads without a leader, by the trace. */
   isReadOnly = false;
   currentEpoch = 0;
+  /** The current epoch on its disk. It is behind while a snapshot of the leader is only in memory. */
+  storedEpoch = 0;
   zxid = 0;
   process: SimProcess | null = null;
   running: RunningServer | null = null;
@@ -329,7 +331,7 @@ export class SimServer {
         this.isReadOnly = true;
         break;
       case "currentEpoch":
-        this.currentEpoch = event.epoch;
+        this.currentEpoch = this.storedEpoch = event.epoch;
         break;
       case "apply":
       case "load":

@@ -71,7 +71,7 @@ function demandAnyQuorum({ ensemble, faults, note }: Run): void {
   // Then a quorum may lack data, or may not know that it is one.
   if (has("damageDisk", "failSync", "failRead", "reconfig")) return;
   // A server that never had data cannot tell that its disk was not replaced.
-  const quorum = new Set(ensemble.servers.filter(({ currentEpoch }) => currentEpoch > 0).map(({ id }) => id));
+  const quorum = new Set(ensemble.servers.filter(({ storedEpoch }) => storedEpoch > 0).map(({ id }) => id));
   if (!ensemble.isQuorum(quorum)) return;
   for (const id of ensemble.chance.shuffled([...quorum])) {
     quorum.delete(id);
