@@ -172,7 +172,10 @@ export class DiskDamage {
       case "durable":
         this.#durable.set(server, Math.max(event.zxid, this.#durable.get(server) ?? 0));
         return;
+      case "receive":
       case "truncate":
+        // The txns may be gone from the leader's order on, if a power cut interrupts the truncation.
+        if (event.kind === "receive" && event.packet !== "TRUNC") return;
         this.#durable.set(server, Math.min(event.zxid, this.#durable.get(server) ?? 0));
         return;
       case "currentEpoch":
