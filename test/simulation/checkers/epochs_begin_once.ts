@@ -1,14 +1,12 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import { begunEpoch } from "./_begun_epoch.ts";
+import { RememberedEpochs } from "./_remembered_epochs.ts";
 import type { Checker, Fail } from "./checker.ts";
 
 /**
  * Each epoch has one leadership. Else there would be two histories of one epoch, which an election cannot
  * tell apart. Two quorums that accept the epoch have a server in common, whose second acceptance must not
  * count (ZOOKEEPER-1343).
- *
- * The exception: all servers that had accepted the epoch have lost all their files. Then nothing is left of
- * its first history.
  */
 export class EpochsBeginOnce implements Checker {
   readonly property = "EpochsBeginOnce";
@@ -16,9 +14,7 @@ export class EpochsBeginOnce implements Checker {
   /** The present leadership of each leader, by number. */
   readonly #leading = new Map<number, number>();
   #leaderships = 0;
-  readonly #begunIn = new Map<number, { readonly server: number; readonly leadership: number }>();
-  /** The newest epoch that each server has accepted since its disk was empty. */
-  readonly #accepted = new Map<number, number>();
+  readonly #begunIn = new RememberedEpochs<{ readonly server: number; readonly leadership: number }>();
 
   constructor(fail: Fail) {
     this.#fail = fail;
@@ -33,7 +29,7 @@ export class EpochsBeginOnce implements Checker {
       if (event.state === "LEADING") this.#leading.set(server, ++this.#leaderships);
       else this.#leading.delete(server);
     }
-    if (event.kind === "acceptedEpoch") this.#onAccepted(server, event.epoch);
+    this.#begunIn.onTrace(server, event);
     const leadership = this.#leading.get(server);
     const epoch = begunEpoch(event);
     if (epoch === undefined || leadership === undefined) return;
@@ -44,12 +40,5 @@ export class EpochsBeginOnce implements Checker {
         `server ${server} begins epoch ${epoch}, which server ${before.server} began in another leadership`,
       );
     }
-  }
-
-  #onAccepted(server: number, epoch: number): void {
-    if (epoch > 0) return void this.#accepted.set(server, Math.max(epoch, this.#accepted.get(server) ?? 0));
-    if (!this.#accepted.delete(server)) return;
-    const newest = Math.max(0, ...this.#accepted.values());
-    for (const begun of this.#begunIn.keys()) if (begun > newest) this.#begunIn.delete(begun);
   }
 }

@@ -1,5 +1,6 @@
 import type { TraceEvent } from "../../../src/base/trace.ts";
 import { epochOf } from "../../../src/protocol/zxid.ts";
+import { RememberedEpochs } from "./_remembered_epochs.ts";
 import { zxidText } from "./checker.ts";
 import { type Delivery, DeliveryChecker } from "./deliveries.ts";
 
@@ -11,9 +12,10 @@ export class LocalPrimaryOrder extends DeliveryChecker {
   readonly property = "LocalPrimaryOrder";
   /** Each proposal's predecessor in its epoch. */
   readonly #before = new Map<number, number>();
-  readonly #lastOfEpoch = new Map<number, number>();
+  readonly #lastOfEpoch = new RememberedEpochs<number>();
 
   override onTrace(server: number, event: TraceEvent): void {
+    this.#lastOfEpoch.onTrace(server, event);
     if (event.kind === "propose") this.#onPropose(server, event.zxid);
     else super.onTrace(server, event);
   }

@@ -84,6 +84,17 @@ test("Leadership2 finds an epoch that was led before, be it long ago", () => {
   ]);
 });
 
+test("Leadership2 accepts an epoch again only if all servers that had accepted it have lost their files", () => {
+  const ledAfter = (emptied: readonly number[]) => {
+    const written = new Written().judge((_history, fail) => new Leadership2(fail)).lead(1, 3);
+    for (const server of [1, 2]) written.trace(server, { kind: "acceptedEpoch", epoch: 3 });
+    for (const server of emptied) written.trace(server, { kind: "acceptedEpoch", epoch: 0 });
+    return written.lead(3, 3).failures;
+  };
+  expect(ledAfter([1])).toHaveLength(1);
+  expect(ledAfter([1, 2])).toEqual([]);
+});
+
 describe("EpochsBeginOnce", () => {
   const judged = () =>
     new Written().judge((_history, fail) => new EpochsBeginOnce(fail))
@@ -384,6 +395,11 @@ describe("WorkersFollow", () => {
     const written = judged().agree(1, z(1, 1)).agree(1, z(1, 2)).apply(worker, z(1, 1))
       .trace(2, { kind: "load", from: "disk", zxid: z(1, 1), digest: 0n });
     expect(written.apply(worker, z(1, 2)).failures).toEqual([]);
+  });
+
+  test("allows a worker what its main process has applied before it ended", () => {
+    const written = judged().agree(1, z(1, 1)).end(2, "killed");
+    expect(written.apply(worker, z(1, 1)).failures).toEqual([]);
   });
 
   test("is pleased by one that is behind or level", () => {

@@ -15,8 +15,9 @@ export class WorkersFollow implements Checker {
     this.#fail = fail;
   }
 
-  onEnded(node: number): void {
-    this.#held.delete(node);
+  /** Not at its end: workers outlive their main process for a moment, and read what it has sent. */
+  onStarted(server: number): void {
+    this.#held.delete(server);
   }
 
   onTrace(node: number, event: TraceEvent): void {
