@@ -90,6 +90,8 @@ export class Faults {
   heal(): void {
     this.end();
     this.#ensemble.startAll();
+    // Also the machines of servers that cannot start: a client without a read timeout waits for their reset.
+    for (const { host } of this.#ensemble.servers) if (!host.isUp) this.#ensemble.network.powerOn(host);
   }
 
   #plan(kind: FaultKind): void {
