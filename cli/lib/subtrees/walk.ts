@@ -30,8 +30,8 @@ const batchMax = 1_000;
 /** Longer lists are read without the children's Stats, which take 68 bytes each. */
 export const childrenWithStatsMax = 200_000;
 
-/** A walk by level calls a znode crowded if it has more children than this. */
-const crowdedAbove = 1_000;
+/** A walk by level calls a znode crowded if it has this many children or more. */
+const crowdMin = 1_000;
 
 export interface WalkOptions {
   readonly signal: AbortSignal;
@@ -290,7 +290,7 @@ class ReadAhead implements Disposable {
 
   async #list(visit: Visit): Promise<void> {
     const { byLevel = false, watch, depth = Infinity, onFound } = this.#options;
-    const childrenMax = byLevel ? crowdedAbove : childrenWithStatsMax;
+    const childrenMax = byLevel ? crowdMin - 1 : childrenWithStatsMax;
     const withStats = visit.stat !== null && visit.stat.numChildren <= childrenMax;
     const children = await ChildList.read(this.#client, visit.path, { watch, withStats });
     visit.stat = children.stat;

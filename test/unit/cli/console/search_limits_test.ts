@@ -4,7 +4,7 @@ import { childPath } from "../../../../src/protocol/path.ts";
 import { walkWithin } from "../../../../cli/console/search_limits.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
 
-const crowd = 1_100;
+const crowd = 1_000;
 
 /** Each child of /crowd has a leaf, and /deep/er/est is beside it. */
 const crowdedTree = () =>
