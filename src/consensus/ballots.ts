@@ -1,7 +1,8 @@
 /**
  * Sums up the votes of the other voters: which voters look for a leader, which are absent, and which
- * candidate is the best. A voter also counts as absent if its vote does not show how new its data is.
- * `eligibility.ts` decides from this summary.
+ * candidate is the best. A voter also counts as absent if its vote hides how new its data is, as a vote for a
+ * server that has since withdrawn does. An abstention hides nothing. `eligibility.ts` decides from this
+ * summary.
  */
 import { timeouts } from "../base/timeouts.ts";
 import type { Notification } from "../protocol/notification.ts";

@@ -12,7 +12,7 @@
  * 1. Refuse a candidate that lacks a committed txn.
  * 2. Wait for all voters after a start.
  * 3. With empty or damaged data, vote only when that is safe.
- * 4. Bootstrap only without a sign of earlier data.
+ * 4. Bootstrap only if no earlier data is known.
  * 5. Forfeit to a voter with better data.
  * 6. Stay out after diverging.
  * 7. Stay out when left behind.

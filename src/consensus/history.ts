@@ -14,9 +14,9 @@
  * entry for epoch 2 says that epoch 1 ended with txn 3. So the other server lacks txns 4 and 5.
  *
  * An operator's decision, such as a restore, is an entry too. The operator has agreed to lose the txns of the
- * files that the decision replaced. So the entry names the newest txn of those files, and follows their old
- * entries. The answer is then yes for each txn of those files, although the new data may lack it. The answer
- * is no for newer txns that only other servers had.
+ * files that the decision replaced. So the server keeps its old history, and appends an entry that names the
+ * newest txn of those files. The answer is then yes for each txn of those files, although the new data may
+ * lack it. The answer is no for newer txns that only other servers had.
  *
  * If entries are missing, the answer depends on the reason:
  *

@@ -3,8 +3,9 @@
  * connection into a queue.
  *
  * A connection that takes no requests has exactly one reason. When that reason ends, the connection looks for
- * another one, and takes its requests if there is none. No wait ends unnoticed: either the server serves a
- * queue that the connection is in, or an event moves the connection to the queue `time`.
+ * another one, and takes its requests if there is none. The server retries the connections in its queues. A
+ * reason without a queue ends by an event, which puts the connection into `time`: the queue for the next
+ * event-loop turn.
  *
  * | reason        | the connection waits until                   | queues        | the session is heard |
  * | ------------- | -------------------------------------------- | ------------- | -------------------- |
@@ -28,8 +29,8 @@
  * - **By its pings:** these waits can be long, and the lock of a dead client must still end on time. So the
  *   socket is read on, and each input counts. Once 1 kB of input waits, the socket is paused, as for
  *   "always".
- * - In both cases, a client with unsent replies counts as heard when it reads some of them. A paused socket
- *   alone does not count then: otherwise the lock of a hung reader would never end.
+ * - **Exception, also to "always":** while replies are unsent, a paused socket does not keep the session
+ *   alive. The client must read some of them. Otherwise the lock of a hung reader would never end.
  *
  * A connection keeps its place in a queue until one of its requests is taken, or its reason names other
  * queues.

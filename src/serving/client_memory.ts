@@ -1,7 +1,11 @@
 /**
  * Bounds the memory that all clients together hold outside of the tree.
  *
- * Problem: a limit is meant for clients that leak or hang, but crowds that behave reach it, too.
+ * That memory has four uses: requests, replies, watches and connections. Each use has a share, and may borrow
+ * what is free. Its limit is the sum of both.
+ *
+ * Problem: a limit is meant for clients that leak or hang, but many healthy clients together reach it, too.
+ * So closing a connection comes last:
  *
  * 1. Large bytes that many clients read exist once, and count once (`SharedCopies`).
  * 2. At a limit, large reads and large requests wait their turn (`BackPressure`). Watches and connections
@@ -10,8 +14,6 @@
  *    timeout.
  * 4. Some bytes cannot wait: watch events, what a socket has delivered already, and a reply that is larger
  *    than its estimate. If they take a use over its limit, the connection with the most is closed.
- *
- * Each use has a share, and may borrow what is free.
  */
 import { type LimitName, limitNames } from "../admin/limit_table.ts";
 import { limits } from "../base/limits.ts";

@@ -20,7 +20,7 @@
  *   that knows only version 1.
  * - COMMITTED: the newest txn that the server knows was committed.
  * - STATE: "running" or "stopped". After a clean stop an operator may have replaced the data and left this
- *   file behind, so `verdict.ts` trusts a "stopped" file less.
+ *   file behind. So if the other files show such a replacement, a "stopped" file is no evidence of lost txns.
  * - FILLER: a number without meaning, chosen so that the checksum has ten digits. A shorter checksum would
  *   shrink the file, which takes a second system call. Leading zeros would not do, because readers compare
  *   the checksum as text.

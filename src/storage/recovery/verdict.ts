@@ -11,7 +11,7 @@
  * For damaged data, the verdict also gives the last txn that the server had. That txn decides which
  * candidates the server may vote for (consensus/eligibility.ts, rule 3).
  *
- * - Empty: there is no txn, the current epoch is 0, and there is no sign of earlier data.
+ * - Empty: there is no txn, the current epoch is 0, and no file shows that this server once had data.
  * - Whole: nothing is wrong. The server's last txn is the last one that was loaded.
  * - Damaged: anything else. The server's last txn is known exactly in two cases. One: the end of the log is
  *   readable, and no evidence is newer. Two: `.zoon.doubt` names a txn, and neither `currentEpoch` nor the
@@ -21,8 +21,9 @@
  * a `currentEpoch`, or holds a lower number than `currentEpoch` or the epoch of the last txn.
  *
  * The server's history comes from the newer of its two files. A file is ignored if it is unreadable or
- * belongs to other data: it names a committed txn that the server never had, or it ends 1000 epochs or more
- * before the newest snapshot. If neither file is left, the data can still be whole, and its history is:
+ * belongs to other data: it names a committed txn that the server never had, or it is from before a restore.
+ * A restore skips 1000 epochs, so such a file ends at least that far before the newest snapshot. If neither
+ * file is left, the data can still be whole, and its history is:
  *
  * - empty, if Apache used the directory last, which shows in epoch files without a checksum. Then the higher
  *   epoch wins, as in ZAB.
