@@ -496,10 +496,10 @@ export class ZnodeStore {
     const bytes = this.#records.bytesOf(ref);
     const start = dataIn(view, at);
     if (length <= limits.smallReplyBytesMax || writer.inserts === null) {
-      writer.rawRun(bytes, view, start, length);
-    } else {writer.insert(
-        this.sharedData.get(ref) ?? this.sharedData.add(ref, bytes.subarray(start, start + length)),
-      );}
+      return writer.rawRun(bytes, view, start, length);
+    }
+    const { sharedData } = this;
+    writer.insert(sharedData.get(ref) ?? sharedData.add(ref, bytes.subarray(start, start + length)));
   }
 
   #writeStat(view: DataView, at: number, writer: JuteWriter): void {

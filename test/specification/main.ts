@@ -114,11 +114,10 @@ function main(): number {
           failed++;
           tellRefused(run, done[index]);
         } else if (isComplete(run)) passed++;
-        else {console.log(
-            `seed ${run.seed} does not count: ${done[index]} of ${
-              done[index] + run.leftOut
-            } events were replayed`,
-          );}
+        else {
+          const all = done[index] + run.leftOut;
+          console.log(`seed ${run.seed} does not count: ${done[index]} of ${all} events were replayed`);
+        }
       }
     }
   }

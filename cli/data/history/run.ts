@@ -46,10 +46,12 @@ export async function runHistory(path: string, flags: HistoryFlags): Promise<Exi
       sinceMs,
       onBegin(before, { zxid, timeMs }) {
         const next = `${showTime(timeMs)} (zxid 0x${zxidToHex(zxid)})`;
-        if (before < 0) begin = next;
-        else {note(
-            `the logs lack the txns between 0x${zxidToHex(before)} and ${next}. Another member may have them`,
-          );}
+        if (before < 0) {
+          begin = next;
+        } else {
+          const gap = `between 0x${zxidToHex(before)} and ${next}`;
+          note(`the logs lack the txns ${gap}. Another member may have them`);
+        }
       },
     });
     for (const change of changes) {

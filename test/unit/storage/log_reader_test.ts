@@ -274,10 +274,9 @@ describe("txns that were written together", () => {
         bytes.fill(0, starts[first], starts[last + 1]);
         const disk = diskWith({ "log.1": bytes });
         // Nothing is left behind the gap, or only txns of the write in which it begins.
+        const behind = new RegExp(`Behind it (is|are) ${5 - last} whole txns?, up to 0x6`);
         if (first >= 3 || last === 5) expect(readZxids(disk)).toEqual([1, 2, 3, 4, 5, 6].slice(0, first));
-        else {expect(refusal(disk).message).toMatch(
-            new RegExp(`Behind it (is|are) ${5 - last} whole txns?, up to 0x6`),
-          );}
+        else expect(refusal(disk).message).toMatch(behind);
       }
     }
   });
