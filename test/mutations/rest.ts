@@ -37,6 +37,6 @@ export const rest: readonly Mutation[] = [
     file: "src/replication/leader/leader_role.ts",
     from: "Math.min(session.lastZxid, this.lastProposed)",
     to: "session.lastZxid",
-    noticedBy: ["test/unit/replication/leader_role_test.ts#after the disk has refused"],
+    noticedBy: ["standalone"],
   },
 ];

@@ -4,7 +4,7 @@ import type { SimServer } from "../kit/sim_server.ts";
 import { Faults } from "./faults.ts";
 import { imageOf, readImage } from "./operator/machines.ts";
 import { drawParameters, type FaultKind, type ParameterChanges, type Parameters } from "./parameters.ts";
-import { demandNoLeftovers, demandNoWaits } from "./rest/at_rest.ts";
+import { demandNoLeftovers, demandNoWaits, demandNoWaitsOnFullDisk } from "./rest/at_rest.ts";
 import { SimEnsemble, type Violation } from "./sim_ensemble.ts";
 import { TraceWriter } from "./trace_writer.ts";
 
@@ -165,7 +165,7 @@ function heal(
   if (isHopeless(ensemble)) return true;
   const { clients } = ensemble;
   const restsAtHealing = checksRest && ensemble.parameters.restsAtHealing;
-  if (restsAtHealing) { for (const client of clients) client.rest(); }
+  if (restsAtHealing) clients.forEach((client) => client.rest());
   let writesSinceMs = restsAtHealing ? -Infinity : ensemble.nowMs;
   const goesOn = () => ensemble.run(progressMs, () => missingProgress(ensemble, writesSinceMs) === null);
   let wentOn = goesOn();
@@ -206,6 +206,10 @@ function heal(
     // What earlier crowds have left may have ended with a process.
     writer?.note("a last crowd comes");
     faults.sendLastCrowd();
+  }
+  if (checksRest && ensemble.servers.length === 1) {
+    writer?.note("the last writes meet a full disk");
+    demandNoWaitsOnFullDisk(ensemble);
   }
   for (const client of clients) client.rest();
   if (checksRest) demandNoWaits(ensemble);

@@ -20,6 +20,19 @@ export function demandNoWaits(ensemble: SimEnsemble): void {
   readWithAll(ensemble, " after a reconnect");
 }
 
+/**
+ * The same for a standalone server whose disk is full. It refuses txns and goes on answering reads. At other
+ * times, the txn of a session that expires would hide a wait for a refused txn.
+ */
+export function demandNoWaitsOnFullDisk(ensemble: SimEnsemble): void {
+  const { clients, servers: [server], parameters: { tickMs } } = ensemble;
+  server.diskFault = ({ operation }) => operation === "write" ? "ENOSPC" : null;
+  ensemble.run(3 * tickMs);
+  for (const client of clients) client.rest();
+  demandNoWaits(ensemble);
+  server.diskFault = null;
+}
+
 function readWithAll(ensemble: SimEnsemble, when: string): void {
   const reads = new Map<SimSession, Operation | null>(
     ensemble.listSessions().filter(({ id }) => id !== 0n).map((session) => [session, null]),
