@@ -268,7 +268,8 @@ export class HubBench {
 
   /** Ends event-loop turns and fsyncs until nothing is pending. */
   settle(): void {
-    while (this.clock.turnEnds.length > 0 || this.#appended.length > 0) {
+    for (let turns = 0; this.clock.turnEnds.length > 0 || this.#appended.length > 0; turns++) {
+      if (turns === 10_000) throw new Error("The server asks for event-loop turns without end");
       this.endTurn();
       this.sync();
     }

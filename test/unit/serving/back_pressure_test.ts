@@ -43,6 +43,18 @@ describe("a client that waits for memory for its reply", () => {
     expect([xidsOf(client), client.isPaused]).toEqual([[1, ...times(pings, () => Xid.ping)], false]);
   });
 
+  test("goes behind the others with its next large read", () => {
+    const server = new SmallServer();
+    const [greedy, next] = times(2, () => server.session());
+    const [holder] = server.fillReplies();
+    for (const client of [greedy, next]) client.request(1, OpCode.getData, readBody("/large"));
+    greedy.request(2, OpCode.getData, readBody("/large"));
+    holder.unsentBytes = 0;
+    holder.events.onDrain();
+    server.endTurn();
+    expect([xidsOf(greedy), xidsOf(next), server.reasonOf(greedy)]).toEqual([[1], [1], "replyMemory"]);
+  });
+
   test("leaves the queue when it disconnects", () => {
     const server = new SmallServer();
     const [leaving, next] = times(2, () => server.session());
@@ -87,6 +99,37 @@ describe("large writes that wait", () => {
     const zxids = clients.map((client) => client.take()[0].zxid);
     expect(zxids).toEqual(zxids.toSorted((one, other) => other - one));
     expect([server.hub.queues.isEmpty, server.hub.queues.bulk.size]).toEqual([true, 0]);
+  });
+
+  test("pass one at a time if the backlog returns at once, and none passes while it lasts", () => {
+    const server = new SmallServer();
+    const clients = times(2, () => server.session());
+    blockLargeWrites(server, clients);
+    server.hub.onBacklog(true);
+    server.pass(500);
+    expect(clients.map(xidsOf)).toEqual([[], []]);
+    server.hub.onBacklog(false);
+    server.hub.onBacklog(true);
+    server.pass(500);
+    server.settle();
+    expect(clients.map(xidsOf)).toEqual([[1], []]);
+  });
+
+  test("leave each client a share for small writes, which clients that have gone do not lower", () => {
+    const server = new SmallServer();
+    server.hub.onBacklog(true);
+    const write = (bytes: number) => {
+      const client = server.session();
+      client.request(1, OpCode.setData, setBody("/large", bytes));
+      server.settle();
+      return client;
+    };
+    const others = times(3, () => write(1));
+    const client = write(100_000);
+    expect(xidsOf(client)).toEqual([]);
+    for (const other of others) other.end();
+    server.settle();
+    expect(xidsOf(client)).toEqual([1]);
   });
 
   test("are not blocked by a writer that stops reading", () => {

@@ -450,6 +450,21 @@ describe("large requests of ClickHouse", () => {
     expect(resultsIn(replies[0].body)).toEqual(new Array(100).fill(20_000));
   });
 
+  test("a long read that fills a whole time slice lets the next long read have its turn", () => {
+    const { bench, client: slow } = withZnode(1);
+    const next = clickHouse(bench);
+    const { store } = bench.tree;
+    const writeDataAndStat = store.writeDataAndStat.bind(store);
+    store.writeDataAndStat = (ref, writer) => {
+      bench.clock.nowMs += 0.01;
+      writeDataAndStat(ref, writer);
+    };
+    slow.request(1, OpCode.multiRead, reads(20_000, "/a"));
+    next.request(1, OpCode.multiRead, reads(1000, "/a"));
+    for (let turn = 0; turn < 4; turn++) bench.endTurn();
+    expect([slow, next].map((client) => client.take().length)).toEqual([0, 1]);
+  });
+
   test("a long read sees the writes before it, and not those after it", () => {
     const { bench, client } = withZnode(1);
     client.request(1, OpCode.setData, setDataBody("/a", "22"));
