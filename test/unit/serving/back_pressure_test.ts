@@ -55,6 +55,15 @@ describe("a client that waits for memory for its reply", () => {
     expect([xidsOf(greedy), xidsOf(next), server.reasonOf(greedy)]).toEqual([[1], [1], "replyMemory"]);
   });
 
+  test("leaves the queue when the server ends its connection, although its socket is still open", () => {
+    const server = new SmallServer();
+    const client = server.session();
+    server.fillReplies();
+    client.request(1, OpCode.getData, readBody("/large"));
+    server.connectionOf(client).end();
+    expect([server.reasonOf(client), server.hub.queues.isEmpty, client.ended]).toEqual(["end", true, false]);
+  });
+
   test("leaves the queue when it disconnects", () => {
     const server = new SmallServer();
     const [leaving, next] = times(2, () => server.session());
@@ -128,6 +137,27 @@ describe("large writes that wait", () => {
     const client = write(100_000);
     expect(xidsOf(client)).toEqual([]);
     for (const other of others) other.end();
+    server.settle();
+    expect(xidsOf(client)).toEqual([1]);
+  });
+
+  test("leave each client a new share in the next backlog", () => {
+    const server = new SmallServer();
+    const client = server.session();
+    for (const [xid, isBackedUp] of [true, false, true].entries()) {
+      server.hub.onBacklog(isBackedUp);
+      client.request(xid, OpCode.setData, setBody("/large", 100_000));
+      server.settle();
+    }
+    expect(xidsOf(client)).toEqual([0, 1, 2]);
+  });
+
+  test("pass under the next leader, whatever the last one said", () => {
+    const server = new SmallServer();
+    const client = server.session();
+    blockLargeWrites(server, [client]);
+    server.hub.becomeServing(server.role);
+    server.pass(500);
     server.settle();
     expect(xidsOf(client)).toEqual([1]);
   });

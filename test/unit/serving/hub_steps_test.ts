@@ -58,7 +58,7 @@ test("a reply waits if the lease has ended during a pause between its request an
   client.request(1, OpCode.exists, readBody("/"));
   bench.clock.nowMs += 5000;
   bench.endTurn();
-  expect(client.take()).toEqual([]);
+  expect([client.take(), client.isPaused]).toEqual([[], true]);
 });
 
 test("the body of a write that is refused at once is not kept", () => {
