@@ -2,6 +2,7 @@ import { describe, expect, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
 import { ErrorCode } from "../../../src/protocol/error_code.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
+import { statBytes } from "../../../src/protocol/stat.ts";
 import { sessionPassword } from "../../../src/protocol/session_id.ts";
 import { frame } from "../../kit/frame.ts";
 import { BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
@@ -142,6 +143,28 @@ test("each connection beyond a number keeps a small receive buffer from its star
     server.hub.accept(Object.assign(new BenchClient(), { limitReceiveQueue: () => limited.push(index) }));
   }
   expect(limited).toEqual([32, 33]);
+});
+
+test("replies that wait for a leader count until they are sent", () => {
+  const server = new SmallServer();
+  const client = server.session();
+  const connection = server.connectionOf(client);
+  client.request(1, OpCode.exists, readBody("/"));
+  connection.hold();
+  server.settle();
+  expect([xidsOf(client), server.hub.memory.replies]).toEqual([[], 20 + statBytes]);
+  connection.release();
+  server.settle();
+  expect([xidsOf(client), server.hub.memory.replies]).toEqual([[1], 0]);
+});
+
+test("a client whose replies exceed the limit is closed before the next client gets its replies", () => {
+  const server = new SmallServer();
+  const client = server.session();
+  client.unsentBytes = 60 * mebibyte;
+  client.request(1, OpCode.exists, readBody("/"));
+  server.connectionOf(client).flush();
+  expect([client.destroyed, server.hub.memory.replies]).toEqual([true, 0]);
 });
 
 test("replies that were admitted may drain when the tree takes its memory back", () => {

@@ -157,6 +157,25 @@ test("at the limit, a client with its own bytes is closed, and not the herd that
   expect([herd, flooded].map((clients) => clients.some(({ destroyed }) => destroyed))).toEqual([false, true]);
 });
 
+test("at the limit, the only holder of a shared copy counts all of it", () => {
+  const server = new SmallServer();
+  server.session().request(1, OpCode.setData, setBody("/large", 1_000_000));
+  server.settle();
+  const reader = server.holding(OpCode.getData, "/large", 1_000_000);
+  const flooded: BenchClient[] = [];
+  while (![reader, ...flooded].some(({ destroyed }) => destroyed)) flooded.push(server.withUnsent(800_000));
+  expect([reader.destroyed, flooded.some(({ destroyed }) => destroyed)]).toEqual([true, false]);
+});
+
+test("a connection that is dropped frees its shared copy at once, so that no other is closed for it", () => {
+  const server = new SmallServer();
+  const client = server.session();
+  client.request(1, OpCode.getData, readBody("/large"));
+  expect(server.hub.memory.replies).toBe(copyBytes);
+  server.connectionOf(client).drop();
+  expect(server.hub.memory.replies).toBe(0);
+});
+
 test("new readers of a shared copy do not pass a read that waits for memory", () => {
   const server = new SmallServer();
   addChildren(server);
