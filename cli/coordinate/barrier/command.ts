@@ -9,8 +9,6 @@ creates the barrier, --remove removes it.
 With --count N it waits until N programs have arrived. Given a command, it then runs it, without a
 shell, and waits until the commands of all N have ended.
 
-It is compatible with the barriers of Curator and kazoo on the same path.
-
 ${serversHelp}
 
 Exit code: 0 done, or that of the command; 128 plus the signal's number after a signal; 124 timed

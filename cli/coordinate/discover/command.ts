@@ -7,9 +7,7 @@ Without a NAME it prints the names of all services below PATH. With one it print
 each enabled instance, one a line. --wait waits until there is one, and for a server that is not up yet.
 
 With --register it registers an instance for as long as the command runs, or without a command until
-a signal. If the session expires, it registers again while the command keeps running.
-
-Services have the format of Curator's ServiceDiscovery.
+a signal.
 
 ${serversHelp}
 

@@ -2,15 +2,8 @@ import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.t
 import { durationMs } from "../../lib/kit/flags.ts";
 
 const more = `
-The command runs, without a shell, while this candidate leads. It has the variables
-ZOON_LEADER_PATH, ZOON_LEADER_NODE (the candidate's own znode) and ZOON_LEADER_TOKEN, a number that
-is higher for each later leader. When the command ends, the candidate resigns and zoon elect exits.
-Without a command it prints the znode and the token, and leads until a signal.
-
-If leadership is lost, the command gets TERM, and KILL after --grace, so it has ended before another
-candidate can lead. Then this candidate campaigns again, and starts the command again once elected.
-
-It is compatible with Curator's LeaderSelector on the same path.
+The command runs without a shell, and has a fencing token in ZOON_LEADER_TOKEN. If the leadership
+is lost, the command is stopped, and runs again when this candidate is elected again.
 
 ${serversHelp}
 

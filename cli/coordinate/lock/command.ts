@@ -3,19 +3,8 @@ import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.t
 import { durationMs, whole } from "../../lib/kit/flags.ts";
 
 const more = `
-The command runs without a shell. It has the variables ZOON_LOCK_PATH, ZOON_LOCK_NODE (the lock's
-own znode) and ZOON_LOCK_TOKEN: a number that is higher for each later holder, so that a store can
-refuse writes of an earlier one. Without a command it prints znode and token and holds the lock
-until a signal.
-
-The lock is released after the command has ended. If it is about to be lost, because no server
-answers any more, the command gets TERM, and KILL after --grace, so it has ended before another
-client can get the lock. The same goes for every process that the command has started. If zoon itself
-is killed, they all get KILL at once. One exception: while zoon is frozen by the signal STOP, the
-command continues, and its lock ends when the session expires.
-
-It is compatible with Curator's InterProcessMutex on the same path, or with kazoo's Lock if you give
---layout kazoo. Locks with and without --holders cannot share a path: the later one is refused.
+The command runs without a shell, and has a fencing token in ZOON_LOCK_TOKEN. If the lock is about
+to be lost, the command is stopped before another client can get the lock.
 
 ${serversHelp}
 

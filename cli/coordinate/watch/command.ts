@@ -2,13 +2,8 @@ import { clientCommand, serversHelp } from "../../lib/kit/connect/client_flags.t
 import { durationMs } from "../../lib/kit/flags.ts";
 
 const more = `
-Without a command it prints a line for each event: NodeCreated, NodeDeleted, NodeDataChanged or
-NodeChildrenChanged, and the path. "Reconnected" means that changes may have been missed while there
-was no connection: look again. PATH need not exist.
-
-A command runs without a shell, one run at a time: changes during a run lead to one more run after
-it. It has the variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID (decimal; -1 if unknown). If it fails,
-zoon watch ends with its exit code.
+Without a command it prints a line for each event. A command runs without a shell, and has the
+variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID.
 
 ${serversHelp}
 

@@ -406,7 +406,7 @@ describe("WorkersFollow", () => {
     expect(written.apply(worker, z(1, 1)).failures).toEqual([]);
   });
 
-  test("is pleased by one that is behind or level", () => {
+  test("accepts a worker that is behind its main process, or level with it", () => {
     const written = judged().agree(1, z(1, 1)).agree(1, z(1, 2)).apply(worker, z(1, 1)).apply(
       worker,
       z(1, 2),
