@@ -165,15 +165,22 @@ export const slowCrowds: Readonly<Record<string, Crowd>> = {
     },
   },
   wide: {
-    about: "beside a tree of 50 MB, 550 clients write 500 kB one after the other, and then all at once",
+    about:
+      "beside a tree of 50 MB, 240 clients write 500 kB one after the other, and then all while the server is paused",
     isStandalone: true,
     isForZoonOnly: true,
     async run(stage) {
-      const clients = await openMany(stage, 550);
+      const clients = await openMany(stage, 240);
       const [path] = await fillTree(clients[0]);
       const { body } = subOps.setData(path, large.subarray(0, 500_000));
       for (const client of clients) await expectAllServed([client.raw(opcode.setData, body)]);
-      await expectAllServed(clients.map((client) => client.raw(opcode.setData, body)));
+      // The worst case: each socket is full before the server reads it.
+      const [server] = stage.servers;
+      server.pause();
+      const writes = clients.map((client) => client.raw(opcode.setData, body));
+      await Bun.sleep(2000);
+      server.resume();
+      await expectAllServed(writes);
     },
   },
   stall: {

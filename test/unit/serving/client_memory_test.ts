@@ -268,6 +268,13 @@ describe("large requests", () => {
     expect([small.destroyed, clients.at(-1)!.isPaused]).toEqual([false, false]);
   });
 
+  test("hold no more than the bytes that have come, so that 500 of them fit", () => {
+    const server = new SmallServer();
+    const clients = times(500, () => server.session());
+    for (const client of clients) client.sendRaw(request.subarray(0, 70_000));
+    expect(clients.filter(({ destroyed }) => destroyed).length).toBe(0);
+  });
+
   test("are bounded even if the sockets deliver them unasked", () => {
     const server = new SmallServer();
     const clients = times(150, () => server.session());
