@@ -4,6 +4,7 @@
  * sources of the package, shell commands in the directory of that ensemble.
  */
 import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import {
   mkdirSync,
   mkdtempSync,
@@ -26,35 +27,35 @@ const guide = join(root, "docs", "guide");
 // Inside the repository, where its tsconfig.json says what "zoon" is.
 mkdirSync(join(root, ".cache"), { recursive: true });
 const scratch = mkdtempSync(join(root, ".cache", "docs-"));
-const ends: (() => Promise<void>)[] = [];
-
-afterAll(async () => {
-  await Promise.all(ends.map((end) => end()));
-  rmSync(scratch, { recursive: true, force: true });
-});
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 const bin = join(scratch, "bin");
 mkdirSync(bin);
 symlinkSync(zoonBinary, join(bin, "zoon"));
 const environment = { ...process.env, PATH: `${bin}:${process.env.PATH}`, NO_COLOR: "1", NODE_ENV: "" };
 
-/** Starts an ensemble as `zoon ensemble` does. @returns Its connection string. */
-async function startServers(directory: string, flags: readonly string[]): Promise<string> {
+interface Servers {
+  readonly address: string;
+  stop(): Promise<unknown>;
+}
+
+/** Starts an ensemble as `zoon ensemble` does. */
+async function startServers(directory: string, flags: readonly string[]): Promise<Servers> {
   const words = ["ensemble", "--json", "--base-port", "0", "--exit-with-parent", ...flags];
   const child = spawn(join(bin, "zoon"), words, {
     cwd: directory,
     stdio: ["ignore", "pipe", "inherit"],
   });
-  const ended = new Promise<void>((done) => child.once("exit", () => done()));
-  ends.push(async () => {
+  const ended = once(child, "exit");
+  const stop = () => {
     child.kill("SIGTERM");
-    await ended;
-  });
+    return ended;
+  };
   for await (const line of createInterface({ input: child.stdout })) {
     const event = JSON.parse(line);
     if (event.event !== "ready") continue;
     child.stdout.resume();
-    return event.connectionString;
+    return { address: event.connectionString, stop };
   }
   throw new Error("the ensemble has ended");
 }
@@ -72,10 +73,11 @@ for (const path of [join(root, "README.md"), ...pages]) {
     const directory = join(scratch, page);
     mkdirSync(directory);
     const flags = page === "tutorial.md" ? ["--observers", "1"] : [];
-    let servers: Promise<string> | undefined;
+    let servers: Promise<Servers> | undefined;
+    afterAll(async () => await (await servers)?.stop());
 
     test.each(examples)("line $line", async ({ language, line, code, output }) => {
-      const address = await (servers ??= startServers(directory, flags));
+      const { address } = await (servers ??= startServers(directory, flags));
       let command = [
         "sh",
         "-eu",
