@@ -146,8 +146,8 @@ export const naivePlays: Readonly<
   "believes-until-expired": {
     make: naive((zk) => new Believed(zk, ({ state }) => state !== "expired")),
     breaks: "Exclusion",
-    seed: 12,
+    seed: 40,
   },
-  "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 3 },
-  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 48 },
+  "adds-again-without-an-answer": { make: () => new CounterPlay(addNaively), breaks: "Counts", seed: 4 },
+  "repeats-lost-creates": { make: naive((zk) => new Repeating(zk)), breaks: "Progress", seed: 72 },
 };

@@ -10,7 +10,11 @@ async function run(name: string, seeds: number, seed = 1): Promise<string> {
     `${import.meta.dir}/run_seeds.ts`,
     name,
     ...["--seed", String(seed), "--seeds", String(seeds)],
-  ], { print: (text) => output += text });
+  ], {
+    // The last tier of the JIT costs a short run more than it saves.
+    env: { BUN_JSC_useFTLJIT: "0" },
+    print: (text) => output += text,
+  });
   return output;
 }
 
@@ -22,7 +26,9 @@ for (const name of Object.keys(plays)) {
 
 for (const [name, { seed, breaks }] of Object.entries(naivePlays)) {
   test(`what ${name.replaceAll("-", " ")} is caught`, async () => {
-    // Usually the first seed finds it. After a change of the simulator a later one may.
-    expect(await run(name, 200, seed)).toContain(`FAIL ${breaks}: `);
+    // After a change of the simulator a later seed may find it. Put that one into naive.ts.
+    const output = await run(name, 200, seed);
+    expect(output).toContain(`FAIL ${breaks}: `);
+    console.log(`${name} begins with seed ${seed}, and is caught by ${/seed \d+/.exec(output)}`);
   }, 300_000);
 }
