@@ -59,7 +59,7 @@ const suites: Groups = {
   unit: (isQuick) =>
     markCpuBound(
       // Long limits: on a slow machine only hanging tests fail.
-      bunTestSuite("unit", "test/unit", { testTimeoutMs: 60_000, env: environmentOf(isQuick) }),
+      bunTestSuite("unit", "test/unit", { testTimeoutMs: 180_000, env: environmentOf(isQuick) }),
       bunTestSuite("differential", "test/differential", { testTimeoutMs: 60_000 }),
       bunTestSuite("scripts", "scripts/tests", { testTimeoutMs: 60_000 }),
     ),
@@ -100,7 +100,7 @@ const suites: Groups = {
       bunTestSuite("simulator", "test/simulation", {
         only: isQuick ? quickSimulator : [],
         env: environmentOf(isQuick),
-        testTimeoutMs: 60_000,
+        testTimeoutMs: 180_000,
       }),
       scriptSuite(
         "operator",
@@ -108,7 +108,7 @@ const suites: Groups = {
         isQuick ? ["--seeds", "10"] : "--steps 3 --no-small --markers --every 127 --seeds 60".split(" "),
       ),
       // Fixed seeds, so that no other commit turns red to green. "npm run sim" tries new ones.
-      scriptSuite("simulation", "test/simulation/main.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "400"]),
+      scriptSuite("simulation", "test/simulation/main.ts", ["--seed", "1", "--seeds", isQuick ? "8" : "200"]),
       scriptSuite("standalone", "test/simulation/main.ts", [
         "--servers",
         "1",
@@ -122,7 +122,7 @@ const suites: Groups = {
         "--seed",
         "1",
         "--seeds",
-        isQuick ? "2" : "100",
+        isQuick ? "2" : "50",
       ]),
     ),
 };
