@@ -1,6 +1,10 @@
 /** `zoon watch` as a process. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
+import { once } from "node:events";
+import { type AddressInfo, createConnection, createServer } from "node:net";
 import { connect, type ZooKeeper } from "../../mod.ts";
+import { Perms } from "../../src/protocol/acl.ts";
+import { OpCode } from "../../src/protocol/op_code.ts";
 import { RunningProcess, runProcess, type TestServer, testServer, zoonCommand } from "./shell_harness.ts";
 
 let server: TestServer;
@@ -70,6 +74,59 @@ describe("zoon watch", () => {
     expect(await watching.ended).toBe(143);
     expect(watching.out).toBe("run \nrun 3\n");
   }, 60_000);
+
+  const showData = [
+    "--initial",
+    "--once",
+    "--data",
+    "--",
+    "sh",
+    "-c",
+    'echo "$ZOON_EVENT $ZOON_EXISTS $(cat)"',
+  ];
+
+  test("tells a command that the znode of its data is missing", async () => {
+    expect(await runProcess(words("/missing", ...showData))).toEqual({
+      code: 0,
+      out: "Initial false \n",
+      err: "zoon: /missing does not exist, so the command gets no data\n",
+    });
+  }, 60_000);
+
+  test("runs no command with data that it may not read", async () => {
+    await zk.create("/hidden", "secret");
+    const acl = [{ perms: Perms.all, scheme: "ip", id: "192.0.2.1" }];
+    // A watch needs the permission to read, so the znode loses that permission during the first run.
+    const script = 'echo "run $(cat)"; sleep 2';
+    const watching = new RunningProcess(words("/hidden", "--initial", "--data", "--", "sh", "-c", script));
+    await watching.printed("run secret\n");
+    await zk.setData("/hidden", "new");
+    await zk.setAcl("/hidden", acl);
+    expect([await watching.ended, watching.out]).toEqual([1, "run secret\n"]);
+  }, 60_000);
+
+  test(
+    "runs a command only after the reconnect, if the connection breaks while it reads the data",
+    async () => {
+      await zk.create("/cut", "whole");
+      let isCut = false;
+      const [host, port] = server.address.split(":");
+      const proxy = createServer((client) => {
+        const upstream = createConnection(Number(port), host).on("error", () => client.destroy());
+        upstream.pipe(client).on("error", () => upstream.destroy()).on("data", (request: Buffer) => {
+          if (isCut || request.readInt32BE(8) !== OpCode.getData) return void upstream.write(request);
+          isCut = true;
+          for (const socket of [client, upstream]) socket.destroy();
+        });
+      }).listen(0, "127.0.0.1");
+      await once(proxy, "listening");
+      const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+      const end = await runProcess([...zoonCommand, "watch", "-s", address, "/cut", ...showData]);
+      proxy.close();
+      expect(end).toMatchObject({ code: 0, out: "Reconnected true whole\n" });
+    },
+    60_000,
+  );
 
   test("passes signals on to the command and ends after it", async () => {
     const script = 'trap "echo stopping; exit 9" TERM; echo started; while :; do sleep 0.05; done';

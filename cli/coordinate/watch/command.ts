@@ -3,7 +3,8 @@ import { durationMs } from "../../lib/kit/flags.ts";
 
 const more = `
 Without a command it prints a line for each event. A command runs without a shell, and has the
-variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID.
+variables ZOON_EVENT, ZOON_PATH and ZOON_ZXID. With --data, a missing znode gives the command empty
+input and ZOON_EXISTS=false.
 
 ${serversHelp}
 

@@ -1,4 +1,12 @@
-import { type AddWatchMode, type WatchEvent, ZkError, type ZooKeeper } from "../../../mod.ts";
+import {
+  type AddWatchMode,
+  ConnectionLossError,
+  NoNodeError,
+  SessionExpiredError,
+  type WatchEvent,
+  ZkError,
+  type ZooKeeper,
+} from "../../../mod.ts";
 import {
   asksToEnd,
   ChildCommand,
@@ -156,31 +164,57 @@ class Watch {
   async #runPending(): Promise<void> {
     this.#isRunning = true;
     while (this.#pending !== null && !this.#hasEnded) {
-      const { event, path, zxid } = this.#pending;
+      const change = this.#pending;
       this.#pending = null;
-      const env = { ZOON_EVENT: event, ZOON_PATH: path, ZOON_ZXID: String(zxid) };
-      const input = this.#flags.data === true ? await this.#dataOf(path) : undefined;
-      using child = this.#child = new ChildCommand(this.#command, env, input);
-      const exitCode = await child.ended;
-      this.#child = null;
+      const exitCode = await this.#runFor(change);
+      if (exitCode === null && !this.#isStopping) continue;
       const isFailure = exitCode !== 0 && this.#flags.keepGoing !== true;
       if (isFailure || this.#flags.once === true || this.#isStopping) {
-        this.#end.resolve(exitCode);
+        this.#end.resolve(exitCode ?? ExitCode.failed);
         return;
       }
     }
     this.#isRunning = false;
   }
 
-  /** @returns Nothing if the znode does not exist any more or may not be read. */
-  async #dataOf(path: string): Promise<Uint8Array> {
+  /**
+   * Empty input would look like empty data. So with `--data` the command does not run if the read fails.
+   *
+   * @returns The exit code; null if the connection was lost. The event `Reconnected` follows then.
+   */
+  async #runFor({ event, path, zxid }: Change): Promise<number | null> {
+    const env = { ZOON_EVENT: event, ZOON_PATH: path, ZOON_ZXID: String(zxid) };
+    if (this.#flags.data !== true) return await this.#runCommand(env);
+    let data: Uint8Array | null;
     try {
-      const content = await this.#client?.getData(path);
-      return content?.data ?? new Uint8Array();
+      data = await this.#readData(path);
     } catch (error) {
       if (!(error instanceof ZkError)) throw error;
-      return new Uint8Array();
+      writeErr(`zoon: the command was not run, because ${showText(path)} cannot be read: ${error.reason}\n`);
+      const isLost = error instanceof ConnectionLossError || error instanceof SessionExpiredError;
+      return isLost ? null : ExitCode.failed;
     }
+    if (data === null && event === "Initial") {
+      writeErr(`zoon: ${showText(path)} does not exist, so the command gets no data\n`);
+    }
+    return await this.#runCommand({ ...env, ZOON_EXISTS: String(data !== null) }, data ?? new Uint8Array());
+  }
+
+  /** @returns Null if the znode does not exist. */
+  async #readData(path: string): Promise<Uint8Array | null> {
+    try {
+      return (await this.#client!.getData(path)).data ?? new Uint8Array();
+    } catch (error) {
+      if (error instanceof NoNodeError) return null;
+      throw error;
+    }
+  }
+
+  async #runCommand(env: Record<string, string>, input?: Uint8Array): Promise<number> {
+    using child = this.#child = new ChildCommand(this.#command, env, input);
+    const exitCode = await child.ended;
+    this.#child = null;
+    return exitCode;
   }
 }
 
