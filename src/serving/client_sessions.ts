@@ -254,11 +254,16 @@ export class ClientSessions {
     if (areMore) this.#expireMore.set();
   }
 
-  #logExpired({ id, timeoutMs }: Session): void {
+  #logExpired({ id, timeoutMs, owner }: Session): void {
     this.#parts.metrics.sessionsExpired.add(1);
-    this.#parts.logger.info("Session expired: nothing was heard from its client in time", {
+    const connection = owner instanceof Connection ? owner : null;
+    const cause = connection !== null && connection.memory.unsent > 0
+      ? "its client has not read its replies in time"
+      : "nothing was heard from its client in time";
+    this.#parts.logger.info(`Session expired: ${cause}`, {
       session: sessionIdToHex(id),
       timeoutMs,
+      ...connection !== null && { address: connection.remoteAddress },
     });
   }
 

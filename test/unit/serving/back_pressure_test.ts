@@ -1,5 +1,6 @@
-import { describe, expect, test } from "bun:test";
+import { describe, expect, spyOn, test } from "bun:test";
 import { limits } from "../../../src/base/limits.ts";
+import { silentLogger } from "../../../src/base/log.ts";
 import { OpCode, Xid } from "../../../src/protocol/op_code.ts";
 import { type BenchClient, createBody, readBody } from "../../kit/hub_bench.ts";
 import { setBody, SmallServer, times, xidsOf } from "../../kit/small_server.ts";
@@ -86,8 +87,13 @@ test("the session of a paused client lasts while it reads its replies, and ends 
     client.request(2, OpCode.setData, setBody("/large", 2000));
   }
   expect([slow.isPaused, hung.isPaused]).toEqual([true, true]);
+  using log = spyOn(silentLogger, "info");
   server.pass(6000, () => slow.unsentBytes--);
   expect([slow, hung].map((client) => isExpired(server, client))).toEqual([false, true]);
+  expect(log).toHaveBeenCalledWith(
+    "Session expired: its client has not read its replies in time",
+    expect.objectContaining({ address: "127.0.0.1" }),
+  );
 });
 
 test("a slow reader goes on when its socket is empty, also if the server learns that before the drain", () => {
