@@ -293,6 +293,14 @@ test("a signal ends a command whose server has stopped answering", async () => {
 }, 60_000);
 
 describe("zoon elect", () => {
+  test("refuses a command with --observe, and a --grace that the session cannot give", async () => {
+    expect((await run("elect", "/leaders/a", "--observe", "--", "true")).code).toBe(2);
+    expect(await run("elect", "/leaders/a", "--session-timeout", "4s", "--grace", "1s")).toMatchObject({
+      code: 125,
+      err: expect.stringContaining("--grace 1 s needs a session timeout of 5 s, and this session has 4 s"),
+    });
+  }, 60_000);
+
   test("one candidate leads at a time, others see who, and the next one takes over", async () => {
     const observer = start("elect", "/leaders/a", "--observe");
     const first = start("elect", "/leaders/a", "--id", "one");

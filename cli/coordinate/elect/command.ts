@@ -28,7 +28,7 @@ export function defineElectCommand() {
     .option("-w, --timeout <time>", "how long to wait to be elected (default: for ever)", durationMs)
     .option(
       "--grace <time>",
-      "time from TERM to KILL if leadership is lost (default: session timeout / 5)",
+      "time from TERM to KILL if leadership is lost (default and maximum: session timeout / 5)",
       durationMs,
     )
     .option("--strict", "resign as soon as the connection is lost")

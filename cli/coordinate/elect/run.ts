@@ -1,7 +1,7 @@
 import { ZkError } from "../../../mod.ts";
 import { type Candidate, Election, type Lock, LockTimeoutError } from "../../../src/recipes/mod.ts";
 import type { ClientFlags } from "../../lib/kit/connect/client_flags.ts";
-import { CliError, ExitCode } from "../../lib/kit/errors.ts";
+import { CliError, ExitCode, wrongUsage } from "../../lib/kit/errors.ts";
 import { graceOf, type HeldEnd, HeldRun } from "../../lib/kit/process/held_command.ts";
 import { writeErr, writeOut } from "../../lib/kit/output.ts";
 import { checkedPath } from "../../lib/kit/znode_path.ts";
@@ -28,6 +28,9 @@ export interface ElectFlags extends ClientFlags {
  */
 export async function runElect(text: string, command: readonly string[], flags: ElectFlags): Promise<number> {
   const path = checkedPath(text);
+  if (flags.observe === true && command.length > 0) {
+    throw wrongUsage("--observe runs no command. Leave it out to take part in the election");
+  }
   await using run = new HeldRun(flags, flags.timeout ?? Infinity);
   try {
     if (flags.observe === true) return await observe(path, run, flags);

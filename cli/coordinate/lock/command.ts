@@ -46,7 +46,7 @@ export function defineLockCommand() {
     )
     .option(
       "--grace <time>",
-      "time from TERM to KILL if the lock is lost (default: session timeout / 5)",
+      "time from TERM to KILL if the lock is lost (default and maximum: session timeout / 5)",
       durationMs,
     )
     .option(

@@ -41,7 +41,7 @@ export function clientCommand(name: string) {
   return withTlsFlags(new Command(name))
     .option("-s, --server <hosts>", "servers to connect to: host:port,host:port…/chroot")
     .addOption(
-      new Option("--session-timeout <time>", "session timeout to ask for").argParser(durationMs)
+      new Option("--session-timeout <time>", "session timeout to ask for, such as 10s").argParser(durationMs)
         .default(30_000, "30s"),
     )
     .option("--auth <credentials>", authHelp, collect)

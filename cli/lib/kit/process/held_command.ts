@@ -18,6 +18,7 @@ import type { ClientFlags } from "../connect/client_flags.ts";
 import { clientOptions, serversOf } from "../connect/client_session.ts";
 import { CliError, ExitCode, wrongUsage } from "../errors.ts";
 import { connectTimeoutMs, waitLong } from "../connect/session.ts";
+import { formatTimeout } from "../text/timeouts.ts";
 
 /**
  * Environment variable with the znodes of the locks under which a command runs, one a line. So `zoon lock`
@@ -207,7 +208,17 @@ function lostEnd({ reason }: LockLostError): HeldEnd {
 /**
  * @returns How long a command may take to end after TERM (default: a fifth of the session timeout, the
  *   longest that is safe).
+ * @throws {CliError} If `--grace` is longer.
  */
 export function graceOf(zk: ZooKeeper, graceMs: number | undefined): number {
-  return graceMs ?? Math.floor(zk.sessionTimeoutMs / 5);
+  const graceMsMax = Math.floor(zk.sessionTimeoutMs / 5);
+  if (graceMs === undefined || graceMs <= graceMsMax) return graceMs ?? graceMsMax;
+  const [granted, needed] = [zk.sessionTimeoutMs, 5 * graceMs].map(formatTimeout);
+  throw new CliError(
+    ExitCode.zoonFailed,
+    `--grace ${
+      formatTimeout(graceMs)
+    } needs a session timeout of ${needed}, and this session has ${granted}. ` +
+      "Shorten --grace, or raise --session-timeout. The servers grant at most their maxSessionTimeout",
+  );
 }
