@@ -16,6 +16,8 @@ import { cpuUsOf, ratioTable, type Row } from "./ratio_table.ts";
 const loads = {
   "gets, 32 in flight": "--mix get --in-flight 32",
   "gets, closed loop": "--mix get",
+  "gets of 900 KiB, 3 clients": "--mix get --connections 3 --value-size 900k --keys 6",
+  "gets of one znode of 900 KiB, 50 clients": "--mix get --value-size 900k --keys 1",
   "sets, 32 in flight": "--mix set --in-flight 32",
   "sets, closed loop": "--mix set",
   "sets, one client": "--mix set --connections 1",
