@@ -2,6 +2,8 @@ import { Summary, type SummaryShare } from "./histogram.ts";
 
 /** Largest number of namespaces. Further ones are ignored, so that random names cannot fill the memory. */
 const namespacesMax = 1_000;
+/** The number of all namespaces that are ignored, and of the root with the name "". */
+export const ignoredNumber = 1;
 
 /** Bytes per request in one namespace, which is the first part of a path. */
 export interface NamespaceTraffic {
@@ -36,11 +38,11 @@ export class TreeTraffic {
     return this.#byNumber[number];
   }
 
-  /** @returns The number of a namespace. All that are ignored, and the root with the name "", have 1. */
+  /** @returns The number of a namespace, or {@link ignoredNumber}. */
   numberOf(name: string): number {
     const known = this.#numbers.get(name);
     if (known !== undefined) return known;
-    if (this.#numbers.size > namespacesMax) return 1;
+    if (this.#numbers.size > namespacesMax) return ignoredNumber;
     const number = this.#freeNumbers.pop() ?? this.#byNumber.push(noTraffic()) - 1;
     this.#numbers.set(name, number);
     return number;

@@ -1,4 +1,4 @@
-import type { NamespaceTraffic, TreeTraffic } from "../metrics/namespace_traffic.ts";
+import { ignoredNumber, type NamespaceTraffic, type TreeTraffic } from "../metrics/namespace_traffic.ts";
 import { ZnodeNumbers } from "./znode_numbers.ts";
 import type { ZnodeRef, ZnodeStore } from "./znode_store.ts";
 
@@ -27,7 +27,10 @@ export class Namespaces {
   /** Must be called before a znode is removed. A top-level znode takes the metrics of its namespace along. */
   forget(ref: ZnodeRef): void {
     const store = this.#store;
-    if (store.parentOf(ref) === store.root) this.#traffic.remove(store.pathOf(ref).slice(1));
+    // One txn may remove a million top-level znodes, and few of them have metrics. The others need no string.
+    if (this.#numbers.of(ref) > ignoredNumber && store.parentOf(ref) === store.root) {
+      this.#traffic.remove(store.pathOf(ref).slice(1));
+    }
     this.#numbers.forget(ref);
   }
 
@@ -40,6 +43,8 @@ export class Namespaces {
     const [, name] = this.#store.pathOf(ref).split("/", 2);
     const number = this.#traffic.numberOf(name);
     this.#numbers.set(ref, number);
+    // `forget` goes by the number of the top-level znode.
+    if (number > ignoredNumber) this.#numbers.set(this.#store.findPath(`/${name}`), number);
     return number;
   }
 }

@@ -1,4 +1,4 @@
-import { expect, test } from "bun:test";
+import { expect, spyOn, test } from "bun:test";
 import { Applier, create, makeTree, remove } from "../../kit/txns.ts";
 
 function makeCountingTree(...paths: string[]) {
@@ -29,6 +29,23 @@ test("top-level znodes that were deleted do not count towards the limit of names
   }
   applier.apply(create("/app"));
   expect(countWrites()).toEqual({ app: 1 });
+});
+
+const fillingPaths = Array.from({ length: 1_000 }, (_, index) => `/${index}`);
+
+test("a top-level znode without metrics is deleted without a search for its name", () => {
+  const { applier } = makeCountingTree(...fillingPaths, "/ignored");
+  const removal = spyOn(applier.tree.traffic, "remove");
+  applier.apply(remove("/ignored"));
+  expect(removal).not.toHaveBeenCalled();
+});
+
+test("a namespace that was ignored at first also takes its later metrics along", () => {
+  const { applier, countWrites } = makeCountingTree(...fillingPaths, "/late");
+  for (const txn of [remove("/0"), create("/late/a"), create("/late/a/b")]) applier.apply(txn);
+  expect(countWrites().late).toBe(1);
+  for (const path of ["/late/a/b", "/late/a", "/late"]) applier.apply(remove(path));
+  expect(countWrites().late).toBeUndefined();
 });
 
 test("the metrics of all namespaces go when a snapshot replaces the tree", () => {
