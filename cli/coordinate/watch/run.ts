@@ -167,7 +167,11 @@ class Watch {
       const change = this.#pending;
       this.#pending = null;
       const exitCode = await this.#runFor(change);
-      if (exitCode === null && !this.#isStopping) continue;
+      if (exitCode === null && !this.#isStopping) {
+        // If no server answers until `--timeout`, this change was not handled.
+        this.#hasSeenChange = this.#pending !== null;
+        continue;
+      }
       const isFailure = exitCode !== 0 && this.#flags.keepGoing !== true;
       if (isFailure || this.#flags.once === true || this.#isStopping) {
         this.#end.resolve(exitCode ?? ExitCode.failed);

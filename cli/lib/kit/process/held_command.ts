@@ -213,12 +213,10 @@ function lostEnd({ reason }: LockLostError): HeldEnd {
 export function graceOf(zk: ZooKeeper, graceMs: number | undefined): number {
   const graceMsMax = Math.floor(zk.sessionTimeoutMs / 5);
   if (graceMs === undefined || graceMs <= graceMsMax) return graceMs ?? graceMsMax;
-  const [granted, needed] = [zk.sessionTimeoutMs, 5 * graceMs].map(formatTimeout);
+  const [grace, needed, granted] = [graceMs, 5 * graceMs, zk.sessionTimeoutMs].map(formatTimeout);
   throw new CliError(
     ExitCode.zoonFailed,
-    `--grace ${
-      formatTimeout(graceMs)
-    } needs a session timeout of ${needed}, and this session has ${granted}. ` +
+    `--grace ${grace} needs a session timeout of ${needed}, and this session has ${granted}. ` +
       "Shorten --grace, or raise --session-timeout. The servers grant at most their maxSessionTimeout",
   );
 }
