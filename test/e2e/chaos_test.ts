@@ -44,7 +44,8 @@ function expectGood({ code, report, progress }: Ended): void {
   expect(report.passed).toBeGreaterThan(8);
   expect(Object.keys(report.faults).length).toBeGreaterThan(2);
   expect(report.elections).toBeGreaterThan(1);
-  expect(report.operations.writesAcknowledged).toBeGreaterThan(500);
+  // Enough that the checkers had something to judge. The number depends on the speed of the machine.
+  expect(report.operations.writesAcknowledged).toBeGreaterThan(100);
 }
 
 describe.skipIf(process.platform === "win32")("an ensemble of real processes keeps its promises", () => {
