@@ -105,28 +105,35 @@ describe("zoon watch", () => {
     expect([await watching.ended, watching.out]).toEqual([1, "run secret\n"]);
   }, 60_000);
 
-  test(
-    "runs a command only after the reconnect, if the connection breaks while it reads the data",
-    async () => {
-      await zk.create("/cut", "whole");
-      let isCut = false;
-      const [host, port] = server.address.split(":");
-      const proxy = createServer((client) => {
-        const upstream = createConnection(Number(port), host).on("error", () => client.destroy());
-        upstream.pipe(client).on("error", () => upstream.destroy()).on("data", (request: Buffer) => {
-          if (isCut || request.readInt32BE(8) !== OpCode.getData) return void upstream.write(request);
-          isCut = true;
-          for (const socket of [client, upstream]) socket.destroy();
-        });
-      }).listen(0, "127.0.0.1");
-      await once(proxy, "listening");
-      const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
-      const end = await runProcess([...zoonCommand, "watch", "-s", address, "/cut", ...showData]);
-      proxy.close();
-      expect(end).toMatchObject({ code: 0, out: "Reconnected true whole\n" });
-    },
-    60_000,
-  );
+  /** Watches through a proxy that breaks the connection at the first read of data. */
+  async function watchAcrossCut(acceptsAgain: boolean, ...args: string[]) {
+    let isCut = false;
+    const [host, port] = server.address.split(":");
+    const proxy = createServer((client) => {
+      if (isCut && !acceptsAgain) return void client.destroy();
+      const upstream = createConnection(Number(port), host).on("error", () => client.destroy());
+      upstream.pipe(client).on("error", () => upstream.destroy()).on("data", (request: Buffer) => {
+        if (isCut || request.readInt32BE(8) !== OpCode.getData) return void upstream.write(request);
+        isCut = true;
+        for (const socket of [client, upstream]) socket.destroy();
+      });
+    }).listen(0, "127.0.0.1");
+    await once(proxy, "listening");
+    const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+    const end = await runProcess([...zoonCommand, "watch", "-s", address, ...args, ...showData]);
+    proxy.close();
+    return end;
+  }
+
+  test("runs a command only after the reconnect, if the read of its data was cut off", async () => {
+    await zk.create("/cut", "whole");
+    expect(await watchAcrossCut(true, "/cut")).toMatchObject({ code: 0, out: "Reconnected true whole\n" });
+  }, 60_000);
+
+  test("fails at its timeout if it never could read the data of a change", async () => {
+    const end = await watchAcrossCut(false, "/unread", "--timeout", "3s");
+    expect(end).toMatchObject({ code: 124, out: "" });
+  }, 60_000);
 
   test("passes signals on to the command and ends after it", async () => {
     const script = 'trap "echo stopping; exit 9" TERM; echo started; while :; do sleep 0.05; done';
