@@ -2,6 +2,7 @@
  * Rules for `deno lint`:
  * - Inside src/ only io/ touches the clock, randomness, timers and the runtime.
  * - The product reads no file by `Bun.file()`.
+ * - Tests use test/kit/failure.ts, not `expect().rejects` or `.resolves`.
  * - Comments keep to the formatter's line width. The formatter does not wrap them.
  */
 
@@ -65,6 +66,15 @@ const plugin = {
             context.report({ node, message }),
         };
       },
+    },
+    "no-rejects": {
+      create: (context: Context) => ({
+        "MemberExpression[object.callee.name='expect'][property.name=/^(rejects|resolves)$/]": (node: Node) =>
+          context.report({
+            node,
+            message: "this can lose a child's output: use await, or test/kit/failure.ts",
+          }),
+      }),
     },
     "comment-width": {
       create: (context: Context) => ({ Program: () => reportWideComments(context) }),

@@ -73,3 +73,9 @@ test("the linter finds Bun.file() in the product", async () => {
   const found = await findings("no-bun-file", ["Bun.stdin.bytes();", 'Bun.file("a").text();']);
   expect(found.filter((place) => place.startsWith("io:"))).toEqual(["io:2"]);
 });
+
+test("the linter finds expect().rejects and .resolves", async () => {
+  const lines = ["expect(a).rejects.toThrow();", "expect(a).resolves.toBe(1);", "expect(a.rejects).toBe(1);"];
+  expect((await findings("no-rejects", lines)).filter((place) => place.startsWith("io:")))
+    .toEqual(["io:1", "io:2"]);
+});

@@ -9,6 +9,7 @@ import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { until } from "../wire/until.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
+import { failure } from "../kit/failure.ts";
 
 async function doctor(...words: string[]) {
   const run = runZoon(["doctor", "--json", ...words]);
@@ -111,7 +112,7 @@ test("the log of a server tells of its slow fsyncs, refused clients and other pr
   const client = await connect(`127.0.0.1:${server.port}`);
   await client.create("/a", "");
   // The second connection from this address:
-  await expect(fetch(`http://127.0.0.1:${server.port}/`)).rejects.toThrow();
+  await failure(fetch(`http://127.0.0.1:${server.port}/`));
   await client.close();
   const isLogged = () => server.stderr().includes("it speaks HTTP") || undefined;
   await until("HTTP in the log", async () => {

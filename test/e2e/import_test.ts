@@ -7,6 +7,7 @@ import { dirname, join } from "node:path";
 import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
 import { connect, NoAuthError, type ZooKeeper } from "../../mod.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
+import { expectFailure } from "../kit/failure.ts";
 import { Chance } from "../kit/chance.ts";
 import { imitateKeeper } from "./keeper_imitation.ts";
 import {
@@ -223,7 +224,7 @@ describe("an ACL that differs from the JSON", () => {
     });
     expect((await runReported(`${command} --acls`, login)).err).toContain("ACL replaced  /acl/pw\n");
     expect((await check()).code).toBe(0);
-    await expect(zk.getData("/acl/pw")).rejects.toThrow("NOAUTH");
+    await expectFailure(zk.getData("/acl/pw"), "NOAUTH");
   });
 
   test("shuts readers out before the data is written, and is taken back if that fails", async () => {

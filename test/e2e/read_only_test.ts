@@ -5,6 +5,7 @@ import { errorCode } from "../wire/codes.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { connectFrame } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
+import { failure } from "../kit/failure.ts";
 import type { Ensemble } from "../kit/ensemble.ts";
 import { LoneSurvivor } from "./lone_survivor.ts";
 import { until } from "../wire/until.ts";
@@ -62,7 +63,7 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
         const connection = await WireConnection.open(target);
         connection.send(connectFrame(fields));
         await connection.closed;
-        await expect(connection.nextFrame()).rejects.toThrow();
+        await failure(connection.nextFrame());
       }
       const brief = await WireSession.open(target, { readOnly: true });
       expect((await brief.closeSession()).err).toBe(0);
@@ -91,7 +92,7 @@ describe.skipIf(process.platform === "win32")("a server that has lost its quorum
         await until("a read-only session", () => zk.state === "connectedReadOnly" || undefined);
         const { sessionId } = zk;
         expect(new TextDecoder().decode((await zk.getData("/ro")).data!)).toBe("other");
-        await expect(zk.setData("/ro", "third")).rejects.toBeInstanceOf(NotReadOnlyError);
+        expect(await failure(zk.setData("/ro", "third"))).toBeInstanceOf(NotReadOnlyError);
         let told = 0;
         await zk.getData("/ro", { watch: () => told++ });
         await survivor.heal();

@@ -5,6 +5,7 @@ import { createSubtree, readSubtree } from "../../cli/lib/subtrees/subtree_copy.
 import { connect, openAcl, type ZooKeeper } from "../../mod.ts";
 import { type TestServer, testServer } from "./shell_harness.ts";
 import type { ZnodeContent } from "../../cli/lib/subtrees/subtree.ts";
+import { expectFailure } from "../kit/failure.ts";
 
 let server: TestServer;
 let zk: ZooKeeper;
@@ -75,8 +76,10 @@ test("what exists is kept, or replaced where it differs", async () => {
 
 test("a source without children deletes nothing", async () => {
   await restore(small, "/whole", keep);
-  await expect(restore(small.slice(0, 1), "/whole", { ...replace, deleteOthers: true }))
-    .rejects.toThrow("The source is empty");
+  await expectFailure(
+    restore(small.slice(0, 1), "/whole", { ...replace, deleteOthers: true }),
+    "The source is empty",
+  );
   expect(await zk.getAllChildrenNumber("/whole")).toBe(3);
 });
 
@@ -92,9 +95,10 @@ test("thousands of znodes take several transactions, each after the one with its
 });
 
 test("a refusal names the znode and the reason", async () => {
-  await expect(restore(small, "/none/x", keep)).rejects.toThrow("its parent /none does not exist");
+  await expectFailure(restore(small, "/none/x", keep), "its parent /none does not exist");
   await zk.create("/closed", "", { acl: readOnly });
-  await expect(restore(small, "/closed/x", keep)).rejects.toThrow(
+  await expectFailure(
+    restore(small, "/closed/x", keep),
     "/closed/x: no permission to create znodes below /closed;",
   );
 });
@@ -110,7 +114,7 @@ test("the ACLs of a batch that is written stay when a later batch is refused", a
   );
   await steps.next();
   await zk.create("/batches/c", "");
-  await expect(Array.fromAsync(steps)).rejects.toThrow(/created it meanwhile.* to continue$/);
+  await expectFailure(Array.fromAsync(steps), /created it meanwhile.* to continue$/);
   expect((await zk.getAcl("/batches/a")).acl).toContainEqual(readOnly[0]);
 });
 
@@ -172,8 +176,8 @@ test.each([["keep", keep], ["replace", replace]])(
     await half.return();
     // The same address is no right to read a parent of bob's, nor to change its ACL.
     await using other = await loginAs(undefined);
-    await expect(other.getData(top)).rejects.toThrow("NOAUTH");
-    await expect(other.setAcl(top, openAcl)).rejects.toThrow("NOAUTH");
+    await expectFailure(other.getData(top), "NOAUTH");
+    await expectFailure(other.setAcl(top, openAcl), "NOAUTH");
     await using again = await loginAs(undefined);
     const steps = await Array.fromAsync(restoreSubtree(again, bobs, top, options));
     expect(steps.filter(({ action }) => action === "create").map(({ path }) => path)).toEqual([
@@ -196,7 +200,7 @@ test.each([1, 2, 3])(
         return typeof value === "function" ? value.bind(client) : value;
       },
     });
-    await expect(Array.fromAsync(restoreSubtree(failing, bobs, top, keep))).rejects.toThrow("stopped");
+    await expectFailure(Array.fromAsync(restoreSubtree(failing, bobs, top, keep)), "stopped");
     await using again = await loginAs(undefined);
     await Array.fromAsync(restoreSubtree(again, bobs, top, at === 2 ? replace : keep));
     await expectBobs(top);

@@ -7,6 +7,7 @@ import { shellWord } from "../../cli/lib/kit/text/shell_word.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts";
+import { expectFailure } from "../kit/failure.ts";
 import { Chance } from "../kit/chance.ts";
 import {
   RunningProcess,
@@ -372,5 +373,5 @@ test("the library creates parents and deletes subtrees, also while others do the
     fixture.zk.delete("/lib/1", { recursive: true }),
   ]);
   expect(await fixture.zk.exists("/lib")).toBeNull();
-  await expect(fixture.zk.delete("/lib", { recursive: true })).rejects.toThrow("NONODE");
+  await expectFailure(fixture.zk.delete("/lib", { recursive: true }), "NONODE");
 });

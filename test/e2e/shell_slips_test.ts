@@ -15,6 +15,7 @@ import {
   withoutReport,
   zoonCommand,
 } from "./shell_harness.ts";
+import { expectFailure } from "../kit/failure.ts";
 
 setDefaultTimeout(60_000);
 
@@ -114,7 +115,7 @@ describe("a copy", () => {
     expect(err).toContain("\nThe quota of /renamed/a was left out");
     expect((await fixture.zk.getChildren("/zookeeper/quota")).children).toEqual(["renamed"]);
     await fixture.zk.create("/renamed/a/1");
-    await expect(fixture.zk.create("/renamed/a/2")).rejects.toThrow("QUOTAEXCEEDED");
+    await expectFailure(fixture.zk.create("/renamed/a/2"), "QUOTAEXCEEDED");
   });
 
   test("by import -f works below a parent that may only be read, also twice", async () => {

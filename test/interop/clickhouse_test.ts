@@ -4,6 +4,7 @@ import { WireSession } from "../wire/session.ts";
 import { until } from "../wire/until.ts";
 import { ClickHouseServer, EmbeddedClickHouse } from "./clickhouse.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
+import { expectFailure } from "../kit/failure.ts";
 import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { brokenPromises, StockLoad } from "./stock_load.ts";
 import { target } from "./target.ts";
@@ -92,7 +93,7 @@ test.if(target === "zoon")(
       Array.from(logged, ([name, state]) => [name.toLowerCase(), state]),
     );
     const tooLarge = "INSERT INTO pairs SELECT 1, concat(repeat('a', 900000), repeat('b', 200000))";
-    await expect(house.query(tooLarge)).rejects.toThrow("Coordination error: Bad arguments");
+    await expectFailure(house.query(tooLarge), "Coordination error: Bad arguments");
     expect(await house.query("SELECT count() FROM pairs")).toBe("0\n");
 
     await house.query("CREATE TABLE sums (a Int32) ENGINE = MergeTree ORDER BY a");

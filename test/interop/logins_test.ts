@@ -26,6 +26,7 @@ import {
   writeLoginFiles,
 } from "./login_servers.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";
+import { expectFailure, failure } from "../kit/failure.ts";
 
 /** What the server knows of a client that connects this way, apart from its address. */
 const idsOf: Record<Way, readonly string[] | "refused"> = {
@@ -167,20 +168,20 @@ describe.each([["Zoon", () => zoon], ["Apache", () => apache]])("Zoon's client a
     });
     for (const [scheme, id] of [["sasl", "bob"], ["x509", subject]]) {
       await owner.create(`/${scheme}`, "mine", { acl: [{ perms: Perms.all, scheme, id }] });
-      await expect(eve.getData(`/${scheme}`)).rejects.toThrow("getData");
+      await expectFailure(eve.getData(`/${scheme}`), "getData");
       expect((await owner.getData(`/${scheme}`)).text).toBe("mine");
     }
   });
 
   test("a wrong password and an unknown authority end it with a reason", async () => {
     const failed = connect(servers().passwords, { sasl: { ...bob, password: "wrong" } });
-    await expect(failed).rejects.toBeInstanceOf(AuthFailedError);
-    await expect(failed).rejects.toThrow(/refused the login \(DIGEST-MD5, user "bob"/);
+    expect(await failure(failed)).toBeInstanceOf(AuthFailedError);
+    await expectFailure(failed, /refused the login \(DIGEST-MD5, user "bob"/);
     const foreign = connect(servers().passwords, {
       tls: { ca: pem("foreign.pem") },
       connectTimeoutMs: 1_000,
     });
-    await expect(foreign).rejects.toThrow("not trusted");
+    await expectFailure(foreign, "not trusted");
   });
 
   test("the shell and the bench, with the JAAS file of Apache's clients", async () => {

@@ -11,6 +11,7 @@ import {
   type ZooKeeper,
 } from "../../mod.ts";
 import { freePorts } from "../../local_ensemble/local_ensemble.ts";
+import { failure } from "../kit/failure.ts";
 import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { until } from "../wire/until.ts";
 import {
@@ -260,7 +261,7 @@ export function testReconfiguration(flavors: readonly [Flavor, Flavor, Flavor]):
   reconfigTest("only a client that may write /zookeeper/config can change the ensemble", async (servers) => {
     const nobody = await connect(servers.connectString);
     try {
-      await expect(nobody.reconfig({})).rejects.toMatchObject({ code: -102 });
+      expect(await failure(nobody.reconfig({}))).toMatchObject({ code: -102 });
       const client = await clientOf(...servers.members);
       await client.setAcl("/zookeeper/config", [{ scheme: "world", id: "anyone", perms: 3 }]);
       await nobody.sync("/");

@@ -3,6 +3,7 @@ import { expect, test } from "bun:test";
 import { connect, SystemError } from "../../mod.ts";
 import { Mutex } from "../../recipes.ts";
 import { freshPath, startServer } from "../e2e/process.ts";
+import { expectFailure } from "../kit/failure.ts";
 import { writeAgedData } from "../kit/aged_data.ts";
 import { startApache } from "./apache_server.ts";
 
@@ -15,7 +16,7 @@ test("a lock on an Apache server whose counter ends has one holder, and Zoon ope
     const others = await Promise.allSettled([1, 2, 3].map(() => new Mutex(zk, "/old").acquire()));
     expect(others).toEqual(others.map(() => ({ status: "rejected", reason: expect.any(SystemError) })));
     await last.release();
-    await expect(new Mutex(zk, "/old").acquire()).rejects.toThrow("no sequence numbers left");
+    await expectFailure(new Mutex(zk, "/old").acquire(), "no sequence numbers left");
     // The last txn of the log has a wrong digest.
     await zk.create("/old/plain", "");
     await apache.kill();

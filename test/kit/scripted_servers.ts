@@ -296,14 +296,3 @@ export function dataBody(text: string, version = 0): (writer: JuteWriter) => voi
     writeStat(writer, version);
   };
 }
-
-/** @returns The error a promise is rejected with. */
-export async function failure(promise: Promise<unknown>): Promise<Error> {
-  try {
-    await promise;
-  } catch (error) {
-    if (error instanceof Error) return error;
-    throw error;
-  }
-  throw new Error("it was expected to fail");
-}

@@ -3,6 +3,7 @@ import { OpCode } from "../../../src/protocol/op_code.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
 import { RecordedClient } from "../../chaos/recorded_client.ts";
 import { Recording } from "../../chaos/recording.ts";
+import { failure } from "../../kit/failure.ts";
 import { dataBody, FakeWorld, notificationFrame, replyFrame } from "../../kit/scripted_servers.ts";
 
 const address = "s1:2181";
@@ -27,7 +28,7 @@ test("Requests, replies and watch events are recorded as they pass", async () =>
   connection.notify(EventType.nodeDataChanged, "/a", 8);
   connection.close();
   await reads[0];
-  await expect(reads[1]).rejects.toThrow();
+  await failure(reads[1]);
   expect(kinds()).toEqual([
     "connected",
     "invoked",

@@ -3,8 +3,8 @@ import { expect, test } from "bun:test";
 import { warnOfUnknownOptions } from "../../../src/client/arguments.ts";
 import { BadArgumentsError } from "../../../src/client/errors.ts";
 import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
-import { failure } from "../../kit/scripted_servers.ts";
 import { connectFake } from "./session.ts";
+import { failure } from "../../kit/failure.ts";
 
 // deno-lint-ignore no-explicit-any
 type Untyped = Record<keyof ZooKeeper, (...args: any[]) => Promise<unknown>>;

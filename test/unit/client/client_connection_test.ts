@@ -15,7 +15,8 @@ import {
 } from "../../../src/client/errors.ts";
 import type { FailedAttempt, StateChange } from "../../../src/client/types.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
-import { dataBody, failure, FakeWorld, replyFrame, writeStat } from "../../kit/scripted_servers.ts";
+import { failure } from "../../kit/failure.ts";
+import { dataBody, FakeWorld, replyFrame, writeStat } from "../../kit/scripted_servers.ts";
 import { frame } from "../../kit/frame.ts";
 import { connectFake, reconnect } from "./session.ts";
 

@@ -6,7 +6,8 @@ import type { ZooKeeper } from "../../../src/client/zookeeper.ts";
 import { decodeAcl, openAcl, readAcl } from "../../../src/protocol/acl.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import type { JuteReader } from "../../../src/jute/reader.ts";
-import { dataBody, failure, writeStat } from "../../kit/scripted_servers.ts";
+import { failure } from "../../kit/failure.ts";
+import { dataBody, writeStat } from "../../kit/scripted_servers.ts";
 import { connectFake } from "./session.ts";
 
 const createCases: [string, CreateOptions, number, number, number | null][] = [

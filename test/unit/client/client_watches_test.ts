@@ -5,7 +5,8 @@ import { NoWatcherError, SessionExpiredError, WatchOverflowError } from "../../.
 import type { WatchEvent, WatchListener } from "../../../src/client/types.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { EventType } from "../../../src/protocol/watch_event.ts";
-import { dataBody, failure, notificationFrame, replyFrame, writeStat } from "../../kit/scripted_servers.ts";
+import { failure } from "../../kit/failure.ts";
+import { dataBody, notificationFrame, replyFrame, writeStat } from "../../kit/scripted_servers.ts";
 import { connectFake, type FakeSession, reconnect } from "./session.ts";
 
 /** A listener that writes down what it hears. */

@@ -7,7 +7,8 @@ import type { ClientOptions } from "../../../src/client/types.ts";
 import { systemHasher } from "../../../src/io/system_hasher.ts";
 import { OpCode } from "../../../src/protocol/op_code.ts";
 import { clientRealm, DigestServer } from "../../../src/protocol/sasl/digest_md5.ts";
-import { dataBody, failure, FakeWorld, type ServerSide } from "../../kit/scripted_servers.ts";
+import { failure } from "../../kit/failure.ts";
+import { dataBody, FakeWorld, type ServerSide } from "../../kit/scripted_servers.ts";
 
 const sasl = { username: "bob", password: "bob secret" };
 

@@ -6,6 +6,7 @@ import { ListenError, type Socket } from "../../../src/base/network.ts";
 import { BunNetwork } from "../../../src/io/network/bun_network.ts";
 import { SharedCopies } from "../../../src/tree/shared_copies.ts";
 import { dial, networkSuite, patterned, serve, Side } from "./network_suite.ts";
+import { expectFailure, failure } from "../../kit/failure.ts";
 
 networkSuite("BunNetwork", () => new BunNetwork());
 
@@ -161,27 +162,23 @@ describe("BunNetwork's addresses", () => {
 
   test("a port held for all addresses is busy for one of them", async () => {
     const { listener } = await serve(network, "");
-    const failure = await network.listen("127.0.0.1", listener.port, (socket) => new Side(socket)).catch((
-      e,
-    ) => e);
-    expect(failure).toBeInstanceOf(ListenError);
-    expect(failure.code).toBe("EADDRINUSE");
+    const error = await failure(network.listen("127.0.0.1", listener.port, (socket) => new Side(socket)));
+    expect(error).toBeInstanceOf(ListenError);
+    expect(error).toMatchObject({ code: "EADDRINUSE" });
     listener.close();
   });
 
   test("an address that is not this machine's cannot be listened on", async () => {
-    const failure = await network.listen("192.0.2.1", 0, (socket) => new Side(socket)).catch((error) =>
-      error
-    );
-    expect(failure).toBeInstanceOf(ListenError);
-    expect(failure.code).toBe("EADDRNOTAVAIL");
-    expect(failure.message).toContain("192.0.2.1");
+    const error = await failure(network.listen("192.0.2.1", 0, (socket) => new Side(socket)));
+    expect(error).toBeInstanceOf(ListenError);
+    expect(error).toMatchObject({ code: "EADDRNOTAVAIL" });
+    expect(error.message).toContain("192.0.2.1");
   });
 
   test("dialing a port that nobody listens on is refused with its address", async () => {
     const { listener } = await serve(network);
     listener.close();
-    await expect(dial(network, listener.port)).rejects.toThrow(`127.0.0.1:${listener.port}: ECONNREFUSED`);
+    await expectFailure(dial(network, listener.port), `127.0.0.1:${listener.port}: ECONNREFUSED`);
   });
 
   test("dialing is given up when nothing answers in time", async () => {

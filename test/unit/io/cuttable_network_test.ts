@@ -1,6 +1,7 @@
 import { describe, expect, test } from "bun:test";
 import type { Socket, SocketEvents } from "../../../src/base/network.ts";
 import { CuttableNetwork } from "../../../src/io/network/cuttable_network.ts";
+import { expectFailure } from "../../kit/failure.ts";
 import { MemoryNetwork } from "../../kit/memory_network.ts";
 
 /** What one side of a connection has heard. */
@@ -90,7 +91,7 @@ describe("a server that is cut off", () => {
   test("cannot connect, unless it heals in time", async () => {
     const { inner, network } = await connected();
     network.setCut(true);
-    await expect(network.dial("", 1, 1, new Side().open)).rejects.toThrow("cut off");
+    await expectFailure(network.dial("", 1, 1, new Side().open), "cut off");
     const late = new Side();
     const dialled = network.dial("", 1, 10_000, late.open);
     await inner.settle();

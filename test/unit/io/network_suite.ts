@@ -2,6 +2,7 @@ import { crc32 } from "node:zlib";
 import { describe, expect, test } from "bun:test";
 import { ListenError, type Network, type Socket, type SocketEvents } from "../../../src/base/network.ts";
 import { FrameSplitter } from "../../../src/jute/frame.ts";
+import { failure } from "../../kit/failure.ts";
 
 /** The owner of one side of a connection: remembers what it is told and lets a test wait for more. */
 export class Side implements SocketEvents {
@@ -299,21 +300,18 @@ export function networkSuite(name: string, makeNetwork: () => Network, connectio
     test("a busy port is refused with its address", async () => {
       const network = makeNetwork();
       const { listener } = await serve(network);
-      const failure = await network.listen("127.0.0.1", listener.port, (socket) => new Side(socket)).catch((
-        e,
-      ) => e);
-      expect(failure).toBeInstanceOf(ListenError);
-      expect(failure.code).toBe("EADDRINUSE");
-      expect(failure.message).toContain(`127.0.0.1:${listener.port}`);
+      const error = await failure(network.listen("127.0.0.1", listener.port, (socket) => new Side(socket)));
+      expect(error).toBeInstanceOf(ListenError);
+      expect(error).toMatchObject({ code: "EADDRINUSE" });
+      expect(error.message).toContain(`127.0.0.1:${listener.port}`);
       listener.close();
     });
 
     test("a closed listener accepts nobody, keeps its connections, and its port is free", async () => {
       const { network, listener, client, server } = await pair();
       listener.close();
-      // Not by expect().rejects, which lets no other timer of this process fire while it waits.
-      const failure = await dial(network, listener.port).catch((error) => error);
-      expect(failure.message).toContain(`127.0.0.1:${listener.port}`);
+      const error = await failure(dial(network, listener.port));
+      expect(error.message).toContain(`127.0.0.1:${listener.port}`);
       client.socket.write(patterned(10));
       await server.until(() => server.received === 10);
       const again = await network.listen("127.0.0.1", listener.port, (socket) => new Side(socket));

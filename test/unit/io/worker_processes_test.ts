@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import type { Socket } from "../../../src/base/network.ts";
 import { dialPrivately, listenPrivately, makePrivateSocket } from "../../../src/io/network/private_socket.ts";
 import { WorkerProcesses } from "../../../src/io/workers/worker_processes.ts";
+import { failure } from "../../kit/failure.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
 import { until } from "../../wire/until.ts";
 import { Side } from "./network_suite.ts";
@@ -107,6 +108,6 @@ describe.skipIf(process.platform === "win32")("a private socket", () => {
     listener.close();
     remove();
     expect(existsSync(dirname(path))).toBe(false);
-    await expect(dialPrivately(path, (one) => new Side(one))).rejects.toThrow();
+    await failure(dialPrivately(path, (one) => new Side(one)));
   });
 });

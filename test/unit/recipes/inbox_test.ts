@@ -1,5 +1,6 @@
-import { expect, test } from "bun:test";
+import { test } from "bun:test";
 import { Readers } from "../../../src/recipes/_inbox.ts";
+import { expectFailure } from "../../kit/failure.ts";
 
 test("a stream of changes ends if its signal aborts before the first change is asked for", async () => {
   const readers = new Readers<string, number>((_older, newer) => newer);
@@ -9,5 +10,5 @@ test("a stream of changes ends if its signal aborts before the first change is a
   const first = changes.next();
   // This would end the stream, too, but without the signal's reason.
   readers.end();
-  await expect(first).rejects.toThrow("no more");
+  await expectFailure(first, "no more");
 });

@@ -8,7 +8,8 @@ import { SelfDeadlockError } from "../../../src/recipes/errors.ts";
 import { provideAsyncContext } from "../../../src/recipes/lock.ts";
 import { Mutex } from "../../../src/recipes/mutex.ts";
 import { ReadWriteLock } from "../../../src/recipes/read_write_lock.ts";
-import { failure, writeStat } from "../../kit/scripted_servers.ts";
+import { failure } from "../../kit/failure.ts";
+import { writeStat } from "../../kit/scripted_servers.ts";
 import { connectFake, type FakeSession, reconnect } from "../client/session.ts";
 
 provideAsyncContext(new AsyncLocalStorage());

@@ -1,8 +1,8 @@
 import { expect, test } from "bun:test";
 import { BadArgumentsError } from "../../../src/client/errors.ts";
 import { Counter, Election, MultiLock, Mutex, Queue } from "../../../src/recipes/mod.ts";
-import { failure } from "../../kit/scripted_servers.ts";
 import { connectFake } from "../client/session.ts";
+import { failure } from "../../kit/failure.ts";
 
 test.each([
   [{ timeout: 500 }, "write timeoutMs"],

@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, test } from "bun:test";
+import { expectFailure } from "../../kit/failure.ts";
 import { bytes, frame, handshake, openStation, portOf, Station } from "../../kit/election_station.ts";
 import { Raw, World } from "../../kit/world.ts";
 
@@ -296,7 +297,8 @@ describe("listening", () => {
     const listening = station.port.listen([{ host: "host1", port: portOf(1) }]);
     listening.catch(() => {});
     await world.pass(2000);
-    await expect(listening).rejects.toThrow(
+    await expectFailure(
+      listening,
       "Cannot listen on host1:3001: the port is in use; this is the election port, tried 3 times",
     );
   });
@@ -360,7 +362,7 @@ describe("listening", () => {
     const raw = await world.raw(portOf(1), handshake(2));
     await one.port.listen([{ host: "host1", port: 888 }]);
     expect(one.port.ports).toEqual([888]);
-    await expect(world.raw(portOf(1), handshake(3))).rejects.toThrow("refuses");
+    await expectFailure(world.raw(portOf(1), handshake(3)), "refuses");
     await world.raw(888, handshake(3));
     expect([raw.closed, one.port.linked]).toEqual([false, [2, 3]]);
   });
@@ -386,6 +388,6 @@ test("a closed port closes all links and does nothing more", async () => {
   expect(taken.map((raw) => [raw.hex, raw.closed])).toEqual([["", true]]);
   expect(world.network.dials.length).toBe(dialled);
   expect(one.seen()).toEqual([]);
-  await expect(world.raw(portOf(1), handshake(2))).rejects.toThrow("refuses");
+  await expectFailure(world.raw(portOf(1), handshake(2)), "refuses");
   expect(world.clock.timers.size).toBe(0);
 });

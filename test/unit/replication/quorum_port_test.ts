@@ -4,6 +4,7 @@ import { JuteWriter } from "../../../src/jute/writer.ts";
 import { learnerProtocolVersion, PacketType, writeLearnerInfo } from "../../../src/protocol/quorum_packet.ts";
 import type { ServerId } from "../../../src/quorum/quorum.ts";
 import { QuorumPort } from "../../../src/replication/leader/quorum_port.ts";
+import { expectFailure } from "../../kit/failure.ts";
 import { FakeHub } from "../../kit/fake_link.ts";
 import { World } from "../../kit/world.ts";
 
@@ -107,6 +108,6 @@ describe("a quorum port of two addresses", () => {
   test("fails without any", async () => {
     const doorway = new Doorway();
     doorway.network.unresolved.add("gone").add("h");
-    await expect(doorway.open("gone", "h")).rejects.toThrow("no address for h");
+    await expectFailure(doorway.open("gone", "h"), "no address for h");
   });
 });

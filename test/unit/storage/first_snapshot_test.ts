@@ -1,5 +1,6 @@
 import { expect, test } from "bun:test";
 import { startServer } from "../../../src/server/server.ts";
+import { expectFailure } from "../../kit/failure.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { load } from "../../kit/load_config.ts";
 import { environmentWithDisk } from "../../kit/server_environment.ts";
@@ -11,7 +12,7 @@ test("the first snapshot that a member of an ensemble writes holds the membershi
   const cfg = ["dataDir=/data", "clientPort=2181", "initLimit=5", "syncLimit=2", ...members].join("\n");
   const { config } = load({ cfg, serverId: 1 });
   const starting = startServer(config, environmentWithDisk(disk));
-  await expect(starting).rejects.toThrow("no port");
+  await expectFailure(starting, "no port");
   const snapshot = Buffer.from(disk.bytesOf("/data/version-2/snapshot.0")).toString("latin1");
   expect(snapshot).toContain([...members, "version=0"].join("\n"));
 });

@@ -4,6 +4,7 @@ import { type LogFields, silentLogger } from "../../../src/base/log.ts";
 import { loadServerConfig } from "../../../src/config/zoo_cfg.ts";
 import { type ServerEnvironment, startServer } from "../../../src/server/server.ts";
 import { logHeader } from "../../../src/storage/log/txn_log_format.ts";
+import { expectFailure } from "../../kit/failure.ts";
 import { viewOf } from "../../kit/status.ts";
 import { MemoryDisk } from "../../kit/memory_disk.ts";
 import { entryFor, join, record, RecordedLogger } from "../../kit/log_files.ts";
@@ -82,7 +83,7 @@ describe("a server that starts", () => {
     const whole = disk.bytesOf("/data/version-2/log.1");
     await stopOn(disk, await start(disk));
     disk.put("/data/version-2/log.1", whole.slice(0, -1));
-    expect(start(disk)).rejects.toThrow("had txns up to 0x3, but the data in /data/version-2 ends at 0x2");
+    await expectFailure(start(disk), "had txns up to 0x3, but the data in /data/version-2 ends at 0x2");
     disk.put("/data/version-2/log.1", whole);
     expect(viewOf(await start(disk)).lastZxid).toBe(3);
   });
@@ -90,9 +91,11 @@ describe("a server that starts", () => {
   test("is refused if another server uses its data, or only its logs", async () => {
     const disk = new MemoryDisk();
     await start(disk, ["dataLogDir=/logs"]);
-    await expect(start(disk, [], "20 b")).rejects.toThrow("/data belongs to a running server");
-    await expect(start(disk, ["dataDir=/other", "dataLogDir=/logs"], "20 b"))
-      .rejects.toThrow("/logs belongs to a running server");
+    await expectFailure(start(disk, [], "20 b"), "/data belongs to a running server");
+    await expectFailure(
+      start(disk, ["dataDir=/other", "dataLogDir=/logs"], "20 b"),
+      "/logs belongs to a running server",
+    );
     expect(disk.list("/other")).toEqual(["version-2"]);
   });
 
@@ -195,7 +198,7 @@ describe("a server that starts", () => {
     const disk = new MemoryDisk();
     await stopOn(disk, await start(disk));
     disk.put("/data/log.1", new Uint8Array(9));
-    await expect(start(disk)).rejects.toThrow("run: mv /data/log.* /data/version-2/. If not");
+    await expectFailure(start(disk), "run: mv /data/log.* /data/version-2/. If not");
   });
 
   test("continues with one warning if directories cannot be fsynced, and stops at any other error", async () => {
@@ -209,15 +212,15 @@ describe("a server that starts", () => {
     }
     const disk = new MemoryDisk();
     disk.fault = ({ operation }) => operation === "fsyncDirectory" ? "EIO" : null;
-    await expect(start(disk)).rejects.toThrow("EIO");
+    await expectFailure(start(disk), "EIO");
   });
 
   test("and fails unlocks the directory", async () => {
     const disk = await usedDisk(1);
     disk.remove("/data/version-2/snapshot.0");
-    await expect(start(disk)).rejects.toThrow("no snapshot");
+    await expectFailure(start(disk), "no snapshot");
     expect(disk.list("/data")).toEqual(["version-2"]);
     const other = await usedDisk(1);
-    await expect(workUntil(other, start(other, ["clientPort=2181"]))).rejects.toThrow("no port");
+    await expectFailure(workUntil(other, start(other, ["clientPort=2181"])), "no port");
   });
 });

@@ -3,6 +3,7 @@ import { ConnectionLossError, ErrorCode, MarshallingError, NoAuthError } from ".
 import { childPath } from "../../../../src/protocol/path.ts";
 import { walkWithin } from "../../../../cli/console/search_limits.ts";
 import { FakeTree, fakeZooKeeper } from "../shell/fake_zookeeper.ts";
+import { failure } from "../../../kit/failure.ts";
 
 const crowd = 1_000;
 
@@ -78,7 +79,7 @@ describe("a walk within limits", () => {
   test("fails when the connection is lost", async () => {
     const tree = failingAt("getChildren /a", new ConnectionLossError(false, request));
     const client = Object.assign(fakeZooKeeper(tree), { state: "disconnected" });
-    await expect(walkAll(tree, { client })).rejects.toBeInstanceOf(ConnectionLossError);
+    expect(await failure(walkAll(tree, { client }))).toBeInstanceOf(ConnectionLossError);
   });
 
   test("ends when nobody waits for it", async () => {

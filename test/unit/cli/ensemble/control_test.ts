@@ -7,6 +7,7 @@ import { askLauncher } from "../../../../cli/lib/servers/control_client.ts";
 import type { ControlReply, ControlRequest } from "../../../../cli/lib/servers/control_protocol.ts";
 import { serveControl } from "../../../../cli/ensemble/control_server.ts";
 import { view } from "./_view.ts";
+import { expectFailure } from "../../../kit/failure.ts";
 
 let scratch = "";
 beforeAll(() => {
@@ -93,7 +94,7 @@ describe("commands", () => {
       path,
       () => Promise.resolve({ kind: "other" } as unknown as ControlReply),
     );
-    await expect(askLauncher(path, { command: "status" })).rejects.toThrow("another version of zoon");
+    await expectFailure(askLauncher(path, { command: "status" }), "another version of zoon");
     await control.close();
   });
 });

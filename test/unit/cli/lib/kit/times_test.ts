@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from "bun:test";
 import { isMoment, readTime, readZxid, showTime } from "../../../../../cli/lib/kit/text/times.ts";
+import { expectFailure } from "../../../../kit/failure.ts";
 
 const now = new Date(2026, 11, 21, 10, 30, 15);
 const read = async (text: string) => {
@@ -32,9 +33,9 @@ test("times are read as people write them", async () => {
 
 test("other text and future times are refused", async () => {
   for (const text of ["", "soon", "2026-99-01", "2h ago at home", "0x15", "17"]) {
-    await expect(readTime(text, now.getTime())).rejects.toThrow("is no time such as");
+    await expectFailure(readTime(text, now.getTime()), "is no time such as");
   }
-  await expect(readTime("tomorrow", now.getTime())).rejects.toThrow("is in the future");
+  await expectFailure(readTime("tomorrow", now.getTime()), "is in the future");
 });
 
 test("a moment is a time, a zxid or now", async () => {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { CertificateFiles, checkNames } from "../../../../../cli/lib/server_files/certificate_files.ts";
 import { serverOf } from "../../../../../cli/setup/certificates/run.ts";
 import { passwordVariable } from "../../../../../cli/lib/kit/connect/tls_flags.ts";
+import { expectFailure } from "../../../../kit/failure.ts";
 
 // Loading the library and making keys takes a while on a busy machine.
 setDefaultTimeout(30_000);
@@ -61,7 +62,7 @@ describe("the certificates of a directory", () => {
     const { serialNumber } = certificateIn("zk1.example.pem");
     const again = await CertificateFiles.open(directory, terms);
     expect((await again.ensure(serverOf("zk1.example"), terms)).state).toBe("kept");
-    await expect(again.ensure(serverOf("zk1.example,zk1"), terms)).rejects.toThrow("without the name zk1");
+    await expectFailure(again.ensure(serverOf("zk1.example,zk1"), terms), "without the name zk1");
     expect(certificateIn("zk1.example.pem").serialNumber).toBe(serialNumber);
     expect(await again.ensure(serverOf("zk1.example,zk1"), renewal)).toMatchObject({
       state: "renewed",
@@ -118,7 +119,7 @@ describe("the authority", () => {
     }).export({ type: "pkcs8", format: "pem", cipher: "aes-256-cbc", passphrase: "secret" });
     writeFileSync(join(directory, "ca.pem"), certificate.toString("pem"));
     writeFileSync(join(directory, "ca.key"), key);
-    await expect(CertificateFiles.open(directory, terms)).rejects.toThrow(passwordVariable);
+    await expectFailure(CertificateFiles.open(directory, terms), passwordVariable);
     process.env[passwordVariable] = "secret";
     const files = await CertificateFiles.open(directory, terms);
     await files.ensure({ name: "client" }, terms);
@@ -129,13 +130,13 @@ describe("the authority", () => {
     await CertificateFiles.open(directory, terms);
     const key = readFileSync(join(directory, "ca.key"));
     rmSync(join(directory, "ca.key"));
-    await expect(CertificateFiles.open(directory, terms)).rejects.toThrow("ca.key is missing");
+    await expectFailure(CertificateFiles.open(directory, terms), "ca.key is missing");
     const other = join(directory, "other");
     await CertificateFiles.open(other, terms);
     writeFileSync(join(other, "ca.key"), key);
-    await expect(CertificateFiles.open(other, terms)).rejects.toThrow("is not the key of");
+    await expectFailure(CertificateFiles.open(other, terms), "is not the key of");
     writeFileSync(join(other, "ca.key"), "nonsense");
-    await expect(CertificateFiles.open(other, terms)).rejects.toThrow("cannot use the key");
+    await expectFailure(CertificateFiles.open(other, terms), "cannot use the key");
   });
 });
 

@@ -15,6 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { planDirectory, writeDirectory } from "../../../../../cli/lib/subtrees/export_directory.ts";
 import { readDirectory } from "../../../../../cli/lib/subtrees/subtree_directory.ts";
+import { expectFailure } from "../../../../kit/failure.ts";
 
 const top = mkdtempSync(join(tmpdir(), "zoon-directory-"));
 afterAll(() => rmSync(top, { recursive: true }));
@@ -48,7 +49,7 @@ test("a second export replaces files, keeps their modes, and follows znodes that
   chmodSync(join(conf, "run"), 0o755);
   writeFileSync(join(conf, ".gitignore"), "");
   const next = { "/a": "1", "/a/d": "4", "/b": "2", "/run": "5" };
-  await expect(write(conf, next)).rejects.toThrow("b/c is not in /app");
+  await expectFailure(write(conf, next), "b/c is not in /app");
   expect((await read(conf))["/run"]).toBe("3");
   await write(conf, next, true);
   expect(await read(conf)).toEqual({ "": null, ...next });
@@ -80,16 +81,16 @@ test("the Finder's file goes with its directory, and is no znode", async () => {
 test("the advice to use --delete names what that deletes, and an empty subtree deletes nothing", async () => {
   const { conf } = makePlaces();
   await write(conf, { "/a": "1", "/notes": "2", "/src": "", "/src/main": "3" });
-  await expect(write(conf, { "/a": "1" })).rejects.toThrow(/notes, .*src. are not in \/app.*--delete would/);
-  await expect(write(conf, { "": "root" })).rejects.toThrow(/name an empty directory$/);
-  await expect(write(conf, { "": "root" }, true)).rejects.toThrow("The source is empty");
+  await expectFailure(write(conf, { "/a": "1" }), /notes, .*src. are not in \/app.*--delete would/);
+  await expectFailure(write(conf, { "": "root" }), /name an empty directory$/);
+  await expectFailure(write(conf, { "": "root" }, true), "The source is empty");
   expect(list(conf)).toEqual(["a", "notes", "src", "src/main"]);
 });
 
 test("an export deletes no hidden file", async () => {
   const { conf } = makePlaces();
   mkdirSync(join(conf, "module/.git"), { recursive: true });
-  await expect(write(conf, { "/a": "1" }, true)).rejects.toThrow("does not delete the hidden file .git");
+  await expectFailure(write(conf, { "/a": "1" }, true), "does not delete the hidden file .git");
   expect(list(conf)).toEqual(["module", "module/.git"]);
 });
 
@@ -97,7 +98,7 @@ test.each([["zknode.data", "the data of its parent"], ["x".repeat(300), "too lon
   "a name that cannot be a file is refused, and nothing is written (%#)",
   async (name, reason) => {
     const { conf } = makePlaces();
-    await expect(write(conf, { "/a": "1", [`/${name}`]: "2" })).rejects.toThrow(reason);
+    await expectFailure(write(conf, { "/a": "1", [`/${name}`]: "2" }), reason);
     expect(existsSync(conf)).toBe(false);
   },
 );
@@ -128,7 +129,7 @@ test.each([
   mkdirSync(conf);
   writeFileSync(join(conf, ".env"), "secret");
   symlinkSync(target, join(conf, name));
-  await expect(read(conf)).rejects.toThrow(reason);
+  await expectFailure(read(conf), reason);
 });
 
 test("an import follows the links of a mounted ConfigMap", async () => {

@@ -3,6 +3,7 @@ import { NoNodeError } from "../../../../../mod.ts";
 import { forEachPipelined, listSubtree, walkRequestsMax } from "../../../../../cli/lib/subtrees/subtree.ts";
 import { walk as walkFrom } from "../../../../../cli/lib/subtrees/walk.ts";
 import { FakeTree, fakeZooKeeper } from "../../shell/fake_zookeeper.ts";
+import { expectFailure, failure } from "../../../../kit/failure.ts";
 
 const signal = new AbortController().signal;
 
@@ -23,7 +24,7 @@ describe("walk()", () => {
   });
 
   test("fails when the root is missing", async () => {
-    await expect(walk(new FakeTree(), "/none")).rejects.toBeInstanceOf(NoNodeError);
+    expect(await failure(walk(new FakeTree(), "/none"))).toBeInstanceOf(NoNodeError);
   });
 
   test("skips a znode that is deleted meanwhile", async () => {
@@ -104,12 +105,13 @@ describe("listSubtree()", () => {
   });
 
   test("fails when the root is missing, and when it is interrupted", async () => {
-    await expect(listSubtree(fakeZooKeeper(new FakeTree()), "/none", { signal })).rejects.toBeInstanceOf(
+    expect(await failure(listSubtree(fakeZooKeeper(new FakeTree()), "/none", { signal }))).toBeInstanceOf(
       NoNodeError,
     );
     const abort = new AbortController();
     abort.abort();
-    await expect(listSubtree(fakeZooKeeper(new FakeTree()), "/", { signal: abort.signal })).rejects.toThrow(
+    await expectFailure(
+      listSubtree(fakeZooKeeper(new FakeTree()), "/", { signal: abort.signal }),
       "Interrupted",
     );
   });
@@ -136,7 +138,7 @@ describe("forEachPipelined()", () => {
       begun.push(item);
       return item === 2 ? Promise.reject(new Error("two")) : Promise.resolve();
     });
-    await expect(work).rejects.toThrow("two");
+    await expectFailure(work, "two");
     expect(begun).toEqual([1, 2]);
   });
 });
