@@ -21,6 +21,12 @@ interface Node {
   readonly range: readonly [number, number];
   readonly parent: Readonly<Record<string, Node | undefined>>;
 }
+/** The expression around `Date` or `Math`. */
+interface Use {
+  readonly type: string;
+  readonly property: { readonly name?: string; readonly value: string };
+  readonly arguments: readonly Node[];
+}
 interface Context {
   readonly filename: string;
   readonly sourceCode: { readonly text: string; getAllComments(): readonly Pick<Node, "range">[] };
@@ -33,26 +39,12 @@ const plugin = {
     "only-io-has-effects": {
       create(context: Context) {
         if (!/\/src\/(?!io\/)[^/]+\//.test(context.filename.replaceAll("\\", "/"))) return {};
-        const report = (node: Node, name: string) =>
-          context.report({ node, message: `names ${name}: inside src/ only io/ touches the runtime` });
+        // One visitor: with a selector for each form, the whole lint takes twice as long.
         return {
           Identifier(node: Node) {
-            if (effects.has(node.name) && !isMemberName(node)) report(node, node.name);
+            if (!isEffect(node)) return;
+            context.report({ node, message: `uses ${node.name}: inside src/ only io/ touches the runtime` });
           },
-          "MemberExpression[object.name='Date'][property.name='now']": (node: Node) =>
-            report(node, "Date.now"),
-          "MemberExpression[object.name='Date'][property.value='now']": (node: Node) =>
-            report(node, "Date.now"),
-          "MemberExpression[object.name='Math'][property.name='random']": (node: Node) =>
-            report(node, "Math.random"),
-          "MemberExpression[object.name='Math'][property.value='random']": (node: Node) =>
-            report(node, "Math.random"),
-          // `const { now } = Date`
-          "VariableDeclarator[init.name=/^(Date|Math)$/]": (node: Node) =>
-            report(node, "Date or Math as a value"),
-          // `new Date(ms)` does not read the clock.
-          "NewExpression[callee.name='Date'][arguments.length=0]": (node: Node) => report(node, "Date()"),
-          "CallExpression[callee.name='Date']": (node: Node) => report(node, "Date()"),
         };
       },
     },
@@ -103,6 +95,17 @@ function reportWideComments(context: Context): void {
 /** A row of a Markdown table, or a single word such as a URL. */
 function cannotBeWrapped(line: string): boolean {
   return /^\s*(\*|\/\/) +(\|.*\||\S+)\s*$/.test(line);
+}
+
+function isEffect(node: Node): boolean {
+  const { name } = node;
+  if (name !== "Date" && name !== "Math") return effects.has(name) && !isMemberName(node);
+  const { type, property, arguments: given } = node.parent as unknown as Use;
+  // `new Date(ms)` does not read the clock.
+  if (type === "NewExpression") return given.length === 0;
+  if (type === "MemberExpression") return ["now", "random"].includes(property.name ?? property.value);
+  // `Date()`, `const { now } = Date`
+  return type === "CallExpression" || type === "VariableDeclarator";
 }
 
 /** `a.process`, `{ process: 1 }`, `interface { process: string }`: a name, not the global. */
