@@ -268,6 +268,36 @@ test("an Apache follower that reconnects with a proposal commits it by its ACKEP
   expect(leader.core.tree.lastProcessedZxid).toBe(zxid("10.1"));
 });
 
+test("the ACKEPOCH of an Apache follower also counts if its old connection ends only afterwards", async () => {
+  const { group, leader } = await ensemble();
+  const old = await new RawLearner(group).connect();
+  await old.join(3);
+  group.network.sockets[0].pause();
+  leader.write("/a");
+  await group.settle();
+  const learner = await new RawLearner(group).connect();
+  await learner.introduce(3);
+  await learner.acceptEpoch("10.1");
+  expect(learner.received()).toEqual(["LEADERINFO 10.0"]);
+  old.close();
+  await group.pass(1000);
+  expect(learner.received()).toEqual(["DIFF 10.1", "NEWLEADER 10.0"]);
+});
+
+test("an Apache observer that reconnects with a proposal gets DIFF once others have committed it", async () => {
+  const { group, leader } = await ensemble();
+  group.network.sockets[0].pause();
+  leader.write("/a");
+  await group.settle();
+  const observer = await new RawLearner(group).connect();
+  await observer.introduce(4, undefined, true);
+  await observer.acceptEpoch("10.1");
+  expect(observer.received()).toEqual(["LEADERINFO 10.0"]);
+  group.network.sockets[0].resume();
+  await group.pass(1000);
+  expect(observer.received()).toEqual(["DIFF 10.1", "NEWLEADER 10.0"]);
+});
+
 describe("a snapshot that is sent during writes", () => {
   test("is followed by all txns that it may show in part, and only then by NEWLEADER", async () => {
     const { group, leader, follower } = await ensemble();
