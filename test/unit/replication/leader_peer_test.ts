@@ -298,6 +298,19 @@ test("an Apache observer that reconnects with a proposal gets DIFF once others h
   expect(observer.received()).toEqual(["DIFF 10.1", "NEWLEADER 10.0"]);
 });
 
+test("an Apache follower with txns that a new leader lacks gets a snapshot with a zxid above them", async () => {
+  const { group, leader, follower } = await ensemble();
+  for (const server of [leader, follower]) server.leave();
+  await leader.lead();
+  const learner = await new RawLearner(group).connect();
+  await learner.introduce(3);
+  await learner.acceptEpoch("9.5");
+  expect(leader.trace.findLast(({ kind }) => kind === "sync")).toMatchObject({
+    how: "SNAP",
+    zxid: zxid("11.0"),
+  });
+});
+
 describe("a snapshot that is sent during writes", () => {
   test("is followed by all txns that it may show in part, and only then by NEWLEADER", async () => {
     const { group, leader, follower } = await ensemble();
