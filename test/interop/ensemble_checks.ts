@@ -341,7 +341,13 @@ export async function leaveUncommitted(ensemble: Ensemble): Promise<string[]> {
   const session = await WireSession.open(leader);
   const others = ensemble.running.filter((member) => member !== leader);
   const paths = Array.from({ length: 5 }, () => freshPath("never"));
-  await caughtUp(ensemble);
+  // A follower may apply a txn before it logs it. The next election would then go by who had logged it.
+  const last = freshPath("last");
+  expect((await session.create(last)).name).toBe("OK");
+  await until(
+    "all members to log the last txn",
+    () => others.every((one) => hasLogged(one, last)) || undefined,
+  );
   for (const member of others) await freeze(member);
   const answers = Promise.all(paths.map((path) => session.create(path)));
   await until(
