@@ -14,7 +14,7 @@ import type { Znodes } from "../simulation/checkers/equal_trees.ts";
 import { ReferenceTree } from "../simulation/checkers/reference_tree.ts";
 import { decodeEntry } from "../simulation/checkers/znode_history.ts";
 import type { Operation } from "../simulation/clients/operation.ts";
-import { Recording } from "./recording.ts";
+import { Recording, type SessionRecord } from "./recording.ts";
 import { SessionTimes } from "./session_times.ts";
 import type { LoggedTxn, TakenTxns } from "./txn_logs.ts";
 
@@ -36,7 +36,7 @@ export interface Evidence {
 /** Settings of a {@link Judge}. */
 export interface JudgeOptions {
   readonly tickMs: number;
-  /** How long a leader may answer syncs without the newest writes, ms; null for never. */
+  /** How long a leader may answer syncs and reconnects without the newest txns, ms; null for never. */
   readonly staleMs: number | null;
 }
 
@@ -74,6 +74,7 @@ export class Judge {
       tickMs: options.tickMs,
       nowMs: () => this.#nowMs,
       session: (id: bigint) => this.#evidence.recording.sessions.get(id),
+      mayBeUnknown: (session: SessionRecord) => this.#mayBeUnknown(session),
     };
     this.#checkers = [
       ...clientCheckers(this.#history, reference, clients, report),
@@ -150,6 +151,18 @@ export class Judge {
       );
     if (isExcused) this.syncsExcused++;
     return isExcused;
+  }
+
+  /**
+   * Such a replaced leader also answers reconnects from its own state. So it calls a session expired that
+   * began under the next leader, while it was itself stopped or cut off.
+   */
+  #mayBeUnknown(session: SessionRecord): boolean {
+    const { staleMs } = this.#options;
+    return staleMs !== null &&
+      this.#evidence.recording.disturbances.some(({ beganMs, endedMs }) =>
+        beganMs <= session.beganMs && this.#nowMs <= endedMs + staleMs
+      );
   }
 }
 

@@ -10,6 +10,8 @@ export interface SessionClock {
   /** Time of the present event. */
   nowMs(): number;
   session(id: bigint): SessionRecord | undefined;
+  /** True if a replaced leader that has never seen this session may have called it expired. */
+  mayBeUnknown(session: SessionRecord): boolean;
 }
 
 /**
@@ -49,7 +51,7 @@ export class SessionTimes implements Checker {
 
   #onExpired(id: bigint): void {
     const session = this.#clock.session(id);
-    if (session === undefined) return;
+    if (session === undefined || this.#clock.mayBeUnknown(session)) return;
     // If a follower dies, the leader does not learn which clients were active since its last ping, half a
     // tick ago at most.
     const heardMs = this.#heardMs.get(id) ?? session.beganMs;

@@ -308,3 +308,16 @@ test("A sync that misses a write is excused only for Apache, and only a short ti
   expect(judgeAfter(2800, 0)).toEqual({ stale: 0, excused: 1 });
   expect(judgeAfter(2800, 5000)).toEqual({ stale: 1, excused: 0 });
 });
+
+test("An early expiry is excused only for Apache, and only if the session began during a recent fault", () => {
+  const isReported = (staleMs: number | null, beganMs: number) => {
+    const round = new Round();
+    round.recording.disturbances.push({ name: "pause", beganMs, endedMs: 50 });
+    round.nowMs += 1000;
+    round.txn(ends, bob);
+    round.end(bob, "told expired");
+    return round.judge(new Judge({ tickMs: 400, staleMs })).some((one) => one.startsWith("SessionTimes"));
+  };
+  expect(isReported(2800, 0)).toBe(false);
+  expect([isReported(null, 0), isReported(2800, 10), isReported(500, 0)]).toEqual([true, true, true]);
+});
