@@ -47,6 +47,7 @@ const resendMsMax = 300;
 const fin = Symbol("fin");
 
 interface Packet {
+  /** When the sender's program wrote it, even if it then waited for room in the window. */
   readonly sentMs: number;
   readonly arriveMs: number;
   readonly content: Uint8Array | typeof fin;
@@ -69,7 +70,7 @@ export class Pipe {
   /** Arrived while acknowledgements could not come back. */
   #bytesUnacknowledged = 0;
   /** Written by the sender beyond the window. */
-  #kept: Uint8Array[] = [];
+  #kept: { bytes: Uint8Array; sentMs: number }[] = [];
   #keptBytes = 0;
   #isFinKept = false;
 
@@ -107,10 +108,10 @@ export class Pipe {
       this.#to.onBytes(bytes, nowMs);
     }
     const room = this.#keptBytes > 0 ? 0 : Math.max(this.#settings.windowBytes - this.#bytesInFlight, 0);
-    if (room > 0) this.#send(bytes.slice(0, room), nowMs);
+    if (room > 0) this.#send(bytes.slice(0, room), nowMs, nowMs);
     if (room >= bytes.length) return;
     const rest = bytes.slice(room);
-    this.#kept.push(rest);
+    this.#kept.push({ bytes: rest, sentMs: nowMs });
     this.#keptBytes += rest.length;
   }
 
@@ -146,27 +147,27 @@ export class Pipe {
     return this.link.isCut || this.#to.isBehindFirewall;
   }
 
-  #send(bytes: Uint8Array, nowMs: number): void {
+  #send(bytes: Uint8Array, nowMs: number, sentMs: number): void {
     this.#bytesInFlight += bytes.length;
     const { splitChance } = this.#settings;
     if (this.#drips) {
       for (let at = 0; at < bytes.length;) {
         const next = at + this.#chance.whole(1, 40);
-        this.#enqueue(bytes.subarray(at, next), nowMs);
+        this.#enqueue(bytes.subarray(at, next), nowMs, sentMs);
         at = next;
       }
     } else if (bytes.length > 1 && this.#chance.happens(splitChance)) {
       const cut = this.#chance.whole(1, bytes.length - 1);
-      this.#enqueue(bytes.subarray(0, cut), nowMs);
-      this.#enqueue(bytes.subarray(cut), nowMs);
-    } else this.#enqueue(bytes, nowMs);
+      this.#enqueue(bytes.subarray(0, cut), nowMs, sentMs);
+      this.#enqueue(bytes.subarray(cut), nowMs, sentMs);
+    } else this.#enqueue(bytes, nowMs, sentMs);
   }
 
-  #enqueue(content: Packet["content"], nowMs: number): void {
+  #enqueue(content: Packet["content"], nowMs: number, sentMs = nowMs): void {
     const { latencyMs, jitterMs } = this.link;
     const arriveMs = nowMs + latencyMs + (jitterMs > 0 ? this.#chance.exponential(jitterMs) : 0);
     this.#lastArriveMs = Math.max(this.#lastArriveMs, arriveMs);
-    this.#packets.push({ sentMs: nowMs, arriveMs: this.#lastArriveMs, content });
+    this.#packets.push({ sentMs, arriveMs: this.#lastArriveMs, content });
     if (this.#packets.length === 1) this.#schedule(this.#lastArriveMs);
   }
 
@@ -228,11 +229,11 @@ export class Pipe {
     while (this.#kept.length > 0) {
       const room = this.#settings.windowBytes - this.#bytesInFlight;
       if (room <= 0) return;
-      const bytes = this.#kept.shift()!;
+      const { bytes, sentMs } = this.#kept.shift()!;
       const sent = bytes.subarray(0, room);
       this.#keptBytes -= sent.length;
-      this.#send(sent, this.#scheduler.nowMs);
-      if (sent.length < bytes.length) this.#kept.unshift(bytes.subarray(room));
+      this.#send(sent, this.#scheduler.nowMs, sentMs);
+      if (sent.length < bytes.length) this.#kept.unshift({ bytes: bytes.subarray(room), sentMs });
     }
     if (this.#isFinKept) {
       this.#isFinKept = false;
