@@ -113,15 +113,8 @@ export class DiskDamage {
   #damage(server: SimServer, possible: readonly (typeof kinds)[number][]): string {
     const { disk, id } = server;
     server.cutPower("everything");
-    const files = [...disk.files().keys()].filter((path) => path.startsWith(`${dataDirectory}/`)).sort();
+    const { files, lastLog, written } = dataFilesOf(server);
     const kind = files.length === 0 ? "loses all files" : this.#chance.pick(possible);
-    // Epoch 16 follows epoch 15, but as text "10" comes before "f". A log without a txn may follow the last
-    // one with txns.
-    const lastLog = files.filter((path) =>
-      zxidOfFile(path, "log") >= 0 && usedBytes(disk.bytesOf(path)) > logHeaderBytes
-    )
-      .sort((one, other) => zxidOfFile(one, "log") - zxidOfFile(other, "log")).at(-1);
-    const written = lastLog === undefined ? 0 : lastWriteOf(disk.bytesOf(lastLog)).zxid;
     this.#settleTruncation(id, Math.max(written, ...files.map((path) => zxidOfFile(path, "snapshot"))));
     let what: string = kind;
     this.#ensemble.damage(server, () => {
@@ -208,7 +201,8 @@ export class DiskDamage {
         if (event.from !== "disk" || event.sessions === undefined) return;
         // A disk that fails to read at the start is damaged, too, for all that the server knows.
         if (event.zxid < 0 && !this.#doubtful.has(server)) {
-          this.#doubtful.set(server, this.#durable.get(server) ?? 0);
+          const { written } = dataFilesOf(this.#ensemble.server(server));
+          this.#doubtful.set(server, Math.max(written, this.#durable.get(server) ?? 0));
         }
         this.#durable.set(server, Math.max(0, event.zxid));
         return;
@@ -234,6 +228,19 @@ export class DiskDamage {
       } as if it were all: its disk ${damaged.what}`,
     );
   }
+}
+
+/** @returns The files of a server, the last log that has a txn, and the last txn in that log. */
+function dataFilesOf({ disk }: SimServer) {
+  const files = [...disk.files().keys()].filter((path) => path.startsWith(`${dataDirectory}/`)).sort();
+  // Epoch 16 follows epoch 15, but as text "10" comes before "f". A log without a txn may follow the last
+  // one with txns.
+  const lastLog = files.filter((path) =>
+    zxidOfFile(path, "log") >= 0 && usedBytes(disk.bytesOf(path)) > logHeaderBytes
+  )
+    .sort((one, other) => zxidOfFile(one, "log") - zxidOfFile(other, "log")).at(-1);
+  const written = lastLog === undefined ? 0 : lastWriteOf(disk.bytesOf(lastLog)).zxid;
+  return { files, lastLog, written };
 }
 
 /** @returns The zxid in the name of a file of that kind; -1 for other files. */
