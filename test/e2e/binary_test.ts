@@ -34,10 +34,11 @@ describe("zoon server", () => {
 });
 
 describe("zoon", () => {
-  test("prints its version", async () => {
+  test("prints its version on one line", async () => {
     const run = runZoon(["--version"]);
     expect(await run.ended).toEqual({ code: 0, signal: null });
     expect(run.stdout()).toContain(manifest.version);
+    expect(run.stdout()).toMatch(/^zoon .+\n$/);
     expect(run.stderr()).toBe("");
   });
 });

@@ -75,9 +75,10 @@ export function buildProgram(
   groups: Readonly<Record<string, readonly CommandUnknownOpts[]>>,
   hidden: readonly CommandUnknownOpts[],
 ): CommandUnknownOpts {
+  const version = versionText();
   const program = new Command("zoon")
     .description("Apache ZooKeeper's job done by one executable.")
-    .version(versionText(), "--version", "print the version")
+    .version(version, "--version", "print the version")
     .helpOption("-h, --help", "print this help, or that of a command")
     // Flags after a command belong to it. In `zoon shell ls -R`, `-R` belongs to `ls`.
     .enablePositionalOptions()
@@ -91,7 +92,8 @@ export function buildProgram(
     .showHelpAfterError("(-h prints the help)")
     .exitOverride()
     .configureOutput({
-      writeOut: (text) => writeOut(fitText(text, helpWidth())),
+      // The version stays on one line, for scripts that read it.
+      writeOut: (text) => writeOut(text === `${version}\n` ? text : fitText(text, helpWidth())),
       // An error stays on one line in a pipe, so that a log or grep has all of it.
       writeErr: (text) =>
         writeErr(
