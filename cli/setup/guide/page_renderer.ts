@@ -140,12 +140,13 @@ function renderTable([titles, ...rows]: readonly string[][], width: number): str
   });
 }
 
-/** @returns The first cell of a row, and below it the others with their titles. */
+/** @returns The cells of a row, each after the title of its column. All but the first are indented. */
 function renderRecord(titles: readonly string[], row: readonly string[], width: number): string[] {
   return row.flatMap((cell, column) => {
     if (cell === "") return [];
-    if (column === 0) return wrapText(cell, width);
-    const [first, ...rest] = wrapText(titles[column] === "" ? cell : `${titles[column]}: ${cell}`, width - 6);
+    const text = titles[column] === "" ? cell : `${titles[column]}: ${cell}`;
+    if (column === 0) return wrapText(text, width);
+    const [first, ...rest] = wrapText(text, width - 6);
     return [`    ${first}`, ...indent(rest, "      ")];
   });
 }

@@ -16,7 +16,8 @@ test("from 256 MiB to 64 GiB the shares add up to the memory, and more memory gi
 
 test("the guide has the table", () => {
   const guide = readFileSync(new URL("../../../docs/guide/limits.md", import.meta.url), "utf8");
-  const rows = [...guide.matchAll(/(?:\| +\d+ +){5}/g)].map(([cells]) => cells.match(/\d+/g)!.map(Number));
+  const rows = [...guide.matchAll(/(?:\| +(?:\d+|of \d+ MiB) +){5}/g)]
+    .map(([cells]) => cells.match(/\d+/g)!.map(Number));
   const columns = rows[0].map((memory) => Object.values(memoryShares(memory * mebibyte)));
   expect(rows.slice(1)).toEqual(
     columns[0].map((_, row) => columns.map((column) => Math.round(column[row] / mebibyte))),

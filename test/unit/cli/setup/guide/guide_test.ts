@@ -71,7 +71,7 @@ Second part
 Details
 .......
 
-one
+a long title of a column: one
     meaning: the first of all the rows
 `);
   });
