@@ -4,10 +4,11 @@
  */
 import { afterEach, expect, setDefaultTimeout, test } from "bun:test";
 import { execSync } from "node:child_process";
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { zoonBinary } from "../interop/apache_server.ts";
 import { until } from "../wire/until.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { freshPath, runZoon } from "./process.ts";
@@ -90,6 +91,27 @@ test("one backup in two epochs is one history, and a forgotten server says what 
   for (const id of [1, 2, 3]) await expectZnodes(id, "a", "b");
   expect(ensemble.member(3).log()).toMatch(
     /are given up, as an operator has decided.*0x1\w{8}.*version-2\.replaced-/,
+  );
+});
+
+test("the guide's commands save the old files of a member that was damaged", async () => {
+  await begin();
+  await expectZnodes(1, "a");
+  await down(1);
+  const { dataDir, versionDir } = ensemble.member(1);
+  hurt(versionDir);
+  await ensemble.start(1);
+  await expectZnodes(1, "a");
+  await down(1);
+  const replaced = readdirSync(dataDir).filter((name) => name.startsWith("version-2.replaced-")).sort();
+  const guide = readFileSync(new URL("../../docs/guide/damage.md", import.meta.url), "utf8");
+  const script = /^cp -r [^`]+/m.exec(guide)![0]
+    .replace(/\S+-TIME/, join(dataDir, replaced.at(-1)!))
+    .replaceAll(/^zoon/gm, zoonBinary);
+  const cwd = freshPath();
+  mkdirSync(cwd);
+  expect(execSync(`set -e\n${script}`, { cwd, stdio: "pipe" }).toString()).toMatch(
+    /^Damaged: [^]*\nSaved 5 znodes/,
   );
 });
 
