@@ -56,7 +56,7 @@ export function defineFlags() {
     .option("--against <hosts>", "also load these servers (B), in turns, and say whether they differ")
     .option(
       "--rounds <n>",
-      "runs of each load (default: 1; a list divides --duration into up to 10; --against takes 3 to 30)",
+      "runs of each load (default: 1; to compare values, up to 10 within --duration; with --against, 3 to 30)",
       whole(1, 1000),
     )
     .addOption(slowerOption())
