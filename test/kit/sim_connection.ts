@@ -73,6 +73,7 @@ export class Pipe {
   #kept: { bytes: Uint8Array; sentMs: number }[] = [];
   #keptBytes = 0;
   #isFinKept = false;
+  #wasCut = false;
 
   constructor(
     parts: { scheduler: Scheduler; chance: Chance; settings: StreamSettings; link: Link },
@@ -92,6 +93,11 @@ export class Pipe {
     return this.#keptBytes;
   }
 
+  /** True if a write or a packet has ever found the link cut. */
+  get wasCut(): boolean {
+    return this.#wasCut;
+  }
+
   /** True if nothing is in flight. */
   get isEmpty(): boolean {
     return this.#packets.length === 0 && this.#keptBytes === 0;
@@ -103,6 +109,7 @@ export class Pipe {
   }
 
   write(bytes: Uint8Array, nowMs: number): void {
+    if (this.#isCut) this.#wasCut = true;
     // TCP probes a closed window, and so learns that the receiver has dropped the connection.
     if (this.#to.isClosed && !this.#isScheduled && !this.isEmpty && this.#to.host.isUp && !this.#isCut) {
       this.#to.onBytes(bytes, nowMs);
@@ -183,6 +190,7 @@ export class Pipe {
   #arrive(): void {
     const packets = this.#packets;
     if (this.#isCut) {
+      this.#wasCut = true;
       this.link.waiting.add(this);
       return;
     }
@@ -298,10 +306,14 @@ export class Endpoint implements Socket {
     return this.#isReadPaused && !this.#isClosed;
   }
 
-  /** The longest time between two inputs. A silence that goes on counts only while its program reads. */
+  /**
+   * The longest time between two inputs. A silence that goes on does not count if it is only the program's
+   * own doing: the program does not read, and the link has worked in both directions.
+   */
   get longestSilenceMs(): number {
     const { readMs } = this.lastInput;
-    return Math.max(this.#longestSilenceMs, this.#isReadPaused || readMs === 0 ? 0 : this.#nowMs - readMs);
+    const isOwnDoing = this.#isReadPaused && !this.outgoing.wasCut && !this.#peer.outgoing.wasCut;
+    return Math.max(this.#longestSilenceMs, isOwnDoing || readMs === 0 ? 0 : this.#nowMs - readMs);
   }
 
   /** The longest time for which its program has not read. */
