@@ -105,7 +105,8 @@ function chooseMutants(): Mutation[] {
   if (values.since !== undefined) mutants = keepChanged(mutants, root, values.since);
   if (values.again !== undefined) mutants = keepUnnoticed(mutants, readFileSync(values.again, "utf8"));
   if (values.draw === undefined) return mutants;
-  return new Chance(Number(values.seed)).shuffled(mutants).slice(0, Number(values.draw));
+  const drawn = new Set(new Chance(Number(values.seed)).shuffled(mutants).slice(0, Number(values.draw)));
+  return mutants.filter((mutant) => drawn.has(mutant));
 }
 
 function problemOf(mutation: Mutation): string | null {
@@ -131,14 +132,9 @@ function exists(test: string): boolean {
 async function isNoticed(mutation: Mutation, copy: SourceCopy): Promise<boolean> {
   const lines: string[] = [];
   let notices = 0;
-  copy.mutate(mutation);
   for (const name of mutation.noticedBy) {
-    if (isMechanical && !timeouts.has(name)) {
-      timeouts.set(name, await measureTimeout(name, copy));
-      copy.mutate(mutation);
-    }
     const beganMs = performance.now();
-    const how = await copy.runTest(name, timeouts.get(name));
+    const how = isMechanical ? await tryMutant(mutation, name, copy) : await copy.runTest(name, mutation);
     if (how !== null) notices++;
     const seconds = ((performance.now() - beganMs) / 1000).toFixed(1);
     lines.push(`  ${how === null ? "not by" : "by"} ${name} (${seconds} s)${how ? `: ${how}` : ""}`);
@@ -149,14 +145,30 @@ async function isNoticed(mutation: Mutation, copy: SourceCopy): Promise<boolean>
 }
 
 /**
+ * On a busy machine a test may fail or time out by itself. So it must fail with the mutant, pass without it,
+ * and fail with it again.
+ *
+ * @returns The failure; null if the test does not notice the mutant.
+ * @throws {Error} If the test fails before it has ever passed.
+ */
+async function tryMutant(mutant: Mutation, name: string, copy: SourceCopy): Promise<string | null> {
+  const failure = timeouts.has(name) ? null : await measureTimeout(name, copy);
+  if (failure !== null) throw new Error(`${name} fails without any change, so fix that first: ${failure}`);
+  if (await copy.runTest(name, mutant, timeouts.get(name)) === null) return null;
+  const ownFailure = await measureTimeout(name, copy);
+  if (ownFailure === null) return await copy.runTest(name, mutant, timeouts.get(name));
+  console.log(`${name} has failed without any change: ${ownFailure}`);
+  return null;
+}
+
+/**
  * Many mutants loop for ever, so a test gets only a few times what it needs with the original sources.
  *
- * @throws {Error} If it fails with those: it would seem to notice every mutant.
+ * @returns Its failure with those sources, or null.
  */
-async function measureTimeout(name: string, copy: SourceCopy): Promise<number> {
-  copy.mutate(null);
+async function measureTimeout(name: string, copy: SourceCopy): Promise<string | null> {
   const beganMs = performance.now();
-  const failure = await copy.runTest(name);
-  if (failure !== null) throw new Error(`${name} fails without any change, so fix that first: ${failure}`);
-  return Math.min(10_000 + 4 * (performance.now() - beganMs), testMsMax);
+  const failure = await copy.runTest(name, null);
+  if (failure === null) timeouts.set(name, Math.min(3000 + 3 * (performance.now() - beganMs), testMsMax));
+  return failure;
 }

@@ -3,7 +3,7 @@
  * are those that the author of the tests has thought of, too.
  */
 import { execFileSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Mutation } from "./mutation.ts";
 
@@ -14,16 +14,37 @@ const ofClients = [
   "seeds",
 ];
 
-/** The folders that get mutants, and what may notice a change there: the quickest first. */
-const folders: Readonly<Record<string, readonly string[]>> = {
-  "src/storage": ["test/unit/storage/", ...simulator, "test/e2e/backup_test.ts"],
-  "src/consensus": ["test/unit/consensus/", "test/unit/replication/", ...simulator],
-  "src/replication": ["test/unit/replication/", ...simulator, "test/unit/serving/"],
-  "src/server": ["test/unit/server/", "test/unit/workers/", ...simulator, "test/unit/serving/"],
-  "src/serving": ofClients,
-  "src/session": ["test/unit/session/", ...ofClients],
-  "src/watch": ["test/unit/watch/", ...ofClients],
-  "cli/lib/subtrees": [
+const ioTests = (...names: string[]) => names.map((name) => `test/unit/io/${name}_test.ts`);
+
+/**
+ * The paths that get mutants, in the order in which they run, and the tests that may notice a change there,
+ * the quickest first. A file belongs to the first entry that its path begins with. Its own unit test runs
+ * before the others.
+ */
+const testsByPath: Readonly<Record<string, readonly string[]>> = {
+  "src/storage/": ["test/unit/storage/", ...simulator, "test/e2e/backup_test.ts"],
+  "src/consensus/": ["test/unit/consensus/", "test/unit/replication/", ...simulator],
+  "src/replication/": ["test/unit/replication/", ...simulator, "test/unit/serving/"],
+  "src/server/": ["test/unit/server/", "test/unit/workers/", ...simulator, "test/unit/serving/"],
+  "src/serving/": ofClients,
+  "src/session/": ["test/unit/session/", ...ofClients],
+  "src/watch/": ["test/unit/watch/", ...ofClients],
+  // The simulator replaces src/io, so it notices nothing there.
+  "src/io/log_thread": ioTests("node_disk"),
+  "src/io/node_disk": ioTests("garbage"),
+  "src/io/drive_flush": [],
+  "src/io/network/send_queue": ioTests("bun_network"),
+  "src/io/network/bun_": ioTests("bun_network"),
+  "src/io/network/node_network": ioTests("node_network_tls"),
+  "src/io/log_sink": ioTests("thread_pool"),
+  "src/io/system_lock": [],
+  "src/io/network/cuttable_network": [],
+  "src/io/tls/": ioTests("trust_anchors", "tls_clients", "tls_gate", "peer_tls"),
+  "src/io/network/http": [...ioTests("http_listener"), "test/e2e/http_test.ts", "test/e2e/https_test.ts"],
+  "src/io/workers/": ["test/e2e/workers_test.ts"],
+  "src/io/gssapi": ["test/unit/protocol/sasl/gssapi_test.ts"],
+  "src/io/": ["test/unit/io/", "test/e2e/binary_test.ts"],
+  "cli/lib/subtrees/": [
     "test/unit/cli/lib/subtrees/",
     "test/unit/cli/shell/",
     "test/e2e/restore_subtree_test.ts",
@@ -33,9 +54,9 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     "test/e2e/copy_kinds_test.ts",
     "test/e2e/look_back_test.ts",
   ],
-  "cli/data/backup": ["test/unit/cli/data/backup/", "test/e2e/backup_test.ts", "test/e2e/recovery_test.ts"],
-  "cli/data/mirror": ["test/unit/cli/data/mirror/", "test/e2e/recovery_test.ts"],
-  "cli/data/recover_quorum": ["test/e2e/recover_quorum_test.ts", "test/e2e/recovery_test.ts"],
+  "cli/data/backup/": ["test/unit/cli/data/backup/", "test/e2e/backup_test.ts", "test/e2e/recovery_test.ts"],
+  "cli/data/mirror/": ["test/unit/cli/data/mirror/", "test/e2e/recovery_test.ts"],
+  "cli/data/recover_quorum/": ["test/e2e/recover_quorum_test.ts", "test/e2e/recovery_test.ts"],
 };
 
 export interface Mutant extends Mutation {
@@ -45,17 +66,21 @@ export interface Mutant extends Mutation {
   readonly change: string;
 }
 
-/** @returns All mutants of the folders above. The `bug` of each is `FILE:LINE CHANGE`. */
+/** @returns All mutants of the paths above. The `bug` of each is `FILE:LINE CHANGE`. */
 export function listMutants(root: string): Mutant[] {
-  return Object.entries(folders).flatMap(([folder, tests]) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
-      .filter((name) => name.endsWith(".ts")).sort().flatMap((name) => {
-        const file = `${folder}/${name}`;
-        const ownTest = `test/unit/${file.replace(/^src\//, "").replace(/\.ts$/, "_test.ts")}`;
-        const noticedBy = existsSync(join(root, ownTest)) ? [ownTest, ...tests] : tests;
-        return mutateLines(file, readFileSync(join(root, file), "utf8"), noticedBy);
-      })
+  const files = new Set([...new Bun.Glob("{src,cli}/**/*.ts").scanSync(root)].sort());
+  return Object.entries(testsByPath).flatMap(([path, tests]) =>
+    [...files].filter((file) => file.startsWith(path) && files.delete(file)).flatMap((file) => {
+      const noticedBy = [...new Set([...findOwnTest(root, file), ...tests])];
+      return mutateLines(file, readFileSync(join(root, file), "utf8"), noticedBy);
+    })
   );
+}
+
+/** @returns The unit test with the name of the file, if there is one. `test/unit/io/` has no subfolders. */
+function findOwnTest(root: string, file: string): string[] {
+  const name = file.replace(/^src\/io\/.*\//, "io/").replace(/^src\//, "").replace(/\.ts$/, "_test.ts");
+  return [`test/unit/${name}`].filter((test) => existsSync(join(root, test)));
 }
 
 /** A call or an assignment on one line. */

@@ -25,6 +25,7 @@ export const seedOptions = new Map<string, SeedOptions>([
 export class SourceCopy {
   readonly #directory = mkdtempSync(join(tmpdir(), "zoon-mutations-"));
   readonly #seedsMax: number;
+  #mutation: Mutation | null = null;
   #original: { readonly path: string; readonly source: string } | null = null;
   /** True if the executable has the present sources. */
   #isBuilt = false;
@@ -38,8 +39,9 @@ export class SourceCopy {
     process.once("exit", () => rmSync(this.#directory, { recursive: true, force: true }));
   }
 
-  /** Replaces the present mutation. @param mutation Null for the original sources. */
-  mutate(mutation: Mutation | null): void {
+  #mutate(mutation: Mutation | null): void {
+    if (mutation === this.#mutation) return;
+    this.#mutation = mutation;
     if (this.#original !== null) writeFileSync(this.#original.path, this.#original.source);
     this.#original = null;
     this.#isBuilt = false;
@@ -53,9 +55,11 @@ export class SourceCopy {
    * Runs a test up to its first failure.
    *
    * @param name See {@link Mutation.noticedBy}.
+   * @param mutation Null for the original sources.
    * @returns That failure; null if the test passes.
    */
-  async runTest(name: string, timeoutMs = testMsMax): Promise<string | null> {
+  async runTest(name: string, mutation: Mutation | null, timeoutMs = testMsMax): Promise<string | null> {
+    this.#mutate(mutation);
     const simulator = "test/simulation/main.ts";
     const options = seedOptions.get(name);
     if (options !== undefined) {
