@@ -9,7 +9,7 @@ import type { TraceEvent } from "../../src/base/trace.ts";
 import { OpCode } from "../../src/protocol/op_code.ts";
 import { AgreedHistory } from "../simulation/checkers/agreed_history.ts";
 import { clientCheckers } from "../simulation/checkers/all_checkers.ts";
-import type { Checker } from "../simulation/checkers/checker.ts";
+import type { Checker, ClientEvent } from "../simulation/checkers/checker.ts";
 import type { Znodes } from "../simulation/checkers/equal_trees.ts";
 import { ReferenceTree } from "../simulation/checkers/reference_tree.ts";
 import { decodeEntry } from "../simulation/checkers/znode_history.ts";
@@ -75,6 +75,7 @@ export class Judge {
       nowMs: () => this.#nowMs,
       session: (id: bigint) => this.#evidence.recording.sessions.get(id),
       mayBeUnknown: (session: SessionRecord) => this.#mayBeUnknown(session),
+      findCommittedEndMs: (id: bigint) => this.#findCommittedEndMs(id),
     };
     this.#checkers = [
       ...clientCheckers(this.#history, reference, clients, report),
@@ -93,13 +94,11 @@ export class Judge {
     this.#evidence = evidence;
     this.#violations = [];
     this.#nextTxn = 0;
-    const ends = endsOf(evidence.txns);
+    const ends = findEnds([...evidence.txns.dropped, ...evidence.txns.agreed]);
     for (const { atMs, event } of evidence.recording.events) {
       this.#nowMs = atMs;
-      if (event.kind === "replied") {
-        this.#repliedMs.set(event.operation, atMs);
-        this.#commitUpTo(event.operation.zxid);
-      } else if (event.kind === "notified") this.#commitUpTo(event.notification.zxid);
+      this.#commitUpTo(getProvenZxid(event));
+      if (event.kind === "replied") this.#repliedMs.set(event.operation, atMs);
       else if (event.kind === "ended" && event.how === "told expired") {
         // That end may have been dropped with its leader. Then a later txn ends the session once more.
         const end = ends.get(event.session);
@@ -164,12 +163,24 @@ export class Judge {
         beganMs <= session.beganMs && this.#nowMs <= endedMs + staleMs
       );
   }
+
+  #findCommittedEndMs(id: bigint): number {
+    const { txns, recording } = this.#evidence;
+    const zxid = findEnds(txns.agreed).get(id)?.zxid ?? Infinity;
+    return recording.events.find(({ event }) => getProvenZxid(event) >= zxid)?.atMs ?? Infinity;
+  }
 }
 
-/** @returns A txn that ends each session, whether it was committed or not. */
-function endsOf({ agreed, dropped }: TakenTxns): ReadonlyMap<bigint, LoggedTxn> {
+/** @returns The zxid up to which an event proves the txns committed; 0 if it proves nothing. */
+function getProvenZxid(event: ClientEvent): number {
+  if (event.kind === "replied") return event.operation.zxid;
+  return event.kind === "notified" ? event.notification.zxid : 0;
+}
+
+/** @returns For each session, the last of these txns that ends it. */
+function findEnds(txns: readonly LoggedTxn[]): ReadonlyMap<bigint, LoggedTxn> {
   const ends = new Map<bigint, LoggedTxn>();
-  for (const txn of [...dropped, ...agreed]) {
+  for (const txn of txns) {
     const { header } = decodeEntry(txn.entry);
     if (header.type === OpCode.closeSession) ends.set(header.clientId, txn);
   }

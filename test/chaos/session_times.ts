@@ -12,6 +12,8 @@ export interface SessionClock {
   session(id: bigint): SessionRecord | undefined;
   /** True if a replaced leader that has never seen this session may have called it expired. */
   mayBeUnknown(session: SessionRecord): boolean;
+  /** Time of the first event that proves the session's end committed; Infinity if there is none. */
+  findCommittedEndMs(id: bigint): number;
 }
 
 /**
@@ -37,7 +39,7 @@ export class SessionTimes implements Checker {
       const { session, invokedMs } = event.operation;
       this.#heardMs.set(session, Math.max(this.#heardMs.get(session) ?? 0, invokedMs));
     } else if (event.kind === "ended" && (event.how === "told expired" || event.how === "gave up")) {
-      this.#onExpired(event.session);
+      this.#onExpired(event.session, event.how);
     }
   }
 
@@ -49,13 +51,16 @@ export class SessionTimes implements Checker {
     }
   }
 
-  #onExpired(id: bigint): void {
+  #onExpired(id: bigint, how: "told expired" | "gave up"): void {
     const session = this.#clock.session(id);
-    if (session === undefined || this.#clock.mayBeUnknown(session)) return;
+    if (session === undefined) return;
+    // A replaced leader can call a session expired, but cannot commit its end. So the commit must be in time.
+    const mayBeWrong = how === "told expired" && this.#clock.mayBeUnknown(session);
+    const expiredMs = mayBeWrong ? this.#clock.findCommittedEndMs(id) : this.#clock.nowMs();
     // If a follower dies, the leader does not learn which clients were active since its last ping, half a
     // tick ago at most.
     const heardMs = this.#heardMs.get(id) ?? session.beganMs;
-    const earlyMs = heardMs + session.timeoutMs - this.#clock.tickMs - this.#clock.nowMs();
+    const earlyMs = heardMs + session.timeoutMs - this.#clock.tickMs - expiredMs;
     if (earlyMs <= 0) return;
     this.#fail(
       `session ${sessionIdToHex(id)} of ${session.client} (${session.timeoutMs} ms) expired ` +

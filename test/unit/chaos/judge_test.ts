@@ -115,7 +115,7 @@ class Round {
     this.recording.add({ kind: "notified", session, notification }, ++this.nowMs);
   }
 
-  end(session: bigint, how: "told expired" | "abandoned"): void {
+  end(session: bigint, how: "told expired" | "gave up" | "abandoned"): void {
     this.recording.add({ kind: "ended", session, how }, ++this.nowMs);
   }
 
@@ -320,4 +320,28 @@ test("An early expiry is excused only for Apache, and only if the session began 
   };
   expect(isReported(2800, 0)).toBe(false);
   expect([isReported(null, 0), isReported(2800, 10), isReported(500, 0)]).toEqual([true, true, true]);
+});
+
+test("Only a server's word is excused: a session must not be ended early, and its client must not give up early", () => {
+  /** @param endsAfterMs How long after the client's end a reply proves that the session's end was committed. */
+  const isReported = (how: "told expired" | "gave up", endsAfterMs: number | "before") => {
+    const round = new Round();
+    round.recording.disturbances.push({ name: "pause", beganMs: 0, endedMs: 50 });
+    const commitEnd = () => {
+      round.txn(ends, bob);
+      round.setA("1", 1);
+    };
+    round.nowMs += 1000;
+    if (endsAfterMs === "before") commitEnd();
+    round.end(bob, how);
+    if (endsAfterMs !== "before") {
+      round.nowMs += endsAfterMs;
+      commitEnd();
+    }
+    const violations = round.judge(new Judge({ tickMs: 400, staleMs: 2800 }));
+    return violations.some((one) => one.startsWith("SessionTimes"));
+  };
+  expect(isReported("told expired", 2000)).toBe(false);
+  expect([isReported("told expired", "before"), isReported("told expired", 500), isReported("gave up", 2000)])
+    .toEqual([true, true, true]);
 });
