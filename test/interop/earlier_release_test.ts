@@ -6,8 +6,8 @@ import { zoonBinary } from "./apache_server.ts";
 import { checkReplies } from "./check_replies.ts";
 import { StockLoad } from "./stock_load.ts";
 
-/** Zoon 0.5.0. */
-const release = "551b8158";
+/** Zoon 0.6.0. */
+const release = "b04bee6a";
 
 test(
   `an ensemble rolls from ${release} to today's build and back, and loses no write and no session`,
