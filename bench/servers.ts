@@ -1,8 +1,9 @@
 /** Servers to measure: Zoon's and Apache's, with the same zoo.cfg, one or an ensemble. */
 import { spawnSync } from "node:child_process";
 import { systemFile } from "../src/io/process/system_file.ts";
-import { type ApacheVersion, startApache, startZoon } from "../test/interop/apache_server.ts";
 import { alike, createEnsemble, sampleCfg } from "../test/kit/ensemble.ts";
+import type { ApacheVersion } from "../test/interop/apache_install.ts";
+import { startServer as startKitServer } from "../test/kit/server.ts";
 import { type Rig, startChild } from "./rig.ts";
 
 /** The product that is measured. */
@@ -51,10 +52,23 @@ export async function startServer(rig: Rig, side: Side, options: ServerOptions =
   const { dataDir = rig.directory(side), cfg, flags, version = "3.8", binary = rig.binary } = options;
   const beganMs = performance.now();
   const server = side === "zoon"
-    ? await startZoon({ cfg, dataDir, readyTimeoutMs, binary, flags })
-    : await startApache({ cfg, dataDir, readyTimeoutMs, version, heapMb: options.heapMb ?? defaultHeapMb });
+    ? await startKitServer({ cfg, dataDir, readyTimeoutMs, zoon: [binary], flags })
+    : await startKitServer({
+      cfg,
+      dataDir,
+      readyTimeoutMs,
+      flavor: `apache-${version}`,
+      heapMb: options.heapMb ?? defaultHeapMb,
+    });
   return {
-    ...server,
+    host: server.host,
+    port: server.port,
+    address: server.address,
+    dataDir,
+    pid: server.pid,
+    log: server.log,
+    stop: () => server.stop(),
+    kill: () => server.kill(),
     startMs: performance.now() - beganMs,
     servers: [{ host: server.host, port: server.port }],
     pids: [server.pid],

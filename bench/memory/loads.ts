@@ -1,7 +1,7 @@
 /** The rows of `npm run bench:memory`. */
+import { until } from "../../test/kit/wait.ts";
 import { createFlags, opcode } from "../../test/wire/codes.ts";
 import { bodies, openAcl, requestFrame, type SubOp, subOps } from "../../test/wire/frames.ts";
-import { until } from "../../test/wire/until.ts";
 import type { LocalServer } from "../../local_ensemble/local_server.ts";
 import { type Clients, type Requests, send, times } from "./clients.ts";
 

@@ -4,8 +4,8 @@ import { connect } from "../../mod.ts";
 import { Mutex } from "../../src/recipes/mutex.ts";
 import type { Member } from "../../test/kit/ensemble.ts";
 import { othersThan } from "../../test/kit/leader_faults.ts";
-import { until } from "../../test/wire/until.ts";
 import { diskFailures } from "./disk_failures.ts";
+import { until } from "../../test/kit/wait.ts";
 import { delayFsyncs, delayLookups, dropPackets, failLookups, setAddress } from "./machine.ts";
 import {
   addMovingClients,

@@ -4,13 +4,14 @@
  * @see apache/zookeeper QuorumPeerConfig.java, NIOServerCnxnFactory.java, FourLetterCommands.java
  */
 import { expect } from "bun:test";
-import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts";
 import { createFlags } from "../wire/codes.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import type { RunningServer } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { connectFrame, openAcl, subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
 import { type Conditions, conform, deleteAll, flavor, name } from "./harness.ts";
-import { until } from "../wire/until.ts";
 import { startPrepared } from "./settings.ts";
 
 /** @returns True if one more connection gets a reply. One above the limit may be reset before it is open. */
@@ -193,7 +194,7 @@ conform("sessions, ephemerals, versions and sequence numbers survive a kill and 
     await session.multi([subOps.create("/a/m"), subOps.setData("/a", "3")]);
     const { zxid } = await session.create("/a/c", { acl: [{ perms: 1, scheme: "ip", id: "127.0.0.1" }] });
     const before = (await session.getData("/a")).body;
-    await first.kill({ keepData: true });
+    await first.kill();
     await session.ended();
 
     const { port, dataDir } = first;

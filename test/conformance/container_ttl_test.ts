@@ -4,11 +4,11 @@
  * @see apache/zookeeper EphemeralType.java, CreateMode.java, ContainerManager.java
  */
 import { expect } from "bun:test";
+import { until } from "../kit/wait.ts";
 import { createFlags, opcode } from "../wire/codes.ts";
 import { bodies, openAcl, subOps } from "../wire/frames.ts";
 import type { WireSession } from "../wire/session.ts";
 import { conform, name } from "./harness.ts";
-import { until } from "../wire/until.ts";
 import { reaperIntervalMs } from "./settings.ts";
 
 /** Longest TTL: 40 bits of ms. */

@@ -4,9 +4,9 @@
  * @see apache/zookeeper server/command/*.java, FourLetterCommands.java
  */
 import { expect } from "bun:test";
-import { fourLetterWord } from "../interop/apache_server.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import { until } from "../kit/wait.ts";
 import { connectFrame } from "../wire/frames.ts";
-import { until } from "../wire/until.ts";
 import { conform, target } from "./harness.ts";
 
 const ask = (word: string) => fourLetterWord(target, word);

@@ -5,13 +5,14 @@
  * The server comes from the environment, which test/conformance/main.ts sets. Nothing here imports src/.
  */
 import { test } from "bun:test";
-import { askFlavor, type Flavor, flavors } from "../interop/target.ts";
+import { askFlavor, flavors } from "../interop/target.ts";
+import type { Flavor } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import { errorName } from "../wire/codes.ts";
 import { type Target, WireConnection } from "../wire/connection.ts";
 import type { ConnectFields } from "../wire/frames.ts";
 import { type ConnectAnswer, type MultiEntry, readConnectAnswer } from "../wire/reader.ts";
 import { type Reply, WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
 import { environment, superCredentials } from "./settings.ts";
 
 const address = process.env[environment.server];

@@ -4,9 +4,10 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import type { Flavor, RunningServer } from "../kit/server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { environment, startPrepared } from "./settings.ts";
-import { type RunningServer, zoonBinary, type ZoonOptions } from "../interop/apache_server.ts";
-import { type Flavor, flavors } from "../interop/target.ts";
+import { flavors } from "../interop/target.ts";
 
 const help = `Usage: npm run test:conformance -- [--server HOST:PORT | --apache 3.8|3.9|3.10] [-t PATTERN]
 
@@ -70,7 +71,7 @@ if (values.server !== undefined) {
   }
   try {
     const flags = values.workers === undefined ? [] : ["--workers", values.workers];
-    server = await startPrepared(flavor, { flags } as ZoonOptions);
+    server = await startPrepared(flavor, { flags });
     if (flags.length > 0) {
       await workersServe(server, Number(values.workers) - 1);
       env[environment.process] = "1";
@@ -101,7 +102,7 @@ const child = spawn(process.execPath, args, { stdio: "inherit", cwd: root, env: 
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => child.kill(signal));
 const code = await new Promise<number>((done) => child.once("exit", (status) => done(status ?? 1)));
 if (server !== undefined) {
-  if (code !== 0 && await Promise.race([server.exited, Bun.sleep(0)]) !== undefined) {
+  if (code !== 0 && await Promise.race([server.ended, Bun.sleep(0)]) !== undefined) {
     console.error(`The server did not survive the suite; its log ends with:\n${server.log().slice(-4000)}`);
   }
   await server.stop();

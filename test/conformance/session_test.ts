@@ -5,12 +5,12 @@
  *   SessionTrackerImpl.java, ExpiryQueue.java, NIOServerCnxn.java
  */
 import { expect } from "bun:test";
-import { fourLetterWord } from "../interop/apache_server.ts";
 import { opcode } from "../wire/codes.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import { until } from "../kit/wait.ts";
 import { bodies, concat, connectFrame, requestFrame } from "../wire/frames.ts";
 import { ByteReader } from "../wire/reader.ts";
 import { conform, name, target } from "./harness.ts";
-import { until } from "../wire/until.ts";
 
 const zeroPassword = new Uint8Array(16);
 

@@ -1,6 +1,5 @@
 /** The server under test and its settings, shared by the suite and the script that runs it. */
-import { type RunningServer, type ServerOptions, startApache, startZoon } from "../interop/apache_server.ts";
-import { type Flavor, versionOfFlavor } from "../interop/target.ts";
+import { type Flavor, type RunningServer, type ServerOptions, startServer } from "../kit/server.ts";
 
 /** Environment variables from test/conformance/main.ts to the suite. */
 export const environment = {
@@ -36,9 +35,6 @@ export const suiteJvmProps: Record<string, string> = {
   "znode.container.checkIntervalMs": String(reaperIntervalMs),
 };
 
-/** The same for Zoon, which reads them from zoo.cfg. */
-const suiteZoonCfg: Record<string, string> = { ...suiteCfg, ...suiteJvmProps };
-
 /**
  * Starts a server of a flavour with the suite's settings, or with others over them.
  *
@@ -49,8 +45,6 @@ export function startPrepared(
   options: ServerOptions = {},
   jvmProps: Record<string, string> = {},
 ): Promise<RunningServer> {
-  if (flavor === "zoon") return startZoon({ ...options, cfg: { ...suiteZoonCfg, ...options.cfg } });
-  const version = versionOfFlavor(flavor);
-  const props = { ...suiteJvmProps, ...jvmProps };
-  return startApache({ ...options, version, cfg: { ...suiteCfg, ...options.cfg }, jvmProps: props });
+  const properties = { ...suiteJvmProps, ...flavor === "zoon" ? {} : jvmProps };
+  return startServer({ ...options, flavor, cfg: { ...suiteCfg, ...options.cfg }, properties });
 }

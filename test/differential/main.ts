@@ -4,9 +4,9 @@
  */
 import { parseArgs } from "node:util";
 import { startPrepared } from "../conformance/settings.ts";
+import type { Flavor, RunningServer } from "../kit/server.ts";
 import { compare, describe, type Side } from "./compare.ts";
-import type { RunningServer } from "../interop/apache_server.ts";
-import { askFlavor, type Flavor, flavors } from "../interop/target.ts";
+import { askFlavor, flavors } from "../interop/target.ts";
 
 const help = `Usage: npm run test:differential -- [--seed N] [--requests N] [--a SERVER] [--b SERVER]
 
@@ -91,7 +91,7 @@ try {
   console.error(error instanceof Error ? error.message : error);
   for (const server of started) {
     const ended = await Promise.race([
-      server.exited.then((status) => `ended with ${status}`),
+      server.ended.then(({ code }) => `ended with ${code}`),
       Bun.sleep(500),
     ]);
     if (ended !== undefined) {

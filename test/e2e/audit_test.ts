@@ -2,8 +2,8 @@
 import { spawnSync } from "node:child_process";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
-import { zoonBinary } from "../interop/apache_server.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { freshPath, runZoon } from "./process.ts";
 
 const script = `addauth digest bob:secret

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { connect, Perms, type ZooKeeper } from "../../mod.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, type ReadyServer, type Run, runZoon, startServer } from "./process.ts";
 
 setDefaultTimeout(60_000);

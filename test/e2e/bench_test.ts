@@ -1,8 +1,8 @@
 /** `zoon bench` as a process against Zoon servers: its measurements and its clean-up. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { readFileSync } from "node:fs";
-import { zoonBinary } from "../interop/apache_server.ts";
 import { WireSession } from "../wire/session.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { freshPath, readyPattern, type ReadyServer, runZoon, startServer } from "./process.ts";
 
 let server: ReadyServer;

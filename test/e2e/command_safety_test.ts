@@ -3,8 +3,8 @@ import { beforeAll, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { zoonBinary } from "../interop/apache_server.ts";
 import { freshPath, type Run, runZoon } from "./process.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { withoutReport } from "./shell_harness.ts";
 
 const cwd = freshPath();

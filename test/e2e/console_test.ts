@@ -7,8 +7,8 @@ import { mayLogIn } from "../../cli/console/logins.ts";
 import type { DeletedReply, HistoryEntry, RowsReply } from "../../cli/console/messages.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
-import { until } from "../wire/until.ts";
 import { Browser, chromium } from "./browser.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, type Run, runZoon } from "./process.ts";
 
 setDefaultTimeout(60_000);

@@ -11,7 +11,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "bun:test";
-import { zoonBinary } from "../interop/apache_server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { freshPath, readyPattern, runZoon } from "./process.ts";
 
 test("wrong variables leave no files, so that corrected ones have an effect", () => {

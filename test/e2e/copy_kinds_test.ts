@@ -2,13 +2,13 @@
 import { expect, test } from "bun:test";
 import { kindOf } from "../../cli/lib/subtrees/znode_kind.ts";
 import { connect } from "../../mod.ts";
-import { startZoon } from "../interop/apache_server.ts";
+import { startServer } from "../kit/server.ts";
 import { runShell, withoutReport } from "./shell_harness.ts";
 
 test.each(["0", "1"])(
   "cp keeps containers and TTLs below a chroot, with multiRead.maxOps=%s",
   async (max) => {
-    const server = await startZoon({ cfg: { extendedTypesEnabled: "true", "multiRead.maxOps": max } });
+    const server = await startServer({ cfg: { extendedTypesEnabled: "true", "multiRead.maxOps": max } });
     try {
       await using zk = await connect(server.address);
       const kinds = Array.from(

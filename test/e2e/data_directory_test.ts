@@ -2,8 +2,8 @@
 import { expect, test } from "bun:test";
 import { copyFileSync, cpSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { until } from "../kit/wait.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
 import { freshPath, type ReadyServer, runZoon, startServer, startServerWith } from "./process.ts";
 
 test("a standalone server continues after its 2^32nd txn, and can be restarted there", async () => {

@@ -9,7 +9,7 @@ import { connect } from "../../mod.ts";
 import { root } from "../../packaging/repository.ts";
 import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
 import { startNameServer } from "../kit/name_server.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, runZoon } from "./process.ts";
 
 const nameServer = await startNameServer();
@@ -44,7 +44,6 @@ test.each(["node", "bun", "deno run -A"])("the client finds the servers on %s", 
   writeFileSync(
     join(directory, "program.mjs"),
     `import "./setup.mjs";
-import { connect } from "./zoon.mjs";
 const zk = await connect("dns-srv://_zk._tcp/zookeeper");
 console.log((await zk.getChildren("/")).children.includes("quota"));
 await zk.close();

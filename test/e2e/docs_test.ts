@@ -17,7 +17,7 @@ import {
 import { basename, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { afterAll, describe, expect, setDefaultTimeout, test } from "bun:test";
-import { zoonBinary } from "../interop/apache_server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { examplesOf, matches, programOf } from "./docs_examples.ts";
 
 setDefaultTimeout(60_000);

@@ -7,9 +7,9 @@ import { expect, test } from "bun:test";
 import { checkLog } from "../../cli/lib/checks/log_checks.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { until } from "../wire/until.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
 import { failure } from "../kit/failure.ts";
+import { until } from "../kit/wait.ts";
 
 async function doctor(...words: string[]) {
   const run = runZoon(["doctor", "--json", ...words]);

@@ -3,12 +3,12 @@ import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { zoonBinary } from "../interop/apache_server.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { until } from "../kit/wait.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { ByteWriter } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
 
 test("connections that the server ends are not reset", async () => {

@@ -3,10 +3,11 @@ import { describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { connect } from "../../mod.ts";
-import { fourLetterWord, zoonBinary } from "../interop/apache_server.ts";
-import { until } from "../wire/until.ts";
 import { freshPath, type Run, runZoon } from "./process.ts";
+import { until } from "../kit/wait.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { RunningProcess } from "./shell_harness.ts";
 import { TerminalRun } from "./terminal.ts";
 

@@ -4,8 +4,8 @@ import { connect } from "../../mod.ts";
 import { localSessionsCfg } from "../interop/local_session_checks.ts";
 import { alike, createEnsemble, sampleCfg } from "../kit/ensemble.ts";
 import { depose, type LeaderFault, leaderFaults, noticedOn, othersThan } from "../kit/leader_faults.ts";
+import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
-import { until } from "../wire/until.ts";
 import { WireSession } from "../wire/session.ts";
 
 setDefaultTimeout(120_000);

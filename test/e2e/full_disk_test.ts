@@ -8,8 +8,8 @@ import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkLog } from "../../cli/lib/checks/log_checks.ts";
-import { fourLetterWord } from "../interop/apache_server.ts";
 import { WireSession } from "../wire/session.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { freshPath, startServer } from "./process.ts";
 import { runProcess, runShell, zoonCommand } from "./shell_harness.ts";
 

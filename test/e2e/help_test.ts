@@ -1,7 +1,7 @@
 /** The help and the manual that the executable carries. */
 import { expect, test } from "bun:test";
-import { zoonBinary } from "../interop/apache_server.ts";
 import { runZoon } from "./process.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { TerminalRun } from "./terminal.ts";
 
 async function print(...words: string[]): Promise<string> {

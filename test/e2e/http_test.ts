@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, type Run, runZoon, startServer } from "./process.ts";
 
 const portOf = (run: Run) =>

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { connect } from "../../mod.ts";
 import { digestId } from "../../src/auth/digest_auth.ts";
 import { systemHasher } from "../../src/io/system_hasher.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 
 export class LoneSurvivor {
   private constructor(readonly ensemble: Ensemble, readonly member: Member) {}

@@ -7,8 +7,8 @@ import { connect as dial } from "node:net";
 import { text } from "node:stream/consumers";
 import { connect as dialSecurely } from "node:tls";
 import { connect } from "../../mod.ts";
-import { until } from "../wire/until.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, runZoon } from "./process.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;

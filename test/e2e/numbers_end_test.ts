@@ -1,7 +1,7 @@
 /** A server whose data is so old that its numbers end. */
 import { expect, test } from "bun:test";
-import { fourLetterWord } from "../interop/apache_server.ts";
 import { writeAgedData } from "../kit/aged_data.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
 import { freshPath, startServer } from "./process.ts";

@@ -12,10 +12,10 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { binary } from "../../packaging/executable/build.ts";
+import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
 import { freshPath, startServer } from "./process.ts";
 
 const dataDir = freshPath();

@@ -2,8 +2,8 @@
 import { mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
-import { zoonBinary } from "../interop/apache_server.ts";
 import { freshPath, runZoon } from "./process.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { TerminalRun } from "./terminal.ts";
 
 function makeDirectory(): string {

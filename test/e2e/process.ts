@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll } from "bun:test";
-import { zoonBinary } from "../interop/apache_server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 
 /** How a run ended. */
 export interface End {

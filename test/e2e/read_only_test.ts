@@ -1,6 +1,7 @@
 /** Read-only mode (`readonlymode.enabled`) with real processes: a server without a quorum serves reads. */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { NotReadOnlyError, openClient } from "../../mod.ts";
+import { until } from "../kit/wait.ts";
 import { errorCode } from "../wire/codes.ts";
 import { WireConnection } from "../wire/connection.ts";
 import { connectFrame } from "../wire/frames.ts";
@@ -8,7 +9,6 @@ import { WireSession } from "../wire/session.ts";
 import { failure } from "../kit/failure.ts";
 import type { Ensemble } from "../kit/ensemble.ts";
 import { LoneSurvivor } from "./lone_survivor.ts";
-import { until } from "../wire/until.ts";
 
 const notReadOnly = -119;
 

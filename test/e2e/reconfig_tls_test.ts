@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connectionProblem } from "../../cli/lib/kit/connect/connection_problem.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, readyPattern, runZoon } from "./process.ts";
 
 test("an observer gets a vote, opens a port without TLS, and closes it again", async () => {

@@ -8,9 +8,9 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { zoonBinary } from "../interop/apache_server.ts";
-import { until } from "../wire/until.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
+import { until } from "../kit/wait.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { freshPath, runZoon } from "./process.ts";
 
 setDefaultTimeout(90_000);

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, readyPattern, type Run, runZoon } from "./process.ts";
 
 const ids = [1, 2, 3];

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { connect, ConnectionLossError } from "../../mod.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
 import { othersThan } from "../kit/leader_faults.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 
 const store = (name: string) => new URL(`../unit/tls/stores/${name}`, import.meta.url).pathname;
 const stores = {

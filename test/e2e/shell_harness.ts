@@ -8,7 +8,8 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import { type RunningServer, startApache, startZoon, zoonBinary } from "../interop/apache_server.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 
 const root = resolve(import.meta.dir, "../..");
 
@@ -45,13 +46,11 @@ export async function testServer(): Promise<TestServer> {
   return { address: own.address, own, stop: () => own.stop().then(() => {}) };
 }
 
-/** A server that the test may stop and start: Zoon, or Apache while there is no binary. */
+/** A server that the test may stop and start. */
 export function startOwnServer(
   options: { dataDir?: string; clientPort?: number } = {},
 ): Promise<RunningServer> {
-  if (existsSync(zoonBinary)) return startZoon({ cfg, ...options });
-  if (haveApache) return startApache({ version: "3.8", cfg, ...options });
-  return Promise.reject(new Error(`There is no executable at ${zoonBinary}; run "npm run build" first`));
+  return startServer({ cfg, ...options });
 }
 
 /** What the tests of a file share. `server` and `zk` are set once its tests run. */

@@ -4,11 +4,12 @@ import { existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { shellWord } from "../../cli/lib/kit/text/shell_word.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { connect } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { fourLetterWord, type RunningServer } from "../interop/apache_server.ts";
 import { expectFailure } from "../kit/failure.ts";
 import { Chance } from "../kit/chance.ts";
+import type { RunningServer } from "../kit/server.ts";
 import {
   RunningProcess,
   type RunOptions,

@@ -4,7 +4,6 @@ import { symlinkSync, writeFileSync } from "node:fs";
 import { connect as dial, createServer } from "node:net";
 import { join } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { zoonBinary } from "../interop/apache_server.ts";
 import {
   RunningProcess,
   runProcess,
@@ -16,6 +15,7 @@ import {
   zoonCommand,
 } from "./shell_harness.ts";
 import { expectFailure } from "../kit/failure.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 
 setDefaultTimeout(60_000);
 

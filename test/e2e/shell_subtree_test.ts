@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import { fourLetterWord } from "../interop/apache_server.ts";
 import { type RunOptions, runShell, type TestServer, testServer, withoutReport } from "./shell_harness.ts";
 
 let server: TestServer;

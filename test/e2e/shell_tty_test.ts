@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
-import type { RunningServer } from "../interop/apache_server.ts";
 import type { Screen } from "./screen.ts";
+import type { RunningServer } from "../kit/server.ts";
 import { shellCommand, startOwnServer } from "./shell_harness.ts";
 import { TerminalRun } from "./terminal.ts";
 
@@ -368,7 +368,7 @@ describe("a server that goes away", () => {
       shell.type("create -e /eph x\r");
       await shell.line("Created /eph");
       await shell.until("prompt", at("CONNECTED", 1));
-      await own.kill({ keepData: true });
+      await own.kill();
       await shell.line(/^The connection to .* Reconnecting\.$/);
       await shell.until("prompt", at("CONNECTING", 1));
       own = await startOwnServer({ dataDir, clientPort: port });
@@ -391,7 +391,7 @@ describe("a server that goes away", () => {
       await shell.until("prompt", ({ current }) => current.trimEnd() === `[zk: ${its}(CONNECTED) 0]`);
       shell.type("addauth digest bob:secret\r");
       await shell.until("prompt", ({ current }) => current.trimEnd() === `[zk: ${its}(CONNECTED) 1]`);
-      await own.kill({ keepData: true });
+      await own.kill();
       own = await startOwnServer({ dataDir: dataDirs[1], clientPort: port });
       await shell.line(/^Session 0x[0-9a-f]+ has expired/);
       await shell.until(

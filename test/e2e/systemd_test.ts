@@ -4,7 +4,7 @@ import { closeSync, fstatSync, openSync, readFileSync, writeFileSync } from "nod
 import { expect, test } from "bun:test";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { binary as zoonBinary } from "../../packaging/executable/build.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { freshPath, type Run, runZoon } from "./process.ts";
 
 /** Ends when its input does. A signal would reach only the shim that pyenv puts in Python's place. */

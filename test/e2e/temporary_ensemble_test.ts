@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import type { Report } from "../../cli/bench/report/report.ts";
 import { connectionProblem, nothingListensThere } from "../../cli/lib/kit/connect/connection_problem.ts";
-import { zoonBinary } from "../interop/apache_server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { freshPath, runZoon } from "./process.ts";
 
 /** Runs zoon in an empty directory, which is its TMPDIR, too. */

@@ -1,7 +1,7 @@
 /** `zoon top` on a terminal and without one. */
 import { expect, test } from "bun:test";
-import { zoonBinary } from "../interop/apache_server.ts";
 import { freshPath, runZoon, startServer } from "./process.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { TerminalRun } from "./terminal.ts";
 
 test("top shows a live screen of 80 columns until q or Ctrl-C, and one object per interval with --json", async () => {

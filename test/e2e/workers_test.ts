@@ -4,10 +4,10 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { freshPath, readyPattern, type ReadyServer, runZoon, startServer } from "./process.ts";
 

@@ -15,7 +15,7 @@ import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "bun:test";
 import { binary } from "../../packaging/executable/build.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 
 const directory = realpathSync(mkdtempSync(join(tmpdir(), "zoon-scripts-")));
 const environment: NodeJS.ProcessEnv = { ...process.env, ZOO_LOG_DIR: join(directory, "logs") };

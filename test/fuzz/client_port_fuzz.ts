@@ -3,8 +3,8 @@
  * end, a normal session must work. Afterwards connections, watches, ephemerals and open files must be back at
  * their old numbers, and memory must not have grown beyond a limit.
  */
-import { fourLetterWord } from "../interop/apache_server.ts";
 import { Random } from "../differential/random.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
 import { answerLimitMs, attempt, type ClientCase, clientCases, fuzzRoot } from "./client_cases.ts";

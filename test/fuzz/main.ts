@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { startPrepared } from "../conformance/settings.ts";
+import type { RunningServer } from "../kit/server.ts";
 import { fuzzClientPort } from "./client_port_fuzz.ts";
 import { electionCases } from "./election_cases.ts";
 import { quorumCases } from "./quorum_cases.ts";
 import { fuzzPeerPorts } from "./quorum_port_fuzz.ts";
-import type { RunningServer } from "../interop/apache_server.ts";
 import { binary } from "../../packaging/executable/build.ts";
 
 const help = `Usage: npm run test:fuzz -- [--port PORTS] [--seed N] [--seconds S] [--server HOST:PORT]

@@ -12,10 +12,10 @@
  * sessions and learners are back at their old numbers.
  */
 import { readFileSync } from "node:fs";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { logPlaceOf } from "../chaos/log_keeper.ts";
 import { loadBallast } from "../chaos/round_layout.ts";
 import { Random } from "../differential/random.ts";
-import { fourLetterWord } from "../interop/apache_server.ts";
 import { alike, createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";

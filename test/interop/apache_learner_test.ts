@@ -8,10 +8,11 @@ import { freePort } from "../../local_ensemble/free_port.ts";
 import { connect } from "../../mod.ts";
 import { sessionPassword } from "../../src/protocol/session_id.ts";
 import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
+import type { Flavor } from "../kit/server.ts";
 import { WireSession } from "../wire/session.ts";
 import { caughtUp, expectSameTrees, lastSync, writeSome } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 
 const peers: Flavor[] = isLong ? ["apache-3.10", "apache-3.9", "apache-3.8"] : ["apache-3.10"];
 const stray = "/never-committed";

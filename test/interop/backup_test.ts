@@ -6,8 +6,8 @@ import { afterAll, expect, setDefaultTimeout, test } from "bun:test";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "../../mod.ts";
-import { freshPath, runZoon, startServer } from "../e2e/process.ts";
-import { type RunningServer, startApache } from "./apache_server.ts";
+import { freshPath, runZoon } from "../e2e/process.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 
 setDefaultTimeout(90_000);
@@ -25,7 +25,7 @@ async function zoon(...words: string[]): Promise<Record<string, unknown>> {
 
 test("Apache starts from a restored backup, and its own data can be saved", async () => {
   const old = freshPath();
-  const server = await startServer(old);
+  const server = await startServer({ cfg: null, dataDir: old });
   const before = await connect(`127.0.0.1:${server.port}`);
   const acl = [{ scheme: "digest", id: "bob:hash", perms: 1 }, { scheme: "world", id: "anyone", perms: 31 }];
   await before.create("/app", "one", { acl });
@@ -43,7 +43,7 @@ test("Apache starts from a restored backup, and its own data can be saved", asyn
     "admin.serverAddress": "127.0.0.1",
     "admin.serverPort": adminPort,
   };
-  apache = await startApache({ version: "3.10", dataDir, cfg });
+  apache = await startServer({ flavor: "apache-3.10", dataDir, cfg });
   const after = await connect(apache.address);
   expect((await after.getChildren("/app")).children).toEqual([]);
   expect((await after.getAcl("/app")).acl).toEqual(acl);

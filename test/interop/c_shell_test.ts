@@ -4,9 +4,9 @@
  */
 import { expect, test } from "bun:test";
 import { spawn } from "node:child_process";
-import type { RunningServer } from "./apache_server.ts";
 import { ensureCShell } from "./client_programs.ts";
-import { startFlavor, target } from "./target.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { target } from "./target.ts";
 
 const cfg = { extendedTypesEnabled: "true" };
 
@@ -70,8 +70,8 @@ async function run(server: RunningServer): Promise<string[]> {
 }
 
 const [ours, theirs] = await Promise.all([
-  startFlavor(target, { cfg }),
-  startFlavor("apache-3.10", { cfg }),
+  startServer({ flavor: target, cfg }),
+  startServer({ flavor: "apache-3.10", cfg }),
 ]);
 const [got, expected] = await Promise.all([run(ours), run(theirs)]);
 await Promise.all([ours.stop(), theirs.stop()]);

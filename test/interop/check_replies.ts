@@ -1,8 +1,8 @@
 /** Compares the trees of an ensemble with the replies that its clients got, while no request is in flight. */
+import { until } from "../kit/wait.ts";
 import { unlessLost } from "../wire/connection.ts";
 import { differences, dumpsOf } from "./ensemble_checks.ts";
 import type { Ensemble } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
 import { brokenPromises, type StockLoad } from "./stock_load.ts";
 import type { TreeDump } from "./tree_dump.ts";
 

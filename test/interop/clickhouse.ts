@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
 
 /**

@@ -1,7 +1,7 @@
 /** ClickHouse keeps its metadata in Zoon, beside the clients of others, while the leader is killed. */
 import { afterAll, beforeAll, expect, test } from "bun:test";
+import { until } from "../kit/wait.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
 import { ClickHouseServer, EmbeddedClickHouse } from "./clickhouse.ts";
 import { ensureClickHouseServer, ensureEmbeddedClickHouse } from "./clickhouse_install.ts";
 import { expectFailure } from "../kit/failure.ts";

@@ -8,10 +8,12 @@ import { afterAll, beforeAll, describe, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type ApacheVersion, apacheVersions, fourLetterWord, type RunningServer } from "./apache_server.ts";
 import { apacheProgram, runProgram } from "./client_programs.ts";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import { type Flavor, type RunningServer, startServer } from "../kit/server.ts";
+import { type ApacheVersion, apacheVersions } from "./apache_install.ts";
 import { isLong } from "./long.ts";
-import { type Flavor, startFlavor, target } from "./target.ts";
+import { target } from "./target.ts";
 import { dumpTree, superCfg, type TreeDump } from "./tree_dump.ts";
 import { type LeftSession, runWorkload, workloadCfg, writeUntilCut } from "./tree_workload.ts";
 import { WireSession } from "../wire/session.ts";
@@ -36,7 +38,7 @@ function copyOf(directory: string): string {
 
 /** Starts a server on a directory. Apache takes the compression as a property, as all in Table B. */
 function open(flavor: Flavor, dataDir: string, cfg: Record<string, string> = {}): Promise<RunningServer> {
-  return startFlavor(flavor, { dataDir, cfg: { ...superCfg, ...workloadCfg, ...cfg } });
+  return startServer({ flavor, dataDir, cfg: { ...superCfg, ...workloadCfg, ...cfg } });
 }
 
 /** What a server made of a directory. */
@@ -158,7 +160,7 @@ test("the servers open one directory in turn, and each continues to write", asyn
     before = await dumpTree(server);
     if (flavor !== "zoon") expect(await digestMismatches(server)).toBe(0);
     if (leave === "stop") await server.stop();
-    else await server.kill({ keepData: true });
+    else await server.kill();
   }
   expect(Object.keys(before ?? {}).filter((path) => /^\/stage-\d$/.test(path))).toHaveLength(round.length);
 });

@@ -2,8 +2,8 @@
 import { expect, test } from "bun:test";
 import { buildRelease } from "../../packaging/executable/earlier_release.ts";
 import { alike, createEnsemble, type Member } from "../kit/ensemble.ts";
-import { zoonBinary } from "./apache_server.ts";
 import { checkReplies } from "./check_replies.ts";
+import { zoonBinary } from "../kit/zoon.ts";
 import { StockLoad } from "./stock_load.ts";
 
 /** Zoon 0.6.0. */

@@ -5,12 +5,12 @@
 import { expect } from "bun:test";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { until } from "../kit/wait.ts";
 import { createFlags, opcode, watchMode } from "../wire/codes.ts";
 import { bodies } from "../wire/frames.ts";
 import { answersAfterReturn } from "../wire/own_answers.ts";
 import { WireSession } from "../wire/session.ts";
 import type { Ensemble, Member } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
 import { dumpTree, type TreeDump } from "./tree_dump.ts";
 import { runWorkload } from "./tree_workload.ts";
 

@@ -5,15 +5,16 @@
 import { expect, test } from "bun:test";
 import { alike, createEnsemble, sampleCfg, startLedByLast } from "../kit/ensemble.ts";
 import { depose, type LeaderFault, noticedOn, othersThan } from "../kit/leader_faults.ts";
+import type { Flavor } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
 import { goProgram, javaProgram, type Program, runProgram } from "./client_programs.ts";
 import { caughtUp } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
 import { ensureCurator59 } from "./recipe_clients.ts";
 import { brokenPromises, figuresOf, StockLoad } from "./stock_load.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 import { dumpTree } from "./tree_dump.ts";
 
 const faults: LeaderFault[] = isLong ? ["is stopped", "is killed", "is frozen", "hands over"] : ["is killed"];

@@ -3,7 +3,7 @@ import { expect, test } from "bun:test";
 import { connect } from "../../mod.ts";
 import { freshPath } from "../e2e/process.ts";
 import { runShell } from "../e2e/shell_harness.ts";
-import { startApache } from "./apache_server.ts";
+import { startServer } from "../kit/server.ts";
 
 const count = 20_000;
 const auth = `${"u".repeat(200)}:secret`;
@@ -14,11 +14,11 @@ test(
   async () => {
     // The least that any version reads back.
     const options = {
-      version: "3.8",
+      flavor: "apache-3.8",
       dataDir: freshPath(),
-      jvmProps: { "zookeeper.jute.maxbuffer.extrasize": "1024" },
+      properties: { "zookeeper.jute.maxbuffer.extrasize": "1024" },
     } as const;
-    let apache = await startApache(options);
+    let apache = await startServer(options);
     try {
       const run = (input: string, ...words: string[]) =>
         runShell(["-s", apache.address, "--auth", `digest:${auth}`, ...words], { input });
@@ -29,7 +29,7 @@ test(
       expect(await run(`begin\n${creates}commit\n`))
         .toMatchObject({ code: 1, err: expect.stringContaining("jute.maxbuffer") });
       await apache.kill();
-      apache = await startApache(options);
+      apache = await startServer(options);
       await using zk = await connect(apache.address);
       expect(await zk.getAllChildrenNumber("/many")).toBe(count);
     } finally {

@@ -8,7 +8,7 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { freePort } from "../../local_ensemble/free_port.ts";
-import { until } from "../wire/until.ts";
+import { until } from "../kit/wait.ts";
 
 const realm = "ZOON.TEST";
 const cache = resolve(import.meta.dir, "../../.cache/krb5");

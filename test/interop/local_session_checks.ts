@@ -3,13 +3,13 @@
  * becomes global (`localSessionsUpgradingEnabled`).
  */
 import { expect } from "bun:test";
+import { until } from "../kit/wait.ts";
 import { createFlags } from "../wire/codes.ts";
 import { unlessLost } from "../wire/connection.ts";
 import { subOps } from "../wire/frames.ts";
 import { WireSession } from "../wire/session.ts";
 import { caughtUp } from "./ensemble_checks.ts";
 import type { Ensemble, Member } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
 
 /** Lines of zoo.cfg. */
 export const localSessionsCfg: Record<string, string> = {

@@ -4,7 +4,7 @@
  */
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type RunningServer, startApache, startZoon } from "./apache_server.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
 import { type Kdc, startKdc } from "./kerberos_kdc.ts";
 
 /** @returns Path of a key or trust store. */
@@ -110,8 +110,8 @@ export async function startLoginServers(
 ): Promise<LoginServers> {
   const login = "java.security.auth.login.config";
   const start = (cfg: Record<string, string>, jaas: string): Promise<RunningServer> =>
-    flavor === "Zoon" ? startZoon({ cfg: { ...cfg, [login]: jaas }, env: kdc.env }) : startApache({
-      version: "3.9",
+    flavor === "Zoon" ? startServer({ cfg: { ...cfg, [login]: jaas }, env: kdc.env }) : startServer({
+      flavor: "apache-3.9",
       cfg: {
         ...cfg,
         serverCnxnFactory: "org.apache.zookeeper.server.NettyServerCnxnFactory",
@@ -123,7 +123,7 @@ export async function startLoginServers(
         // In FIPS mode the server refuses DIGEST-MD5.
         "fips-mode": "false",
       },
-      jvmProps: { [login]: jaas, "java.security.krb5.conf": kdc.configFile },
+      properties: { [login]: jaas, "java.security.krb5.conf": kdc.configFile },
     });
   const starts = [
     start({ ...serverStores, "client.portUnification": "true", "ssl.clientAuth": "want" }, passwordJaas),

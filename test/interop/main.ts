@@ -5,10 +5,11 @@
  */
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
+import type { Flavor } from "../kit/server.ts";
 import { apacheVersions, ensureApache } from "./apache_install.ts";
 import { ensureCShell, ensureCurator, ensureJavac, ensureKazoo } from "./client_programs.ts";
 import { longVariable } from "./long.ts";
-import { type Flavor, flavors, targetVariable } from "./target.ts";
+import { flavors, targetVariable } from "./target.ts";
 import { binary } from "../../packaging/executable/build.ts";
 import {
   buildSuite,

@@ -2,6 +2,7 @@
  * Rolling migration: the servers of an ensemble are replaced by another implementation one at a time,
  * followers first and the leader last, while a stock client keeps writing.
  */
+import type { Flavor } from "../kit/server.ts";
 import { lastSync, type SyncKind } from "./ensemble_checks.ts";
 import { checkReplies } from "./check_replies.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
@@ -9,7 +10,6 @@ import type { Mode } from "../../local_ensemble/local_server.ts";
 import { alike, createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
 import { securedEnsemble } from "./secured_ensemble.ts";
 import { figuresOf, type LoadFigures, type StockClient, StockLoad } from "./stock_load.ts";
-import type { Flavor } from "./target.ts";
 
 /** What to do. */
 export interface MigrationPlan {

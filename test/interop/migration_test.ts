@@ -1,9 +1,10 @@
 /** Rolling migration under a load from a stock client: no acknowledged write and no session is lost. */
 import { expect, test } from "bun:test";
+import type { Flavor } from "../kit/server.ts";
 import { isLong } from "./long.ts";
 import { migrate, type MigrationPlan } from "./migration.ts";
 import { stockClients } from "./stock_load.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 
 const apacheFlavors: Flavor[] = ["apache-3.8", "apache-3.9", "apache-3.10"];
 

@@ -4,17 +4,17 @@
  */
 import { expect, test } from "bun:test";
 import { cpSync, writeFileSync } from "node:fs";
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
 import { openClient, type ZooKeeper } from "../../mod.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { freshPath, type Run, runZoon } from "../e2e/process.ts";
+import { type Flavor, formatZooCfg, startServer } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import type { Target } from "../wire/connection.ts";
-import { until } from "../wire/until.ts";
-import { fourLetterWord, zooCfg } from "./apache_server.ts";
 import { writeSome } from "./ensemble_checks.ts";
 import { isLong } from "./long.ts";
 import { alike, createEnsemble } from "../kit/ensemble.ts";
 import { securedEnsemble } from "./secured_ensemble.ts";
-import { type Flavor, startFlavor } from "./target.ts";
 import { dumpTree, superCfg } from "./tree_dump.ts";
 
 /** Writes that must be acknowledged before a test goes on. */
@@ -82,7 +82,7 @@ async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void>
   await using ensemble = await createEnsemble(alike(flavor), { cfg });
   const directory = freshPath();
   const keys = freshPath();
-  writeFileSync(keys, zooCfg({ ...secured?.cfg }));
+  writeFileSync(keys, formatZooCfg({ ...secured?.cfg }));
   const copy = { host: "127.0.0.1", port: await freePort() };
   const mirror = (): Run =>
     runZoon(["mirror", "--client-port", `${copy.port}`, "--config", keys, ensemble.connectString, directory]);
@@ -130,7 +130,7 @@ async function copyAndPromote(flavor: Flavor, isSecured: boolean): Promise<void>
     for (const next of [flavor, "zoon"] as const) {
       const dataDir = freshPath();
       cpSync(directory, dataDir, { recursive: true });
-      const server = await startFlavor(next, { dataDir, cfg: superCfg });
+      const server = await startServer({ flavor: next, dataDir, cfg: superCfg });
       const tree = await dumpTree(server);
       for (const dump of [source, tree]) delete dump["/zookeeper/config"];
       expect(tree).toEqual(source);

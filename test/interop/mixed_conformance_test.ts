@@ -2,6 +2,7 @@
  * Runs the conformance suite against a follower of a mixed ensemble, whose leader is the other
  * implementation. Long form only.
  */
+import type { Flavor } from "../kit/server.ts";
 import { failuresIn } from "../kit/suites.ts";
 import { afterEach, expect, test } from "bun:test";
 import { resolve } from "node:path";
@@ -9,7 +10,7 @@ import { environment, suiteCfg, suiteJvmProps } from "../conformance/settings.ts
 import { runProgram } from "./client_programs.ts";
 import { isLong } from "./long.ts";
 import { createEnsemble, type Ensemble, startLedByLast } from "../kit/ensemble.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 
 /** Tests that hold for a standalone server only: of its mode, its configuration and its own sessions. */
 const standaloneOnly = [

@@ -9,6 +9,7 @@ import { afterEach, expect, test } from "bun:test";
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type Flavor, startServer } from "../kit/server.ts";
 import {
   caughtUp,
   expectExpiry,
@@ -37,7 +38,7 @@ import {
   startLedByLast,
 } from "../kit/ensemble.ts";
 import { brokenPromises, figuresOf, StockLoad } from "./stock_load.ts";
-import { type Flavor, startFlavor, target } from "./target.ts";
+import { target } from "./target.ts";
 import { dumpTree, superCfg, type TreeDump } from "./tree_dump.ts";
 import { workloadCfg } from "./tree_workload.ts";
 
@@ -273,7 +274,7 @@ async function expectReadableByAll(ensemble: Ensemble, tree: TreeDump, peer: Fla
       for (const flavor of new Set([target, peer])) {
         const dataDir = join(scratch, `${member.id}-${flavor}`);
         cpSync(member.dataDir, dataDir, { recursive: true });
-        const server = await startFlavor(flavor, { dataDir, cfg: { ...superCfg, ...workloadCfg } });
+        const server = await startServer({ flavor, dataDir, cfg: { ...superCfg, ...workloadCfg } });
         const { "/zookeeper/config": config, ...read } = await dumpTree(server);
         const { "/zookeeper/config": wanted, ...expected } = tree;
         await server.kill();

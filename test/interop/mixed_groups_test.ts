@@ -3,10 +3,11 @@
  * test.
  */
 import { expect, test } from "bun:test";
+import type { Flavor } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import { expectSameTrees, expectSessionMoves, writeSome } from "./ensemble_checks.ts";
 import { createEnsemble } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 
 const flavors: Flavor[] = [target, "apache-3.9", "apache-3.8", target, "apache-3.9", target];
 

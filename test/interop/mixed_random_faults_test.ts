@@ -3,8 +3,9 @@
  * of them.
  */
 import { expect, test } from "bun:test";
+import type { Flavor } from "../kit/server.ts";
 import { isLong } from "./long.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 import { runRandomFaults } from "./random_faults.ts";
 
 const walks: { flavors: Flavor[]; seeds: number[]; steps: number }[] = isLong

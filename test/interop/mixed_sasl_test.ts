@@ -6,9 +6,10 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "bun:test";
 import { freshPath } from "../e2e/process.ts";
+import type { Flavor } from "../kit/server.ts";
 import { expectSameTrees, writeSome } from "./ensemble_checks.ts";
 import { createEnsemble } from "../kit/ensemble.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 
 const directory = freshPath();
 const module = "org.apache.zookeeper.server.auth.DigestLoginModule required";

@@ -4,10 +4,11 @@
  */
 import { afterEach, expect, test } from "bun:test";
 import { limitNames } from "../../src/admin/limit_table.ts";
+import type { Flavor } from "../kit/server.ts";
 import { createFlags } from "../wire/codes.ts";
 import { WireSession } from "../wire/session.ts";
 import { createEnsemble, type Ensemble, isLooking, type Member, startLedByLast } from "../kit/ensemble.ts";
-import { type Flavor, target } from "./target.ts";
+import { target } from "./target.ts";
 
 const apache: Flavor = "apache-3.10";
 

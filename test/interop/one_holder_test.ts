@@ -3,8 +3,8 @@ import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { both } from "../../local_ensemble/links.ts";
 import { alike, createEnsemble, type Ensemble, type Member, startLedByLast } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
 import { ensureKazoo, javaProgram, runProgram } from "./client_programs.ts";
+import { until } from "../kit/wait.ts";
 import { ensureCurator59 } from "./recipe_clients.ts";
 import { target } from "./target.ts";
 

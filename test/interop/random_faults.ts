@@ -2,10 +2,10 @@
  * Puts an ensemble through random faults and changes of implementation under load, by a seed.
  */
 import { type Random, randomBelow, seededRandom } from "../../src/base/random.ts";
+import type { Flavor } from "../kit/server.ts";
 import { checkReplies } from "./check_replies.ts";
 import { createEnsemble, type Ensemble } from "../kit/ensemble.ts";
 import { figuresOf, type LoadFigures, StockLoad } from "./stock_load.ts";
-import type { Flavor } from "./target.ts";
 
 /** Options of a run. */
 export interface RandomFaultsOptions {

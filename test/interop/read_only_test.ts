@@ -5,8 +5,8 @@
 import { afterAll, beforeAll, test } from "bun:test";
 import { spawn } from "node:child_process";
 import { LoneSurvivor } from "../e2e/lone_survivor.ts";
-import { until } from "../wire/until.ts";
 import { WireSession } from "../wire/session.ts";
+import { until } from "../kit/wait.ts";
 import { apacheProgram, ensureKazoo, type Program } from "./client_programs.ts";
 
 let survivor: LoneSurvivor;

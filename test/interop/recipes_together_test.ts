@@ -6,8 +6,8 @@ import { expect, test } from "bun:test";
 import { join } from "node:path";
 import { connect, type ZooKeeper } from "../../mod.ts";
 import { Barrier, Counter, DoubleBarrier, Election, Group, Queue, Services } from "../../recipes.ts";
-import { until } from "../wire/until.ts";
 import { javaProgram, type Program, runProgram } from "./client_programs.ts";
+import { until } from "../kit/wait.ts";
 import { ensureCurator59, ensureKazoo211 } from "./recipe_clients.ts";
 import { startTarget } from "./target.ts";
 

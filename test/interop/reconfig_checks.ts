@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { connect, type NodeData, type ZooKeeper } from "../../mod.ts";
 import { freePorts } from "../../local_ensemble/local_ensemble.ts";
 import { type Ensemble, type Member, planOf } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
-import type { Flavor } from "./target.ts";
+import type { Flavor } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 
 type Role = "participant" | "observer";
 

@@ -13,7 +13,8 @@ import {
 import { freePorts } from "../../local_ensemble/local_ensemble.ts";
 import { failure } from "../kit/failure.ts";
 import { createEnsemble, type Ensemble, type Member } from "../kit/ensemble.ts";
-import { until } from "../wire/until.ts";
+import type { Flavor } from "../kit/server.ts";
+import { until } from "../kit/wait.ts";
 import {
   configAt,
   filesOf,
@@ -27,7 +28,6 @@ import {
   textOf,
   versionOf,
 } from "./reconfig_checks.ts";
-import type { Flavor } from "./target.ts";
 
 /**
  * Registers the tests of an ensemble of three whose servers are of these kinds, in the order of their ids.

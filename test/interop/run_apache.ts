@@ -1,7 +1,8 @@
 #!/usr/bin/env bun
 /** Runs a real Apache ZooKeeper in the foreground, for manual tests. */
 import { parseArgs } from "node:util";
-import { type ApacheVersion, apacheVersions, ensureApache, startApache } from "./apache_server.ts";
+import { startServer } from "../kit/server.ts";
+import { type ApacheVersion, apacheVersions, ensureApache } from "./apache_install.ts";
 
 const help =
   `Usage: bun test/interop/run_apache.ts [--version 3.8|3.9|3.10] [--port N] [--data-dir DIR] [key=value ...]
@@ -50,12 +51,12 @@ try {
     console.log(ensureApache(version).classpath);
     process.exit(0);
   }
-  const server = await startApache({
-    version,
+  const server = await startServer({
+    flavor: `apache-${version}`,
     clientPort: Number(values.port),
     dataDir: values["data-dir"],
     cfg: pairs(positionals),
-    jvmProps: pairs(values.define),
+    properties: pairs(values.define),
   });
   console.log(`ready ${server.flavor} on ${server.address}, pid ${server.pid}, data ${server.dataDir}`);
   let stopped: Promise<unknown> | undefined;
@@ -64,10 +65,10 @@ try {
       stopped ??= server.stop();
     });
   }
-  const code = await server.exited;
+  const { code } = await server.ended;
   if (stopped === undefined) {
     console.error(server.log());
-    process.exit(code ?? 1);
+    process.exit(code);
   }
   await stopped;
 } catch (error) {

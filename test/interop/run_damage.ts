@@ -9,10 +9,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { withSection } from "../kit/doc_section.ts";
-import { zoonBinary } from "./apache_server.ts";
 import { type Damage, damages } from "./damages.ts";
 import { alike, createEnsemble, type Member, testCfg } from "../kit/ensemble.ts";
-import { type Flavor, flavors, startFlavor } from "./target.ts";
+import { type Flavor, startServer } from "../kit/server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
+import { flavors } from "./target.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
 import { bin, root } from "../../packaging/repository.ts";
@@ -136,11 +137,11 @@ async function damageAlone({ flavor, files, names }: Prepared, damage: Damage): 
   cpSync(join(files, "1"), directory, { recursive: true });
   damage(directory);
   const start = async () => {
-    const server = await startFlavor(flavor, { dataDir, cfg });
+    const server = await startServer({ flavor, dataDir, cfg });
     try {
       return await lostOn({ host: server.host, port: server.port }, names);
     } finally {
-      await server.kill({ keepData: true });
+      await server.kill();
     }
   };
   try {

@@ -5,11 +5,12 @@
  */
 import { existsSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { apacheVersions } from "./apache_server.ts";
 import { binaryVariable } from "../kit/ensemble.ts";
+import type { Flavor } from "../kit/server.ts";
+import { apacheVersions } from "./apache_install.ts";
 import { migrate, type MigrationReport } from "./migration.ts";
 import { stockClients } from "./stock_load.ts";
-import { type Flavor, flavors } from "./target.ts";
+import { flavors } from "./target.ts";
 import { binary, buildHere } from "../../packaging/executable/build.ts";
 
 const help = `Usage: npm run migrate [-- [--apache ${

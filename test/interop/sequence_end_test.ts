@@ -2,14 +2,14 @@
 import { expect, test } from "bun:test";
 import { connect, SystemError } from "../../mod.ts";
 import { Mutex } from "../../recipes.ts";
-import { freshPath, startServer } from "../e2e/process.ts";
+import { freshPath } from "../e2e/process.ts";
 import { expectFailure } from "../kit/failure.ts";
 import { writeAgedData } from "../kit/aged_data.ts";
-import { startApache } from "./apache_server.ts";
+import { startServer } from "../kit/server.ts";
 
 test("a lock on an Apache server whose counter ends has one holder, and Zoon opens the data", async () => {
   const dataDir = writeAgedData(freshPath(), { counter: 0x7ffffffe });
-  const apache = await startApache({ version: "3.8", dataDir });
+  const apache = await startServer({ flavor: "apache-3.8", dataDir });
   try {
     await using zk = await connect(apache.address);
     const last = await new Mutex(zk, "/old").acquire();
@@ -24,11 +24,11 @@ test("a lock on an Apache server whose counter ends has one holder, and Zoon ope
     await apache.stop();
   }
 
-  const zoon = await startServer(dataDir);
+  const zoon = await startServer({ cfg: null, dataDir });
   {
     await using zk = await connect(`${zoon.host}:${zoon.port}`);
     expect((await zk.getChildren("/old")).children).toEqual(["plain"]);
   }
   await zoon.stop();
-  expect(zoon.stderr()).not.toContain("Digest mismatch");
+  expect(zoon.err).not.toContain("Digest mismatch");
 }, 120_000);

@@ -2,28 +2,15 @@
  * The server under test of the interop suite: the compiled Zoon, or Apache's server to check the suite
  * itself.
  */
-import {
-  type ApacheVersion,
-  apacheVersions,
-  fourLetterWord,
-  type RunningServer,
-  startApache,
-  startZoon,
-} from "./apache_server.ts";
-
-/** What a suite can be pointed at. */
-export type Flavor = "zoon" | `apache-${ApacheVersion}`;
+import { fourLetterWord } from "../../local_ensemble/four_letter_word.ts";
+import { type Flavor, type RunningServer, startServer } from "../kit/server.ts";
+import { apacheVersions } from "./apache_install.ts";
 
 /** Names of all flavours. */
 export const flavors: readonly Flavor[] = [
   "zoon",
   ...apacheVersions.map((each) => `apache-${each}` as const),
 ];
-
-/** @returns The version in the name of a flavour of Apache. */
-export function versionOfFlavor(flavor: Exclude<Flavor, "zoon">): ApacheVersion {
-  return flavor.slice("apache-".length) as ApacheVersion;
-}
 
 /**
  * Asks a running server what it is.
@@ -54,24 +41,9 @@ const clientTestCfg: Record<string, string> = {
 /** Settings that Apache takes only as system properties, and Zoon from zoo.cfg. */
 const reaperCfg: Record<string, string> = { "znode.container.checkIntervalMs": "300" };
 
-/** Options of {@linkcode startFlavor}. */
-export interface FlavorOptions {
-  cfg?: Record<string, string>;
-  /** Lines of zoo.cfg for Zoon, system properties for Apache. */
-  properties?: Record<string, string>;
-  dataDir?: string;
-}
-
-/** Starts a server of any flavour. */
-export function startFlavor(flavor: Flavor, options: FlavorOptions = {}): Promise<RunningServer> {
-  const { cfg, properties, dataDir } = options;
-  if (flavor === "zoon") return startZoon({ cfg: { ...cfg, ...properties }, dataDir });
-  return startApache({ version: versionOfFlavor(flavor), cfg, jvmProps: properties, dataDir });
-}
-
 /** Starts the server under test for programs of ours. */
 export function startTarget(): Promise<RunningServer> {
-  return startFlavor(target, { cfg: clientTestCfg, properties: reaperCfg });
+  return startServer({ flavor: target, cfg: clientTestCfg, properties: reaperCfg });
 }
 
 function chosenTarget(): Flavor {

@@ -11,9 +11,11 @@ import { connect, type ZooKeeper } from "../../mod.ts";
 import { listSubtree } from "../../cli/lib/subtrees/subtree.ts";
 import { freePort } from "../../local_ensemble/free_port.ts";
 import { Chance } from "../kit/chance.ts";
-import { ensureApache, type RunningServer, zoonBinary } from "./apache_server.ts";
 import { type Program, runProgram } from "./client_programs.ts";
-import { startFlavor, target } from "./target.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { zoonBinary } from "../kit/zoon.ts";
+import { ensureApache } from "./apache_install.ts";
+import { target } from "./target.ts";
 import { generatedLine } from "./zkcli_scripts.ts";
 
 const seeds = Array.from({ length: Number(process.env.ZOON_ZKCLI_SEEDS ?? 4) }, (_, at) => at + 1);
@@ -55,7 +57,7 @@ beforeAll(async () => {
     "znode.container.checkIntervalMs": "3600000",
   };
   sides = await Promise.all([ours, theirs].map(async (program) => {
-    const server = await startFlavor(target, { cfg, properties });
+    const server = await startServer({ flavor: target, cfg, properties });
     return {
       program,
       server,

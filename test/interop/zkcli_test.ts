@@ -3,10 +3,11 @@
  * same, zxids included, once times and session ids are taken out.
  */
 import { expect, test } from "bun:test";
-import { type ApacheVersion, apacheVersions, type RunningServer } from "./apache_server.ts";
 import { apacheProgram, runProgram } from "./client_programs.ts";
+import { type RunningServer, startServer } from "../kit/server.ts";
+import { type ApacheVersion, apacheVersions } from "./apache_install.ts";
 import { isLong } from "./long.ts";
-import { startFlavor, target } from "./target.ts";
+import { target } from "./target.ts";
 
 const versions: ApacheVersion[] = isLong ? [...apacheVersions] : ["3.10"];
 const shell = "org.apache.zookeeper.ZooKeeperMain";
@@ -249,8 +250,8 @@ async function runAll(version: ApacheVersion, server: RunningServer): Promise<Re
 
 for (const version of versions) {
   const [ours, theirs] = await Promise.all([
-    startFlavor(target, { cfg }),
-    startFlavor("apache-3.10", { cfg }),
+    startServer({ flavor: target, cfg }),
+    startServer({ flavor: "apache-3.10", cfg }),
   ]);
   const [got, expected] = await Promise.all([runAll(version, ours), runAll(version, theirs)]);
   await Promise.all([ours.stop(), theirs.stop()]);

@@ -9,10 +9,10 @@ import {
   type ServerPlan,
 } from "../../local_ensemble/local_ensemble.ts";
 import { type Cfg, LocalServer, type Mode, type ServerPlace } from "../../local_ensemble/local_server.ts";
-import { apacheCommand, type ApacheVersion, zoonBinary } from "../interop/apache_server.ts";
-import type { Flavor } from "../interop/target.ts";
+import { buildApacheCommand, type Flavor } from "./server.ts";
+import { until } from "./wait.ts";
+import { zoonBinary } from "./zoon.ts";
 import { superCfg } from "../interop/tree_dump.ts";
-import { until } from "../wire/until.ts";
 
 /** Environment variable with the path of another Zoon than `dist/zoon`. */
 export const binaryVariable = "ZOON_INTEROP_BINARY";
@@ -127,14 +127,13 @@ export class Member extends LocalServer {
     const { flags = [], heapMb } = this.#options;
     if (this.flavor === "zoon") return [this.binary, "server", this.zooCfg, ...flags];
     const quickJvm = heapMb === undefined;
-    const jvmProps = {
+    const properties = {
       ...Object.fromEntries(Object.entries(this.cfg).filter(([key]) => systemProperty.test(key))),
       // Makes a leader log how it synchronizes a learner.
       ...quickJvm &&
         { "org.slf4j.simpleLogger.log.org.apache.zookeeper.server.quorum.LearnerHandler": "debug" },
     };
-    const version = this.flavor.slice("apache-".length) as ApacheVersion;
-    return apacheCommand({ version, jvmProps, heapMb: heapMb ?? 128, quickJvm }, this.zooCfg);
+    return buildApacheCommand(this.flavor, this.zooCfg, { properties, heapMb: heapMb ?? 128 }, quickJvm);
   }
 }
 

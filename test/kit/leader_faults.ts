@@ -1,7 +1,7 @@
 /** The ways in which an ensemble loses its leader, and what clients notice of it. */
-import { until } from "../wire/until.ts";
 import type { Ensemble, Member } from "./ensemble.ts";
 import { SteadyClient } from "./steady_client.ts";
+import { until } from "./wait.ts";
 
 /** Each takes the leadership from a leader. */
 export const leaderFaults = {

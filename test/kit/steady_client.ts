@@ -5,7 +5,7 @@
 import { watchMode } from "../wire/codes.ts";
 import type { Target } from "../wire/connection.ts";
 import { WireSession } from "../wire/session.ts";
-import { until } from "../wire/until.ts";
+import { until } from "./wait.ts";
 
 /** Writes in flight. A read follows each of them, and a sync every fifth. */
 const lanes = 16;

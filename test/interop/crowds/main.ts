@@ -7,8 +7,9 @@
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { alike, createEnsemble, type Member, sampleCfg } from "../../kit/ensemble.ts";
+import type { Flavor } from "../../kit/server.ts";
 import { WireSession } from "../../wire/session.ts";
-import { type Flavor, flavors } from "../target.ts";
+import { flavors } from "../target.ts";
 import { crowds } from "./crowds.ts";
 import type { Crowd, CrowdStage } from "./stage.ts";
 

@@ -11,7 +11,7 @@ import { ownCertificateProblem } from "../../../src/io/tls/own_certificate.ts";
 import { PeerNames } from "../../../src/io/tls/peer_names.ts";
 import { securePeers } from "../../../src/io/network/peer_network.ts";
 import { parseMembershipText } from "../../../src/quorum/membership_text.ts";
-import { until } from "../../wire/until.ts";
+import { until } from "../../kit/wait.ts";
 import { networkSuite } from "./network_suite.ts";
 
 const file = (name: string) => ({

@@ -19,7 +19,7 @@ import { storeCrypto } from "../../../src/io/tls/store_crypto.ts";
 import { TlsIdentity } from "../../../src/io/tls/tls_identity.ts";
 import { pemBlocks } from "../../../src/tls/pem.ts";
 import { readStore } from "../../../src/tls/read_store.ts";
-import { until } from "../../wire/until.ts";
+import { until } from "../../kit/wait.ts";
 
 const pathOf = (name: string) => new URL(`../tls/stores/${name}`, import.meta.url).pathname;
 const textOf = (name: string) => readFileSync(pathOf(name), "utf8");

@@ -7,7 +7,7 @@ import { dialPrivately, listenPrivately, makePrivateSocket } from "../../../src/
 import { WorkerProcesses } from "../../../src/io/workers/worker_processes.ts";
 import { failure } from "../../kit/failure.ts";
 import { RecordedLogger } from "../../kit/log_files.ts";
-import { until } from "../../wire/until.ts";
+import { until } from "../../kit/wait.ts";
 import { Side } from "./network_suite.ts";
 
 const scratch = mkdtempSync(join(tmpdir(), "zoon-worker-processes-"));
