@@ -22,6 +22,7 @@ import { parseArgs } from "node:util";
 import manifest from "../../package.json";
 import { npmCommand } from "../../src/io/bun_runtime.ts";
 import { isMachO, isSignatureValid, signMachO } from "./sign_macho.ts";
+import { takeLock } from "../file_lock.ts";
 import { root } from "../repository.ts";
 
 /** A platform that the program can be compiled for. */
@@ -57,9 +58,52 @@ export const binary: string = join(dist, process.platform === "win32" ? "zoon.ex
 /** Source of the program. */
 export const mainFile: string = join(root, "cli", "main.ts");
 
-/** Builds for this machine. Throws the compiler's message on failure. */
-export function buildHere(): void {
+/** The files and folders that the executable is made of. */
+const sources = [
+  "cli",
+  "conf",
+  "docs/README.md",
+  "docs/guide",
+  "local_ensemble",
+  "mod.ts",
+  "package-lock.json",
+  "package.json",
+  "packaging/executable",
+  "recipes.ts",
+  "src",
+  "tsconfig.json",
+  "web",
+];
+
+/**
+ * Builds for this machine, unless the executable is up to date. Of several callers at once, one builds and
+ * the others wait for it.
+ *
+ * @param onBuild It is called before the compiler starts.
+ * @throws {Error} With the compiler's message.
+ */
+export function buildHere(onBuild?: () => void): void {
+  using _lock = takeLock(join(dist, ".build.lock"), 600_000);
+  const stampFile = join(dist, ".build.stamp");
+  const hash = hashSources();
+  // The time tells if something else has replaced the executable.
+  const makeStamp = () => `${hash} ${statSync(binary, { throwIfNoEntry: false })?.mtimeMs}`;
+  if (existsSync(stampFile) && readFileSync(stampFile, "utf8") === makeStamp()) return;
+  onBuild?.();
   compile(binary, []);
+  writeFileSync(stampFile, makeStamp());
+}
+
+/** The hash also covers the version of Bun, and the commit that the executable names. */
+function hashSources(): string {
+  const hash = createHash("sha256").update(`${Bun.revision} ${git("rev-parse", "HEAD")}`);
+  const add = (path: string) => {
+    const stat = statSync(join(root, path), { throwIfNoEntry: false });
+    if (stat?.isFile()) hash.update(`${path} ${stat.size}\n`).update(readFileSync(join(root, path)));
+    if (stat?.isDirectory()) readdirSync(join(root, path)).sort().forEach((name) => add(`${path}/${name}`));
+  };
+  sources.forEach(add);
+  return hash.digest("hex");
 }
 
 /** Builds for another platform. @returns The file. */
@@ -158,10 +202,11 @@ function runtimeOf(runtime: string): string {
   const partial = `${home}.${process.pid}.part`;
   mkdirSync(partial, { recursive: true });
   try {
-    const [npm, ...words] = [...npmCommand(), "pack", "--json", `@oven/${runtime}@${version}`];
+    const [npm, ...words] = [...npmCommand(), "pack", `@oven/${runtime}@${version}`];
     const pack = spawnSync(npm, words, { cwd: partial, encoding: "utf8" });
     if (pack.status !== 0) throw new Error(`npm pack @oven/${runtime}@${version} failed:\n${pack.stderr}`);
-    const file = JSON.parse(pack.stdout)[0].filename as string;
+    // What npm prints differs between its versions, but the archive is the only file here.
+    const [file] = readdirSync(partial);
     const tar = spawnSync("tar", ["-xzf", file], { cwd: partial, encoding: "utf8" });
     if (tar.status !== 0) throw new Error(`tar -xzf ${file} failed:\n${tar.stderr}`);
     rmSync(join(partial, file));
@@ -191,7 +236,7 @@ if (import.meta.main) {
   if (values.help) {
     console.log(`Usage: npm run build [-- --all | --platform NAME]
 
-Compiles dist/zoon for this machine.
+Compiles dist/zoon for this machine, unless it is up to date.
 
   --platform NAME   for another platform, as dist/zoon-NAME
   --all             for every platform, with dist/SHA256SUMS
@@ -211,7 +256,7 @@ Example: npm run build -- --platform linux-arm64`);
     for (const file of files) {
       console.log(`${file.slice(root.length + 1)}  ${(statSync(file).size / 2 ** 20).toFixed(1)} MiB`);
     }
-    console.log(`built in ${((performance.now() - start) / 1000).toFixed(1)} s`);
+    console.log(`ready in ${((performance.now() - start) / 1000).toFixed(1)} s`);
   } catch (error) {
     console.error(error instanceof Error ? error.message : error);
     process.exit(1);
