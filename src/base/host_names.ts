@@ -99,7 +99,11 @@ export class HostNames {
     return { cancel: () => waiters?.delete(check) };
   }
 
-  /** Tries each address of a host. @throws {Error} If none of them connects in time. */
+  /**
+   * Tries each address of a host.
+   *
+   * @throws {Error} If none of them connects in time. The message has the error of each address.
+   */
   async dial<Connection>(
     host: string,
     port: number,
@@ -111,7 +115,7 @@ export class HostNames {
     const name = this.#lookUp(host);
     const tried = new Set<string>();
     const untried = () => name.addresses.filter((address) => !tried.has(address));
-    let failure: unknown;
+    const failures: Error[] = [];
     do {
       if (untried().length === 0) await this.#answer(name, leftMs());
       const addresses = untried();
@@ -121,12 +125,17 @@ export class HostNames {
         // Each address gets an equal share of the time, as one that never answers would use up all of it.
         return await this.#connectUnlessMoved(host, addresses[0], leftMs() / addresses.length, connect);
       } catch (error) {
-        failure = error;
+        failures.push(error as Error);
       }
     } while (leftMs() > 0);
+    if (failures.length > 0) {
+      throw new AggregateError(
+        failures,
+        failures.map(({ message }) => message).join("; "),
+      );
+    }
     const problem = this.problemOf(host) ?? `no answer within ${Math.round(timeoutMs)} ms`;
-    throw failure ??
-      new Error(`Cannot connect to ${hostAndPort(host, port)}: the DNS lookup failed: ${problem}`);
+    throw new Error(`Cannot connect to ${hostAndPort(host, port)}: the DNS lookup failed: ${problem}`);
   }
 
   async #connectUnlessMoved<Connection>(

@@ -64,6 +64,14 @@ test("only the first refusal waits a moment for a lookup that hangs", async () =
   expect([await first, await dial()]).toEqual(["refused", "refused"]);
 });
 
+test("a dial that fails names the error of each address", async () => {
+  const { names, answer } = await setUp(["10.0.0.3", "::1"]);
+  const dialled = names.dial("zk", 2888, 5000, (address) => Promise.reject(new Error(`${address} fails`)))
+    .catch(({ message }) => message);
+  await answer(["10.0.0.3", "::1"]);
+  expect(await dialled).toBe("10.0.0.3 fails; ::1 fails");
+});
+
 test("a dial without any address names the lookup as the cause", async () => {
   const { dial, answer, pass } = await setUp();
   const hanging = dial();
