@@ -1,66 +1,127 @@
 import dns from "node:dns";
-import { readFileSync } from "node:fs";
 import type { ServerAddress } from "../../client/connection_string.ts";
-
-/** A query is sent this often, and waits this long for its first answer, in ms. */
-const queryLimits = { tries: 2, timeout: 2000 };
-
-/** Codes of a name server that has answered: the name does not exist, or has other records only. */
-const noRecords = /^E(?:NOTFOUND|NODATA)$/;
+import { SystemClock } from "../system_clock.ts";
+import { listFullNames, readResolverSettings, type ResolverSettings } from "./resolver_settings.ts";
 
 /**
- * Looks up the SRV records of a name. As in Apache's client, their priorities and weights do not count.
+ * A query is sent again after this time, in ms, while its timeout runs. The default timeout is 5 s, and so is
+ * a command's wait for its session: one lost packet must not use that up.
+ */
+const resendMs = 2000;
+
+/** Codes that say that a name does not exist, has other records only, or is too long to exist. */
+const noRecords = /^E(?:NOTFOUND|NODATA|BADNAME)$/;
+
+const clock = new SystemClock();
+
+/**
+ * Looks up the SRV records of a name, by the rules of resolv.conf(5). As in Apache's client, their priorities
+ * and weights do not count.
  *
  * @returns At least one server.
  * @throws {Error} Its message says why there is none, and follows the name.
  */
-export async function resolveSrv(name: string, signal?: AbortSignal): Promise<readonly ServerAddress[]> {
-  const resolver = new dns.promises.Resolver(queryLimits);
-  // A program may have chosen its name servers.
-  const nameServers = dns.getServers();
-  if (nameServers.length > 0) resolver.setServers(nameServers);
-  const cancel = () => resolver.cancel();
+export async function resolveSrv(
+  name: string,
+  signal?: AbortSignal,
+  settings: ResolverSettings = readResolverSettings(),
+): Promise<readonly ServerAddress[]> {
+  const lookup = new SrvLookup(settings);
+  const cancel = () => lookup.cancel();
   signal?.addEventListener("abort", cancel);
   try {
+    return await lookup.search(name);
+  } finally {
+    signal?.removeEventListener("abort", cancel);
+    cancel();
+  }
+}
+
+/** The servers in the records of a full name, which may be none; or the code of the failure. */
+type Answer = readonly ServerAddress[] | string;
+
+class SrvLookup {
+  readonly #settings: ResolverSettings;
+  /** Those of the system, unless the program has chosen others. */
+  readonly #nameServers = dns.getServers();
+  /** Name servers that let a query time out. They are asked last. */
+  readonly #silent = new Set<string>();
+  /** Each of these ends one query that is in flight. */
+  readonly #cancels = new Set<() => void>();
+  #isCancelled = false;
+
+  constructor(settings: ResolverSettings) {
+    this.#settings = settings;
+  }
+
+  /** The first full name with records wins. One that fails does not hide those after it. */
+  async search(name: string): Promise<readonly ServerAddress[]> {
+    const fullNames = listFullNames(name, this.#settings);
+    const answers: Promise<Answer>[] = [];
     let failure: string | undefined;
-    for (const fullName of fullNamesOf(name)) {
-      const records = await resolver.resolveSrv(fullName).catch(({ code }: { code: string }) => {
-        if (!noRecords.test(code)) failure ??= code;
-        return [];
-      });
-      // The target "." means that there is no such service.
-      const servers = records.map(({ name, port }) => ({ host: name.replace(/\.$/, ""), port }))
-        .filter(({ host, port }) => host !== "" && port > 0);
-      if (servers.length > 0) return servers;
-      if (signal?.aborted || failure === "ETIMEOUT") break;
+    for (const [index, fullName] of fullNames.entries()) {
+      const answer = await (answers[index] ??= this.#resolve(fullName));
+      if (typeof answer !== "string") {
+        if (answer.length > 0) return answer;
+        continue;
+      }
+      failure ??= `the lookup of the SRV records of ${fullName} failed (${answer})`;
+      // DNS may be down. The other names are asked at once, so that their timeouts do not add up.
+      for (const later of fullNames.slice(answers.length)) answers.push(this.#resolve(later));
     }
     throw new Error(
       failure === undefined
         ? "DNS has no SRV record with this name. Such names usually look like _zookeeper._tcp.example.org"
-        : `the lookup of its SRV records failed (${failure}); the name servers are ${nameServers.join(", ")}`,
+        : `${failure}; the name servers are ${this.#nameServers.join(", ")}`,
     );
-  } finally {
-    signal?.removeEventListener("abort", cancel);
   }
-}
 
-/**
- * The name itself, and then the name in each search domain, as Kubernetes needs it for a service. The
- * runtimes use search domains only for addresses.
- */
-function* fullNamesOf(name: string): Iterable<string> {
-  yield name;
-  if (name.endsWith(".")) return;
-  for (const domain of readSearchDomains()) yield `${name}.${domain}`;
-}
+  cancel(): void {
+    this.#isCancelled = true;
+    for (const cancel of this.#cancels) cancel();
+  }
 
-/** @returns None if the system has no resolv.conf, or Deno lacks the permission. @see resolv.conf(5) */
-function readSearchDomains(): string[] {
-  try {
-    const list = process.env.LOCALDOMAIN ??
-      [...readFileSync("/etc/resolv.conf", "utf8").matchAll(/^(?:search|domain)[ \t]+(.*)/gm)].at(-1)?.[1];
-    return list?.split(/\s+/).filter((domain) => domain !== "" && domain !== ".") ?? [];
-  } catch {
-    return [];
+  async #resolve(fullName: string): Promise<Answer> {
+    const rank = (nameServer: string) => Number(this.#silent.has(nameServer));
+    let failure = "no name server is known";
+    for (let attempt = 0; attempt < this.#settings.attempts; attempt++) {
+      for (const nameServer of this.#nameServers.toSorted((one, other) => rank(one) - rank(other))) {
+        if (this.#isCancelled) return "ECANCELLED";
+        const answer = await this.#query(fullName, nameServer);
+        if (typeof answer !== "string") return answer;
+        if (answer === "ETIMEOUT") this.#silent.add(nameServer);
+        failure = answer;
+      }
+    }
+    return failure;
+  }
+
+  /** A resolver adapts its timeouts and doubles them. So each query gets a new one, and our own timer. */
+  #query(fullName: string, nameServer: string): Promise<Answer> {
+    const { timeoutMs } = this.#settings;
+    const resolver = new dns.promises.Resolver({ timeout: resendMs, tries: Math.ceil(timeoutMs / resendMs) });
+    resolver.setServers([nameServer]);
+    return new Promise((resolve) => {
+      const end = (answer: Answer) => {
+        timer.cancel();
+        this.#cancels.delete(cancel);
+        resolve(answer);
+      };
+      const cancel = () => {
+        end("ETIMEOUT");
+        resolver.cancel();
+      };
+      const timer = clock.setTimer(timeoutMs, cancel);
+      this.#cancels.add(cancel);
+      resolver.resolveSrv(fullName).then(
+        (records) =>
+          end(
+            // The target "." means that there is no such service.
+            records.map(({ name, port }) => ({ host: name.replace(/\.$/, ""), port }))
+              .filter(({ host, port }) => host !== "" && port > 0),
+          ),
+        ({ code }: { code: string }) => end(noRecords.test(code) ? [] : code),
+      );
+    });
   }
 }
