@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { connect, type ZooKeeper } from "../mod.ts";
 import { actAsBun } from "../src/io/bun_runtime.ts";
+import { SystemClock } from "../src/io/system_clock.ts";
 import { findZoonExecutables, zoonCommand } from "../src/io/zoon_program.ts";
 import { fsyncDelayMs } from "./fsync_delay.ts";
 import type {
@@ -97,6 +98,10 @@ const leaderPollMs = 20;
  */
 const retryMs = 500;
 
+/** Fake timers of the test do not stop this clock. */
+const clock = new SystemClock();
+const sleep = (delayMs: number) => new Promise<void>((done) => clock.setTimer(delayMs, done));
+
 /**
  * Starts ZooKeeper servers on free ports of this machine and waits until they serve.
  *
@@ -142,7 +147,7 @@ class RunningEnsemble implements Ensemble {
         await supervisor.ask({ action, server: id, delayMs });
         // Connections that broke are reported in this turn of the event loop. So clients know it before the
         // test goes on.
-        await new Promise((done) => setImmediate(done));
+        await new Promise<void>((done) => clock.endOfTurn(done));
       };
       return {
         id,
@@ -172,7 +177,7 @@ class RunningEnsemble implements Ensemble {
       const { leader } = await this.#supervisor.ask({ action: "leader", server: 0 });
       const server = this.servers.find(({ id }) => id === leader);
       if (server !== undefined) return server;
-      await new Promise((done) => setTimeout(done, leaderPollMs));
+      await sleep(leaderPollMs);
     }
   }
 
@@ -188,7 +193,7 @@ class RunningEnsemble implements Ensemble {
       // this may need repeats.
       const second = await connect(this.connectionString, { session }).catch(() => null);
       await second?.close();
-      await Promise.race([told, new Promise((done) => setTimeout(done, retryMs))]);
+      await Promise.race([told, sleep(retryMs)]);
     }
     stopListening();
   }

@@ -1,5 +1,14 @@
 import type { Clock, Timer } from "../base/clock.ts";
 
+// A client talks to real servers, so it needs real time, also if a user's test fakes the global timers. The
+// modules still have the real ones if that happened before this import. In Bun they only slow the start.
+const { setTimeout, clearTimeout, setImmediate, performance } = "Bun" in globalThis ? globalThis : {
+  ...process.getBuiltinModule("node:timers"),
+  performance: process.getBuiltinModule("node:perf_hooks").performance,
+};
+const readWallMs = Date.now;
+const readMonotonicMs = performance.now.bind(performance);
+
 /** Longest delay of the runtime's timer, ms. It fires a longer one at once, so longer ones are split. */
 const timerMsMax = 0x7fffffff;
 
@@ -17,19 +26,19 @@ export class SystemClock implements Clock {
   #atEnd: (() => void)[] = [];
 
   wallMs(): number {
-    return Date.now();
+    return readWallMs();
   }
 
   monotonicMs(): number {
-    return performance.now();
+    return readMonotonicMs();
   }
 
   setTimer(delayMs: number, fire: () => void): Timer {
-    const dueMs = performance.now() + delayMs;
+    const dueMs = readMonotonicMs() + delayMs;
     let handle: ReturnType<typeof setTimeout>;
     const wait = () => {
       // The runtime rounds to whole milliseconds and may be early by a fraction of one.
-      const leftMs = dueMs - performance.now();
+      const leftMs = dueMs - readMonotonicMs();
       if (leftMs <= 0) fire();
       else handle = setTimeout(wait, Math.min(Math.ceil(leftMs), timerMsMax));
     };

@@ -82,3 +82,20 @@ test("endOfTurn() calls run after microtasks, in order; one from within such a c
   });
   expect(seen).toEqual(["now", "microtask", "first", "second", "next turn"]);
 });
+
+test("timers and clocks that a test has faked are not used", async () => {
+  const clock = new SystemClock();
+  const fail = () => {
+    throw new Error("a fake was called");
+  };
+  const { setTimeout, clearTimeout, setImmediate, performance, Date } = globalThis;
+  const fakes = { setTimeout: fail, clearTimeout: fail, setImmediate: fail };
+  Object.assign(globalThis, fakes, { performance: { now: fail }, Date: { now: fail } });
+  try {
+    clock.setTimer(1, fail).cancel();
+    await new Promise<void>((resolve) => clock.setTimer(1, () => clock.endOfTurn(resolve)));
+    expect(clock.wallMs()).toBeGreaterThan(clock.monotonicMs());
+  } finally {
+    Object.assign(globalThis, { setTimeout, clearTimeout, setImmediate, performance, Date });
+  }
+});
