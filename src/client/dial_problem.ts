@@ -8,6 +8,8 @@ const problems: Readonly<Record<string, string>> = {
   ETIMEDOUT: "does not answer",
   EHOSTUNREACH: "no route to it",
   ENETUNREACH: "no route to it",
+  EADDRNOTAVAIL: "this machine has no address or no free port from which to reach it",
+  EAFNOSUPPORT: "this machine has no IPv6",
   ECONNRESET: "drops the connection: it has too many (see its log), or this is not its client port",
   ERR_SSL_WRONG_VERSION_NUMBER: "does not speak TLS at this port",
   CERT_HAS_EXPIRED: "its certificate has expired",
@@ -21,11 +23,37 @@ const problems: Readonly<Record<string, string>> = {
 /** @returns Why a server could not be reached, in a few words that follow its name. */
 export function dialProblem(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
+  if (error instanceof AggregateError) return describeEachAddress(error, dialProblem);
   // Node and Bun name the alert in the message, Deno in the code alone.
   if (/alert[ _](?:bad_certificate|certificate|handshake)/i.test(`${codeOf(error)} ${error.message}`)) {
     return "does not accept this client's certificate, or needs one";
   }
   return problems[codeOf(error)] ?? tlsErrorText(error);
+}
+
+/** @returns The problem that all addresses of a name have, or else each address with its own. */
+export function describeEachAddress(error: Error, describe: (error: Error) => string): string {
+  const errors = splitByAddress(error);
+  const texts = errors.map(describe);
+  if (new Set(texts).size === 1) return texts[0];
+  return errors.map(({ address }, index) => `at ${address}: ${texts[index]}`).join("; ");
+}
+
+/** @returns True if each address that this machine can use refuses the connection, and there is one. */
+export function isRefused(error: Error): boolean {
+  const codes = splitByAddress(error).map(codeOf);
+  return codes.includes("ECONNREFUSED") &&
+    codes.every((code) => /^E(?:CONNREFUSED|ADDRNOTAVAIL|AFNOSUPPORT|NETUNREACH)$/.test(code));
+}
+
+/** @returns True if a server took the connection, and reset it. */
+export function isReset(error: Error): boolean {
+  return splitByAddress(error).some((each) => codeOf(each) === "ECONNRESET");
+}
+
+/** For a name with several addresses, node:net gives one error that has only the code of the first. */
+function splitByAddress(error: Error): readonly (Error & { readonly address?: string })[] {
+  return error instanceof AggregateError ? error.errors : [error];
 }
 
 /** @returns True if one side refused the other by TLS, so that the next attempt would end the same way. */

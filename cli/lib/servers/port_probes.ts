@@ -5,7 +5,8 @@
 import { connect } from "node:net";
 import { hostAndPort } from "../../../src/base/host.ts";
 import type { ServerAddress } from "../../../src/client/connection_string.ts";
-import { dialProblem } from "../../../src/client/dial_problem.ts";
+import { dialProblem, isRefused } from "../../../src/client/dial_problem.ts";
+import { makeDialOptions } from "../../../src/io/network/node_network.ts";
 import { loginProbe, type PortProbe, portProbes, probeName } from "../../../src/protocol/port_probe.ts";
 import { explainTimeout } from "../kit/text/timeouts.ts";
 
@@ -71,12 +72,11 @@ function attempt(
     let received = Buffer.alloc(0), isConnected = false, speaksTls = false;
     const socket = byTls
       ? process.getBuiltinModule("node:tls").connect({
-        host,
-        port,
+        ...makeDialOptions(host, port),
         servername: probeName,
         rejectUnauthorized: false,
       })
-      : connect({ host, port });
+      : connect(makeDialOptions(host, port));
     const settle = (end: Partial<Attempt>) => {
       clearTimeout(timer);
       socket.destroy();
@@ -98,7 +98,7 @@ function attempt(
     socket.on("error", (error: NodeJS.ErrnoException) => {
       speaksTls ||= /alert/i.test(`${error.code} ${error.message}`);
       settle(
-        isConnected ? {} : { problem: dialProblem(error), nothingListens: error.code === "ECONNREFUSED" },
+        isConnected ? {} : { problem: dialProblem(error), nothingListens: isRefused(error) },
       );
     });
     socket.on("close", () => settle({}));

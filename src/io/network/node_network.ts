@@ -1,15 +1,21 @@
 import { lookup } from "node:dns/promises";
-import { connect, isIP, type Socket as NodeSocket } from "node:net";
+import { connect, isIP, type LookupFunction, type Socket as NodeSocket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ClientNetwork } from "../../client/environment.ts";
 import type { TlsOptions } from "../../client/types.ts";
 import { isSameBytes } from "../../base/bytes.ts";
 import type { Socket, SocketEvents } from "../../base/network.ts";
 import { pemBlocks, tidyPem } from "../../tls/pem.ts";
+import { SystemClock } from "../system_clock.ts";
 import { resolveSrv } from "./srv_records.ts";
 
 /** Loaded at the first use, as it makes the start of a short command slower. */
 const tlsModule = () => process.getBuiltinModule("node:tls");
+
+const clock = new SystemClock();
+
+/** If an address of a name has not answered after this time, in ms, the next one is tried. */
+const nextAddressMs = 500;
 
 /** The client's network. It uses node:net, which Bun, Node and Deno have. */
 export const nodeDialer: Required<ClientNetwork> = {
@@ -22,18 +28,18 @@ export const nodeDialer: Required<ClientNetwork> = {
   dial(host, port, timeoutMs, open, tls, signal?: AbortSignal): Promise<Socket> {
     return new Promise((resolve, reject) => {
       const done = () => {
-        clearTimeout(timer);
+        timer.cancel();
         socket.off("error", fail);
         const dialed = new DialedSocket(socket);
         dialed.deliver(open(dialed));
         resolve(dialed);
       };
       const socket = tls === undefined
-        ? connect({ host, port, noDelay: true }, done)
+        ? connect({ ...makeDialOptions(host, port), noDelay: true }, done)
         : connectSecurely(host, port, tls, done);
-      const timer = setTimeout(() => fail(new Error(`no connection within ${timeoutMs} ms`)), timeoutMs);
+      const timer = clock.setTimer(timeoutMs, () => fail(new Error(`no connection within ${timeoutMs} ms`)));
       const fail = (error: Error) => {
-        clearTimeout(timer);
+        timer.cancel();
         socket.destroy();
         // For a name with several addresses, Node's own message does not give the reasons.
         reject(error instanceof AggregateError ? new Error(error.errors.map(messageOf).join("; ")) : error);
@@ -42,6 +48,27 @@ export const nodeDialer: Required<ClientNetwork> = {
       signal?.addEventListener("abort", () => fail(new Error("given up")), { once: true });
     });
   },
+};
+
+/**
+ * Options with which node:net and node:tls try the same addresses of a name as the client does. By themselves
+ * they skip IPv4 or IPv6 if only loopback has it (AI_ADDRCONFIG), and then miss a server on `localhost`.
+ */
+export function makeDialOptions(host: string, port: number) {
+  return {
+    host,
+    port,
+    lookup: lookUpAll,
+    autoSelectFamily: true,
+    autoSelectFamilyAttemptTimeout: nextAddressMs,
+  };
+}
+
+const lookUpAll: LookupFunction = (host, _options, done) => {
+  nodeDialer.resolve(host).then(
+    (addresses) => done(null, addresses.map((address) => ({ address, family: isIP(address) }))),
+    (error) => done(error, []),
+  );
 };
 
 /**
@@ -60,8 +87,7 @@ export function connectSecurely(
   // Deno does not know the server's own certificate as one to trust.
   const checksHere = "deno" in process.versions && anchors.length > 0;
   const socket: TLSSocket = tlsModule().connect({
-    host,
-    port,
+    ...makeDialOptions(host, port),
     ...identity,
     cert: tidy(cert),
     key: tidy(key),
@@ -88,7 +114,7 @@ function problemOf(socket: TLSSocket, anchors: readonly string[], host: string):
   if (socket.authorized) return undefined;
   const certificate = socket.getPeerCertificate();
   const code = String(socket.authorizationError);
-  const now = Date.now();
+  const now = clock.wallMs();
   const isKnown = code === "UNABLE_TO_GET_ISSUER_CERT_LOCALLY" &&
     Date.parse(certificate.valid_from) <= now && now < Date.parse(certificate.valid_to) &&
     anchors.flatMap(pemBlocks).some(({ der }) => isSameBytes(der, certificate.raw));
